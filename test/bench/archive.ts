@@ -1,12 +1,11 @@
 /** Archives a member that takes 5,000 puts of 1 KiB a second, and restores a tenth of that history and all of it. */
-import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Client } from '../../src/client/index.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { LoggedProcess } from '../support/logged-process.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { formatDecimal, formatInteger } from './figures.ts'
@@ -20,8 +19,8 @@ await using member = await KeelsonProcess.start({ dataDir: join(directory.path, 
 await using client = new Client({ endpoints: member.endpoint })
 const archive = join(directory.path, 'archive')
 const args = ['archive', 'run', `--endpoints=${member.endpoint}`, `--to=${archive}`]
-const archiver = spawn(process.execPath, [keelsonctlProgram, ...args], { stdio: ['ignore', 'ignore', 'pipe'] })
-await once(archiver.stderr, 'data')
+await using archiver = new LoggedProcess([process.execPath, keelsonctlProgram, ...args], { env: process.env })
+await archiver.waitForLine(() => true)
 
 const startMs = performance.now()
 const inFlight: Promise<unknown>[] = []
@@ -39,8 +38,7 @@ console.log(`puts a second: ${formatInteger((1000 * revision) / (performance.now
 await delay(2000)
 const peakKiB = Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${archiver.pid}/status`, 'utf8'))?.[1])
 console.log(`peak resident memory of the archiver: ${formatInteger(peakKiB / 1024)} MiB`)
-archiver.kill('SIGTERM')
-await once(archiver, 'close')
+await archiver.stop()
 
 for (const target of [Math.round(revision / 10), revision]) {
   const beganMs = performance.now()

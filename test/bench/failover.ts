@@ -1,7 +1,8 @@
 /** Failover times, measured by `test/chaos/failover.ts` with default and with short timeouts. */
-import { spawn } from 'node:child_process'
-import { text } from 'node:stream/consumers'
+
 import { fileURLToPath } from 'node:url'
+import { defaultLimitMs } from '../support/deadline.ts'
+import { commandOutput } from '../support/run-command.ts'
 import { Table } from './figures.ts'
 
 const program = fileURLToPath(new URL('../chaos/failover.ts', import.meta.url))
@@ -24,10 +25,8 @@ export async function failover(rounds: number): Promise<void> {
     { title: 'wanted', width: 8 },
   ])
   for (const { name, wanted, args } of timings) {
-    const child = spawn(process.execPath, [...process.execArgv, program, '--rounds', String(rounds), ...args], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    })
-    const printed = await text(child.stdout)
+    const words = [...process.execArgv, program, '--rounds', String(rounds), ...args]
+    const printed = await commandOutput(process.execPath, words, { limitMs: (rounds + 1) * defaultLimitMs })
     const [, middle, min, max] = /median (\d+) ms, min (\d+), max (\d+)/.exec(printed) ?? []
     if (middle === undefined) throw new Error(`no failover times in what it printed: ${printed}`)
     table.row([name, middle, min ?? '', max ?? '', wanted])

@@ -2,12 +2,13 @@
  * The workloads of `growth`: each scales keys, revisions, watchers, leases, clients or users, and runs the requests
  * that depend on that count.
  */
-import { setTimeout as pause } from 'node:timers/promises'
 import { PermissionType } from '../../src/generated/authpb/auth.ts'
 import { AuthService } from '../../src/generated/etcdserverpb/auth.ts'
 import type { RangeRequestInit, RequestOpInit } from '../../src/generated/etcdserverpb/kv.ts'
 import { type WatchCreateRequestInit, WatchRequest } from '../../src/generated/etcdserverpb/watch.ts'
 import { methods, type TestClient } from '../support/client.ts'
+import { withDeadline } from '../support/deadline.ts'
+import { pollUntil } from '../support/eventually.ts'
 import { WatchSocket } from './watch-socket.ts'
 
 /** The server under test. */
@@ -241,23 +242,25 @@ async function watch({ endpoint }: Server, ranges: readonly WatchCreateRequestIn
 }
 
 async function until(done: () => boolean, ...sockets: readonly WatchSocket[]): Promise<void> {
-  while (!done()) {
+  const isDone = (): boolean => {
     for (const socket of sockets) socket.check()
-    await pause(10)
+    return done()
   }
+  await pollUntil(String(done), isDone, { intervalMs: 10, limitMs: long.deadlineMs })
 }
 
 async function renewSome({ client }: Server): Promise<void> {
   const { leases } = await client.call(methods.leaseLeases, {}, long)
   const stream = client.stream(methods.leaseKeepAlive)
   let answered = 0
-  await new Promise<void>((resolve, reject) => {
+  const renewed = new Promise<void>((resolve, reject) => {
     stream.on('data', () => {
       if (++answered === aThousand) resolve()
     })
     stream.on('error', reject)
     for (const { id } of leases.slice(0, aThousand)) stream.write({ id })
   })
+  await withDeadline('the leases are renewed', renewed)
   stream.end()
 }
 

@@ -10,6 +10,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { TestClient } from '../support/client.ts'
+import { pollUntil } from '../support/eventually.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { formatDecimal, formatInteger, Table } from './figures.ts'
 import { dimensions, type Server, warmUp } from './growth-workloads.ts'
@@ -47,12 +48,11 @@ class Meter {
   }
 
   async #untilIdle(): Promise<void> {
-    for (let before = this.#usedMs(); ; ) {
+    await pollUntil('the server is idle', async () => {
+      const before = this.#usedMs()
       await pause(idlePauseMs)
-      const used = this.#usedMs()
-      if (used - before < idleMs) return
-      before = used
-    }
+      return this.#usedMs() - before < idleMs
+    })
   }
 
   /** CPU time of the main thread. */

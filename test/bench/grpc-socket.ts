@@ -18,6 +18,7 @@ import {
   writeUint32,
 } from '../../src/protocols/rpc/http2/frames.ts'
 import { HpackEncoder } from '../../src/protocols/rpc/http2/hpack-encoder.ts'
+import { withDeadline } from '../support/deadline.ts'
 
 const prefixBytes = 5
 const windowBytes = 2 ** 31 - 1
@@ -71,7 +72,7 @@ export class GrpcSocket implements Disposable {
     const { hostname, port } = new URL(`http://${endpoint}`)
     const to = { host: hostname, port: Number(port) }
     const socket = secureContext ? connectTls({ ...to, secureContext, ALPNProtocols: ['h2'] }) : connect(to)
-    await once(socket, secureContext ? 'secureConnect' : 'connect')
+    await withDeadline(`${endpoint} accepts a connection`, once(socket, secureContext ? 'secureConnect' : 'connect'))
     return new GrpcSocket(socket, endpoint)
   }
 

@@ -1,7 +1,7 @@
 /** Runs `h2load` (Debian: nghttp2-client), the load generator for both servers. It repeats one identical request. */
-import { spawn } from 'node:child_process'
 import { readFile, rm, writeFile } from 'node:fs/promises'
-import { text } from 'node:stream/consumers'
+import { defaultLimitMs } from '../support/deadline.ts'
+import { runCommand } from '../support/run-command.ts'
 import { percentile } from './figures.ts'
 import { cpuSeconds } from './subjects.ts'
 
@@ -82,31 +82,28 @@ export function requestsPerSecond(
   { seconds, warmUpSeconds = 1, ...options }: RunOptions,
   more: readonly string[] = [],
 ): Promise<number> {
-  return run(options, ['-D', String(seconds), `--warm-up-time=${warmUpSeconds}`, ...more])
+  return run(options, ['-D', String(seconds), `--warm-up-time=${warmUpSeconds}`, ...more], seconds + warmUpSeconds)
 }
 
 /** Avoids `spawnSync`: this process must keep reading the servers' log output, or they block on a full pipe. */
 async function run(
   { endpoint, path, bodyFile, load, http1, headers = [] }: Omit<RunOptions, 'seconds' | 'warmUpSeconds'>,
   more: readonly string[],
+  seconds = 0,
 ): Promise<number> {
   const spoken = http1 === undefined ? ['content-type: application/grpc', 'te: trailers'] : [`:method: ${http1}`]
-  const child = spawn('h2load', [
+  const args = [
     ...['-t', '1', ...more],
     ...['-c', String(load.connections), '-m', String(load.streams), ...(http1 === undefined ? [] : ['--h1'])],
     ...(load.perSecond === undefined ? [] : [`--rps=${load.perSecond}`]),
     ...(http1 === 'GET' ? [] : ['-d', bodyFile]),
     ...[...spoken, ...headers].flatMap((header) => ['-H', header]),
     `http://${endpoint}${path}`,
-  ])
-  const [stdout, stderr, status] = await Promise.all([
-    text(child.stdout),
-    text(child.stderr),
-    new Promise<number | null>((resolve, reject) => {
-      child.on('error', (cause) => reject(new Error('h2load cannot be run (Debian: nghttp2-client)', { cause })))
-      child.on('close', resolve)
-    }),
-  ])
+  ]
+  const limitMs = 1000 * seconds + defaultLimitMs
+  const { status, stdout, stderr } = await runCommand('h2load', args, { limitMs }).catch((cause) => {
+    throw cause.code === 'ENOENT' ? new Error('h2load cannot be run (Debian: nghttp2-client)', { cause }) : cause
+  })
   const rate = /finished in [^,]+, ([\d.]+) req\/s/.exec(stdout)?.[1]
   const failed = /(\d+) failed, (\d+) errored/.exec(stdout)
   if (status !== 0 || rate === undefined) throw new Error(`h2load failed:\n${stdout}\n${stderr}`)

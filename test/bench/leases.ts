@@ -7,6 +7,8 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { methods, TestClient } from '../support/client.ts'
+import { longLimitMs } from '../support/deadline.ts'
+import { pollUntil } from '../support/eventually.ts'
 import { formatInteger } from './figures.ts'
 import { pacedPuts, showLatencies } from './paced.ts'
 import { residentBytes, type Subject } from './subjects.ts'
@@ -40,11 +42,10 @@ export async function leases(subject: Subject, { leases, expiring, seconds }: Nu
   await grantAll(leader, { first: leases + 1, count: expiring, ttl: 60 })
   showLatencies('before', await pacedPuts(leader, { perSecond, until: pause(seconds * 1000) }))
   const count = async () => (await leader.call(methods.leaseLeases, {})).leases.length
-  while ((await count()) > leases + expiring - 1) await pause(100)
+  await pollUntil('a lease expires', async () => (await count()) < leases + expiring, { intervalMs: 100 })
   const startMs = performance.now()
-  const gone = (async () => {
-    while ((await count()) > leases) await pause(500)
-  })()
+  const slowly = { intervalMs: 500, limitMs: longLimitMs }
+  const gone = pollUntil('the leases expire', async () => (await count()) <= leases, slowly)
   showLatencies(`${formatInteger(expiring)} run out`, await pacedPuts(leader, { perSecond, until: gone }))
   console.log(`all gone after ${formatInteger((performance.now() - startMs) / 1000)} s`)
 }

@@ -1,19 +1,25 @@
 /** The workloads of `overheads`. Both servers get the same flags and requests. CPU time covers all threads. */
-import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { createSecureContext, type SecureContext } from 'node:tls'
-import { promisify } from 'node:util'
 import { defined } from '../../src/base/assert.ts'
 import { replaceFile, TestCa, writePair } from '../support/certificates.ts'
 import { methods, TestClient } from '../support/client.ts'
+import { withDeadline } from '../support/deadline.ts'
+import { pollUntil } from '../support/eventually.ts'
 import { freePorts } from '../support/free-port.ts'
+import type { LoggedProcess } from '../support/logged-process.ts'
+import { commandOutput } from '../support/run-command.ts'
 import { GrpcSocket } from './grpc-socket.ts'
 import { writeBody } from './h2load.ts'
-import { bootstrapFlags, cpuSeconds, findLeaderEndpoint, residentBytes, type Start } from './subjects.ts'
+import { type Cluster, cpuSeconds, residentBytes, startSubject } from './subjects.ts'
 import { WatchSocket } from './watch-socket.ts'
 
+/** Starts a single member. The name selects its data directory. */
+export type Start = (name: string, flags: readonly string[]) => Promise<LoggedProcess & { readonly endpoint: string }>
+/** Configures three members, which the workload starts and disposes of. */
+type CreateCluster = (name: string) => Promise<Cluster>
 /** Keyed by row title. */
 export type Figures = Readonly<Record<string, number>>
 /** Results that are promises are awaited after the last round. */
@@ -21,7 +27,7 @@ export type Round = (round: number) => Promise<Readonly<Record<string, number | 
 /**
  * Prepares one server. Processes that it starts are stopped after the last round. `directory` is for auxiliary files.
  */
-export type Workload = (start: Start, directory: string) => Promise<Round>
+export type Workload = (start: Start, directory: string, createCluster: CreateCluster) => Promise<Round>
 
 export const overheadWorkloads: Readonly<Record<string, Workload>> = {
   start: starts,
@@ -123,7 +129,7 @@ async function connectionUs(pid: number, endpoint: string, context?: SecureConte
 /** Connects from another process, so that this one is free to time puts. */
 async function connectAtOnce(endpoint: string, count: number, bodyFile: string): Promise<void> {
   const request = ['-d', bodyFile, '-H', 'content-type: application/grpc', `https://${endpoint}${methods.range.path}`]
-  const { stdout } = await promisify(execFile)('h2load', [`-c${count}`, `-n${count}`, ...request])
+  const stdout = await commandOutput('h2load', [`-c${count}`, `-n${count}`, ...request])
   if (!stdout.includes(` ${count} succeeded`)) throw new Error(`not all connections were served:\n${stdout}`)
 }
 
@@ -172,25 +178,24 @@ async function events(start: Start): Promise<Round> {
 }
 
 /** Measures from the start of the follower's process until it has applied the last write. */
-async function catchUp(start: Start): Promise<Round> {
+async function catchUp(_start: Start, _directory: string, createCluster: CreateCluster): Promise<Round> {
   return async (round) => {
-    const flags = await bootstrapFlags(3)
-    const startMember = (i: number) => start(`m${round}-${i}`, defined(flags[i], 'each member has flags'))
-    const members = await Promise.all(flags.map((_, i) => startMember(i)))
-    const leader = await findLeaderEndpoint(members.map(({ endpoint }) => endpoint))
-    const away = members.findIndex(({ endpoint }) => endpoint !== leader)
-    await members[away]?.stop()
+    await using cluster = await createCluster(`cluster-${round}`)
+    const { endpoint: leader } = await startSubject(cluster)
+    const follower = defined(
+      cluster.members.find(({ endpoint }) => endpoint !== leader),
+      'the cluster has a follower',
+    )
+    await follower.stop()
     await putKeys(leader, { count: 50_000, valueBytes: 256, atOnce: 1_000 })
     using writer = new TestClient(leader)
     const key = 'last'
     await writer.put(key, 'v')
     const fromMs = performance.now()
-    const back = await startMember(away)
-    members[away] = back
-    using reader = new TestClient(back.endpoint)
+    await follower.start()
+    using reader = new TestClient(follower.endpoint)
     await until(async () => (await reader.call(methods.range, { key, serializable: true })).count === 1)
     const tookMs = performance.now() - fromMs
-    for (const member of members) await member[Symbol.asyncDispose]()
     return { 'a follower starts and catches up on 50,000 puts of 256 B, ms': tookMs }
   }
 }
@@ -229,14 +234,10 @@ async function each(count: number, act: () => Promise<void>): Promise<void> {
 
 async function cpuMs(pid: number, work: () => Promise<void>): Promise<number> {
   const before = cpuSeconds([pid])
-  await work()
+  await withDeadline('the measured work finishes', work())
   return 1000 * (cpuSeconds([pid]) - before)
 }
 
-async function until(done: () => boolean | Promise<boolean>): Promise<void> {
-  const limitMs = performance.now() + 120_000
-  while (!(await done())) {
-    if (performance.now() > limitMs) throw new Error(`not true after two minutes: ${done}`)
-    await pause(5)
-  }
+function until(done: () => boolean | Promise<boolean>): Promise<void> {
+  return withDeadline(String(done), pollUntil(String(done), done, { intervalMs: 5 }))
 }

@@ -5,10 +5,11 @@
 
 import { join, resolve } from 'node:path'
 import { EtcdProcess, etcdMissing } from '../support/etcd-process.ts'
+import { KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { formatDecimal, median, ratio, Table } from './figures.ts'
-import { type Figures, overheadWorkloads, type Round, type Workload } from './overhead-workloads.ts'
-import { keelsonStarter, type Process, type Start } from './subjects.ts'
+import { type Figures, overheadWorkloads, type Round, type Start, type Workload } from './overhead-workloads.ts'
+import { type Build, createCluster, serverEnvironment } from './subjects.ts'
 
 export interface OverheadsOptions {
   readonly rounds: number
@@ -24,16 +25,16 @@ export async function overheads({
   beside,
 }: OverheadsOptions): Promise<void> {
   const asked = parts.map(findWorkload)
-  const others = new Map<string, Start>()
-  if (etcdMissing() === undefined) others.set('etcd', EtcdProcess.start)
-  if (beside !== undefined) others.set('beside', keelsonStarter({ program: resolve(beside, 'dist/cli/keelson.js') }))
+  const others = new Map<string, Build>()
+  if (etcdMissing() === undefined) others.set('etcd', undefined)
+  if (beside !== undefined) others.set('beside', { program: resolve(beside, 'dist/cli/keelson.js') })
   const titles = ['keelson', ...[...others.keys()].flatMap((name) => [name, 'ratio'])]
   const table = new Table(`Medians of ${rounds} rounds, and of the ratios round by round`, [
     { title: '', width: 62, align: 'left' },
     ...titles.map((title) => ({ title, width: 8 })),
   ])
   for (const work of asked) {
-    const [ours = [], ...theirs] = await runInterleaved(work, [keelsonStarter(), ...others.values()], rounds)
+    const [ours = [], ...theirs] = await runInterleaved(work, [{}, ...others.values()], rounds)
     for (const row of Object.keys(ours[0] ?? {})) {
       const of = (runs: readonly Figures[]): number[] => runs.map((figures) => figures[row] ?? Number.NaN)
       const compared = theirs.flatMap((runs) => [
@@ -53,18 +54,23 @@ function findWorkload(name: string): Workload {
 }
 
 /** @returns the results of each round, per server */
-async function runInterleaved(work: Workload, servers: readonly Start[], rounds: number): Promise<Figures[][]> {
+async function runInterleaved(work: Workload, servers: readonly Build[], rounds: number): Promise<Figures[][]> {
   await using data = await temporaryDirectory()
-  const started: Process[] = []
+  const started: AsyncDisposable[] = []
   try {
     const prepared: { readonly round: Round; readonly runs: Promise<Figures>[] }[] = []
-    for (const [i, start] of servers.entries()) {
-      const startHere: Start = async (name, flags) => {
-        const member = await start(join(data.path, `${i}-${name}`), flags)
+    for (const [i, build] of servers.entries()) {
+      const pathOf = (name: string): string => join(data.path, `${i}-${name}`)
+      const startHere: Start = async (name, args) => {
+        const dataDir = pathOf(name)
+        const member = await (build === undefined
+          ? EtcdProcess.start(dataDir, args)
+          : KeelsonProcess.start({ ...build, dataDir, args, env: serverEnvironment }))
         started.push(member)
         return member
       }
-      prepared.push({ round: await work(startHere, data.path), runs: [] })
+      const round = await work(startHere, data.path, (name) => createCluster(build, 3, pathOf(name)))
+      prepared.push({ round, runs: [] })
     }
     for (let i = 0; i < rounds; i++) {
       for (const { round, runs } of prepared) runs.push(settled(await round(i)))

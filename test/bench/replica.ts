@@ -6,6 +6,7 @@ import { KvService } from '../../src/generated/etcdserverpb/kv.ts'
 import { methods, StreamReader, TestClient } from '../support/client.ts'
 import { EtcdCluster, startEtcdCluster } from '../support/etcd-cluster.ts'
 import { eventually } from '../support/eventually.ts'
+import { findLeaderEndpoint } from '../support/find-leader.ts'
 import { demote, feedNewEtcd, promote } from '../support/move.ts'
 import { replicaCalls, startReplica } from '../support/replica.ts'
 import { SteadyWrites } from '../support/steady-writes.ts'
@@ -41,7 +42,7 @@ async function measureSourceCost(followed: EtcdCluster): Promise<void> {
   await using alone = await startEtcdCluster()
   const measure = async (source: EtcdCluster, seconds: number) => {
     // The cost of a put depends on whether its member leads.
-    const endpoint = await findLeader(source)
+    const endpoint = await findLeaderEndpoint(source.endpoints)
     const cpuBefore = cpuSeconds(source.pids)
     const result = await sendPuts([endpoint], putsPerSecond, seconds)
     return { ...result, cpuUs: (1e6 * (cpuSeconds(source.pids) - cpuBefore)) / (result.rate * seconds) }
@@ -60,17 +61,6 @@ async function measureSourceCost(followed: EtcdCluster): Promise<void> {
       ...[middle('p50Ms'), middle('p99Ms')].map((ms) => formatDecimal(ms)),
     ])
   }
-}
-
-function findLeader({ endpoints }: EtcdCluster): Promise<string> {
-  return eventually('etcd has a leader', async () => {
-    for (const endpoint of endpoints) {
-      using client = new TestClient(endpoint)
-      const { header, leader } = await client.call(methods.status, {})
-      if (header?.memberId === leader) return endpoint
-    }
-    return undefined
-  })
 }
 
 /** Records when each change of the key `probe` reaches a watcher. */
@@ -182,7 +172,7 @@ async function measureCopying(): Promise<void> {
   await using cluster = await startReplica(source.urls, { members: 3 })
   await using keelson = new Client({ endpoints: cluster.endpoints })
   await measureSourceCost(source)
-  await measureLag([await findLeader(source)], cluster.endpoints)
+  await measureLag([await findLeaderEndpoint(source.endpoints)], cluster.endpoints)
 
   await promote(keelson)
   await replicaCalls(keelson).forget()

@@ -5,9 +5,9 @@ import { TestClient } from '../support/client.ts'
 import { etcdMissing } from '../support/etcd-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { formatDecimal, formatInteger, median, percentile, Table } from './figures.ts'
-import { prepareEtcd, prepareKeelson, type Subject } from './subjects.ts'
+import { type Cluster, createCluster, startSubject } from './subjects.ts'
 
-type Prepare = (directory: string) => Promise<() => Promise<Subject>>
+type Prepare = (directory: string) => Promise<Cluster>
 
 interface Times {
   /** Milliseconds for new clusters (`cold`) and for restarts on existing data (`again`). */
@@ -26,10 +26,10 @@ export async function startTimes({ nodes, starts }: { nodes: number; starts: num
     { title: 'etcd, restart', width: 17 },
   ])
   for (const flag of ['--pre-vote=true', '--pre-vote=false']) {
-    const ours = await measure((directory) => prepareKeelson(nodes, directory, { args: [flag] }), starts)
+    const ours = await measure((directory) => createCluster({}, nodes, directory, [flag]), starts)
     const theirs: Times =
       etcdMissing() === undefined
-        ? await measure((directory) => prepareEtcd(nodes, directory, [flag]), starts)
+        ? await measure((directory) => createCluster(undefined, nodes, directory, [flag]), starts)
         : { cold: [], again: [] }
     const row = (name: string, { cold, again }: Times): string[] => [
       `${name} ${flag}`,
@@ -48,16 +48,16 @@ async function measure(prepare: Prepare, starts: number): Promise<Times> {
   const times: Times = { cold: [], again: [] }
   for (let i = 0; i < starts; i++) {
     await using data = await temporaryDirectory()
-    const start = await prepare(join(data.path, 'cluster'))
-    times.cold.push(await untilWritten(start))
-    times.again.push(await untilWritten(start))
+    await using cluster = await prepare(join(data.path, 'cluster'))
+    times.cold.push(await untilWritten(cluster))
+    times.again.push(await untilWritten(cluster))
   }
   return times
 }
 
-async function untilWritten(start: () => Promise<Subject>): Promise<number> {
+async function untilWritten(cluster: Cluster): Promise<number> {
   const startMs = performance.now()
-  const subject = await start()
+  const subject = await startSubject(cluster)
   using client = new TestClient(subject.endpoint)
   await client.put('first', 'x')
   const tookMs = performance.now() - startMs

@@ -1,11 +1,10 @@
 /** The systems under test: Keelson or etcd, with one or three members on this machine. Load is sent to the leader. */
 
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { methods, TestClient } from '../support/client.ts'
-import { EtcdProcess } from '../support/etcd-process.ts'
-import { freePorts } from '../support/free-port.ts'
-import { KeelsonProcess } from '../support/keelson-process.ts'
+import { TestCluster } from '../support/cluster.ts'
+import { EtcdCluster } from '../support/etcd-cluster.ts'
+import { findLeaderEndpoint } from '../support/find-leader.ts'
+import { shortLogLines } from '../support/logged-process.ts'
 
 export interface Subject {
   /** The leader's `host:port`. */
@@ -15,21 +14,14 @@ export interface Subject {
   stop(): Promise<void>
 }
 
-export interface Process extends AsyncDisposable {
-  readonly endpoint: string
-  readonly pid: number
-  stop(): Promise<unknown>
-}
-
-/** Starts one member in its own directory with these bootstrap flags. */
-export type Start = (directory: string, flags: readonly string[]) => Promise<Process>
+export type Cluster = TestCluster | EtcdCluster
 
 /** The environment that the image and `npm start` use. */
 export const serverEnvironment: Readonly<Record<string, string>> = JSON.parse(
   readFileSync(new URL('../../deploy/environment.json', import.meta.url), 'utf8'),
 )
 
-export const quotaFlag = '--quota-backend-bytes=16000000000'
+const quotaFlag = '--quota-backend-bytes=16000000000'
 
 export interface KeelsonOptions {
   /** Options for Node itself, such as profiling flags. */
@@ -39,75 +31,56 @@ export interface KeelsonOptions {
   readonly program?: string
 }
 
-export function startKeelson(nodes: number, directory: string, options: KeelsonOptions = {}): Promise<Subject> {
-  return prepareKeelson(nodes, directory, options).then((start) => start())
-}
+/** A build of Keelson, or undefined for etcd. */
+export type Build = Pick<KeelsonOptions, 'program'> | undefined
 
-export function startEtcd(nodes: number, directory: string, args: readonly string[] = []): Promise<Subject> {
-  return prepareEtcd(nodes, directory, args).then((start) => start())
-}
-
-/** A cluster that can be started, stopped and started again on the same data. */
-export function prepareKeelson(
-  nodes: number,
+/** Configures a cluster without starting it. The caller owns `directory`. */
+export function createKeelsonCluster(
+  members: number,
   directory: string,
-  options: KeelsonOptions = {},
-): Promise<() => Promise<Subject>> {
-  return prepare(nodes, directory, keelsonStarter(options))
+  { args = [], ...options }: KeelsonOptions = {},
+): Promise<TestCluster> {
+  const settings = { env: serverEnvironment, told: false, logLinesMax: shortLogLines }
+  return TestCluster.create({ ...settings, ...options, members, directory, args: [quotaFlag, ...args] })
 }
 
-export function keelsonStarter({ args = [], ...options }: KeelsonOptions = {}): Start {
-  return (dataDir, flags) => {
-    return KeelsonProcess.start({ dataDir, args: [...flags, ...args], env: serverEnvironment, ...options })
-  }
-}
-
-export function prepareEtcd(
-  nodes: number,
+/** Like `createKeelsonCluster`, but for etcd if `build` is undefined. */
+export function createCluster(
+  build: Build,
+  members: number,
   directory: string,
   args: readonly string[] = [],
-): Promise<() => Promise<Subject>> {
-  return prepare(nodes, directory, (dataDir, flags) => EtcdProcess.start(dataDir, [...flags, ...args]))
+): Promise<Cluster> {
+  return build === undefined
+    ? EtcdCluster.create({ members, directory, args: [quotaFlag, ...args] })
+    : createKeelsonCluster(members, directory, { ...build, args })
 }
 
-/** Returns the flags for each member of a new cluster. */
-export async function bootstrapFlags(nodes: number): Promise<string[][]> {
-  const ports = await freePorts(nodes)
-  const urls = ports.map((port) => `http://127.0.0.1:${port}`)
-  const initialCluster = urls.map((url, i) => `m${i}=${url}`).join(',')
-  return urls.map((url, i) => [
-    `--name=m${i}`,
-    `--listen-peer-urls=${url}`,
-    `--initial-advertise-peer-urls=${url}`,
-    `--initial-cluster=${initialCluster}`,
-    quotaFlag,
-  ])
-}
-
-async function prepare(nodes: number, directory: string, start: Start): Promise<() => Promise<Subject>> {
-  const members = await bootstrapFlags(nodes)
-  return async () => {
-    const processes = await Promise.all(members.map((flags, i) => start(join(directory, `m${i}`), flags)))
-    const endpoints = processes.map(({ endpoint }) => endpoint)
+/** Starts all members. After `stop`, another call restarts them on the same data. */
+export async function startSubject(cluster: Cluster): Promise<Subject> {
+  const { members, endpoints } = cluster
+  try {
+    const processes = await Promise.all(members.map((member) => member.start()))
     return {
       endpoint: await findLeaderEndpoint(endpoints),
       endpoints,
       pids: processes.map(({ pid }) => pid),
       stop: async () => {
-        await Promise.all(processes.map((member) => member.stop()))
+        await Promise.all(members.map((member) => member.process && member.stop()))
       },
     }
+  } catch (error) {
+    await cluster[Symbol.asyncDispose]()
+    throw error
   }
 }
 
-export async function findLeaderEndpoint(endpoints: readonly string[]): Promise<string> {
-  for (;;) {
-    for (const endpoint of endpoints) {
-      using client = new TestClient(endpoint)
-      const { header, leader } = await client.call(methods.status, {})
-      if (leader !== 0n && leader === header?.memberId) return endpoint
-    }
-  }
+export async function startKeelson(members: number, directory: string, options?: KeelsonOptions): Promise<Subject> {
+  return startSubject(await createKeelsonCluster(members, directory, options))
+}
+
+export async function startEtcd(members: number, directory: string): Promise<Subject> {
+  return startSubject(await createCluster(undefined, members, directory))
 }
 
 /** Total resident memory of these processes. */

@@ -1,5 +1,6 @@
 /** A Watch RPC that counts responses and events and discards them. */
 import { WatchService } from '../../src/generated/etcdserverpb/watch.ts'
+import { pollUntil } from '../support/eventually.ts'
 import { GrpcSocket } from './grpc-socket.ts'
 
 /** Fields of `WatchResponse` with their wire types. */
@@ -57,4 +58,16 @@ export class WatchSocket implements Disposable {
       if ((tag & 7) === 2) at += value
     }
   }
+}
+
+/** Waits until the sockets together have counted this many watchers or events. Throws the first error of a socket. */
+export function waitForCount(
+  sockets: readonly WatchSocket[],
+  what: 'created' | 'events',
+  count: number,
+): Promise<void> {
+  return pollUntil(`the count of ${what} reaches ${count}`, () => {
+    for (const socket of sockets) socket.check()
+    return sockets.reduce((sum, socket) => sum + socket[what], 0) >= count
+  })
 }

@@ -4,7 +4,7 @@
  */
 import { WatchRequest } from '../../src/generated/etcdserverpb/watch.ts'
 import { TestClient } from '../support/client.ts'
-import { WatchSocket } from './watch-socket.ts'
+import { WatchSocket, waitForCount } from './watch-socket.ts'
 
 const streams = 10
 const watchersPerStream = 100
@@ -21,14 +21,7 @@ export async function fanOut(endpoint: string, seconds: number): Promise<number>
       for (let watcher = 0; watcher < watchersPerStream; watcher++) socket.request(create)
     }
     const watchers = streams * watchersPerStream
-    const until = async (what: 'created' | 'events', count: number): Promise<void> => {
-      const sum = (): number => sockets.reduce((all, socket) => all + socket[what], 0)
-      while (sum() < count) {
-        for (const socket of sockets) socket.check()
-        await new Promise((resolve) => setImmediate(resolve))
-      }
-    }
-    await until('created', watchers)
+    await waitForCount(sockets, 'created', watchers)
     using client = new TestClient(endpoint)
     const value = Buffer.alloc(256, 'v')
     const startedMs = performance.now()
@@ -38,11 +31,11 @@ export async function fanOut(endpoint: string, seconds: number): Promise<number>
         await client.put(key, value)
         puts++
         // Do not get too far ahead of the watchers.
-        await until('events', (puts - 16) * watchers)
+        await waitForCount(sockets, 'events', (puts - 16) * watchers)
       }
     }
     await Promise.all(Array.from({ length: 8 }, writer))
-    await until('events', puts * watchers)
+    await waitForCount(sockets, 'events', puts * watchers)
     return (puts * watchers) / ((performance.now() - startedMs) / 1000)
   } finally {
     for (const socket of sockets) socket[Symbol.dispose]()

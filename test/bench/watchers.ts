@@ -8,7 +8,7 @@ import { WatchRequest } from '../../src/generated/etcdserverpb/watch.ts'
 import { TestClient } from '../support/client.ts'
 import { formatInteger } from './figures.ts'
 import { residentBytes, type Subject } from './subjects.ts'
-import { WatchSocket } from './watch-socket.ts'
+import { WatchSocket, waitForCount } from './watch-socket.ts'
 
 const streams = 1_000
 const watchersPerStream = 100
@@ -107,11 +107,8 @@ class Sockets implements Disposable {
     return this.all.reduce((sum, socket) => sum + socket[what], 0)
   }
 
-  async until(what: 'created' | 'events', count: number): Promise<void> {
-    while (this.sum(what) < count) {
-      for (const socket of this.all) socket.check()
-      await new Promise((resolve) => setImmediate(resolve))
-    }
+  until(what: 'created' | 'events', count: number): Promise<void> {
+    return waitForCount(this.all, what, count)
   }
 
   [Symbol.dispose](): void {

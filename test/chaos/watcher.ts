@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { WatchResponse } from '../../src/generated/etcdserverpb/watch.ts'
 import { EventType } from '../../src/generated/mvccpb/kv.ts'
 import { type Connect, connectPlain, methods, StreamReader } from '../support/client.ts'
+import { DeadlineError } from '../support/deadline.ts'
 
 /** Prefix of all keys that a run writes. */
 export const watchedPrefix = 'c/'
@@ -42,7 +43,8 @@ export class Watcher {
       try {
         while (!this.#reachedEnd) this.#take(await reader.next())
       } catch (error) {
-        if (error instanceof WatchViolation) throw error
+        // A reconnection would hide a watch that has stalled.
+        if (error instanceof WatchViolation || error instanceof DeadlineError) throw error
         if (this.#reachedEnd) return
         this.breaks++
         this.#turn++

@@ -34,6 +34,6 @@ test('a member that lost its data exits with code 7, even with --join', async ()
   assert.ok(wiped !== undefined)
   await wiped.kill()
   await rm(wiped.dataDir, { recursive: true })
-  const { code } = await wiped.spawn([`--join=${(await cluster.leader()).peerUrl}`]).exited
+  const { code } = await wiped.spawn([`--join=${(await cluster.leader()).peerUrl}`]).ended()
   assert.equal(code, 7)
 })

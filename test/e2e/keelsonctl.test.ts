@@ -7,8 +7,9 @@ import { after, before, type TestContext, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { Client, type WatchBatch } from '../../src/client/index.ts'
 import { etcdctlProgram } from '../support/etcd-programs.ts'
-import { type CommandResult, etcdctlMissing, etcdctlVersion, writeStdin } from '../support/etcdctl.ts'
+import { type CommandResult, etcdctlMissing, etcdctlVersion } from '../support/etcdctl.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { writeStdin } from '../support/run-command.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
 const keelsonctlProgram = fileURLToPath(new URL('../../dist/cli/keelsonctl.js', import.meta.url))

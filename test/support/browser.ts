@@ -6,6 +6,7 @@ import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import axe from 'axe-core'
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core'
+import { withDeadline } from './deadline.ts'
 
 export const chromiumPath = (process.env['PATH'] ?? '')
   .split(delimiter)
@@ -62,7 +63,7 @@ export class Tab implements AsyncDisposable {
   /** Navigates to the route after `#/`. */
   async go(address: string): Promise<void> {
     await this.page.goto(`http://${this.endpoint}/ui/#/${address}`)
-    await this.page.evaluate('new Promise(requestAnimationFrame)')
+    await this.#evaluate('new Promise(requestAnimationFrame)')
   }
 
   loaded(): Promise<void> {
@@ -110,7 +111,10 @@ export class Tab implements AsyncDisposable {
 
   async download(start: () => Promise<void>): Promise<{ name: string; content: Buffer }> {
     const [download] = await Promise.all([this.page.waitForEvent('download'), start()])
-    return { name: download.suggestedFilename(), content: await readFile(await download.path()) }
+    return {
+      name: download.suggestedFilename(),
+      content: await readFile(await withDeadline('the download finishes', download.path())),
+    }
   }
 
   /**
@@ -124,9 +128,9 @@ export class Tab implements AsyncDisposable {
       path: fileURLToPath(new URL(`../console/screenshots/${name}.png`, import.meta.url)),
       caret: 'initial',
     })
-    assert.ok(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), `${name} is too wide`)
-    if (await page.evaluate('typeof axe === "undefined"')) await page.evaluate(axe.source)
-    const violations = await page.evaluate<axe.Result[]>(
+    assert.ok(await this.#evaluate('document.documentElement.scrollWidth <= innerWidth'), `${name} is too wide`)
+    if (await this.#evaluate('typeof axe === "undefined"')) await this.#evaluate(axe.source)
+    const violations = await this.#evaluate<axe.Result[]>(
       'axe.run({ resultTypes: ["violations"], preload: false }).then((all) => all.violations)',
     )
     const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical')
@@ -136,6 +140,11 @@ export class Tab implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.#browser.close()
+    return withDeadline('the browser closes', this.#browser.close())
+  }
+
+  /** The page's default timeout does not apply to scripts. */
+  #evaluate<Result>(script: string): Promise<Result> {
+    return withDeadline('a script in the page returns', this.page.evaluate<Result>(script))
   }
 }

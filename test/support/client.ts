@@ -10,6 +10,7 @@ import { LeaseService } from '../../src/generated/etcdserverpb/lease.ts'
 import { MaintenanceService } from '../../src/generated/etcdserverpb/maintenance.ts'
 import { WatchService } from '../../src/generated/etcdserverpb/watch.ts'
 import type { MethodDefinition } from '../../src/generated/runtime/service.ts'
+import { withDeadline } from './deadline.ts'
 
 type Decoded<C> = C extends { decode(buffer: Buffer): infer T } ? T : never
 type Init<C> = C extends { encode(message: infer I): Buffer } ? I : never
@@ -139,7 +140,8 @@ export class StreamReader<T> {
     const message = this.#arrived.shift()
     if (message !== undefined) return Promise.resolve(message)
     if (this.#end !== undefined) return Promise.reject(this.#end)
-    return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }))
+    const next = new Promise<T>((resolve, reject) => this.#waiting.push({ resolve, reject }))
+    return withDeadline('the stream delivers a message', next)
   }
 
   #finish(error: unknown): void {

@@ -8,6 +8,7 @@ import {
   type Session,
   type StreamLine,
 } from '../../src/protocols/console/messages.ts'
+import { withDeadline } from './deadline.ts'
 
 export class ConsoleApiClient {
   readonly headers: Record<string, string> = {}
@@ -37,7 +38,8 @@ export class ConsoleApiClient {
   call(route: string, body: unknown = {}, headers: Record<string, string> = {}): Promise<Response> {
     const isGet = route === routes.session || route === routes.snapshot
     const post = isGet ? {} : { method: 'POST', body: JSON.stringify(body) }
-    return fetch(this.#base + route, { ...post, headers: { ...this.headers, ...headers } })
+    const response = fetch(this.#base + route, { ...post, headers: { ...this.headers, ...headers } })
+    return withDeadline(`the console responds to ${route}`, response)
   }
 
   async status(...asked: Parameters<ConsoleApiClient['call']>): Promise<number> {
@@ -49,7 +51,10 @@ export class ConsoleApiClient {
   async *cluster(): AsyncGenerator<ClusterUpdate> {
     const input = Readable.from((await this.call(routes.cluster)).body ?? [])
     try {
-      for await (const text of createInterface({ input })) {
+      const lines = createInterface({ input })[Symbol.asyncIterator]()
+      for (;;) {
+        const { done, value: text } = await withDeadline('the console sends an update', lines.next())
+        if (done === true) return
         const line = JSON.parse(text) as StreamLine<ClusterUpdate>
         if (!('result' in line)) throw new Error(text)
         yield line.result

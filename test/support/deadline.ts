@@ -2,6 +2,8 @@
 
 /** Generous enough for a slow machine. Anything slower counts as hung. */
 export const defaultLimitMs = 180_000
+/** For a whole program run. Below the test runner's limit for a file, which prints no logs. */
+export const longLimitMs = 600_000
 
 export interface LogSource {
   /** Names the process, and gives its state and the end of its log. */

@@ -1,18 +1,15 @@
 /** A cluster of real etcd members of any supported release, on loopback. */
-import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { defined } from '../../src/base/assert.ts'
 import { type ClusterOptions, tlsFlags } from './cluster.ts'
 import { EtcdProcess, etcdMissing } from './etcd-process.ts'
 import { type EtcdRelease, releaseProgram } from './etcd-programs.ts'
 import { freePorts } from './free-port.ts'
 import { TcpProxy } from './peer/proxy.ts'
+import { commandOutput } from './run-command.ts'
 import { givenOrTemporaryDirectory } from './temporary-directory.ts'
-
-const run = promisify(execFile)
 
 /** Returns why this release cannot be used, or undefined if it can. */
 export function releaseMissing(release: EtcdRelease): string | undefined {
@@ -162,7 +159,7 @@ export class EtcdCluster implements AsyncDisposable {
   async restore(snapshot: string): Promise<void> {
     const etcdutl = releaseProgram(this.#options.release ?? '3.7', 'etcdutl')
     const args = ['snapshot', 'restore', snapshot, this.#initialClusterFlag()]
-    await Promise.all(this.members.map(({ identityFlags }) => run(etcdutl, [...args, ...identityFlags])))
+    await Promise.all(this.members.map(({ identityFlags }) => commandOutput(etcdutl, [...args, ...identityFlags])))
   }
 
   /**

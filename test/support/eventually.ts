@@ -41,3 +41,19 @@ export async function eventuallyWhileRunning<T>(
   await exited.ended()
   throw new Error(`a process exited before ${what}\n${exited.describe()}`)
 }
+
+/**
+ * Polls until `isDone`, by default once per event loop iteration, which suits a measurement. Unlike `eventually`, it
+ * fails at the first error, and an asynchronous `isDone` needs its own deadline.
+ */
+export async function pollUntil(
+  what: string,
+  isDone: () => boolean | Promise<boolean>,
+  { intervalMs = 0, limitMs = defaultLimitMs } = {},
+): Promise<void> {
+  const untilMs = performance.now() + limitMs
+  while (!(await isDone())) {
+    if (performance.now() > untilMs) throw new DeadlineError(what, { limitMs })
+    await (intervalMs === 0 ? new Promise((resolve) => setImmediate(resolve)) : pause(intervalMs))
+  }
+}

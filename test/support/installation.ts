@@ -8,6 +8,7 @@ import { delimiter, dirname, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
+import { longLimitMs } from './deadline.ts'
 import { KeelsonProcess } from './keelson-process.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 
@@ -58,7 +59,7 @@ export async function machineWithoutCompiler(t: TestContext): Promise<Machine> {
     npm_config_fund: 'false',
   }
   const run = async (cwd: string, program: string, ...args: string[]): Promise<string> => {
-    const { stdout } = await promisify(execFile)(program, args, { cwd, env, maxBuffer: 64 << 20 })
+    const { stdout } = await promisify(execFile)(program, args, { cwd, env, maxBuffer: 64 << 20, timeout: longLimitMs })
     assert.ok(!existsSync(sprung), `${program} ${args.join(' ')} called a compiler`)
     return stdout
   }

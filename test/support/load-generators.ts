@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { longLimitMs, withDeadline } from './deadline.ts'
 import { cacheDirectory, goBuild, hasGo, installOnce, isInstalled } from './install.ts'
 
 export interface Throughput {
@@ -61,9 +62,13 @@ export function buildGenerators(): void {
   }
 }
 
+/** Added to a generator's deadline for each object, so that the largest stores have time to fill. */
+const limitMsPerObject = 2
+
 /** A running generator. Its stderr goes to this process's stderr, and `signal` kills it. */
 export class Generator {
   readonly #child
+  readonly #limitMs: number
   readonly #lines: AsyncIterator<string>
   /** Resolves to undefined after a clean exit. */
   readonly #failure: Promise<Error | undefined>
@@ -74,6 +79,8 @@ export class Generator {
     const words = ['-n', String(niceness), join(binaries, program), ...args]
     const child = spawn('nice', words, { signal, stdio: ['pipe', 'pipe', 'inherit'] })
     this.#child = child
+    const { seconds = 0, objects = 0 } = flags
+    this.#limitMs = longLimitMs + 1000 * Number(seconds) + limitMsPerObject * Number(objects)
     this.#lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
     this.#failure = new Promise((resolve) => {
       child.on('error', resolve)
@@ -93,15 +100,26 @@ export class Generator {
   }
 
   async nextResult<Result>(): Promise<Result> {
-    const line = await this.#lines.next()
-    if (line.done === true) throw (await this.#failure) ?? new Error('a load generator exited without a result')
+    const line = await this.#waitUntil('prints a result', this.#lines.next())
+    if (line.done === true)
+      throw (await this.#waitUntil('exits', this.#failure)) ?? new Error('a load generator exited without a result')
     return JSON.parse(line.value)
   }
 
   /** Closes stdin and waits for the exit. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#child.stdin.end()
-    await this.#failure
+    await this.#waitUntil('exits', this.#failure)
+  }
+
+  /** Kills the generator at the deadline. */
+  async #waitUntil<T>(what: string, work: Promise<T>): Promise<T> {
+    try {
+      return await withDeadline(`${this.#child.spawnargs.join(' ')} ${what}`, work, { limitMs: this.#limitMs })
+    } catch (error) {
+      this.signal('SIGKILL')
+      throw error
+    }
   }
 }
 

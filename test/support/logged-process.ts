@@ -87,6 +87,12 @@ export class LoggedProcess implements AsyncDisposable {
     return this.waitFor('the expected line is logged', logged, limitMs)
   }
 
+  /** Waits for `count` lines in `stdout`, and removes them from it. */
+  async takeStdout(count: number): Promise<string[]> {
+    if (this.stdout.length < count) await this.waitForLine(() => this.stdout.length >= count)
+    return this.stdout.splice(0, count)
+  }
+
   /** Waits for `work`. Rejects at the deadline, or as soon as the process exits. */
   waitFor<T>(what: string, work: Promise<T>, limitMs?: number): Promise<T> {
     const outcome = Promise.race([work.then((result) => ({ result })), this.exited])

@@ -1,6 +1,7 @@
 /** A short session that exercises everything a member has metrics for, and helpers to read the metrics page. */
 import type { WatchResponse } from '../../src/generated/etcdserverpb/watch.ts'
 import { methods, StreamReader, type TestClient } from './client.ts'
+import { withDeadline } from './deadline.ts'
 
 /** Parses a metrics page into a map from sample name, including labels, to value. */
 export function parseMetricSamples(page: string): Map<string, number> {
@@ -13,9 +14,13 @@ export function parseMetricSamples(page: string): Map<string, number> {
   return found
 }
 
-export async function scrape(endpoint: string): Promise<string> {
-  const response = await fetch(`http://${endpoint}/metrics`)
-  return response.text()
+export function scrape(endpoint: string): Promise<string> {
+  return fetchText(`http://${endpoint}/metrics`)
+}
+
+function fetchText(url: string): Promise<string> {
+  const page = fetch(url).then((response) => response.text())
+  return withDeadline(`${url} responds`, page)
 }
 
 /** Puts, reads, transactions, deletes, leases, watches, compaction, hashes, a backup, a defragmentation, health checks. */
@@ -50,7 +55,7 @@ export async function smallSession(client: TestClient, endpoint: string): Promis
   await client.call(methods.hashKv, {})
   await client.call(methods.defragment, {})
   const backup = client.serverStream(methods.snapshot, {})
-  for await (const _piece of backup);
-  for (const path of ['health', 'readyz', 'livez']) await (await fetch(`http://${endpoint}/${path}`)).text()
+  await withDeadline('the backup arrives', backup.toArray())
+  for (const path of ['health', 'readyz', 'livez']) await fetchText(`http://${endpoint}/${path}`)
   watch.cancel()
 }

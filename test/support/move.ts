@@ -6,6 +6,7 @@ import type { Client } from '../../src/client/index.ts'
 import { ReplicaPhase, type ReplicaStatus } from '../../src/generated/keelson/replica.ts'
 import { snapshotFileChunks } from '../../src/operations/backup/snapshot-store.ts'
 import { hasClients } from '../../src/server/replica/follow/source-clients.ts'
+import { withDeadline } from './deadline.ts'
 import type { EtcdCluster } from './etcd-cluster.ts'
 import { eventually } from './eventually.ts'
 import { replicaCalls } from './replica.ts'
@@ -28,7 +29,7 @@ export async function feedNewEtcd(keelson: Client, target: EtcdCluster): Promise
   await replica.feed(target.urls)
   await using directory = await temporaryDirectory()
   const snapshot = join(directory.path, 'keelson.snap')
-  await writeFile(snapshot, snapshotFileChunks(keelson.maintenance.snapshot()))
+  await withDeadline('the snapshot arrives', writeFile(snapshot, snapshotFileChunks(keelson.maintenance.snapshot())))
   await target.restore(snapshot)
   await target.start()
   const { stopReason } = await replica.waitFor(

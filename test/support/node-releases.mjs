@@ -29,7 +29,7 @@ function nodePackage(platform) {
 
 function unpack(spec, directory) {
   mkdirSync(directory, { recursive: true })
-  const options = { cwd: directory, encoding: 'utf8' }
+  const options = { cwd: directory, encoding: 'utf8', timeout: 600_000 }
   const archive = execFileSync('npm', ['pack', '--loglevel=error', spec], options).trim()
   execFileSync('tar', ['-xzf', archive, '--strip-components=1'], options)
   rmSync(join(directory, archive))

@@ -3,9 +3,11 @@
  * because Node cannot.
  */
 
-import { spawn, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
+import { defaultLimitMs } from './deadline.ts'
+import { eventuallyWhileRunning } from './eventually.ts'
+import { LoggedProcess } from './logged-process.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 
 export interface SystemdNotification {
@@ -31,7 +33,8 @@ while True:
 `
 
 export const notifySocketMissing: string | false =
-  spawnSync('python3', ['--version']).status !== 0 && 'needs python3 to listen as systemd does'
+  spawnSync('python3', ['--version'], { timeout: defaultLimitMs }).status !== 0 &&
+  'needs python3 to listen as systemd does'
 
 export class NotifySocket implements AsyncDisposable {
   readonly path: string
@@ -47,13 +50,12 @@ export class NotifySocket implements AsyncDisposable {
   static async open(): Promise<NotifySocket> {
     const folder = await temporaryDirectory()
     const path = join(folder.path, 'notify')
-    const python = spawn('python3', ['-c', script, path], { stdio: ['ignore', 'pipe', 'inherit'] })
-    const lines = createInterface({ input: python.stdout })[Symbol.asyncIterator]()
+    const python = new LoggedProcess(['python3', '-c', script, path], { env: process.env })
     const next = async (): Promise<SystemdNotification> =>
-      JSON.parse((await lines.next()).value ?? 'null') as SystemdNotification
+      JSON.parse(await eventuallyWhileRunning([python], 'a notification arrives', () => python.stdout.shift()))
     await next()
     return new NotifySocket(path, next, async () => {
-      python.kill()
+      await python.kill()
       await folder[Symbol.asyncDispose]()
     })
   }

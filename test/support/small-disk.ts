@@ -1,8 +1,10 @@
 /** A file system that can be filled on demand: a tmpfs over a data directory, which is shrunk to the size in use. */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, statfsSync } from 'node:fs'
+import { defaultLimitMs } from './deadline.ts'
 
 const roomyBytes = 1 << 30
+const spawnOptions = { encoding: 'utf8', timeout: defaultLimitMs } as const
 
 export class SmallDisk implements Disposable {
   readonly #path: string
@@ -17,7 +19,7 @@ export class SmallDisk implements Disposable {
     const { status, stderr, error } = spawnSync(
       'mount',
       ['-t', 'tmpfs', '-o', `size=${roomyBytes},mode=700`, 'tmpfs', path],
-      { encoding: 'utf8' },
+      spawnOptions,
     )
     return status === 0 ? new SmallDisk(path) : `no file system can be mounted here: ${error?.message ?? stderr}`
   }
@@ -39,11 +41,11 @@ export class SmallDisk implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    spawnSync('umount', ['-l', this.#path])
+    spawnSync('umount', ['-l', this.#path], spawnOptions)
   }
 
   #resize(bytes: number): string {
-    const { status, stderr } = spawnSync('mount', ['-o', `remount,size=${bytes}`, this.#path], { encoding: 'utf8' })
+    const { status, stderr } = spawnSync('mount', ['-o', `remount,size=${bytes}`, this.#path], spawnOptions)
     return status === 0 ? '' : stderr
   }
 }

@@ -1,6 +1,7 @@
 /** Keeps several writers busy while a test changes the cluster. A failed write is recorded and never repeated. */
 import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
+import { withDeadline } from './deadline.ts'
 import { eventually } from './eventually.ts'
 
 export interface SteadyWritesOptions<T> {
@@ -47,7 +48,7 @@ export class SteadyWrites<T> implements AsyncDisposable {
 
   async stop(): Promise<void> {
     this.#isStopped = true
-    await this.#finished
+    await withDeadline('the last writes finish', this.#finished)
   }
 
   [Symbol.asyncDispose](): Promise<void> {

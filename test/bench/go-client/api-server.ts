@@ -1,11 +1,10 @@
 /** A real kube-apiserver on three members with mutual TLS. Its clients update Leases and ConfigMaps, 4 to 1. */
-import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
 import { join } from 'node:path'
-import { eventually } from '../../support/eventually.ts'
+import { eventuallyWhileRunning } from '../../support/eventually.ts'
 import { apiServerMissing, prepareApiServer } from '../../support/kubernetes/api-server-command.ts'
 import { KubeApi } from '../../support/kubernetes/kube-api.ts'
+import { LoggedProcess, shortLogLines } from '../../support/logged-process.ts'
 import { startCounting } from './member-cost.ts'
 import type { Figures, Run } from './run.ts'
 import { startTlsCluster, writeCertificates } from './tls-cluster.ts'
@@ -65,28 +64,22 @@ export async function apiServerWrites(run: Run): Promise<Figures> {
   const file = (name: string): string => join(directory, name)
   const store = { urls: cluster.endpoints, ca: file('ca.crt'), cert: file('quiet.crt'), key: file('quiet.key') }
   const { command, kubeconfig } = await prepareApiServer(directory, store)
-  const server = spawn(command[0], command.slice(1), { stdio: 'ignore' })
-  const exited = once(server, 'exit')
-  signal.addEventListener('abort', () => server.kill('SIGKILL'))
-  try {
-    using api = new KubeApi(kubeconfig, clientCount)
-    await eventually('the API server is ready', () => api.text('/readyz'))
-    await eventually('the default namespace exists', () => api.text('/api/v1/namespaces/default'))
-    const clients = Array.from({ length: clientCount }, (_, i) => [
-      ...new Array<Write>(leasesPerConfigMap).fill(objectWriter(api, kinds.lease, `client-${i}`)),
-      objectWriter(api, kinds.configMap, `client-${i}`),
-    ])
-    await load(clients, 12 * scale)
-    const endCounting = await startCounting(cluster)
-    const startMs = performance.now()
-    const latenciesMs = await load(clients, 10 * scale)
-    return {
-      'writes/s': (1000 * latenciesMs.length) / (performance.now() - startMs),
-      'p99, ms': latenciesMs[Math.floor(0.99 * latenciesMs.length)] ?? Number.NaN,
-      ...(await endCounting(latenciesMs.length)),
-    }
-  } finally {
-    server.kill('SIGKILL')
-    await exited
+  await using server = new LoggedProcess(command, { env: process.env, logLinesMax: shortLogLines })
+  signal.addEventListener('abort', () => server.signal('SIGKILL'))
+  using api = new KubeApi(kubeconfig, clientCount)
+  await eventuallyWhileRunning([server], 'the API server is ready', () => api.text('/readyz'))
+  await eventuallyWhileRunning([server], 'the default namespace exists', () => api.text('/api/v1/namespaces/default'))
+  const clients = Array.from({ length: clientCount }, (_, i) => [
+    ...new Array<Write>(leasesPerConfigMap).fill(objectWriter(api, kinds.lease, `client-${i}`)),
+    objectWriter(api, kinds.configMap, `client-${i}`),
+  ])
+  await load(clients, 12 * scale)
+  const endCounting = await startCounting(cluster)
+  const startMs = performance.now()
+  const latenciesMs = await load(clients, 10 * scale)
+  return {
+    'writes/s': (1000 * latenciesMs.length) / (performance.now() - startMs),
+    'p99, ms': latenciesMs[Math.floor(0.99 * latenciesMs.length)] ?? Number.NaN,
+    ...(await endCounting(latenciesMs.length)),
   }
 }

@@ -1,11 +1,12 @@
 /** The workloads beyond etcd's advised size, which run only on Keelson. */
 import { setTimeout as pause } from 'node:timers/promises'
+import type { ClusterMember } from '../../support/cluster.ts'
 import { requireDiskSpace } from '../../support/disk-space.ts'
 import { large } from '../../support/load-generators.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { formatDecimal } from '../figures.ts'
 import { anonymousBytes } from '../subjects.ts'
-import { endpointOf, OperatedCluster, type OperatedMember } from './operated-cluster.ts'
+import { OperatedCluster } from './operated-cluster.ts'
 import { type Figures, type Run, scaled, startCluster } from './run.ts'
 import { Steps, withPeak } from './steps.ts'
 import { compactAll } from './whole-store.ts'
@@ -70,9 +71,9 @@ export async function sixGigabytes(run: Run): Promise<Figures> {
   await steps.underLoad('snapshot', load, async () => large('snapshot', await steps.leaderFlags(), run.signal))
   await steps.underLoad('replacement', load, () => cluster.replace(follower))
   // The load does not use the new member either.
-  const newest = cluster.members.at(-1) as OperatedMember
+  const newest = cluster.members.at(-1) as ClusterMember
   await steps.underLoad('follower stopped', load, async () => {
-    await cluster.stop(newest)
+    await newest.stop()
     await pause(stoppedMs * run.scale, undefined, { signal: run.signal })
   })
   await steps.underLoad('follower returns', load, () => cluster.start(newest))
@@ -93,7 +94,7 @@ export async function twentyGigabytesOnThree(run: Run): Promise<Figures> {
     const leader = await cluster.leader()
     await steps.underLoad('rolling restart', load, async () => {
       for (const member of [...cluster.members.filter((other) => other !== leader), leader]) {
-        await cluster.stop(member)
+        await member.stop()
         await cluster.start(member)
       }
     })
@@ -104,8 +105,8 @@ export async function twentyGigabytesOnThree(run: Run): Promise<Figures> {
   return steps.figures
 }
 
-async function snapshotsReceivedBy(member: OperatedMember): Promise<number> {
-  const samples = [...parseMetricSamples(await scrape(endpointOf(member)))]
+async function snapshotsReceivedBy(member: ClusterMember): Promise<number> {
+  const samples = [...parseMetricSamples(await scrape(member.endpoint))]
   const received = samples.filter(([name]) => name.startsWith('etcd_network_snapshot_receive_success'))
   return received.reduce((sum, [, count]) => sum + count, 0)
 }

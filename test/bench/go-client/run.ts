@@ -1,12 +1,9 @@
 /** One run of a workload on one server: its data directory, its processes and their removal. */
-import { execFile } from 'node:child_process'
 import { readdir, readFile } from 'node:fs/promises'
-import { promisify } from 'node:util'
-import { etcdProgram } from '../../support/etcd-programs.ts'
 import { eventually } from '../../support/eventually.ts'
-import { builtProgram } from '../../support/keelson-process.ts'
+import { commandOutput } from '../../support/run-command.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
-import { type KeelsonOptions, prepareEtcd, prepareKeelson, type Subject } from '../subjects.ts'
+import { type Build, createCluster, type Subject, startSubject } from '../subjects.ts'
 
 export const MiB = 1024 * 1024
 
@@ -15,8 +12,7 @@ export type Figures = Readonly<Record<string, number>>
 
 export interface Server {
   readonly name: string
-  /** Undefined for etcd. */
-  readonly build: Pick<KeelsonOptions, 'program'> | undefined
+  readonly build: Build
 }
 
 export interface Run {
@@ -34,7 +30,7 @@ export async function runIsolated<Result>(
   { server, scale, signal: interrupted }: Omit<Run, 'directory'>,
 ): Promise<Result> {
   // Flush the previous run's deletions, so that they do not slow this run's writes.
-  await promisify(execFile)('sync')
+  await commandOutput('sync', [])
   await using data = await temporaryDirectory()
   interrupted.throwIfAborted()
   const over = new AbortController()
@@ -55,12 +51,10 @@ export async function prepareCluster(
   members: number,
   args: readonly string[] = [],
 ): Promise<() => Promise<Subject>> {
-  const start = await (build === undefined
-    ? prepareEtcd(members, directory, args)
-    : prepareKeelson(members, directory, { ...build, args }))
+  const cluster = await createCluster(build, members, directory, args)
   return () => {
     signal.throwIfAborted()
-    return start()
+    return startSubject(cluster)
   }
 }
 
@@ -68,16 +62,12 @@ export async function startCluster(run: Run, members: number, args: readonly str
   return (await prepareCluster(run, members, args))()
 }
 
-export function serverCommand(build: Server['build']): readonly [string, ...string[]] {
-  return build === undefined ? [etcdProgram()] : [process.execPath, build.program ?? builtProgram]
-}
-
 /** A count multiplied by the run's scale, and at least 1. */
 export function scaled({ scale }: Pick<Run, 'scale'>, count: number): number {
   return Math.max(1, Math.round(count * scale))
 }
 
-/** Finds the members by their data directory, because a member that is still starting has no handle yet. */
+/** Finds the members by their data directory, because an interrupted measurement does not dispose of its clusters. */
 async function killMembers(directory: string): Promise<void> {
   await eventually(`the members in ${directory} exit`, async () => {
     const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name))

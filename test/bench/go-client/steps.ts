@@ -1,9 +1,10 @@
 /** Runs the steps of a workload on three members, and records the latency, memory and elections during each. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { methods } from '../../support/client.ts'
+import type { ClusterMember } from '../../support/cluster.ts'
 import { type Flags, large, type SteadyLoad, startSteadyLoad } from '../../support/load-generators.ts'
 import { residentBytes } from '../subjects.ts'
-import { endpointOf, type OperatedCluster, type OperatedMember } from './operated-cluster.ts'
+import type { OperatedCluster } from './operated-cluster.ts'
 import { type Figures, MiB, type Run, scaled } from './run.ts'
 import { secondsOf } from './whole-store.ts'
 import { objectBytes } from './workloads.ts'
@@ -31,7 +32,7 @@ export class Steps {
   }
 
   async leaderFlags(): Promise<Flags> {
-    return { endpoints: endpointOf(await this.#cluster.leader()), objects: this.#objects, size: objectBytes }
+    return { endpoints: (await this.#cluster.leader()).endpoint, objects: this.#objects, size: objectBytes }
   }
 
   async fill(name: string, flags: Flags = {}): Promise<void> {
@@ -40,8 +41,8 @@ export class Steps {
   }
 
   /** The load avoids a member that will be removed, so that a failed request always indicates a loss of availability. */
-  async startLoad({ avoiding }: { readonly avoiding?: OperatedMember }): Promise<SteadyLoad> {
-    const endpoints = this.#cluster.members.filter((member) => member !== avoiding).map(endpointOf)
+  async startLoad({ avoiding }: { readonly avoiding?: ClusterMember }): Promise<SteadyLoad> {
+    const endpoints = this.#cluster.members.filter((member) => member !== avoiding).map(({ endpoint }) => endpoint)
     const rate = scaled(this.#run, updatesPerSecond)
     const flags = { ...(await this.leaderFlags()), endpoints: endpoints.join(','), rate }
     return await startSteadyLoad('steady-update', flags, this.#run.signal)

@@ -1,29 +1,28 @@
 /** Times the operations that read or delete all of a store of 1 GB, on one idle member of Keelson or etcd. */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { defined } from '../../../src/base/assert.ts'
 import { methods, TestClient } from '../../support/client.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventuallyWhileRunning } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
 import { large } from '../../support/load-generators.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
-import { quotaFlag, serverEnvironment } from '../subjects.ts'
+import { type Cluster, createCluster, startSubject } from '../subjects.ts'
 import { addMember, stepTimeoutMs } from './operated-cluster.ts'
-import { type Figures, type Run, scaled, serverCommand, startCluster } from './run.ts'
+import { type Figures, type Run, scaled } from './run.ts'
 
 const patient = { deadlineMs: stepTimeoutMs }
 const scrapeIntervalMs = 120
 
 export async function wholeStore(run: Run): Promise<Figures> {
-  const { endpoint } = await startCluster(run, 1)
+  await using cluster = await createCluster(run.server.build, 1, run.directory)
+  run.signal.throwIfAborted()
+  const { endpoint } = await startSubject(cluster)
   const flags = { endpoints: endpoint, objects: scaled(run, 150_000), size: 7000 }
   await large('fill', flags, run.signal)
   using client = new TestClient(endpoint)
   const backup = await secondsOf(() => large('snapshot', flags, run.signal))
   const hash = await secondsOf(() => client.call(methods.hashKv, {}, patient))
-  const addition = await secondsOf(() => addLearner(run, client))
+  const addition = await secondsOf(() => addLearner(cluster, client))
   await client.call(methods.deleteRange, { key: '\0', rangeEnd: '\0' }, patient)
   const compaction = await secondsOf(() => compactAll(client))
   return { 'backup, s': backup, 'hash, s': hash, 'adding a member, s': addition, 'compaction, s': compaction }
@@ -42,29 +41,20 @@ async function revisionOf(client: TestClient): Promise<number> {
  * Returns once a new learner has reached the current revision, and kills it so that it does not disturb later steps. The
  * revision comes from the metrics, because etcd's learner may not serve clients until the cluster has another write.
  */
-async function addLearner({ server: { build }, directory }: Run, client: TestClient): Promise<void> {
+async function addLearner(cluster: Cluster, client: TestClient): Promise<void> {
   const revision = await revisionOf(client)
-  const [metrics, clients] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string]
-  const [command, ...args] = [
-    ...serverCommand(build),
-    ...(await addMember(client, 'learner', { isLearner: true })),
-    ...[quotaFlag, `--data-dir=${join(directory, 'learner')}`, `--listen-metrics-urls=http://${metrics}`],
-    ...[`--listen-client-urls=http://${clients}`, `--advertise-client-urls=http://${clients}`],
-  ]
-  const learner = spawn(command, args, { env: { ...process.env, ...serverEnvironment }, stdio: 'ignore' })
-  const exited = once(learner, 'exit')
-  try {
-    await eventually('the learner catches up', async () => {
-      // A scrape takes CPU time from the learner.
-      await pause(scrapeIntervalMs)
-      return (
-        parseMetricSamples(await scrape(metrics)).get('etcd_debugging_mvcc_current_revision') === revision || undefined
-      )
-    })
-  } finally {
-    learner.kill('SIGKILL')
-    await exited
-  }
+  const [metricsPort] = await freePorts(1)
+  const metrics = `127.0.0.1:${metricsPort}`
+  const member = await cluster.newMember()
+  await addMember(client, member, { isLearner: true })
+  await using learner = member.spawn([`--listen-metrics-urls=http://${metrics}`])
+  await eventuallyWhileRunning([learner], 'the learner catches up', async () => {
+    // A scrape takes CPU time from the learner.
+    await pause(scrapeIntervalMs)
+    return (
+      parseMetricSamples(await scrape(metrics)).get('etcd_debugging_mvcc_current_revision') === revision || undefined
+    )
+  })
 }
 
 export async function secondsOf(work: () => Promise<unknown>): Promise<number> {

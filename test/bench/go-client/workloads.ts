@@ -3,6 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { defined } from '../../../src/base/assert.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { type Flags, kubeload, large, startSteadyLoad } from '../../support/load-generators.ts'
+import { scrape } from '../../support/metrics-session.ts'
 import { anonymousBytes, residentBytes, type Subject } from '../subjects.ts'
 import { startCounting } from './member-cost.ts'
 import { type Figures, MiB, prepareCluster, type Run, scaled, startCluster } from './run.ts'
@@ -116,7 +117,7 @@ async function steadyPuts(run: Run, flags: Flags) {
 /** Includes garbage that V8 has not collected yet. NaN for etcd. */
 async function heapBytes({ server }: Run, endpoint: string): Promise<number> {
   if (server.build === undefined) return Number.NaN
-  const metrics = await (await fetch(`http://${endpoint}/metrics`)).text()
+  const metrics = await scrape(endpoint)
   const value = /^nodejs_heap_size_used_bytes (\S+)$/m.exec(metrics)?.[1]
   if (value === undefined) throw new Error(`the metrics of ${endpoint} have no nodejs_heap_size_used_bytes`)
   return Number(value)

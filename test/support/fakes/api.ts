@@ -23,6 +23,7 @@ import {
   type UnaryCall,
 } from '../../../src/protocols/api/service.ts'
 import { Resources } from '../../../src/resources/resources.ts'
+import { withDeadline } from '../deadline.ts'
 
 export type FakeMemberPort = MemberPort & {
   /** The proposed commands, in order. */
@@ -240,10 +241,14 @@ export class FakeCall extends FakeContext implements UnaryCall<unknown> {
   response: unknown
   failure: { readonly code: number; readonly message: string } | undefined
   #onAnswer: (() => void) | undefined
-  /** Resolves when the call completes. */
-  readonly answered = new Promise<void>((resolve) => {
+  readonly #answered = new Promise<void>((resolve) => {
     this.#onAnswer = resolve
   })
+
+  /** Resolves when the call completes. */
+  get answered(): Promise<void> {
+    return withDeadline('the call completes', this.#answered)
+  }
 
   onCancel(): void {}
 
@@ -306,7 +311,7 @@ export class FakeStream<Request, Response> extends FakeContext implements BidiSt
 
   /** Resolves when the stream closes. */
   get over(): Promise<void> {
-    return new Promise((resolve) => this.onEnd(resolve))
+    return withDeadline('the stream closes', new Promise<void>((resolve) => this.onEnd(resolve)))
   }
 
   listen(listener: RequestListener<Request>): void {

@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { eventually } from '../eventually.ts'
+import { commandOutput } from '../run-command.ts'
 
 const run = promisify(execFile)
 const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -92,7 +93,7 @@ export class ControlPlane implements AsyncDisposable {
 
   /** Injects a fault by running `fault.sh` with these arguments. */
   async fault(...words: readonly string[]): Promise<void> {
-    await run('bash', ['-c', `. ${this.#work}/env.sh && exec ${script('fault')} "$@"`, 'fault', ...words])
+    await commandOutput('bash', ['-c', `. ${this.#work}/env.sh && exec ${script('fault')} "$@"`, 'fault', ...words])
   }
 
   /** Until `resumeApi`, the API server accepts connections but never responds. */
@@ -114,7 +115,7 @@ export class ControlPlane implements AsyncDisposable {
   async slow({ ip }: Pod, rate: string): Promise<void> {
     const port = `pod${ip.split('.').slice(2).join('.')}`
     const shaper = `dev ${port} root tbf rate ${rate} burst 32kb latency 400ms`
-    await run('bash', ['-c', `. ${this.#work}/env.sh && ip netns exec $MK8S_NETWORK tc qdisc add ${shaper}`])
+    await commandOutput('bash', ['-c', `. ${this.#work}/env.sh && ip netns exec $MK8S_NETWORK tc qdisc add ${shaper}`])
   }
 
   async json(...words: readonly string[]): Promise<Record<string, unknown>> {

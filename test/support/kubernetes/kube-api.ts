@@ -6,6 +6,7 @@ import { Agent, type RequestOptions, request } from 'node:https'
 import type { Readable } from 'node:stream'
 import { json, text } from 'node:stream/consumers'
 import { KubeConfig } from '@kubernetes/client-node'
+import { withDeadline } from '../deadline.ts'
 
 export interface KubeObject {
   readonly kind: string
@@ -51,13 +52,13 @@ export class KubeApi implements Disposable {
 
   async call(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path: string, body?: object): Promise<KubeResponse> {
     const { status, stream } = await this.#send({ method, path }, body)
-    return { status, body: (await json(stream)) as KubeObject }
+    return { status, body: (await withDeadline(`the body of ${path} arrives`, json(stream))) as KubeObject }
   }
 
   /** Reads a page that is not JSON, such as `/metrics`. Rejects unless the status is 200. */
   async text(path: string): Promise<string> {
     const { status, stream } = await this.#send({ path })
-    const page = await text(stream)
+    const page = await withDeadline(`the body of ${path} arrives`, text(stream))
     if (status !== 200) throw new Error(`${path} returned ${status}: ${page}`)
     return page
   }
@@ -80,7 +81,7 @@ export class KubeApi implements Disposable {
 
   #send(options: RequestOptions, body?: object): Promise<{ status: number; stream: Readable }> {
     const { hostname, port } = this.#server
-    return new Promise((resolve, reject) => {
+    const response = new Promise<{ status: number; stream: Readable }>((resolve, reject) => {
       const call = request({ hostname, port, agent: this.#agent, ...options }, (answer) =>
         resolve({ status: answer.statusCode ?? 0, stream: answer }),
       )
@@ -88,5 +89,6 @@ export class KubeApi implements Disposable {
       if (body !== undefined) call.setHeader('Content-Type', 'application/json')
       call.end(body === undefined ? undefined : JSON.stringify(body))
     })
+    return withDeadline(`the API server responds to ${options.path}`, response)
   }
 }

@@ -7,6 +7,7 @@ import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { defaultLimitMs } from '../deadline.ts'
 
 export class PreloadLibrary implements Disposable {
   /** Environment variables for the child process. `KEELSON_TEST_ORDER` points to the `order` file. */
@@ -32,6 +33,7 @@ export class PreloadLibrary implements Disposable {
     const path = fileURLToPath(new URL(source, import.meta.url))
     const { status, stderr, error } = spawnSync('cc', ['-shared', '-fPIC', '-O1', '-o', library, path, '-ldl'], {
       encoding: 'utf8',
+      timeout: defaultLimitMs,
     })
     if (status === 0) return new PreloadLibrary(folder, library)
     rmSync(folder, { recursive: true })

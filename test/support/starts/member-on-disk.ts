@@ -6,6 +6,7 @@ import { PutRequest, RangeRequest } from '../../../src/generated/etcdserverpb/kv
 import type { Files } from '../../../src/platform/io/files.ts'
 import type { Call } from '../../../src/protocols/api/member-port.ts'
 import type { Host } from '../../../src/server/member/host.ts'
+import { withDeadline } from '../deadline.ts'
 import { type HostInTest, openHost } from '../host.ts'
 
 export const dataDir = '/data'
@@ -39,19 +40,20 @@ export function openMemberOnDisk(files: Files, { config, ...options }: Start = {
 export async function withRunningMember<T>(files: Files, start: Start, work: (host: Host) => Promise<T>): Promise<T> {
   const host = await openMemberOnDisk(files, start)
   try {
-    await host.start()
-    await host.published
+    await withDeadline('the member starts', host.start())
+    await withDeadline('the member serves', host.published)
     return await work(host)
   } finally {
-    await host.stop()
+    await withDeadline('the member stops', host.stop())
   }
 }
 
 export function put(host: Host, key: string, value: string): Promise<void> {
   const request = { case: 'put' as const, value: PutRequest.create({ key, value: Buffer.from(value) }) }
-  return new Promise((resolve, reject) => {
+  const applied = new Promise<void>((resolve, reject) => {
     host.propose(request, nobody, (error) => (error === undefined ? resolve() : reject(error)))
   })
+  return withDeadline(`the put of ${key} is applied`, applied)
 }
 
 /** Returns all keys as `key=value@revision`. */

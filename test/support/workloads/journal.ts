@@ -1,5 +1,5 @@
 /** Records acknowledged writes by revision, and lets tests wait for more of them. */
-import { setTimeout as pause } from 'node:timers/promises'
+import { withDeadline } from '../deadline.ts'
 import { HistoryViolation } from './load.ts'
 
 export class Journal {
@@ -34,19 +34,10 @@ export class Journal {
    * Waits until `count` more writes are acknowledged, which shows that the cluster makes progress.
    * @throws Error on timeout
    */
-  async waitForWrites(count: number, limitMs = 180_000): Promise<void> {
-    const limit = new AbortController()
+  async waitForWrites(count: number, limitMs?: number): Promise<void> {
     const enough = new Promise<void>((resolve) => {
       this.#waiting.add({ count: this.writes.size + count, resolve })
     })
-    const late = pause(limitMs, 'late', { signal: limit.signal })
-    try {
-      if ((await Promise.race([enough, late])) === 'late') {
-        throw new Error(`the cluster acknowledged no ${count} writes within ${limitMs} ms`)
-      }
-    } finally {
-      limit.abort()
-      late.catch(() => undefined) // aborted
-    }
+    await withDeadline(`the cluster acknowledges ${count} writes`, enough, { limitMs })
   }
 }

@@ -6,6 +6,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Connect, connectPlain, type TestClient } from '../client.ts'
+import { withDeadline } from '../deadline.ts'
 import type { SeededEntropy } from '../simulated/entropy.ts'
 
 /** A client moves on after one in this many calls, so that clients do not all gather on one member. */
@@ -74,7 +75,7 @@ export class Load {
   /** @throws any violation that a workload detected while running */
   async stop(): Promise<void> {
     this.#stopped = true
-    await this.#running
+    if (this.#running !== undefined) await withDeadline('the last requests finish', this.#running)
   }
 
   async #run(client: number): Promise<void> {
