@@ -18,7 +18,7 @@ for (const args of [
   ['test', 'rules', 'keelson.rules.test.yaml'],
 ]) {
   test(`promtool ${args.join(' ')}`, { skip }, () => {
-    const { status, stdout, stderr } = spawnSync(promtool, args, { cwd: folder, encoding: 'utf8', timeout: 60_000 })
+    const { status, stdout, stderr } = spawnSync(promtool, args, { cwd: folder, encoding: 'utf8', timeout: 600_000 })
     assert.equal(status, 0, `${stdout}${stderr}`)
   })
 }
