@@ -3,6 +3,7 @@
  * order, and their timeout starts when they are sent. Sending more at once would not finish them sooner, and they would
  * all time out together.
  */
+import { assertCount } from '../base/bookkeeping.ts'
 
 /** Enough to keep any server busy. */
 const maxInFlight = 256
@@ -78,5 +79,6 @@ export class CallLimiter {
       }
     }
     this.#inFlight--
+    assertCount('calls in flight', this.#inFlight)
   }
 }

@@ -7,6 +7,9 @@
  * heavy clients there are. A client stays in the rotation until it has paid for its last item, so it cannot gain
  * priority by queuing one large item at a time.
  */
+
+import { assert } from '../base/assert.ts'
+import { assertCount } from '../base/bookkeeping.ts'
 import { Fifo } from '../base/fifo.ts'
 import type { Client } from './clients.ts'
 
@@ -102,6 +105,7 @@ export class FairQueue<T> {
       for (const { connection } of emptied) connections.delete(connection)
     }
     this.#length -= removed.length
+    assertCount('items of a fair queue', this.#length)
     return removed
   }
 
@@ -109,7 +113,8 @@ export class FairQueue<T> {
   #nextLane(): Lane<T> | undefined {
     while (this.#length > 0) {
       const lanes = this.#new.length > 0 ? this.#new : this.#old
-      const lane = lanes.first as Lane<T>
+      const lane = lanes.first
+      assert(lane !== undefined, 'every counted item is in a lane', this.#length)
       if (lane.credit > 0 && lane.turns.length > 0) return lane
       lanes.shift()
       if (lane.credit > 0 && lanes === this.#old) {

@@ -9,6 +9,8 @@
  *
  * A holder must not wait for a second reservation from the same pool, because that could deadlock.
  */
+
+import { assertCount, assertQueue } from '../base/bookkeeping.ts'
 import type { Client } from './clients.ts'
 import { FairQueue } from './fair-queue.ts'
 
@@ -69,6 +71,11 @@ export class MemoryPool {
     return this.#usedBytes
   }
 
+  /** The number of clients that have a reservation, granted or not. */
+  get clientCount(): number {
+    return this.#holdings.size
+  }
+
   /** The number of requests that are waiting for memory. */
   get waiting(): number {
     return this.#waiting
@@ -97,6 +104,7 @@ export class MemoryPool {
       waiter.onGranted = undefined
       this.#waiting--
       this.#dropWithdrawn()
+      assertQueue('waiters for memory', this.#waiters.length, this.#waiting)
     })
     const waiter: Waiter = { client, bytes, reservation, onGranted }
     this.#waiters.push(client, waiter)
@@ -113,6 +121,7 @@ export class MemoryPool {
     const resize = (bytes: number): void => {
       if (!isOpen) return
       const change = bytes - heldBytes
+      assertCount('bytes of a reservation', bytes)
       heldBytes = bytes
       holding.bytes += change
       this.#usedBytes += change
@@ -123,6 +132,8 @@ export class MemoryPool {
       resize(0)
       isOpen = false
       if (--holding.reservations === 0) this.#holdings.delete(id)
+      assertQueue('reservations of a client', holding.reservations, holding.bytes)
+      assertQueue('reservations of a pool', this.#holdings.size, this.#usedBytes)
       onRelease?.()
       this.#scheduleWake()
     }
@@ -165,6 +176,7 @@ export class MemoryPool {
       this.#waiters.charge(Math.max(bytes, 1))
       waiter.onGranted = undefined
       this.#waiting--
+      assertQueue('waiters for memory', this.#waiters.length, this.#waiting)
       reservation.resize(bytes)
       onGranted()
     }

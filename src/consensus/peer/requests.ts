@@ -1,6 +1,7 @@
 /** Handles the plain HTTP requests on the peer port: JSON endpoints, calls and snapshots. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { BrokenInvariant } from '../../base/assert.ts'
+import { assertCount, assertQueue } from '../../base/bookkeeping.ts'
 import { hexId } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { RequestError } from '../../base/errors.ts'
@@ -104,7 +105,10 @@ export class PeerRequests {
       const stats = from === 0n ? statsTable.unidentified : statsTable.of(from)
       this.#callsInFlight++
       // Rejects only on a bug, which should surface as an unhandled rejection.
-      void this.#handleCall(request, response, { call, from, stats }).finally(() => this.#callsInFlight--)
+      void this.#handleCall(request, response, { call, from, stats }).finally(() => {
+        this.#callsInFlight--
+        assertQueue('peer calls', this.#callsInFlight, this.#callsBytes)
+      })
     }
   }
 
@@ -197,6 +201,7 @@ export class PeerRequests {
       },
     })
     stats.snapshotReceivesInFlight--
+    assertCount('snapshot receives', stats.snapshotReceivesInFlight)
     if (failure === undefined) stats.snapshotReceiveSuccesses++
     else {
       stats.snapshotReceiveFailures++

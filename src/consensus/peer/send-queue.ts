@@ -2,6 +2,7 @@
  * A FIFO queue of frames for one stream, bounded by count and by bytes. The caller drops frames that do not fit, and
  * Raft retransmits lost messages.
  */
+import { assertQueue } from '../../base/bookkeeping.ts'
 
 /**
  * A frame that is encoded only when it is about to be sent. Encoding is slow, and the frame may be dropped before then.
@@ -57,6 +58,7 @@ export class SendQueue {
       count++
     }
     this.#bytes -= bytes
+    assertQueue('peer frames', this.#frames.length - count, this.#bytes)
     return this.#removeFirst(count)
   }
 
@@ -68,6 +70,7 @@ export class SendQueue {
       count++
     }
     for (const frame of this.#removeFirst(count)) this.#bytes -= frame.length
+    assertQueue('peer frames', this.#frames.length, this.#bytes)
     return count
   }
 

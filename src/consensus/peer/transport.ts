@@ -9,6 +9,7 @@
  * Known losses are reported, so that the leader probes the follower instead of waiting.
  */
 import type { IncomingMessage } from 'node:http'
+import { assertCount } from '../../base/bookkeeping.ts'
 import { hexId } from '../../base/bytes.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
 import { resolver } from '../../platform/io/dns/lookup.ts'
@@ -250,6 +251,7 @@ export class PeerTransport<M> {
     } finally {
       this.#snapshotSends.delete(to)
       stats.snapshotSendsInFlight--
+      assertCount('snapshot sends', stats.snapshotSendsInFlight)
       handlers.onSnapshotSent?.(to, (clock.monotonicMs() - startMs) / 1000, ok)
     }
   }

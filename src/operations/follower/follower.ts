@@ -13,6 +13,8 @@
  *
  * The follower has a connection of its own, so that a backlog does not delay other requests to the same cluster.
  */
+
+import { assertQueue } from '../../base/bookkeeping.ts'
 import { AbortScope, abortable } from '../../client/background.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
@@ -190,6 +192,7 @@ export class Follower {
       bytes += next.bytes
     }
     this.#queueBytes -= bytes
+    assertQueue('received revisions', this.#queue.length - count, this.#queueBytes)
     return this.#queue.splice(0, count).flatMap((revision) => revision.events)
   }
 

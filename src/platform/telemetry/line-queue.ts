@@ -1,4 +1,6 @@
 /** Collects lines and writes them to an output in batches, one write at a time. A failed write is retried. */
+
+import { assertQueue } from '../../base/bookkeeping.ts'
 import { type Clock, sleep, type Timer } from '../io/clock.ts'
 import type { LineOutput } from './line-output.ts'
 
@@ -121,6 +123,7 @@ export class LineQueue {
     if (buffer.length <= reusedBytesMax) this.#spare = buffer
     this.#encodedBytes -= length
     this.writtenLines += lines
+    assertQueue('unwritten lines', this.#pushedLines - this.writtenLines, this.bytes)
     if (this.isFailing) this.#listener.onRecovered()
     this.isFailing = false
     if (this.bytes === 0) this.#listener.onEmpty()

@@ -6,6 +6,7 @@
  */
 import { closeSync, constants, openSync, statSync, writeSync } from 'node:fs'
 import { isatty } from 'node:tty'
+import { assertCount } from '../../base/bookkeeping.ts'
 import { errorCode } from '../io/files.ts'
 
 export interface LogSink {
@@ -73,6 +74,7 @@ export class DescriptorSink implements LogSink {
     for (let first = this.#pending[0]; first !== undefined; first = this.#pending[0]) {
       const written = this.#tryWrite(first)
       this.#pendingBytes -= written
+      assertCount('unwritten log bytes', this.#pendingBytes)
       if (written < first.length) {
         this.#pending[0] = first.subarray(written)
         break

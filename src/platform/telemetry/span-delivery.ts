@@ -4,6 +4,7 @@
  */
 
 import { backOffMs } from '../../base/back-off.ts'
+import { assertCount } from '../../base/bookkeeping.ts'
 import { realClock, sleep } from '../io/clock.ts'
 import type { CollectorClient, ExportResult } from './export-result.ts'
 
@@ -85,6 +86,7 @@ export class SpanDelivery {
     for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
       await this.#deliver(next)
       this.#bytes -= next.request.length
+      assertCount('undelivered span bytes', this.#bytes)
     }
   }
 

@@ -8,6 +8,7 @@
  */
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
+import { assertQueue } from '../../base/bookkeeping.ts'
 import { maxHttpHeaderBytes } from '../../platform/io/http-server-options.ts'
 import { setUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
 import { normalizeHead, parseRequestLine, type RequestLine } from './http1-normalize.ts'
@@ -252,6 +253,7 @@ export class Http1Connection extends Duplex {
     if (bytes === chunk.length) this.#unread.shift()
     else this.#unread[0] = chunk.subarray(bytes)
     this.#unreadBytes -= bytes
+    assertQueue('unread chunks', this.#unread.length, this.#unreadBytes)
     return chunk.subarray(0, bytes)
   }
 

@@ -10,6 +10,7 @@
  *  4. A write that has waited is dropped if its client has gone, because it could overwrite that client's later writes.
  */
 
+import { assertCount } from '../../base/bookkeeping.ts'
 import { RequestError } from '../../base/errors.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
@@ -65,6 +66,7 @@ export class WriteRouter {
       }
     } finally {
       this.#inFlight--
+      assertCount('routed writes', this.#inFlight)
     }
   }
 

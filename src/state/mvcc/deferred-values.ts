@@ -8,6 +8,7 @@
  * compaction's deletes wait for the client.
  */
 import { defined } from '../../base/assert.ts'
+import { assertCount } from '../../base/bookkeeping.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import { encodeRange } from './encode-range.ts'
 import type { FoundKey } from './found-key.ts'
@@ -77,6 +78,7 @@ export class DeferredValues implements DeferredKeyValues {
     const batch = await defined(this.#batches.shift(), 'some values have not been returned yet')
     this.#lent = batch.buffer
     for (const bytes of batch.sizes) this.#remainingBytes -= bytes + resultKeyHeapBytes
+    assertCount('remaining bytes of a range', this.#remainingBytes)
     return batch
   }
 

@@ -1,3 +1,5 @@
+import { assertCount } from '../../base/bookkeeping.ts'
+
 /**
  * Tracks the revisions that multi-step reads are using. Compaction does not delete rows until no read is pinned below
  * its revision. The compaction marker itself takes effect immediately, so no new read can start below it.
@@ -7,6 +9,11 @@ export class RevisionPins {
   readonly #listeners = new Set<{ readonly revision: number; readonly onBlocking: () => void }>()
   #waiting: { readonly below: number; readonly resume: () => void }[] = []
   #isClosed = false
+
+  /** The number of revisions that are pinned. */
+  get size(): number {
+    return this.#pins.size
+  }
 
   /**
    * Returns a function that releases the pin. It must be called only once.
@@ -49,6 +56,7 @@ export class RevisionPins {
 
   #unpin(revision: number): void {
     const count = (this.#pins.get(revision) ?? 0) - 1
+    assertCount('pins of a revision', count)
     if (count > 0) this.#pins.set(revision, count)
     else this.#pins.delete(revision)
     if (this.#waiting.length === 0) return

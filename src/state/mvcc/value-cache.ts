@@ -14,6 +14,8 @@
  * segments are freed and their remaining values are moved. Otherwise a small store with many updates would fill the
  * cache with holes.
  */
+
+import { assertCount } from '../../base/bookkeeping.ts'
 import { emptyValue } from './key-value.ts'
 import { LazyPages, pageOffset, pageSlots } from './slot-page.ts'
 
@@ -155,6 +157,7 @@ export class ValueCache {
     const bytes = recordBytes((segment.words[this.#offsetOf(slot) / 4 + 1] as number) >>> 1)
     segment.liveBytes -= bytes
     this.#liveBytes -= bytes
+    assertCount('live bytes of a cache segment', segment.liveBytes)
     this.#pages.get(slot).segmentIds[pageOffset(slot)] = 0
   }
 

@@ -18,6 +18,7 @@
  */
 
 import { assert, defined } from '../../base/assert.ts'
+import { assertCount, assertQueue } from '../../base/bookkeeping.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import { type Change, changesPerYield, totalChangeBytes } from './change.ts'
 import type { Store } from './store.ts'
@@ -210,6 +211,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
 
   countBlocked(change: number): void {
     this.#blocked += change
+    assertCount('blocked watchers', this.#blocked)
   }
 
   get hasCapacityForWatcher(): boolean {
@@ -220,6 +222,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     this.#watchers += change
     // The watcher's group holds a second copy of the range.
     this.watcherBytes += change * (watcherHeapBytes + 2 * (key.length + rangeEnd.length))
+    assertQueue('watchers', this.#watchers, this.watcherBytes)
   }
 
   countEvents(events: number): void {

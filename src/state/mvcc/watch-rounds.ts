@@ -11,6 +11,8 @@
  *     store.
  *  2. Nothing stays queued for a full stream, so a client that does not read holds no memory here.
  */
+
+import { assertCount, assertQueue } from '../../base/bookkeeping.ts'
 import { Fifo } from '../../base/fifo.ts'
 import { type WorkScheduler, workCost } from '../../resources/work-scheduler.ts'
 import { type Change, messageBytesMax, messageChangesMax, totalChangeBytes } from './change.ts'
@@ -111,6 +113,7 @@ export class WatchRounds {
       if (watchers.length > 0) this.#scheduler.schedule(stream.client, job)
       else {
         this.#streams.delete(stream)
+        assertQueue('watch rounds', this.#streams.size, this.bytes)
         stream.onQueueEmpty()
       }
       return cost
@@ -164,6 +167,7 @@ export class WatchRounds {
       const batch = queued[i] as EventBatch
       this.bytes -= referenceBytes
       if (--batch.references === 0) this.bytes -= heldBytes(batch)
+      assertCount('references to a batch', batch.references)
     }
     watcher.queued = count === queued.length ? undefined : queued.slice(count)
   }

@@ -5,6 +5,7 @@
  * events. Single-key groups are stored in a map, and range groups in an interval tree.
  */
 import { defined } from '../../base/assert.ts'
+import { assertQueue } from '../../base/bookkeeping.ts'
 import { keyRange } from '../../base/bytes.ts'
 import { type Change, changesPerYield } from './change.ts'
 import { type Interval, IntervalTree } from './interval-tree.ts'
@@ -109,6 +110,7 @@ export class WatcherGroups {
   remove(watcher: Watcher): void {
     this.#watchers--
     if (watcher.prevKv) this.#wantPrevious--
+    assertQueue('synced watchers', this.#watchers, this.#wantPrevious)
     const groups = this.#groupsOf(watcher)
     const name = groupKey(watcher)
     const group = defined(groups.get(name), 'a watcher has a group')

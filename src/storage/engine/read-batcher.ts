@@ -1,3 +1,5 @@
+import { assertCount } from '../../base/bookkeeping.ts'
+
 /**
  * Batches concurrent point reads into rounds.
  *
@@ -71,6 +73,7 @@ export class ReadBatcher {
       // Never rejects: errors are delivered to the individual reads.
       void this.#round(this.#waiting.splice(0, count)).then(() => {
         this.#rounds--
+        assertCount('read rounds', this.#rounds)
         this.#startRounds()
       })
     }

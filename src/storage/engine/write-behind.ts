@@ -12,6 +12,7 @@
  *   pushed ... | in flight | ... flushedIndex (in the engine) ... syncedIndex (on disk; the log may be truncated up to here)
  */
 import { assert } from '../../base/assert.ts'
+import { assertQueue } from '../../base/bookkeeping.ts'
 import { toError } from '../../base/error-message.ts'
 import { type Applied, appliedKey, encodeApplied } from './applied.ts'
 import type { Engine, EngineWrite } from './engine.ts'
@@ -256,6 +257,7 @@ export class WriteBehind implements AsyncDisposable {
       if (count > 0 && ops > this.#maxOps) break
       this.#queuedOps -= batch.ops.length
       count++
+      assertQueue('write-behind ops', this.#queue.length - count, this.#queuedOps)
     }
     return this.#queue.splice(0, count)
   }
@@ -289,6 +291,7 @@ export class WriteBehind implements AsyncDisposable {
   #written(batches: readonly Pending[]): void {
     for (const { bytes } of batches) this.#pendingBytes -= bytes
     this.#flushedBatches += batches.length
+    assertQueue('write-behind bytes', this.pendingBatches, this.#pendingBytes)
     this.#flushedIndex = lastOf(batches).applied.index
     const { lastWriteBytes, lastWriteSeconds } = this.totals
     this.#options.onFlushed?.(this.#flushedIndex, {

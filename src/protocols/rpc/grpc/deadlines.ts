@@ -2,6 +2,8 @@
  * A timing wheel that tracks the deadlines of all of a host's calls with one timer. Each slot is an intrusive linked
  * list of calls, so a call that finishes in time costs two assignments and no timer.
  */
+
+import { assertCount } from '../../../base/bookkeeping.ts'
 import type { Timer, Timers } from '../../api/service.ts'
 
 /** An entry in the wheel. The wheel owns the link fields. */
@@ -58,6 +60,7 @@ export class Deadlines {
     entry.wheelNext = undefined
     entry.wheelPrevious = undefined
     this.#count--
+    assertCount('deadlines', this.#count)
   }
 
   close(): void {

@@ -3,6 +3,7 @@
  * once.
  */
 import { gunzipSync } from 'node:zlib'
+import { assertCount } from '../../../base/bookkeeping.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { Code, errorTable } from '../../../base/errors.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
@@ -98,6 +99,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
 
   protected hold(bytes: number): void {
     this.#heldBytes += bytes
+    assertCount('request bytes of a call', this.#heldBytes)
     this.session.requestMemory.add(this.client, bytes)
   }
 

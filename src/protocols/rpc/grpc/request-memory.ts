@@ -9,6 +9,8 @@
  *    messages then wait as in step 1, in the client's memory. Lease renewals and other streams keep their window.
  * 3. When the pool is full nevertheless, new calls of heavy clients are rejected with an error that clients retry.
  */
+
+import { assertCount } from '../../../base/bookkeeping.ts'
 import type { Client } from '../../../resources/clients.ts'
 import type { MemoryAccount } from '../../../resources/memory-account.ts'
 import type { Reservation } from '../../../resources/memory-pool.ts'
@@ -32,6 +34,7 @@ export class RequestMemory {
   /** Accounts for bytes that have arrived, or releases them if negative. */
   add(client: Client, bytes: number): void {
     this.#bytes += bytes
+    assertCount('request bytes of a connection', this.#bytes)
     if (this.#bytes === 0) {
       this.#reservation?.release()
       this.#reservation = undefined

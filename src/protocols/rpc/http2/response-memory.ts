@@ -1,4 +1,6 @@
 /** Accounts for the response bytes that one connection holds until its client receives them. */
+
+import { assert } from '../../../base/assert.ts'
 import type { Client } from '../../../resources/clients.ts'
 import type { MemoryPool, Reservation } from '../../../resources/memory-pool.ts'
 
@@ -37,7 +39,8 @@ export class ResponseMemory {
 
   onDequeued({ buffer }: Buffer): void {
     const known = this.#allocations.get(buffer)
-    if (known === undefined || --known.views > 0) return
+    assert(known !== undefined, 'only queued data is dequeued')
+    if (--known.views > 0) return
     this.#allocations.delete(buffer)
     known.reservation.release()
   }

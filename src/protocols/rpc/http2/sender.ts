@@ -7,6 +7,7 @@
  */
 
 import { assert } from '../../../base/assert.ts'
+import { assertCount, assertQueue } from '../../../base/bookkeeping.ts'
 import {
   type ErrorCode,
   Flag,
@@ -227,9 +228,11 @@ export class Sender {
 
   #addQueuedBytes(stream: Stream, bytes: number): void {
     stream.waitingBytes += bytes
+    assertCount('queued bytes of a stream', stream.waitingBytes)
     if (stream.boundsOwnQueue) return
     this.waitingBytes += bytes
     this.#totalWaiting.bytes += bytes
+    assertCount('queued bytes of a connection', this.waitingBytes)
   }
 
   /**
@@ -277,6 +280,7 @@ export class Sender {
     }
     this.#waiting.delete(stream)
     stream.waiting = undefined
+    assertQueue('queued bytes of a stream', 0, stream.waitingBytes)
     this.#listener.onBacklogReduced()
     if (stream.trailers === undefined) stream.onDrain()
     else if (stream.trailers === noTrailers) this.endBody(stream)
@@ -315,6 +319,8 @@ export class Sender {
     stream.sendWindow -= bytes
     stream.transferredBytes += bytes
     this.window -= bytes
+    // Only the window of a stream can be negative, after the client has reduced SETTINGS_INITIAL_WINDOW_SIZE.
+    assertCount('send window of a connection', this.window)
     this.#unsentBytes += bytes
     this.responseBytesSent += bytes + frameHeaderBytes
   }

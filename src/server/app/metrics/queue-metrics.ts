@@ -13,8 +13,8 @@ export type Queue = keyof typeof limits
 export interface QueueOwners {
   readonly config: Config
   readonly host: Host
-  readonly services: Services
-  readonly passwords: Passwords
+  readonly services: Pick<Services, 'explorerCalls'>
+  readonly passwords: Pick<Passwords, 'waiting'>
 }
 
 export function refreshQueueMetrics(metrics: Metrics, owners: QueueOwners): void {

@@ -9,6 +9,8 @@
  * Renewing an expired lease blocks until the lease is revoked, and a few other renewals wait for the leader's disk. To
  * avoid delaying the batch, such a lease is retried in a separate call.
  */
+
+import { assertCount } from '../../../base/bookkeeping.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Lessor } from './lessor.ts'
 
@@ -66,6 +68,7 @@ export class ForwardedRenewals {
     this.#schedule()
     const settle = (finish: (waiting: PendingRenewal, i: number) => void): void => {
       this.#inFlight--
+      assertCount('forwarded renewals', this.#inFlight)
       batch.forEach(finish)
       this.#schedule()
     }

@@ -2,6 +2,8 @@
  * Handles lease renewals and TTL queries on any member. The primary (the leader's lessor) serves them, and other
  * members forward to it.
  */
+
+import { assertCount } from '../../../base/bookkeeping.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import {
   LeaseKeepAliveRequest,
@@ -61,6 +63,7 @@ export class LeaseCalls {
       return LeaseKeepAliveResponse.decode(response).ttl
     } finally {
       this.#separateRenewals--
+      assertCount('separate renewals', this.#separateRenewals)
     }
   }
 

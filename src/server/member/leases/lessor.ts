@@ -11,6 +11,8 @@
  *
  * A renewal waits for this member's disk only if the log must change or reveal the state of that one lease.
  */
+
+import { assertQueue } from '../../../base/bookkeeping.ts'
 import { RequestError } from '../../../base/errors.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Span, Tracer } from '../../../platform/telemetry/tracing.ts'
@@ -260,6 +262,7 @@ export class Lessor {
       this.#options.propose({ case: 'leaseRevoke', value: { id } }, (error) => {
         this.#revoking--
         this.#revokingKeys -= keys
+        assertQueue('lease revokes', this.#revoking, this.#revokingKeys)
         if (error === undefined) this.#onExpired()
         this.#revokeNext()
       })

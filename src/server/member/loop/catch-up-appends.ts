@@ -6,6 +6,8 @@
  * applied, the follower therefore holds further appends, which fills the leader's window. To Raft this is a network
  * delay. Heartbeats and votes are never held.
  */
+
+import { assertQueue } from '../../../base/bookkeeping.ts'
 import { totalDataBytes } from '../../../consensus/raft/entry.ts'
 import { limits } from '../limits.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
@@ -25,6 +27,11 @@ export class CatchUpAppends {
 
   get heldBytes(): number {
     return this.#heldBytes
+  }
+
+  /** The memory of the appends that were committed on arrival and are not applied yet. */
+  get unappliedBytes(): number {
+    return this.#unappliedBytes
   }
 
   /** True if `take` would return an append. */
@@ -47,6 +54,7 @@ export class CatchUpAppends {
   take(): TracedMessage | undefined {
     const append = this.canTake ? this.#held.shift() : undefined
     if (append !== undefined) this.#heldBytes -= memoryBytes(append)
+    assertQueue('held appends', this.#held.length, this.#heldBytes)
     return append
   }
 
@@ -62,6 +70,7 @@ export class CatchUpAppends {
   onApplied(applied: number): void {
     while ((this.#unapplied[0]?.index ?? Number.POSITIVE_INFINITY) <= applied) {
       this.#unappliedBytes -= this.#unapplied.shift()?.bytes ?? 0
+      assertQueue('unapplied appends', this.#unapplied.length, this.#unappliedBytes)
     }
   }
 }

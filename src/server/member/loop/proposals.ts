@@ -23,6 +23,9 @@
  * - decisions based on a leader's local knowledge, such as a lease expiry. These are bound to their term and are not
  *   proposed again, because the next leader may have newer information, such as a lease renewal.
  */
+
+import { assert } from '../../../base/assert.ts'
+import { assertQueue } from '../../../base/bookkeeping.ts'
 import type { RequestError } from '../../../base/errors.ts'
 import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
@@ -281,10 +284,12 @@ export class Proposals {
   }
 
   #remove(position: number, waiting: Proposal): void {
+    assert(!waiting.ended, 'a proposal is removed once')
     waiting.ended = true
     this.#bytes -= waiting.data.length
     this.#ring[position & (this.#ring.length - 1)] = undefined
     this.#count--
+    assertQueue('proposals', this.#count, this.#bytes)
     if (position === this.#oldest) this.#skipHoles()
   }
 

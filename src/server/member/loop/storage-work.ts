@@ -1,3 +1,4 @@
+import { assertCount } from '../../../base/bookkeeping.ts'
 import { type Entry, isConfChange } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
 import type { EntrySpans } from '../tracing/entry-spans.ts'
@@ -86,6 +87,7 @@ export class StorageWork {
     this.#lastSync.then(
       () => {
         this.#appendsInFlight--
+        assertCount('appends in flight', this.#appendsInFlight)
         if (mustSync) this.#onDiskCompletion('log')
         if (entries.length > 0) observe?.onWork('append', (nowMs() - startMs) / 1000)
         if (appends !== undefined) this.#spans?.onDurable(appends, entries, log.lastFlush)

@@ -7,6 +7,9 @@
  *
  * The writes of one connection keep their order. The member's own commands, such as lease expiries, bypass admission.
  */
+
+import { assert } from '../../../base/assert.ts'
+import { assertQueue } from '../../../base/bookkeeping.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
@@ -59,6 +62,7 @@ export class WriteAdmission {
   readonly #waiting = new FairQueue<WaitingWrite>(lightClientBytes)
   /** The bytes that each client has in the window. Idle clients are removed on each tick. */
   readonly #admitted = new Map<string, { bytes: number }>()
+  #admittedWrites = 0
   #admittedBytes = 0
   #waitingBytes = 0
   /** True while a write is being timed for the window. */
@@ -79,6 +83,11 @@ export class WriteAdmission {
 
   get waiting(): number {
     return this.#waiting.length
+  }
+
+  /** The bytes of the writes that have been admitted and have not finished. */
+  get admittedBytes(): number {
+    return this.#admittedBytes
   }
 
   /** Proposes the write now or in its client's turn. A write whose caller has gone by then is not proposed. */
@@ -131,6 +140,7 @@ export class WriteAdmission {
     const { resources, nowMs, propose } = this.#options
     const own = this.#admitted.get(client.id) ?? this.#addClient(client)
     own.bytes += bytes
+    this.#admittedWrites++
     this.#admittedBytes += bytes
     const sampledSinceMs = this.#isSampling ? undefined : nowMs()
     this.#isSampling = true
@@ -138,6 +148,9 @@ export class WriteAdmission {
     const onFinished: Finish = (error, result) => {
       own.bytes -= bytes
       this.#admittedBytes -= bytes
+      this.#admittedWrites--
+      assertQueue('admitted writes', this.#admittedWrites, this.#admittedBytes)
+      assert(own.bytes >= 0 && own.bytes <= this.#admittedBytes, "a client's bytes are part of the window", own.bytes)
       resources.scheduler.creditWrites(deferrableWorkPerByte * bytes)
       if (sampledSinceMs !== undefined) this.#onSampleFinished(sampledSinceMs, error === undefined)
       const revision = writtenRevision(kind, result)
@@ -166,6 +179,7 @@ export class WriteAdmission {
     while (this.#waiting.length > 0 && this.#admittedBytes < this.#window.bytes && !this.#options.isBacklogged()) {
       const write = this.#waiting.shift() as WaitingWrite
       this.#waitingBytes -= write.bytes
+      assertQueue('waiting writes', this.#waiting.length, this.#waitingBytes)
       if (write.call.canceled) write.finish(new RequestError('Canceled'), undefined)
       else {
         this.#waiting.charge(write.bytes)
@@ -175,10 +189,12 @@ export class WriteAdmission {
   }
 
   #failWaiting(reason: Reason, matches: (write: WaitingWrite) => boolean): void {
-    for (const { bytes, finish } of this.#waiting.removeWhere(matches)) {
+    const failed = this.#waiting.removeWhere(matches)
+    for (const { bytes } of failed) {
       this.#waitingBytes -= bytes
-      finish(new RequestError(reason), undefined)
     }
+    assertQueue('waiting writes', this.#waiting.length, this.#waitingBytes)
+    for (const { finish } of failed) finish(new RequestError(reason), undefined)
   }
 }
 

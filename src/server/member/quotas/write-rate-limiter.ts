@@ -12,6 +12,7 @@
  * fraction of its limit.
  */
 
+import { assertCount } from '../../../base/bookkeeping.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { PutRequest, RequestOp } from '../../../state/mvcc/requests.ts'
 import type { UsageCounter, UsageTracker } from '../../../state/mvcc/usage-tracker.ts'
@@ -95,6 +96,11 @@ export class WriteRateLimiter {
     options.usage.onCommit = (firstChanged) => this.#charge(firstChanged)
   }
 
+  /** The total of all buckets. */
+  get reservedBytes(): number {
+    return [...this.#buckets.values()].reduce((sum, { reservedBytes }) => sum + reservedBytes, 0)
+  }
+
   bucket(prefix: string): Bucket | undefined {
     return this.#buckets.get(prefix)
   }
@@ -131,8 +137,10 @@ export class WriteRateLimiter {
 
   /** Call it when the write has finished. If the write was applied, its real size has been charged by then. */
   release(first: Reservation): void {
-    for (let share: Reservation | undefined = first; share !== undefined; share = share.next)
+    for (let share: Reservation | undefined = first; share !== undefined; share = share.next) {
       share.bucket.reservedBytes -= share.bytes
+      assertCount('reserved bytes of a write rate', share.bucket.reservedBytes)
+    }
   }
 
   #charge(firstChanged: UsageCounter): void {

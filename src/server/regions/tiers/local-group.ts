@@ -1,4 +1,6 @@
 /** This member's part in its region's Raft group, whose log holds the writes to the `GlobalStore`. */
+
+import { assertCount } from '../../../base/bookkeeping.ts'
 import { decodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
 import { type ConfState, emptyConfState } from '../../../consensus/raft/conf-state.ts'
 import {
@@ -166,6 +168,7 @@ export class LocalGroup {
     this.#ports.disk.write({ entries, hardState, snapshot, mustSync }, () => {
       if (!mustSync) return
       this.#writesInFlight--
+      assertCount('local writes in flight', this.#writesInFlight)
       this.silentTicks = 0
       if (snapshot !== undefined) this.#restore(snapshot)
       this.#storage.append(entries)
@@ -190,6 +193,7 @@ export class LocalGroup {
     this.#unsyncedChanges++
     this.#ports.disk.write({ entries: [], hardState: undefined, snapshot: undefined, mustSync: true }, () => {
       this.#unsyncedChanges--
+      assertCount('unsynced configuration changes', this.#unsyncedChanges)
     })
   }
 

@@ -6,6 +6,8 @@
  * an unknown number is dropped as if it were lost. The global leader uses each number only once, so the next attempt
  * carries the data.
  */
+
+import { assertQueue } from '../../../base/bookkeeping.ts'
 import { type Entry, noData } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
 import { bounds, type GlobalMessage, type RegionId } from './ports.ts'
@@ -90,5 +92,6 @@ export class PayloadRefs {
       this.#payloadBytes -= data.length
       this.#firstNumber++
     }
+    assertQueue('retained payloads', this.#payloads.length, this.#payloadBytes)
   }
 }

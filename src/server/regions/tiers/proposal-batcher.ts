@@ -1,3 +1,4 @@
+import { assertQueue } from '../../../base/bookkeeping.ts'
 import { type Entry, totalDataBytes } from '../../../consensus/raft/entry.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
 import { bounds, type TierPorts, type TierSettings } from './ports.ts'
@@ -55,6 +56,7 @@ export class ProposalBatcher {
       this.#waiting.splice(0, batch.length)
       this.#classicCount = Math.max(0, this.#classicCount - batch.length)
       this.bytes -= bytes
+      assertQueue('batched proposals', this.count, this.bytes)
       this.#sentMs = nowMs
     }
   }

@@ -8,6 +8,7 @@
  * For reads, see `Confirmations`.
  */
 
+import { assertCount } from '../../../base/bookkeeping.ts'
 import { takeWhile } from '../../../base/take-while.ts'
 import { decodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
 import {
@@ -113,6 +114,11 @@ export class RegionLeader {
   /** The highest index that other regions may already have applied through early commit. */
   get earlyCommitIndex(): Index {
     return this.#earlyCommitLeader?.lastIndex ?? 0
+  }
+
+  /** The writes and held appends that wait for the local log. */
+  get pendingWrites(): number {
+    return this.#writes.length
   }
 
   /** True if the region has stored nothing for a long time, although writes are pending. */
@@ -275,6 +281,7 @@ export class RegionLeader {
     this.#heldAppends++
     this.#writes.add(undefined, () => {
       this.#heldAppends--
+      assertCount('held global appends', this.#heldAppends)
       this.#send(append, { decisive })
     })
   }

@@ -27,8 +27,12 @@ export class WriteQueue {
     this.#ports = ports
   }
 
+  get length(): number {
+    return this.#unproposed.length + this.#proposed.length
+  }
+
   get isEmpty(): boolean {
-    return this.#unproposed.length === 0 && this.#proposed.length === 0
+    return this.length === 0
   }
 
   /** @param data if undefined, nothing is written and `done` only waits for earlier writes */

@@ -5,6 +5,7 @@
  * revision per commit of the target.
  */
 
+import { assertQueue } from '../../../base/bookkeeping.ts'
 import { openEnd } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
@@ -118,6 +119,7 @@ export class Sender {
         await this.#steps.run(() => this.#send(changes, signal))
         this.#queueBytes -= sizeOf(changes)
       }
+      assertQueue('revisions for the target', this.#queue.length, this.#queueBytes)
       if (this.#queueBytes < queueBytesMax) watch.drained()
     }
   }
