@@ -78,3 +78,55 @@ test('any requests stay within the limit, and are all granted as memory is relea
     }),
   )
 })
+
+test('shrinking a reservation grants a waiting request', () => {
+  const { loop, granted, request } = scene()
+  const [first, second] = [request(heavy, 40 * MiB), request(heavy, 20 * MiB)]
+  first.resize(28 * MiB)
+  assert.deepEqual(granted, [first])
+  loop.settle()
+  assert.deepEqual(granted, [first, second])
+})
+
+test('a heavy client does not overtake waiters, which are granted in turns by bytes', () => {
+  const { loop, pool, granted, request } = scene()
+  const blocker = pool.reserve(heavy, 40 * MiB)
+  const [first, second, third] = [heavy, heavy, light].map((client) => request(client, 10 * MiB))
+  assert.equal(pool.hasRoom(heavy, 1), false)
+  blocker.release()
+  loop.settle()
+  assert.deepEqual(granted, [first, third, second])
+})
+
+test('after any requests, resizes and releases, the counts are exact and no request waits needlessly', () => {
+  const step = fc.tuple(fc.constantFrom('request', 'resize', 'release'), fc.nat(), fc.nat(30))
+  fc.assert(
+    fc.property(fc.array(step, { minLength: 20 }), (steps) => {
+      const { loop, pool, granted, request } = scene()
+      const model: { client: typeof heavy; bytes: number; reservation: Reservation; isOpen: boolean }[] = []
+      for (const [action, pick, mib] of steps) {
+        const bytes = mib * MiB
+        const picked = model[pick % model.length]
+        const client = pick % 2 === 0 ? heavy : light
+        if (action === 'request' || picked === undefined)
+          model.push({ client, bytes, reservation: request(client, bytes), isOpen: true })
+        else if (action === 'release') {
+          picked.reservation.release()
+          picked.isOpen = false
+        } else if (granted.includes(picked.reservation)) {
+          picked.reservation.resize(bytes)
+          picked.bytes = bytes
+        }
+        loop.settle()
+        const open = model.filter(({ isOpen }) => isOpen)
+        const held = open.filter(({ reservation }) => granted.includes(reservation))
+        const waiting = open.filter((each) => !held.includes(each))
+        const sum = (some: typeof model): number => some.reduce((total, each) => total + each.bytes, 0)
+        assert.deepEqual([pool.usedBytes, pool.waiting], [sum(held), waiting.length])
+        assert.equal(pool.heldBy(client), sum(held.filter((each) => each.client === client)))
+        assert.equal(pool.clientCount, new Set(open.map((each) => each.client)).size)
+        assert.ok(waiting.length === 0 || waiting.some((each) => sum(held) + each.bytes > 48 * MiB), 'a lost wake-up')
+      }
+    }),
+  )
+})

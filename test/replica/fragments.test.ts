@@ -10,8 +10,8 @@ import { openRemote } from '../support/remote-cluster.ts'
 test('a backlog above the message limit arrives in complete revisions', { skip: etcdMissing() }, async () => {
   await using etcd = await startEtcdCluster({ members: 1, args: ['--unsafe-no-fsync'] })
   await using client = new Client({ endpoints: etcd.urls, requestTimeoutMs: 60_000 })
-  // etcd's fragments have 2 MiB, so most of them end within a revision.
-  const success = ['a', 'b', 'c'].map((key) => op.put(key, Buffer.alloc(300_000)))
+  // etcd's fragments have 2 MiB, so each holds five events, and most end within a revision.
+  const success = ['a', 'b', 'c'].map((key) => op.put(key, Buffer.alloc(400_000)))
   for (let i = 0; i < 10; i++) await client.kv.txn({ success })
   using remote = openRemote(etcd.urls)
   using source = await remote.openDedicated(3 << 20)

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import fc from 'fast-check'
 import { ManualLoop } from '../../../test/support/fakes/event-loop.ts'
 import { putOf, TestStore, yieldToLoop } from '../../../test/support/fixtures/store.ts'
 import { WorkScheduler } from '../../resources/work-scheduler.ts'
@@ -134,4 +135,49 @@ test('a canceled watcher gets none of its queued events, and they are freed', as
   assert.equal(hub.roundBytes, 0)
   await settle()
   assert.equal(noisy.messages.length, 0)
+})
+
+test('a watcher that falls behind after a merged message resumes with the next revision', async () => {
+  const { hub, put, settle } = await scene()
+  const slow = new Client(hub, 1)
+  slow.stream.create(watchOf({ key: 'k', rangeEnd: '' }))
+  slow.take()
+  slow.drain()
+  for (let i = 0; i < 3; i++) put('k', 'v'.repeat(100_000))
+  const settled = settle()
+  const beforeDrain = revisionsOf(slow, 0)
+  slow.drain()
+  await settled
+  assert.deepEqual([beforeDrain, revisionsOf(slow, 0)], [[[2, 3]], [[2, 3], [4]]])
+})
+
+test('every watcher gets each revision once, for any order of writes, rounds and full streams', async () => {
+  const steps = fc.array(fc.constantFrom('small', 'large', 'large', 'round', 'drain', 'progress'), { minLength: 20 })
+  const property = fc.asyncProperty(steps, fc.constantFrom(500_000, undefined), async (drawn, roundBytesMax) => {
+    const { loop, hub, store, noisy, put } = await scene(roundBytesMax)
+    noisy.stream.close()
+    const clients = [1, 1, 2, 2, 3, ...Array<number>(9).fill(1000)].map((room) => new Client(hub, room))
+    for (const { stream } of clients) stream.create(watchOf())
+    const drain = (): void => {
+      for (const client of clients) client.drain()
+    }
+    const actions = {
+      small: () => put(),
+      large: () => put('k', 'v'.repeat(100_000)),
+      round: () => loop.iterate(),
+      progress: () => clients.at(-1)?.stream.requestProgress(),
+      drain,
+    }
+    drain()
+    for (const step of drawn) actions[step]()
+    do {
+      drain()
+      loop.settle()
+      await yieldToLoop()
+    } while (hub.stats.slowWatchers > 0)
+    const expected = Array.from({ length: store.revision - 1 }, (_, i) => i + 2)
+    for (const client of clients) assert.deepEqual(revisionsOf(client, 0).flat(), expected)
+    assert.equal(hub.roundBytes, 0)
+  })
+  await fc.assert(property, { numRuns: 30, endOnFailure: true })
 })

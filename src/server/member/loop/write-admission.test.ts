@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ManualLoop } from '../../../../test/support/fakes/event-loop.ts'
 import { putOf } from '../../../../test/support/fixtures/store.ts'
+import { BrokenInvariant } from '../../../base/assert.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { Resources } from '../../../resources/resources.ts'
@@ -165,4 +166,47 @@ test('a transaction counts with its full size, even if it puts nothing', () => {
   const value = TxnRequest.decode(TxnRequest.encode({ compare }))
   for (let i = 0; i < 10; i++) admission.submit({ case: 'txn', value }, call, () => {}, undefined)
   assert.deepEqual([log.length, admission.waiting], [3, 8])
+})
+
+for (const exit of ['applied', 'canceled', 'expired'] as const) {
+  test(`writes that were ${exit} leave the whole queue to later ones`, () => {
+    const { resources, admission, state, log, flood, applyNext } = scene()
+    resources.memory.setLimits({ processBytes: 512 * MiB, heapBytes: 256 * MiB })
+    for (let round = 0; round < 3; round++) {
+      state.isBacklogged = true
+      for (const call of flood('noisy', 100, MiB)) call.canceled = exit === 'canceled'
+      assert.equal(admission.waiting, 64)
+      state.isBacklogged = exit !== 'applied'
+      if (exit === 'expired') state.nowMs += 7_001
+      admission.tick()
+      while (log.length > 0) applyNext()
+      assert.deepEqual([admission.waiting, admission.admittedBytes], [0, 0])
+    }
+  })
+}
+
+test('a client bypasses the queue only while it has little in the window and nothing waiting', () => {
+  const { admission, log, put, flood } = scene()
+  const bypasses = (client: string, bytes: number): boolean => {
+    const before = log.length
+    put(client, 'key', bytes)
+    return log.length > before
+  }
+  put('other', 'first', 1)
+  flood('noisy', 100, 100 * KiB)
+  assert.ok(bypasses('quiet', 40 * KiB))
+  log.pop()?.finish(undefined, {})
+  assert.ok(bypasses('quiet', 40 * KiB), 'the finished write no longer counts')
+  admission.tick()
+  assert.ok(!bypasses('quiet', 40 * KiB), 'the unfinished write still counts')
+  assert.ok(!bypasses('quiet', 1), 'the order of the connection is kept')
+  const lightClients = Array.from({ length: 20 }, (_, i) => bypasses(`light ${i}`, 61 * KiB))
+  assert.equal(lightClients.filter(Boolean).length, 7, 'light clients exceed the window by 512 KiB in all')
+})
+
+test('finishing a write twice breaks an invariant', () => {
+  const { log, put } = scene()
+  put('quiet', 'key', 1)
+  log[0]?.finish(undefined, {})
+  assert.throws(() => log[0]?.finish(undefined, {}), BrokenInvariant)
 })

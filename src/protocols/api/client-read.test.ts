@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ManualLoop } from '../../../test/support/fakes/event-loop.ts'
+import { Resources } from '../../resources/resources.ts'
+import { ClientRead } from './client-read.ts'
+import type { UnaryCall } from './service.ts'
+
+const MiB = 1024 * 1024
+
+function scene() {
+  const loop = new ManualLoop()
+  const resources = new Resources(loop.soon)
+  const { responses, largeReads } = resources.memory
+  responses.limitBytes = 16 * MiB
+  const onCancel: (() => void)[] = []
+  const call: Partial<UnaryCall<never>> = {
+    metadata: () => undefined,
+    onCancel: (listener) => void onCancel.push(listener),
+  }
+  const open = () => new ClientRead(resources, call as UnaryCall<never>, false)
+  return { loop, responses, onCancel, open, usedMiB: () => [responses.usedBytes / MiB, largeReads.usedBytes / MiB] }
+}
+
+test('a read holds one reservation at a time, in the pool for its size', async () => {
+  const { open, usedMiB } = scene()
+  const read = open()
+  await read.reserve(4 * MiB)
+  assert.deepEqual([read.tryResize(5 * MiB), usedMiB()], [false, [4, 0]])
+  assert.deepEqual([read.tryResize(2 * MiB), usedMiB()], [true, [2, 0]])
+  read.hold(5 * MiB)
+  assert.deepEqual(usedMiB(), [0, 5])
+  read.release()
+  assert.deepEqual([read.tryResize(MiB), usedMiB()], [false, [0, 0]])
+})
+
+test('a read that waits for memory continues when it is freed, or fails when its call is canceled', async () => {
+  const { loop, responses, onCancel, open, usedMiB } = scene()
+  const [holder, canceled, patient] = [open(), open(), open()]
+  for (const read of [holder, open(), open()]) read.hold(4 * MiB)
+  const [rejected, granted] = [canceled.reserve(MiB), patient.reserve(2 * MiB)]
+  assert.equal(holder.blocksOthers, true)
+  onCancel[0]?.()
+  await assert.rejects(rejected, { reason: 'Canceled' })
+  canceled.release()
+  holder.release()
+  loop.settle()
+  await granted
+  assert.deepEqual([usedMiB(), responses.waiting], [[10, 0], 0])
+})
