@@ -39,7 +39,7 @@ export class ProbeToken {
   }
 
   reject(token: string | undefined): void {
-    this.#rejected = token
+    if (token === this.#read()) this.#rejected = token
   }
 }
 
