@@ -92,3 +92,14 @@ test('every item leaves exactly once, and the items of a connection keep their o
     }),
   )
 })
+
+test('a debt is forgotten once the queue is empty', () => {
+  const queue = new FairQueue<string>(100)
+  for (let round = 0; round < 2; round++) {
+    for (const id of ['large', 'small']) queue.push(client(id), id)
+    assert.deepEqual(
+      take(queue, 2, (item) => (item === 'large' ? 10_000 : 1)),
+      ['large', 'small'],
+    )
+  }
+})

@@ -47,3 +47,10 @@ test('new authors replace the oldest, and new connections of one author replace 
   authors.recordWrite(revision, ann, call)
   assert.equal(idAt(authors, revision), 'user:ann')
 })
+
+test('a late record of a forgotten revision does not replace the author of a newer one', () => {
+  const authors = new RecentAuthors()
+  authors.recordWrite(rememberedRevisions + 5, client('ann'), call)
+  authors.recordWrite(5, client('bob'), call)
+  assert.equal(idAt(authors, rememberedRevisions + 5), 'user:ann')
+})

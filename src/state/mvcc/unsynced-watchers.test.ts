@@ -131,3 +131,20 @@ test("a watcher that is slightly behind does not wait for another client's repla
   assert.ok(hub.stats.slowWatchers >= 15, `${hub.stats.slowWatchers} replays are unfinished`)
   await hub.close()
 })
+
+test('a compaction cancels only the waiting watchers below its revision, and catching up leaves no pin', async () => {
+  const test = await largePuts(['a', 'b', 'c'])
+  const client = new Client(hubOf(test))
+  for (const startRevision of [2, 3]) client.stream.create(watchOf({ startRevision }))
+  client.take()
+  test.store.applyCompaction(3)
+  await settle()
+  assert.deepEqual(
+    client.take().map(({ watchId, compactRevision, events }) => [watchId, compactRevision, events.length]),
+    [
+      [0, 3, 0],
+      [1, 0, 2],
+    ],
+  )
+  assert.equal(test.store.state.pins.size, 0)
+})

@@ -44,3 +44,19 @@ test('a nearly full disk retains nothing, because even one old entry would keep 
   await retention.refresh(0)
   assert.equal(retention.releasableIndex(995), 995)
 })
+
+test('the log is kept for a member only if its next entry is on disk and the budget suffices', async () => {
+  const retention = new LogRetention({
+    history: { ...history, firstIndex: 11 },
+    storeBytes: () => 2000 * MiB,
+    freeDiskBytes: async () => 1e6 * MiB,
+    replicatedIndex: () => 10,
+  })
+  assert.equal(retention.read(11), 'compacted')
+  await retention.refresh(0)
+  assert.deepEqual(
+    [retention.keeps(10, 500 * MiB), retention.keeps(9, 1), retention.keeps(10, 501 * MiB)],
+    [true, false, false],
+  )
+  assert.deepEqual([retention.isNeeded(10), retention.isNeeded(11), retention.read(11)], [false, true, 'unavailable'])
+})

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { RangeResponse } from '../../generated/etcdserverpb/kv.ts'
+import { ChunkedRangeResponse } from './chunked-range.ts'
+import { type ClientRead } from './client-read.ts'
+
+test('the chunks of any batches add up to the whole response, and closing frees the pin and the memory', async () => {
+  const batch = fc.array(fc.constantFrom(0, 10, 70_000, 140_000), { minLength: 1, maxLength: 4 })
+  await fc.assert(
+    fc.asyncProperty(fc.array(batch, { minLength: 1, maxLength: 3 }), async (drawn) => {
+      const batches = drawn.map((sizes, i) =>
+        sizes.map((bytes, j) => ({ key: `${i}/${j}`, value: Buffer.alloc(bytes) })),
+      )
+      const kvs = batches.flat()
+      const summary = { header: { revision: 7 }, more: true, count: 100 }
+      const freed = new Set<string>()
+      const deferred = {
+        keyCount: kvs.length,
+        encodedBytes: RangeResponse.size({ kvs }),
+        blocksCompaction: false,
+        close: () => void freed.add('pin'),
+        next: async () => {
+          const next = batches.shift() ?? assert.fail('a read after the last batch')
+          return {
+            buffer: RangeResponse.encode({ kvs: next }),
+            sizes: next.map((kv) => RangeResponse.size({ kvs: [kv] })),
+          }
+        },
+      }
+      const read: Partial<ClientRead> = { release: () => void freed.add('memory') }
+      const response = new ChunkedRangeResponse(deferred, summary, read as ClientRead)
+      const chunks: Buffer[] = []
+      for (let i = 0; i <= kvs.length; i++) {
+        await response.prepare()
+        chunks.push(response.nextEncoded() ?? Buffer.alloc(0))
+      }
+      const whole = RangeResponse.encode({ ...summary, kvs })
+      assert.ok(Buffer.concat(chunks).equals(whole))
+      response.close()
+      assert.deepEqual([response.bytes, freed], [whole.length, new Set(['pin', 'memory'])])
+    }),
+    { numRuns: 40 },
+  )
+})
