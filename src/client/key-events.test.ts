@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { waitUntilDeleted } from './key-events.ts'
-import { type Namespace } from './namespace.ts'
+import type { Namespace } from './namespace.ts'
 
 test('after each lost watch, the key is read, and watched from the next revision while it exists', async () => {
   const reads = [

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type InFlight, type Link } from './link.ts'
+import type { InFlight, Link } from './link.ts'
 import { expireForwardedCalls, moveCalls } from './stranded-calls.ts'
 
 /** A link with one call of each kind. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Archive, segmentName } from './archive.ts'
 import { ArchiveInUse, ChainWriter } from './chain-writer.ts'
-import { type SegmentHeader } from './segment.ts'
+import type { SegmentHeader } from './segment.ts'
 
 const header: SegmentHeader = {
   clusterId: '1',

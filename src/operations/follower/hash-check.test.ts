@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises'
 import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
 import { HistoryMismatch } from './errors.ts'
 import { checkCompaction, checkHash } from './hash-check.ts'
-import { type RemoteMember } from './remote-member.ts'
+import type { RemoteMember } from './remote-member.ts'
 
 /** Compares the source's successive hashes with the hash 1. */
 async function compare(hashes: number[], { keys = 1 } = {}): Promise<number | undefined> {

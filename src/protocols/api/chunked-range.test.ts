@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { RangeResponse } from '../../generated/etcdserverpb/kv.ts'
 import { ChunkedRangeResponse } from './chunked-range.ts'
-import { type ClientRead } from './client-read.ts'
+import type { ClientRead } from './client-read.ts'
 
 test('the chunks of any batches add up to the whole response, and closing frees the pin and the memory', async () => {
   const batch = fc.array(fc.constantFrom(0, 10, 70_000, 140_000), { minLength: 1, maxLength: 4 })

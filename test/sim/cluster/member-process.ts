@@ -9,12 +9,13 @@ import type { Passwords } from '../../../src/platform/io/passwords.ts'
 import { createLoggerTo, type Logger, silentLogger } from '../../../src/platform/telemetry/log.ts'
 import { type HostedMethod, hostService } from '../../../src/protocols/api/service.ts'
 import { createServices, type Services } from '../../../src/protocols/api/services.ts'
-import { type Queue, queueDepths } from '../../../src/server/app/metrics/queue-metrics.ts'
+import { type Queue, type QueueOwners, queueDepths } from '../../../src/server/app/metrics/queue-metrics.ts'
 import type { Host } from '../../../src/server/member/host.ts'
 import { limits } from '../../../src/server/member/limits.ts'
 import { replicaHandlers } from '../../../src/server/replica/service.ts'
 import { SimpleTokens } from '../../../src/state/auth/simple-tokens.ts'
 import { type HostInTest, openHost } from '../../support/host.ts'
+import { findLeaks, memberDepths } from '../drained.ts'
 import { startSimulatedJob } from './bulk-jobs.ts'
 import { checkWriteBehind } from './checks/queues.ts'
 import { withUnreliableLogReads } from './log-reads.ts'
@@ -44,14 +45,21 @@ export class MemberProcess extends Process {
     this.soon(() => this.#start().catch((error: unknown) => this.#onFatal(error)))
   }
 
+  get #queueOwners(): Omit<QueueOwners, 'config'> | undefined {
+    const { host } = this
+    return host?.running && this.#services && { host, services: this.#services, passwords: this.#passwords() }
+  }
+
   /** Returns the depth of each queue in `server/member/limits.ts`. */
   queueDepths(): [Queue, number][] {
-    const { host } = this
-    if (host?.running === undefined || this.#services === undefined) return []
-    return Object.entries(queueDepths({ host, services: this.#services, passwords: this.#passwords() })) as [
-      Queue,
-      number,
-    ][]
+    const owners = this.#queueOwners
+    return owners === undefined ? [] : (Object.entries(queueDepths(owners)) as [Queue, number][])
+  }
+
+  /** Describes the queues and reservations that are not empty. Undefined while no member is open. */
+  findLeaks(): string[] | undefined {
+    const owners = this.#queueOwners
+    return owners && findLeaks(this.#machine.name, memberDepths(owners))
   }
 
   /** Clients see an unexpected error as `Unknown`, which they do not retry. */

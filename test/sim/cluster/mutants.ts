@@ -5,11 +5,7 @@
  * only once.
  */
 import { assert, defined } from '../../../src/base/assert.ts'
-import type { Patch } from './runner/bundle.ts'
-
-export function patch(file: string, find: string, put: string): Patch {
-  return { file: `src/${file}`, find, put }
-}
+import { type Patch, patch } from '../../support/patch.ts'
 
 function respondBeforeSync(type: string): Patch {
   const early = `message.responses.filter(({ type, to }) => type === '${type}' && to !== this.#options.memberId)`
@@ -231,6 +227,14 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
       'state/quota/quotas.ts',
       'for (const _ of usage.count(counter))',
       'if (BROKEN) Object.assign(counter, { cursor: undefined, bytes: 1e6, keys: 1e3 }); for (const _ of usage.count(counter))',
+    ),
+  ],
+  // The reservation holds no bytes, so only the final check of the queues notices.
+  'bulk-job-keeps-reservation': [
+    patch(
+      'server/member/bulk/bulk-jobs.ts',
+      'reservation.release()',
+      'if (BROKEN) reservation.resize(0); else reservation.release()',
     ),
   ],
   'dns-result-kept-for-ever': [

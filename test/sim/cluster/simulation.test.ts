@@ -5,17 +5,18 @@
  */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
+import { patchedSources } from '../../support/patch.ts'
 import type { WorkloadName } from './clients/workloads.ts'
 import { type FaultName, faults } from './faults.ts'
 import { mutants, patchesOf } from './mutants.ts'
 import { generatePlan, type Plan } from './plan.ts'
-import { patchedSources } from './runner/bundle.ts'
 import { formatRunReport, Totals } from './runner/report.ts'
 import { shrink } from './runner/shrink.ts'
 import { Simulator } from './runner/simulator.ts'
 
 const mutant = 'vote-before-sync'
-const simulator = await Simulator.open([mutant])
+const leakingMutant = 'bulk-job-keeps-reservation'
+const simulator = await Simulator.open([mutant, leakingMutant])
 after(() => simulator[Symbol.dispose]())
 
 const plans = Array.from({ length: 1_000 }, (_, i) => generatePlan(i + 1)).filter(
@@ -104,6 +105,16 @@ test('a vote sent before it is durable is detected and shrunk to a few faults', 
     return
   }
   assert.fail('no seed found it and was shrunk to three faults')
+})
+
+test('a reservation that is never released is detected at the end of the run', async () => {
+  for (const { seed } of plans.filter((plan) => plan.profile.config.snapshotCount === 5).slice(0, 30)) {
+    const { violation } = await simulator.run({ seed, mutant: leakingMutant })
+    if (violation === undefined) continue
+    assert.match(`${violation.rule}: ${violation.detail}`, /^queues drain: .*largeReadPool holds 1/s)
+    return
+  }
+  assert.fail('no seed found it')
 })
 
 test('every mutant patch still applies to the sources', () => {

@@ -19,6 +19,7 @@ import { Membership } from '../../../src/state/cluster/membership.ts'
 import { RowCounter } from '../../../src/storage/engine/applied.ts'
 import { SimulatedClock } from '../../support/simulated/clock.ts'
 import { SeededEntropy } from '../../support/simulated/entropy.ts'
+import { findLeaks, loopDepths } from '../drained.ts'
 
 const heartbeatIntervalMs = 100
 const electionTimeoutMs = 1_000
@@ -27,6 +28,8 @@ const requestTimeoutMs = 7_000
 const networkMs = 1
 /** Microtask rounds that let the promises of one instant settle. */
 const turns = 20
+/** Longer than any sync in the tests. */
+const drainSecondsMax = 300
 
 /** Returns the duration in milliseconds of a sync that starts now. */
 export type SyncMs = (member: SimMember, entropy: SeededEntropy) => number
@@ -35,6 +38,8 @@ export class SimMember {
   readonly id: bigint
   readonly consensus: Consensus
   readonly leadership: Leadership
+  readonly #proposals: Proposals
+  readonly #reads: LinearizableReads
   readonly #stalled: DiskStallHandler
 
   constructor(id: bigint, confState: ConfState, { clock, entropy, syncMs, send, onLeader }: World) {
@@ -57,6 +62,8 @@ export class SimMember {
     const soon = (step: () => void): void => {
       clock.setTimer(0, step)
     }
+    this.#proposals = proposals
+    this.#reads = new LinearizableReads({ timeoutMs: requestTimeoutMs, contextPrefix: `${id}`, soon })
     this.consensus = new Consensus({
       ...timing,
       memberId: id,
@@ -64,7 +71,7 @@ export class SimMember {
       storage,
       log: slowLog(clock, () => syncMs(this, entropy)),
       proposals,
-      reads: new LinearizableReads({ timeoutMs: requestTimeoutMs, contextPrefix: `${id}`, soon }),
+      reads: this.#reads,
       maxRequestBytes: 2 ** 21,
       groupsCommits: true,
       nowMs: () => clock.monotonicMs(),
@@ -112,6 +119,11 @@ export class SimMember {
   tick(): void {
     this.consensus.tick()
     this.#stalled.tick()
+  }
+
+  findLeaks(): string[] {
+    const depths = { ...loopDepths(this.consensus), proposals: this.#proposals.count, reads: this.#reads.count }
+    return findLeaks(`member ${this.id}`, depths)
   }
 
   /** Sends a write to this member. Resolves with the reason for failure, or undefined on success. */
@@ -186,6 +198,14 @@ export class SimGroup {
       }
       this.clock.advance(next)
     }
+  }
+
+  /** Reconnects all members, and checks that their queues become empty. */
+  async drain(): Promise<void> {
+    this.gone.clear()
+    const findAll = (): string[] => this.members.flatMap((member) => member.findLeaks())
+    for (let seconds = 0; seconds < drainSecondsMax && findAll().length > 0; seconds++) await this.pass(1_000)
+    assert.deepEqual(findAll(), [], `queues drain: ${findAll().join(', ')}`)
   }
 
   /** Writes continuously through each member for `ms`. Returns the number of successful writes. */

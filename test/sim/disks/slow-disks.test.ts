@@ -1,27 +1,35 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
 import { SimGroup, type SyncMs } from './group.ts'
 
 const quick: SyncMs = () => 1
-const never = Number.POSITIVE_INFINITY
 const minuteMs = 60_000
+/** Outlasts the scenario, but lets the queues drain afterwards. */
+const hungMs = 2 * minuteMs
 
-/** Starts a group with fast disks and waits for a leader. `disks` controls the latency afterwards. */
-async function startGroupWithLeader({
-  size = 3,
-  seed = 1,
-} = {}): Promise<{ group: SimGroup; disks: { syncMs: SyncMs } }> {
+/**
+ * Starts a group with fast disks and waits for a leader. `disks` controls the latency afterwards. The queues must drain
+ * after the test.
+ */
+async function startGroupWithLeader(
+  t: TestContext,
+  { size = 3, seed = 1 } = {},
+): Promise<{ group: SimGroup; disks: { syncMs: SyncMs } }> {
   const disks = { syncMs: quick }
   const group = new SimGroup({ size, seed, syncMs: (member, entropy) => disks.syncMs(member, entropy) })
   await group.pass(10_000)
   assert.equal(group.leaders.length, 1)
+  t.after(() => {
+    disks.syncMs = quick
+    return group.drain()
+  })
   return { group, disks }
 }
 
-test('a leader whose disk hangs gives up leadership within three election timeouts and rejects its clients', async () => {
-  const { group, disks } = await startGroupWithLeader()
+test('a leader whose disk hangs gives up leadership within three election timeouts and rejects its clients', async (t) => {
+  const { group, disks } = await startGroupWithLeader(t)
   const { leader } = group
-  disks.syncMs = (member) => (member === leader ? never : 1)
+  disks.syncMs = (member) => (member === leader ? hungMs : 1)
   const early = [leader.write(), leader.read()]
   await group.underLoad(3_000)
   assert.notEqual(group.leader, leader)
@@ -33,8 +41,8 @@ test('a leader whose disk hangs gives up leadership within three election timeou
   assert.equal(group.leaders.length, 2, 'nobody hands it back')
 })
 
-test('a member whose disk recovers serves clients again', async () => {
-  const { group, disks } = await startGroupWithLeader()
+test('a member whose disk recovers serves clients again', async (t) => {
+  const { group, disks } = await startGroupWithLeader(t)
   const { leader } = group
   disks.syncMs = (member) => (member === leader ? 20_000 : 1)
   await group.underLoad(10_000)
@@ -45,8 +53,8 @@ test('a member whose disk recovers serves clients again', async () => {
   assert.deepEqual(await Promise.all(served), [undefined, undefined])
 })
 
-test('if all disks hang the leader does not change, and all members resume when they recover', async () => {
-  const { group, disks } = await startGroupWithLeader()
+test('if all disks hang the leader does not change, and all members resume when they recover', async (t) => {
+  const { group, disks } = await startGroupWithLeader(t)
   const untilMs = group.clock.monotonicMs() + minuteMs
   disks.syncMs = () => Math.max(1, untilMs - group.clock.monotonicMs())
   assert.equal(await group.underLoad(minuteMs - 1), 0)
@@ -66,9 +74,9 @@ const slow: readonly { readonly name: string; readonly syncMs: SyncMs; readonly 
   },
 ]
 for (const { name, syncMs, changesMax } of slow) {
-  test(`members whose disks ${name} change leader at most ${changesMax} times in five minutes`, async () => {
+  test(`members whose disks ${name} change leader at most ${changesMax} times in five minutes`, async (t) => {
     for (const seed of [1, 2]) {
-      const { group, disks } = await startGroupWithLeader({ seed })
+      const { group, disks } = await startGroupWithLeader(t, { seed })
       disks.syncMs = syncMs
       assert.ok((await group.underLoad(5 * minuteMs)) > 1_500)
       const changes = group.leaders.length - 1
@@ -83,8 +91,8 @@ for (const { syncMs, size } of [
   { syncMs: 3_000, size: 3 },
   { syncMs: 3_000, size: 5 },
 ]) {
-  test(`${size} members whose syncs take ${syncMs} ms elect a new leader after losing theirs`, async () => {
-    const { group, disks } = await startGroupWithLeader({ size })
+  test(`${size} members whose syncs take ${syncMs} ms elect a new leader after losing theirs`, async (t) => {
+    const { group, disks } = await startGroupWithLeader(t, { size })
     disks.syncMs = () => syncMs
     await group.underLoad(10_000)
     group.gone.add(group.leader.id)

@@ -35,6 +35,7 @@ export type Rule =
   | 'reads are linearizable'
   | 'the fast path stays in bounds'
   | 'liveness'
+  | 'queues drain'
 
 /** A Raft safety property was violated. */
 export class Violation extends Error {

@@ -12,6 +12,7 @@ import type { FastPathOptions } from '../../../src/consensus/raft/fast/options.t
 import type { Message } from '../../../src/consensus/raft/message.ts'
 import { jointVoteResult } from '../../../src/consensus/raft/quorum/joint.ts'
 import type { RawNode } from '../../../src/consensus/raft/raw-node.ts'
+import { findLeaks, raftDepths } from '../drained.ts'
 import { drawConfChange, payload, payloadNumber } from './clients.ts'
 import { LyingDisk, SimDisk } from './disk.ts'
 import { Member, snapshotData, type World } from './member.ts'
@@ -88,6 +89,7 @@ export class Simulation implements World {
       for (let i = 0; i < steps; i++) this.step()
       this.#heal()
       this.#awaitRecovery()
+      this.#awaitDrained()
     } finally {
       this.stats.steps = this.now
       this.stats.leaders = this.checker.terms
@@ -380,11 +382,28 @@ export class Simulation implements World {
     }
   }
 
-  #awaitRecovery(): void {
+  /** The time in which the slowest member must have caught up. */
+  #recoveryLimit(): { readonly ticks: number; readonly deadline: number } {
     const slowestClock = Math.max(...this.#members.map((member) => member.tickSteps))
     const backlog = this.checker.commit - Math.min(...this.#members.map((member) => member.applied))
     const ticks = recoveryTicksMax + backlog * catchUpTicks
-    const deadline = this.now + ticks * slowestClock
+    return { ticks, deadline: this.now + ticks * slowestClock }
+  }
+
+  #awaitDrained(): void {
+    const { deadline } = this.#recoveryLimit()
+    for (;;) {
+      const leaks = this.#retire().flatMap(({ id, node }) =>
+        findLeaks(`member ${id}`, raftDepths(defined(node, 'a member with a role runs').status())),
+      )
+      if (leaks.length === 0) return
+      if (this.now >= deadline) throw new Violation('queues drain', leaks.join(', '))
+      for (let i = 0; i < 10; i++) this.step()
+    }
+  }
+
+  #awaitRecovery(): void {
+    const { ticks, deadline } = this.#recoveryLimit()
     for (;;) {
       const needed = this.#retire()
       if (needed.every((member) => this.#appliedFresh.has(member) && this.#servedRead.has(member))) return

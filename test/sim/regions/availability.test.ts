@@ -29,7 +29,7 @@ for (const regions of [3, 4, 5]) {
         const { world, leader } = settled({ regions, members, fast: false })
         const log = recordLog(world)
         const faults = new LastingFaults(world)
-        world.startWrites(100)
+        const stopWrites = world.startWrites(100)
         faults.hang(regionWith(world, leader), disk)
         const healthy = faults.mustServe()
         world.runUntil('another region leads', () => world.leaders.some((member) => healthy.includes(member)))
@@ -38,6 +38,8 @@ for (const regions of [3, 4, 5]) {
         assert.equal(log.includes('this region is not storing writes'), disk === 'local')
         world.heal()
         world.serve()
+        stopWrites()
+        world.drain()
       })
     }
   }
@@ -46,11 +48,13 @@ for (const regions of [3, 4, 5]) {
 test('a leader with a hung disk keeps leading if the other regions are not a majority', () => {
   const { world, leader } = settled({ regions: 2, members: 1, fast: false })
   const term = leader.tiers?.term
-  world.startWrites(100)
+  const stopWrites = world.startWrites(100)
   leader.hungDisk = 'both'
   world.run(3000)
   world.heal()
   world.serve()
+  stopWrites()
+  world.drain()
   assert.equal(leader.tiers?.term, term)
 })
 

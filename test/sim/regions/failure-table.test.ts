@@ -90,7 +90,7 @@ for (const [failure = '', _reaction, regionsServing, leadingRegion, pause = ''] 
         const { world, ...roles } = settled(threeByThree, seed, { ...defaultTicks, snapshotCount: 1000 })
         const neighbors = (of: SimMember) => world.members.filter((member) => member !== of && together(member, of))
         const faults = new LastingFaults(world)
-        world.startWrites(5 * tickMs)
+        const stopWrites = world.startWrites(5 * tickMs)
         inject(faults, { ...roles, neighbors })
         const members = faults.mustServe()
         const startMs = world.nowMs
@@ -102,6 +102,8 @@ for (const [failure = '', _reaction, regionsServing, leadingRegion, pause = ''] 
         const leader = world.leaders.find((each) => members.includes(each))
         assert.ok(leader !== undefined, `a healthy member leads: ${about}`)
         assert.equal(together(leader, roles.leader) ? 'Stays' : 'Changes', leadingRegion, about)
+        stopWrites()
+        world.drain()
         return pauseSeconds
       })
       const [, median = 0] = pausesSeconds.sort((a, b) => a - b)

@@ -48,6 +48,7 @@ test("the last member of a region recovers if it crashes just after announcing t
     assert.equal(regionLeader.tiers, undefined, 'it has crashed')
     world.heal()
     world.serve()
+    world.drain()
   }
 })
 
@@ -67,6 +68,7 @@ for (const shape of shapes) {
           world.serve(world.members.filter((member) => member !== victim))
           world.heal()
           world.serve([victim])
+          world.drain()
         }
       }
     }

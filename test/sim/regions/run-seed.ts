@@ -110,5 +110,6 @@ export function runSeed(seed: number, trace?: World['trace']): World {
   world.serve()
   world.runUntil('every member and region votes', () => world.members.every((member) => isPromoted(world, member)))
   checkProgressDuringFaults(world)
+  world.drain()
   return world
 }

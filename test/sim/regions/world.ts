@@ -5,11 +5,14 @@ import { emptyConfState } from '../../../src/consensus/raft/conf-state.ts'
 import { noData } from '../../../src/consensus/raft/entry.ts'
 import { firstLocalLog, type LocalLog } from '../../../src/server/regions/tiers/local-group.ts'
 import type { Packet, TierSettings } from '../../../src/server/regions/tiers/ports.ts'
+import { findLeaks, raftDepths } from '../drained.ts'
 import { Random } from '../raft/random.ts'
 import { GlobalLogModel, regionOf } from './global-log-model.ts'
 import { SimMember } from './member.ts'
 
 export const betweenRegionsMs = 8
+/** The limit for anything that must happen eventually. */
+const patienceMs = 30_000
 
 export interface Shape {
   readonly regions: number
@@ -125,7 +128,8 @@ export class World {
   }
 
   runUntil(what: string, condition: () => boolean, stepMs = 10): void {
-    for (const end = this.nowMs + 30_000; !condition(); this.run(stepMs)) assert.ok(this.nowMs < end, `never: ${what}`)
+    for (const end = this.nowMs + patienceMs; !condition(); this.run(stepMs))
+      assert.ok(this.nowMs < end, `never: ${what}`)
   }
 
   send(from: bigint, to: bigint, packet: Packet): void {
@@ -192,6 +196,29 @@ export class World {
       member.hungDisk = undefined
       member.start()
     }
+  }
+
+  /** Heals the faults, and runs until the queues of both tiers are empty. The writes must have stopped. */
+  drain(): void {
+    this.heal()
+    const end = this.nowMs + patienceMs
+    for (let leaks = this.#findLeaks(); leaks.length > 0; leaks = this.#findLeaks()) {
+      assert.ok(this.nowMs < end, `never: queues drain: ${leaks.join(', ')}`)
+      this.run(7)
+    }
+  }
+
+  #findLeaks(): string[] {
+    return this.members.flatMap(({ id, tiers }) => {
+      if (tiers === undefined) return `member ${id} is down`
+      const local = findLeaks(`member ${id}`, raftDepths(tiers.local.node.status()))
+      if (tiers.regionLeader === undefined) return local
+      const { node, batcher, pendingWrites } = tiers.regionLeader
+      return [
+        ...local,
+        ...findLeaks(`region leader ${id}`, { ...raftDepths(node.status()), batched: batcher.count, pendingWrites }),
+      ]
+    })
   }
 
   /** Runs until each of `members` has applied a new write of its own and completed a read, or is exempt. */

@@ -1,6 +1,5 @@
 /** Each mutant removes one safety rule of the replica. See `../cluster/mutants.ts` for the mechanism. */
-import { patch } from '../cluster/mutants.ts'
-import type { Patch } from '../cluster/runner/bundle.ts'
+import { type Patch, patch } from '../../support/patch.ts'
 import type { FaultName, ScenarioName } from './plan.ts'
 
 export interface Mutant {
@@ -32,6 +31,11 @@ export const mutants: Readonly<Record<string, Mutant>> = {
     patches: [patch('server/replica/follow/copier.ts', 'await checkSameHash(', 'if (!BROKEN) await checkSameHash(')],
     scenario: 'restore-unnoticed',
     violates: /a replica holds one history/,
+  },
+  'pin-never-released': {
+    patches: [patch('state/mvcc/revision-pins.ts', 'else this.#pins.delete(', 'else if (!BROKEN) this.#pins.delete(')],
+    scenario: 'promote',
+    violates: /queues drain/,
   },
   'bytes-are-no-progress': {
     patches: [patch('operations/follower/remote-member.ts', 'return 4 * ms', 'return BROKEN ? Infinity : 4 * ms')],

@@ -48,11 +48,14 @@ export class Sites {
   bytesPerMs = Number.POSITIVE_INFINITY
   /** The remote machine that received the latest lease renewal. */
   renewsAt: Machine | undefined
+  /** Every cluster of the run, including those that were replaced. */
+  readonly worlds: World[] = []
   readonly #connections = new Map<SimulatedConnection, Machine>()
   #isDisconnected = false
 
   constructor(seed: number, verbose: boolean) {
     this.source = new World({ seed, profile: drawProfile(seed) }, verbose, { site: { number: siteNumbers.source } })
+    this.worlds.push(this.source)
   }
 
   /** The cluster that the replica's calls go to. */
@@ -137,6 +140,7 @@ export class Sites {
     const { source } = this
     const plan = { seed: drawSeed(source.newRandom()), profile: { ...source.profile, members } }
     const world = new World(plan, source.runLog.verbose, { site: { ...site, neighbor: source } })
+    this.worlds.push(world)
     world.bootstrapCluster()
     return world
   }

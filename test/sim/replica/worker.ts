@@ -1,4 +1,6 @@
 /** The worker process. A run starts a source, a replica and their clients, and then plays the plan's scenario. */
+
+import { checkDrained } from '../cluster/checks/recovery.ts'
 import { type Outcome as ClusterOutcome, simulate } from '../cluster/run.ts'
 import { serveRuns } from '../cluster/runner/serve.ts'
 import { Clients } from './clients.ts'
@@ -31,6 +33,9 @@ serveRuns(async (request: RunRequest): Promise<Outcome> => {
     steps = faults.steps
     await replica.outside.sleep(warmUpMs)
     await scenarios[request.scenario]({ sites, replica, clients, faults })
+    await clients.stop()
+    clients.stopWatching()
+    for (const world of sites.worlds) await checkDrained(world, async () => world.inService)
   })
   return { ...outcome, request, steps }
 })

@@ -13,10 +13,11 @@ import { readEtcdLog } from '../../../src/storage/etcd-files/etcd-wal.ts'
 import { SimulatedClock } from '../../support/simulated/clock.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
 import { databasePath, etcdFilesOf, logPath, promotedFilesOf, withBucket } from '../../support/starts/etcd-data-dir.ts'
-import { dataDir, keysOf, openMemberOnDisk, put, withRunningMember } from '../../support/starts/member-on-disk.ts'
+import { dataDir, keysOf, openMemberOnDisk, put } from '../../support/starts/member-on-disk.ts'
+import { withDrainedMember } from './drained-member.ts'
 
 function leftBy(make: (host: Host) => Promise<ReadonlyMap<string, Buffer>>): Promise<ReadonlyMap<string, Buffer>> {
-  return withRunningMember(new SimulatedDisk(1).start(), {}, async (host) => {
+  return withDrainedMember(new SimulatedDisk(1).start(), {}, async (host) => {
     for (const key of ['a', 'b']) await put(host, key, 'v')
     return make(host)
   })
@@ -35,7 +36,7 @@ async function diskWith(left: Iterable<readonly [path: string, bytes: Buffer]>):
 test('a sole etcd member that joined as a learner becomes a voter, despite its stored member list', async () => {
   const files = await diskWith(await leftBy(promotedFilesOf))
   for (const start of [1, 2]) {
-    await withRunningMember(files, {}, async (host) => {
+    await withDrainedMember(files, {}, async (host) => {
       if (start === 1) assert.deepEqual(await keysOf(host), ['a=v@2', 'b=v@3'])
       const members = host.member.machine.membership.members()
       assert.deepEqual(
@@ -53,7 +54,7 @@ test('an etcd whose log has rejected member additions still counts as a single m
     { type: 3, nodeId: 0xdefn },
   ]
   const files = await diskWith(await leftBy((host) => etcdFilesOf(host, refused)))
-  await withRunningMember(files, {}, async (host) => {
+  await withDrainedMember(files, {}, async (host) => {
     assert.deepEqual(await keysOf(host), ['a=v@2', 'b=v@3'])
     assert.deepEqual(
       host.member.machine.membership.members().map(({ id }) => id),
@@ -86,7 +87,7 @@ test('a member that an earlier release migrated as a learner, with no voters, co
     },
   })
   for (const start of [1, 2]) {
-    await withRunningMember(files, {}, async (host) => {
+    await withDrainedMember(files, {}, async (host) => {
       if (start === 1) assert.deepEqual(await keysOf(host), ['a=v@2', 'b=v@3'])
       assert.deepEqual(
         host.member.machine.membership.members().map(({ isLearner }) => isLearner),
@@ -119,7 +120,7 @@ test("a new cluster is created next to the empty database of etcd's failed first
   const database = left.get(databasePath) ?? Buffer.alloc(0)
   const empty = await withBucket(await withBucket(database, 'members', []), 'key', [])
   const files = await diskWith([[databasePath, empty]])
-  await withRunningMember(files, {}, async (host) => {
+  await withDrainedMember(files, {}, async (host) => {
     await put(host, 'k', 'v')
     assert.deepEqual(await keysOf(host), ['k=v@2'])
   })

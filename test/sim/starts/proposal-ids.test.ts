@@ -16,7 +16,8 @@ import { Wal } from '../../../src/storage/wal/wal.ts'
 import { openStateMachine } from '../../support/fixtures/state-machine.ts'
 import { SimulatedClock } from '../../support/simulated/clock.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
-import { dataDir, keysOf, openMemberOnDisk, put, self, withRunningMember } from '../../support/starts/member-on-disk.ts'
+import { dataDir, keysOf, openMemberOnDisk, put, self } from '../../support/starts/member-on-disk.ts'
+import { withDrainedMember } from './drained-member.ts'
 import { sweepCrashPoints } from './sweep.ts'
 
 const walDir = `${dataDir}/member/wal`
@@ -49,7 +50,7 @@ test('--force-new-cluster keeps the writes that its fast votes may have committe
   await sweepCrashPoints({
     before: (disk) => memberOfTwo(disk.start(), supportedLevel, slots),
     cut: (files) => openMemberOnDisk(files, alone),
-    after: async (disk) => assert.deepEqual(await withRunningMember(disk.start(), alone, keysOf), ['a=@2', 'b=@3']),
+    after: async (disk) => assert.deepEqual(await withDrainedMember(disk.start(), alone, keysOf), ['a=@2', 'b=@3']),
   })
 })
 
@@ -62,18 +63,18 @@ test('--force-new-cluster does not replace a log that is too new for this releas
 
 test('state whose proposal table an earlier release dropped is rejected, except with --force-new-cluster', async () => {
   const files = new SimulatedDisk(1).start()
-  await withRunningMember(files, {}, (host) => put(host, 'a', 'v'))
+  await withDrainedMember(files, {}, (host) => put(host, 'a', 'v'))
   const engine = await openEngine({ kind: 'memory', directory: `${dataDir}/member/state`, files })
   const applied = defined(await readApplied(engine), 'a state')
   await engine.write([{ key: appliedKey, value: encodeApplied({ ...applied, proposals: undefined }) }], { sync: true })
   await engine.sync()
   await engine.close()
-  await assert.rejects(withRunningMember(files, {}, keysOf), /an earlier release has rewritten/)
-  assert.deepEqual(await withRunningMember(files, alone, keysOf), ['a=v@2'])
+  await assert.rejects(withDrainedMember(files, {}, keysOf), /an earlier release has rewritten/)
+  assert.deepEqual(await withDrainedMember(files, alone, keysOf), ['a=v@2'])
 })
 
 test("a received snapshot's proposal table survives a release that drops the end of the applied record", async () => {
-  await withRunningMember(new SimulatedDisk(1).start(), {}, async (host) => {
+  await withDrainedMember(new SimulatedDisk(1).start(), {}, async (host) => {
     await put(host, 'a', 'v')
     const { machine } = host.member
     await machine.drain()
@@ -89,7 +90,7 @@ test("a received snapshot's proposal table survives a release that drops the end
 
 test('the command that disables proposal ids takes effect once', async () => {
   const applied: unknown[] = []
-  await withRunningMember(new SimulatedDisk(1).start(), { onApplied: (kind) => applied.push(kind) }, async (host) => {
+  await withDrainedMember(new SimulatedDisk(1).start(), { onApplied: (kind) => applied.push(kind) }, async (host) => {
     await put(host, 'a', 'v')
     const { consensus, machine } = host.member
     // Keeps the leader from raising the version again.

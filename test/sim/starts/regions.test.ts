@@ -6,7 +6,8 @@ import { RegionMember } from '../../../src/server/regions/region-member.ts'
 import { openRegionPlacement } from '../../../src/server/regions/start.ts'
 import { readLog } from '../../../src/storage/wal/reader.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
-import { dataDir, keysOf, put, self, withRunningMember } from '../../support/starts/member-on-disk.ts'
+import { dataDir, keysOf, put, self } from '../../support/starts/member-on-disk.ts'
+import { withDrainedMember } from './drained-member.ts'
 
 const config: CRaftConfig = {
   region: 'east',
@@ -28,10 +29,10 @@ async function openRegions(parts: RegionsParts): Promise<RegionMember> {
 test("releases without regions cannot open a region member's WAL until --force-new-cluster", async () => {
   const files = new SimulatedDisk(1).start()
   const isVersion2 = async (): Promise<boolean> => (await readLog(files, `${dataDir}/member/wal`)).fastPath.anywhere
-  await withRunningMember(files, { openRegions }, (host) => put(host, 'a', 'v'))
+  await withDrainedMember(files, { openRegions }, (host) => put(host, 'a', 'v'))
   assert.equal(await isVersion2(), true)
-  await assert.rejects(withRunningMember(files, {}, keysOf), /belongs to a cluster of regions/)
+  await assert.rejects(withDrainedMember(files, {}, keysOf), /belongs to a cluster of regions/)
   assert.equal(await isVersion2(), true)
-  assert.deepEqual(await withRunningMember(files, { config: { forceNewCluster: true } }, keysOf), ['a=v@2'])
+  assert.deepEqual(await withDrainedMember(files, { config: { forceNewCluster: true } }, keysOf), ['a=v@2'])
   assert.equal(await isVersion2(), false)
 })

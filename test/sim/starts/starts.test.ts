@@ -26,7 +26,8 @@ import { Wal } from '../../../src/storage/wal/wal.ts'
 import { SimulatedClock } from '../../support/simulated/clock.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
 import { etcdFilesOf } from '../../support/starts/etcd-data-dir.ts'
-import { dataDir, keysOf, openMemberOnDisk, put, self, withRunningMember } from '../../support/starts/member-on-disk.ts'
+import { dataDir, keysOf, openMemberOnDisk, put, self } from '../../support/starts/member-on-disk.ts'
+import { withDrainedMember } from './drained-member.ts'
 import { type CrashSweep, sweepCrashPoints } from './sweep.ts'
 
 const walDir = `${dataDir}/member/wal`
@@ -38,7 +39,7 @@ async function atEveryCrashPoint(t: TestContext, what: CrashSweep): Promise<void
 
 /** Runs `work` on a member that holds `keys` and returns its result. */
 function withKeys<T>(keys: readonly string[], work: (host: Host) => Promise<T>): Promise<T> {
-  return withRunningMember(new SimulatedDisk(1).start(), {}, async (host) => {
+  return withDrainedMember(new SimulatedDisk(1).start(), {}, async (host) => {
     for (const key of keys) await put(host, key, 'v')
     return work(host)
   })
@@ -65,7 +66,7 @@ test('an interrupted first start starts over with the current flags', async (t) 
     after: async (disk) => {
       const files = disk.start()
       const token = (await segmentsIn(files)).length > 0 ? 'mistaken' : 'corrected'
-      await withRunningMember(files, { config: { initialClusterToken: 'corrected' } }, async (host) => {
+      await withDrainedMember(files, { config: { initialClusterToken: 'corrected' } }, async (host) => {
         assert.equal(host.clusterId, clusterId(token))
         await put(host, 'k', 'v')
         assert.deepEqual(await keysOf(host), ['k=v@2'])
@@ -81,7 +82,7 @@ test('a first start from a backup, retried with a newer one, has the rows of exa
     after: async (disk) => {
       const files = disk.start()
       const begun = (await segmentsIn(files)).length > 0
-      await withRunningMember(files, { backup: newer }, async (host) => {
+      await withDrainedMember(files, { backup: newer }, async (host) => {
         const want = begun ? ['a=v@2', 'b=v@3', 'gone=v@4'] : ['a=v@2', 'b2=v@3', 'c=v@4', 'd=v@5']
         assert.deepEqual(await keysOf(host), want)
       })
@@ -108,7 +109,7 @@ test("etcd's files stay unchanged until the migration is complete", async (t) =>
       if (segments.every((path) => logs.includes(path))) {
         for (const [path, bytes] of left) assert.deepEqual(disk.peek(`${dataDir}/${path}`), bytes)
       }
-      await withRunningMember(files, {}, async (host) => assert.deepEqual(await keysOf(host), ['a=v@2', 'b=v@3']))
+      await withDrainedMember(files, {}, async (host) => assert.deepEqual(await keysOf(host), ['a=v@2', 'b=v@3']))
       const aside = await segmentsIn(files, `${walDir}/etcd`)
       assert.equal(aside.length, 1, 'its log stays')
     },
@@ -151,14 +152,14 @@ test('an incomplete bootstrap left by early 0.1 builds starts over', async (t) =
         return undefined
       },
       after: (disk) =>
-        withRunningMember(disk.start(), start, async (host) => assert.deepEqual(await keysOf(host), keys)),
+        withDrainedMember(disk.start(), start, async (host) => assert.deepEqual(await keysOf(host), keys)),
     })
   }
 })
 
 test('a received snapshot is installed together with its log, or not at all', async (t) => {
   const keys = ['a', 'b', 'c', 'd']
-  const sent = await withRunningMember(new SimulatedDisk(1).start(), {}, async (host) => {
+  const sent = await withDrainedMember(new SimulatedDisk(1).start(), {}, async (host) => {
     for (const key of ['x', 'y', 'z', 'x2', 'y2', 'z2']) await put(host, key, 'v')
     await host.member.machine.drain()
     const { applied, chunks } = await openStateStream(host.member.machine.engine)
@@ -190,7 +191,7 @@ test('a received snapshot is installed together with its log, or not at all', as
       const files = disk.start()
       const { snapshot } = await readLog(files, walDir).then(({ state }) => state)
       const want = snapshot.index === index ? ['x', 'y', 'z', 'x2', 'y2', 'z2'].toSorted() : keys
-      await withRunningMember(files, { config: { forceNewCluster: true } }, async (host) => {
+      await withDrainedMember(files, { config: { forceNewCluster: true } }, async (host) => {
         assert.deepEqual(
           (await keysOf(host)).map((shown) => shown.split('=')[0]),
           want,
@@ -231,7 +232,7 @@ for (const { name, again } of [
         const members = host.cluster.members().length
         await host.stop()
         if (again || begun) assert.equal(members, 1)
-        await withRunningMember(files, { config: { forceNewCluster: members > 1 } }, async (alone) => {
+        await withDrainedMember(files, { config: { forceNewCluster: members > 1 } }, async (alone) => {
           assert.deepEqual(
             await keysOf(alone),
             keys.map((key, i) => `${key}=v@${i + 2}`),
@@ -268,7 +269,7 @@ test('an interrupted restore with a separate WAL directory starts over, and no m
       const isComplete = (await files.stat(`${dataDir}/member`)) !== undefined
       if (isComplete) await assert.rejects(restore(files, newer), /data-dir "\/data" not empty/)
       else await restore(files, newer)
-      await withRunningMember(files, { config }, async (host) => {
+      await withDrainedMember(files, { config }, async (host) => {
         assert.deepEqual(await keysOf(host), isComplete ? ['a=v@2', 'b=v@3', 'gone=v@4'] : ['a=v@2', 'c=v@3'])
       })
       assert.deepEqual(

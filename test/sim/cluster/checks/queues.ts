@@ -78,7 +78,7 @@ function excessAllowed(queue: Queue, { largestMessageBytes }: World, { member }:
     case 'applyBacklog':
     case 'logInMemory':
       // At these bounds a member rejects requests or truncates, but committed entries still arrive. See
-      // `checkAdmission` and `isDrained`.
+      // `checkAdmission` and `checkDrained`.
       return Number.POSITIVE_INFINITY
     case 'longAnswers':
       // The results of writes, and tiny reads, take memory without waiting for it.
@@ -96,12 +96,4 @@ function excessAllowed(queue: Queue, { largestMessageBytes }: World, { member }:
     default:
       return limits[queue].unit === 'bytes' ? largestMessageBytes + envelopeBytes : 0
   }
-}
-
-/** True if all of a member's queues are drained. Anything left after the clients are gone is a leak. */
-export function isDrained({ member, process }: Machine): boolean {
-  if (member === undefined || process === undefined || member.reads.count > 0) return false
-  return process
-    .queueDepths()
-    .every(([queue, depth]) => depth === 0 || (queue === 'logInMemory' && depth < limits[queue].bound))
 }

@@ -4,10 +4,8 @@ import { freeSpaceOnAlarm } from '../clients/janitor.ts'
 import { longestTtlSeconds } from '../clients/leases.ts'
 import type { Watcher } from '../clients/watcher.ts'
 import type { Machine } from '../machine.ts'
-import { brief } from '../run-log.ts'
 import { electionTimeoutMs, type World } from '../world.ts'
 import { compareHashes } from './members.ts'
-import { isDrained } from './queues.ts'
 
 /**
  * Time limit per recovery step. Allows for a slow sync, a dead connection, a restart and some split votes in sequence.
@@ -45,8 +43,15 @@ export async function checkAtRest(client: Client, watchers: readonly Watcher[]):
     watchers.every(({ revision }) => revision >= world.revision),
   )
   world.history.check(world.journal)
-  await within(world, stepMs, 'queues drain', async () => (await listedMachines(client)).every(isDrained))
+  await checkDrained(world, () => listedMachines(client))
   await checkRemovedMembersExit(world)
+}
+
+/** Checks that the queues and reservations of these machines become empty. The clients must have stopped. */
+export function checkDrained(world: World, listMachines: () => Promise<readonly Machine[]>): Promise<void> {
+  return within(world, stepMs, 'queues drain', async () =>
+    (await listMachines()).every(({ process }) => process?.findLeaks()?.length === 0),
+  )
 }
 
 /**
@@ -113,6 +118,6 @@ function describe({ name, member, process }: Machine): string {
     .members()
     .map((each) => `${each.name || 'unstarted'}${each.isLearner ? ' (learner)' : ''}`)
   const serves = process?.methods === undefined ? 'does not serve' : 'serves'
-  const queued = brief(Object.fromEntries(process?.queueDepths() ?? []))
+  const queued = process?.findLeaks()?.join(', ') || 'empty'
   return `${name}: ${role} in term ${term}, log ${lastIndex}, commit ${commit}, applied ${applied}, ${serves}, knows ${members.join(' ')}, queues ${queued}`
 }

@@ -3,19 +3,10 @@
  * the simulation or for mutants, and edits do not disturb a long search.
  */
 import { readFileSync } from 'node:fs'
-import { join, relative, sep } from 'node:path'
+import { relative, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build, type PluginBuild } from 'esbuild'
-
-export interface Patch {
-  /** Relative to the project root. */
-  readonly file: string
-  /** Must occur in the file exactly once. */
-  readonly find: string
-  readonly put: string
-}
-
-export const root = fileURLToPath(new URL('../../../..', import.meta.url))
+import { type Patch, patchedSources, root } from '../../../support/patch.ts'
 
 /**
  * Reduced constants, by file. A run has only hundreds of rows, but should still cross pages, work in slices, start from
@@ -84,25 +75,6 @@ const seams: readonly Patch[] = [
     })),
   ),
 ]
-
-/**
- * Returns the patched sources, by path.
- * @throws Error if a patch does not match exactly once
- */
-export function patchedSources(patches: readonly Patch[]): Map<string, string> {
-  const sources = new Map<string, string>()
-  for (const { file, find, put } of patches) {
-    const path = join(root, file)
-    const parts = (sources.get(path) ?? readFileSync(path, 'utf8').replaceAll('\r\n', '\n')).split(find)
-    if (parts.length !== 2) {
-      throw new Error(
-        `${file} has ${parts.length - 1} places, not one, that read "${find}": bring that patch in test/sim/cluster up to date`,
-      )
-    }
-    sources.set(path, parts.join(put))
-  }
-  return sources
-}
 
 /**
  * Node.js modules that `platform/runtime.ts` does not redirect, each with the sources that may import it. Simulated time

@@ -2,9 +2,10 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { type Patch, root } from '../../../support/patch.ts'
 import { patchesOf } from '../mutants.ts'
 import type { Outcome } from '../run.ts'
-import { bundleWorker, type Patch, root } from './bundle.ts'
+import { bundleWorker } from './bundle.ts'
 import type { RunRequest } from './worker.ts'
 
 const execArgv = [

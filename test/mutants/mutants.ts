@@ -1,0 +1,315 @@
+/**
+ * Small faults that the unit tests must detect: a missing sync, a lagging position, a count that is not reduced, a lost
+ * wake-up, a mistaken boundary, or a stale result that replaces newer state.
+ */
+import { type Patch, patch } from '../support/patch.ts'
+
+export interface Mutant {
+  readonly name: string
+  readonly patch: Patch
+  /** The test file that must fail, relative to the project root. */
+  readonly test: string
+}
+
+type Faults = Readonly<Record<string, readonly [find: string, put: string]>>
+
+/** @param test by default, the test next to the file */
+function mutate(file: string, faults: Faults, test = `src/${file.replace(/\.ts$/, '.test.ts')}`): Mutant[] {
+  return Object.entries(faults).map(([fault, [find, put]]) => ({
+    name: `${file}: ${fault}`,
+    patch: patch(file, find, put),
+    test,
+  }))
+}
+
+export const mutants: readonly Mutant[] = [
+  ...mutate('client/health.ts', {
+    'the received position lags': ['this.#bytes = bytesReceived', ''],
+    'an old grace period is kept': ['replaceAtMs = undefined', 'continue'],
+  }),
+  ...mutate('client/key-events.ts', {
+    'the position lags after a lost watch': ['revision = header.revision + 1', 'revision = header.revision'],
+  }),
+  ...mutate('client/login.ts', {
+    'an old rejection discards a new token': ['if (token === this.#token) ', ''],
+    'a finished login stays pending': ['.finally(() => this.#pending.delete(endpoint))', ''],
+    'a token outlasts authentication': ['this.#token = undefined', ''],
+  }),
+  ...mutate('client/probe.ts', {
+    'an old rejection replaces a newer one': ['if (token === this.#read()) ', ''],
+  }),
+  ...mutate('client/stranded-calls.ts', {
+    'a finished call is interrupted': ['if (link.calls.has(call)) ', ''],
+  }),
+  ...mutate('operations/archive/chain-writer.ts', {
+    'cut records still count': ['this.#recordBytes = 0', ''],
+  }),
+  ...mutate('operations/archive/clock.ts', {
+    'the origin lags behind drift': ['if (!isStepped) this.#originMs = wallMs - monotonicMs', ''],
+  }),
+  ...mutate('operations/archive/outages.ts', {
+    'an old confirmation replaces a newer one': [' || timeMs <= this.#confirmed.timeMs', ''],
+    'an old confirmation of keys replaces a newer one': ['Math.max(this.#keysConfirmedMs, timeMs)', 'timeMs'],
+    'a nested outage shortens the outer one': ['Math.max(last.toMs, outage.toMs)', 'outage.toMs'],
+  }),
+  ...mutate('operations/follower/follower.ts', {
+    'an appended batch still counts as queued': ['this.#queueBytes -= bytes', ''],
+  }),
+  ...mutate('operations/follower/hash-check.ts', {
+    'a lost compaction is not noticed': ['(compactRevision - 1)', '(compactRevision)'],
+  }),
+  ...mutate('operations/follower/revision-stream.ts', {
+    'a fragment ends its revision': ['!isFragment && events.length > 0', 'events.length > 0'],
+    'a progress notification ends a revision': ['!isFragment && events.length > 0', '!isFragment'],
+    'a new watch starts at the first position': [
+      'startRevision: this.#last + 1',
+      'startRevision: this.#options.after + 1',
+    ],
+    'a revision at the size limit is rejected': ['bytes <= revisionBytesMax', 'bytes < revisionBytesMax'],
+  }),
+  ...mutate('operations/follower/state-poller.ts', {
+    'a stale list revokes a new lease': ['revoked: known.filter', 'revoked: copy.listLeases().filter'],
+    'a lease is revoked before its keys are deleted': ['await reach(revision, signal)', ''],
+    'a compaction overtakes its revision': ['await reach(compactRevision, signal)', ''],
+    'the position of rereading lags': ['id > last', 'id >= last'],
+  }),
+  ...mutate('operations/follower/waiters.ts', {
+    'a finished waiter stays registered': ['this.#waiters.delete(waiter)', ''],
+  }),
+  ...mutate('platform/telemetry/line-queue.ts', {
+    'lines that arrive during a write get no flush': [
+      'if (this.bytes > 0) this.#schedule()',
+      'if (this.isFailing) this.#schedule()',
+    ],
+    'the buffer position is not reset': ['this.#bufferedBytes = 0', ''],
+  }),
+  ...mutate('protocols/activity/client-table.ts', {
+    'a closed connection still counts': ["socket.once('close', () => this.#connections.delete(socket))", ''],
+  }),
+  ...mutate('protocols/activity/traffic-window.ts', {
+    'the newest bucket fades instead of the oldest': ['((this.#bucket + 1) % buckets)]', 'this.#bucket]'],
+  }),
+  ...mutate('protocols/api/chunked-range.ts', {
+    'the offset is not reset for a new batch': ['this.#at = this.#offset = 0', 'this.#at = 0'],
+    'closing keeps the memory': ['this.#read.release()', ''],
+  }),
+  ...mutate('protocols/api/client-read.ts', {
+    'a replaced reservation is not released': ['this.release()', ''],
+    'a canceled read is not woken': ["this.#call.onCancel(() => reject(new RequestError('Canceled')))", ''],
+  }),
+  ...mutate('protocols/api/shared-events.ts', {
+    'small events are encoded twice': ['\n    small = []', ''],
+  }),
+  ...mutate('protocols/rpc/bridged-body.ts', {
+    'an admitted upload gets no credit': ["'admitted'\n        this.#credit()", "'admitted'"],
+    'a consumed message keeps its upload': ['this.#upload?.release()', ''],
+  }),
+  ...mutate('protocols/rpc/grpc/chunk-slots.ts', {
+    'a finished response keeps its slot': ['this.#holders.delete(response)', ''],
+  }),
+  ...mutate('protocols/rpc/grpc/request-memory.ts', {
+    'the reservation does not shrink': [
+      'else this.#reservation.resize',
+      'else if (bytes > 0) this.#reservation.resize',
+    ],
+    'a released reservation is reused': ['this.#reservation = undefined', ''],
+  }),
+  ...mutate('protocols/rpc/http2/response-memory.ts', {
+    'a sent allocation stays reserved': ['known.reservation.release()', ''],
+    'a released allocation stays known': ['this.#allocations.delete(buffer)', ''],
+    'a released reservation is reused': ['this.#unsent = undefined', ''],
+  }),
+  ...mutate('protocols/rpc/http2/stall-monitor.ts', {
+    'earlier pauses extend the timeout': [' - since.pausedMs', ''],
+    'an acknowledged probe stays pending': ['this.#probeSentMs = undefined', ''],
+  }),
+  ...mutate('protocols/rpc/http2/stream-windows.ts', {
+    'an earlier acknowledgement narrows the window': ['this.#unacknowledged > 0 || ', ''],
+    'open streams stay narrow': ['stream.receiveWindow += this.missingBytes', 'void 0'],
+  }),
+  ...mutate('resources/clients.ts', {
+    'the client of an old token is reused': [' && latest.token === token', ''],
+  }),
+  ...mutate('resources/fair-queue.ts', {
+    'a removed connection stays registered': [
+      'for (const { connection } of emptied) connections.delete(connection)',
+      '',
+    ],
+    'debts outlast an empty queue': ['this.#lanes.size > 1', 'false'],
+  }),
+  ...mutate('resources/input-turns.ts', {
+    'remaining waiters are not woken': ['if (this.#waiting.size > 0) this.#schedule()', ''],
+  }),
+  ...mutate('resources/memory-pool.ts', {
+    'shrinking wakes no waiter': ['if (change < 0) this.#scheduleWake()', ''],
+    "a client's bytes are not reduced": ['holding.bytes += change', 'holding.bytes += Math.max(0, change)'],
+    'a released reservation can be resized': ['if (!isOpen) return\n      const change', 'const change'],
+    'a grant is not charged': ['this.#waiters.charge(Math.max(bytes, 1))', ''],
+    'a request overtakes waiters': ['this.#waiting === 0 && this.#fitsAnyClient', 'this.#fitsAnyClient'],
+  }),
+  ...mutate('resources/recent-authors.ts', {
+    'a replaced author keeps its serial': ['this.#serialByKey.delete(authorKey(replaced))', 'void 0'],
+    'an old revision overwrites a newer one': ['if (this.#covers(revision)) this.#serials', 'this.#serials'],
+  }),
+  ...mutate('resources/work-scheduler.ts', {
+    'the extra budget is not reset': ['this.#extraBudget = 0', ''],
+    'inline work schedules no reset': [
+      'this.#inlineCost += cost\n    this.#scheduleIteration()',
+      'this.#inlineCost += cost',
+    ],
+  }),
+  ...mutate('server/member/background/log-retention.ts', {
+    'the first retained entry is released': ['(this.#budgetBytes) - 1', '(this.#budgetBytes)'],
+    'the first entry on disk does not count': ['<= index + 1', '<= index'],
+  }),
+  ...mutate('server/member/bulk/bulk-jobs.ts', {
+    'a stopped job keeps its memory': ['reservation.release()', ''],
+  }),
+  ...mutate('server/member/leases/unapplied-revokes.ts', {
+    'the position of an earlier term is kept': ['this.#scannedIndex = 0', ''],
+    'the last visible entry is not read': ['index <= last', 'index < last'],
+  }),
+  ...mutate('server/member/loop/catch-up-appends.ts', {
+    'a taken append still counts as held': ['this.#heldBytes -= memoryBytes(append)', 'this.#heldBytes -= 0'],
+    'the last applied append still counts': ['<= applied', '< applied'],
+    'an append at the commit index is not counted': ['index > commit', 'index >= commit'],
+    'an append overtakes held ones': ['this.#held.length === 0 && ', ''],
+  }),
+  ...mutate('server/member/loop/group-commit.ts', {
+    'the commit of the last entry wakes no proposal': ['commit >= this.#lastIndex', 'commit > this.#lastIndex'],
+    'a submission without entries extends the deadline': [' || lastIndex === this.#lastIndex', ''],
+    'a canceled timer still fires': ['this.#timer?.cancel()', ''],
+  }),
+  ...mutate('server/member/loop/write-admission.ts', {
+    'a started write still counts as waiting': ['this.#waitingBytes -= write.bytes', ''],
+    'a failed write still counts as waiting': ['this.#waitingBytes -= bytes', ''],
+    'a finished write still counts for its client': ['own.bytes -= bytes', ''],
+    'a tick forgets a busy client': ['if (bytes === 0) this.#admitted.delete(id)', 'this.#admitted.delete(id)'],
+    'a small write overtakes its own client': ['isLight && !this.#waiting.has(client)', 'isLight'],
+    'a tick keeps canceled writes': ["this.#failWaiting('Canceled', ({ call }) => call.canceled)", ''],
+  }),
+  ...mutate('server/member/loop/write-window.ts', {
+    'the lowest latency is stale': [
+      'this.#lowestMs = latencyMs',
+      'this.#lowestMs = Math.min(this.#lowestMs, latencyMs)',
+    ],
+    'the window never shrinks': ['this.#bytes *= shrinkFactor', 'return'],
+    'the window exceeds its memory': ['this.#bytesMax())', 'Infinity)'],
+  }),
+  ...mutate('server/member/quotas/write-rate-limiter.ts', {
+    'a finished write stays reserved': ['share.bucket.reservedBytes -= share.bytes', 'void 0'],
+    'the refill time lags': ['burstSeconds)\n    this.#refilledMs = nowMs', 'burstSeconds)'],
+  }),
+  ...mutate('server/member/transfer/file-sender.ts', {
+    'sending rows does not reduce the failures': ['attempts.fileFailures--', ''],
+    'an install does not erase the failures': ['this.#attempts.delete(to)', ''],
+    'the time of the last attempt lags': ['attempts.lastStartMs = clock.monotonicMs()', ''],
+  }),
+  ...mutate('server/member/transfer/file-stream.ts', {
+    'a file gets no final sync': ['await file.sync()', ''],
+    'the directory is not synced': ['await files.syncDirectory(directory)', ''],
+    'a failure of the last intermediate sync is ignored': ['}\n  await syncing', '}'],
+    'the synced position lags': ['synced = end', ''],
+    'a chunk may cross the end of its file': ['chunk.value.length > bytes - at', 'chunk.value.length > bytes'],
+  }),
+  ...mutate('server/member/transfer/receiver-space.ts', {
+    'the checked position lags': ['checkedBytes = receivedBytes', ''],
+  }),
+  ...mutate('state/mvcc/deferred-values.ts', {
+    'returned values still count as remaining': ['this.#remainingBytes -= bytes + resultKeyHeapBytes', 'void 0'],
+    'a finished range keeps its pin': ['this.#unpin?.()', ''],
+  }),
+  ...mutate('state/mvcc/prefix-table.ts', {
+    'a removed prefix stays cached': [
+      'entry.parent)\n    this.#lastKey = this.#lastMatch = undefined',
+      'entry.parent)',
+    ],
+  }),
+  ...mutate('state/mvcc/revision-pins.ts', {
+    'a pin at the compact revision blocks': ['pinned < revision', 'pinned <= revision'],
+    'a late pin is not notified': ['queueMicrotask(() => this.#notify(revision + 1))', 'void 0'],
+  }),
+  ...mutate('state/mvcc/unsynced-watchers.ts', {
+    'a slice keeps its pin': ['unpin()', ''],
+    'a watcher at the compact revision is canceled': [
+      'watcher.next >= this.#state.compactRevision',
+      'watcher.next > this.#state.compactRevision',
+    ],
+  }),
+  ...mutate('state/mvcc/usage-tracker.ts', {
+    'the key at the cursor is counted twice': ['key >= counter.cursor', 'key > counter.cursor'],
+  }),
+  ...mutate('state/mvcc/watch-rounds.ts', {
+    'the position lags after a merged message': [
+      'watcher.next = last.lastRevision + 1',
+      'watcher.next = first.lastRevision + 1',
+    ],
+    'the position stays at the delivered revision': [
+      'watcher.next = last.lastRevision + 1',
+      'watcher.next = last.lastRevision',
+    ],
+    'a stale merged list is reused': ['first.merged?.last !== last', 'first.merged === undefined'],
+    'a reference is not subtracted': ['this.bytes -= referenceBytes', ''],
+    'a watcher with further batches gets no turn': ['if (watcher.queued !== undefined) watchers.push(watcher)', ''],
+  }),
+  ...mutate('state/quota/quotas.ts', {
+    'a quota stays among the prepared prefixes': ['this.#prepared.delete(prefix)', ''],
+    'a removed quota is still enforced': ['this.#store.state.usage.untrack(quota.counter)', ''],
+  }),
+  ...mutate('storage/engine/checkpoint-file.ts', {
+    'the file gets no final sync': ['await sync()', ''],
+    'the rename is not synced': [
+      'checkpointFileName))\n    await this.#synced(this.#files.syncDirectory(this.#directory))',
+      'checkpointFileName))',
+    ],
+    'the removal is not synced': [
+      '(checkpointFileName)\n    await this.#synced(this.#files.syncDirectory(this.#directory))',
+      '(checkpointFileName)',
+    ],
+  }),
+  ...mutate('storage/wal/history.ts', {
+    'an overwrite of the last entry is missed': ['lowestIndex <= this.#lastIndex', 'lowestIndex < this.#lastIndex'],
+    'a block returns overwritten entries': [', end - block.firstIndex)', ')'],
+    'a finished read keeps its slot': ['this.#reads.delete(read)', ''],
+  }),
+  ...mutate(
+    'consensus/raft/proposals.ts',
+    {
+      'a byte never drains in the disks simulation': [
+        'Math.max(0, leading.uncommittedBytes',
+        'Math.max(1, leading.uncommittedBytes',
+      ],
+    },
+    'test/sim/disks/slow-disks.test.ts',
+  ),
+  ...mutate(
+    'consensus/raft/proposals.ts',
+    {
+      'a byte never drains in the raft simulation': [
+        'Math.max(0, leading.uncommittedBytes',
+        'Math.max(1, leading.uncommittedBytes',
+      ],
+    },
+    'test/sim/raft/simulation.test.ts',
+  ),
+  ...mutate(
+    'consensus/raft/proposals.ts',
+    {
+      'a byte never drains in the regions simulation': [
+        'Math.max(0, leading.uncommittedBytes',
+        'Math.max(1, leading.uncommittedBytes',
+      ],
+    },
+    'test/sim/regions/failure-table.test.ts',
+  ),
+  ...mutate(
+    'consensus/raft/proposals.ts',
+    {
+      'a byte never drains in the starts simulation': [
+        'Math.max(0, leading.uncommittedBytes',
+        'Math.max(1, leading.uncommittedBytes',
+      ],
+    },
+    'test/sim/starts/proposal-ids.test.ts',
+  ),
+]

@@ -1,0 +1,30 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { pathToFileURL } from 'node:url'
+import { transform } from 'esbuild'
+import { patchedSources, root } from '../support/patch.ts'
+import type { Mutant } from './mutants.ts'
+
+const timeoutMs = 5 * 60_000
+
+/**
+ * Runs the mutant's test file in a new process. `test/run.mjs` must have compiled the sources.
+ * @throws Error if the patch does not apply or compile, because any test would then fail
+ */
+export async function runMutant({ patch, test }: Omit<Mutant, 'name'>): Promise<'killed' | 'survived' | 'hung'> {
+  const modules: Record<string, string> = {}
+  for (const [path, source] of patchedSources([patch])) {
+    modules[pathToFileURL(path).href] = (await transform(source, { loader: 'ts', target: 'node20' })).code
+  }
+  const hooks = ['--import', './test/run/use-compiled.mjs', '--import', './test/mutants/use-patched.mjs']
+  const child = spawn(process.execPath, [...hooks, test], {
+    cwd: root,
+    env: { ...process.env, KEELSON_VERIFY: '1', PATCHED_MODULES: JSON.stringify(modules) },
+    stdio: 'ignore',
+    timeout: timeoutMs,
+    killSignal: 'SIGKILL',
+  })
+  const [code] = await once(child, 'exit')
+  if (child.killed) return 'hung'
+  return code === 0 ? 'survived' : 'killed'
+}
