@@ -94,7 +94,7 @@ export const stages = {
   mutants: {
     summary: 'injected bugs that the tests and simulations must find',
     nightly: true,
-    commands: ['sim -- mutants', 'sim -- replica --mutants'],
+    commands: ['suite -- mutants', 'sim -- mutants', 'sim -- replica --mutants'],
   },
   'kubernetes-full': {
     summary: 'the full form of the Kubernetes tests',
