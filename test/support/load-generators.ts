@@ -76,7 +76,7 @@ export class Generator {
   constructor(program: string, flags: Flags, command: readonly string[], signal: AbortSignal, niceness = 0) {
     const args = [...Object.entries(flags).map(([name, value]) => `-${name}=${value}`), ...command]
     // `nice` applies to all threads of the generator, which a later change of its priority would not.
-    const words = ['-n', String(niceness), join(binaries, program), ...args]
+    const words = ['-n', String(niceness), goProgram(program), ...args]
     const child = spawn('nice', words, { signal, stdio: ['pipe', 'pipe', 'inherit'] })
     this.#child = child
     const { seconds = 0, objects = 0 } = flags

@@ -5,7 +5,7 @@
  * situation is therefore the best of many candidates: the one whose combinations of traits have been tried least.
  */
 import { defined } from '../../../src/base/assert.ts'
-import { Random } from '../../sim/raft/random.ts'
+import { Random } from '../../support/random.ts'
 import {
   type Group,
   type Link,

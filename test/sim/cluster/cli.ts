@@ -1,7 +1,7 @@
 /** `npm run sim -- --whole` and `npm run sim -- mutants`. The flags are described in docs/internals/testing.md. */
 import { availableParallelism, constants } from 'node:os'
 import { parseArgs } from 'node:util'
-import { optionsOrExit, wholeNumber } from '../command-line.ts'
+import { optionsOrExit, wholeNumber } from '../../support/command-line.ts'
 import { mutants } from './mutants.ts'
 import { generatePlan } from './plan.ts'
 import type { Outcome } from './run.ts'

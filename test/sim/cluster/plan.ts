@@ -5,7 +5,7 @@
  * everything, and steady traffic hides bugs that only an idle cluster shows.
  */
 import type { HostOptions } from '../../../src/server/member/host.ts'
-import { Random } from '../raft/random.ts'
+import { Random } from '../../support/random.ts'
 import { type WorkloadName, workloadNames } from './clients/workloads.ts'
 import { type FaultName, faults } from './faults.ts'
 

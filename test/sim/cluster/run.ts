@@ -2,8 +2,9 @@
  * One simulation run. Clients work while faults are injected. Then the faults stop, the cluster must recover, and all
  * checks run.
  */
+
+import { Random } from '../../support/random.ts'
 import { HistoryViolation } from '../../support/workloads/load.ts'
-import { Random } from '../raft/random.ts'
 import { compareHashes, inspectMembers } from './checks/members.ts'
 import { setLimits } from './checks/queues.ts'
 import { awaitRecovery, checkAtRest, checkRestored } from './checks/recovery.ts'

@@ -2,7 +2,7 @@
 
 import type { ConfChange, ConfChangeSingle, ConfChangeType, ConfState } from '../../../src/consensus/raft/conf-state.ts'
 import { noData } from '../../../src/consensus/raft/entry.ts'
-import type { Random } from './random.ts'
+import type { Random } from '../../support/random.ts'
 
 /** Creates a unique payload, with its number in the first four bytes. */
 export function payload(number: number, bytes: number): Buffer {

@@ -7,7 +7,7 @@ import type { Entry, Index, Slot, Term } from '../../../src/consensus/raft/entry
 import { MemoryStorage } from '../../../src/consensus/raft/memory-storage.ts'
 import type { Message } from '../../../src/consensus/raft/message.ts'
 import type { HardState, Missing, Snapshot, Storage } from '../../../src/consensus/raft/storage.ts'
-import type { Random } from './random.ts'
+import type { Random } from '../../support/random.ts'
 
 /** Data that is made durable together. */
 export interface Write {

@@ -3,7 +3,7 @@
  * independently.
  */
 import type { Message } from '../../../src/consensus/raft/message.ts'
-import type { Random } from './random.ts'
+import type { Random } from '../../support/random.ts'
 
 export interface NetworkConditions {
   /** Per message. */

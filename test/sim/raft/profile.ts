@@ -4,8 +4,8 @@
  */
 import type { FastPathOptions } from '../../../src/consensus/raft/fast/options.ts'
 import type { RaftConfig } from '../../../src/consensus/raft/ready.ts'
+import type { Random } from '../../support/random.ts'
 import { payloadNumber } from './clients.ts'
-import type { Random } from './random.ts'
 
 export type RaftSettings = Omit<RaftConfig, 'id' | 'storage' | 'applied' | 'random' | 'log'>
 

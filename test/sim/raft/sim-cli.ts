@@ -1,9 +1,9 @@
 /** Simulates Raft groups for a given time, or replays one seed. */
 import { parseArgs } from 'node:util'
+import { optionsOrExit } from '../../support/command-line.ts'
 import { brokenEarlyCommitRules } from '../../support/raft/broken-early-commit-rules.ts'
 import { brokenFastRules } from '../../support/raft/broken-fast-rules.ts'
 import { type BrokenRule, brokenRules } from '../../support/raft/broken-rules.ts'
-import { optionsOrExit } from '../command-line.ts'
 import { defaultSteps, type Failure, lastLines, runSeed } from './run-seed.ts'
 import { runSeeds } from './run-seeds.ts'
 

@@ -12,6 +12,7 @@ import type { FastPathOptions } from '../../../src/consensus/raft/fast/options.t
 import type { Message } from '../../../src/consensus/raft/message.ts'
 import { jointVoteResult } from '../../../src/consensus/raft/quorum/joint.ts'
 import type { RawNode } from '../../../src/consensus/raft/raw-node.ts'
+import { Random } from '../../support/random.ts'
 import { findLeaks, raftDepths } from '../drained.ts'
 import { drawConfChange, payload, payloadNumber } from './clients.ts'
 import { LyingDisk, SimDisk } from './disk.ts'
@@ -25,7 +26,6 @@ import {
   type RaftSettings,
   withoutFaults,
 } from './profile.ts'
-import { Random } from './random.ts'
 import { emptyRunStats } from './run-stats.ts'
 import { SafetyChecker, Violation } from './safety-checker.ts'
 

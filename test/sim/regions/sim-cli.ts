@@ -1,6 +1,6 @@
 /** Simulates multi-region clusters. */
 import { inspect, parseArgs } from 'node:util'
-import { optionsOrExit } from '../command-line.ts'
+import { optionsOrExit } from '../../support/command-line.ts'
 import { runSeed } from './run-seed.ts'
 
 const usage = `npm run sim -- regions [--from 0] [--seeds 1000]       lists every seed that fails

@@ -1,8 +1,8 @@
 /** `npm run sim -- replica`. See docs/internals/testing.md. */
 import { constants } from 'node:os'
 import { parseArgs } from 'node:util'
+import { optionsOrExit, wholeNumber } from '../../support/command-line.ts'
 import { Totals } from '../cluster/runner/report.ts'
-import { optionsOrExit, wholeNumber } from '../command-line.ts'
 import { mutants } from './mutants.ts'
 import { faultNames, generatePlan, type PlannedFault, scenarioNames } from './plan.ts'
 import {

@@ -1,6 +1,7 @@
 /** What one run does: a scenario for the operator, and the faults to inject at given steps of it. */
+
+import { Random } from '../../support/random.ts'
 import type { Profile } from '../cluster/plan.ts'
-import { Random } from '../raft/random.ts'
 
 export const scenarioNames = [
   'promote',

@@ -1,4 +1,4 @@
-/** Command-line helpers shared by the simulations. */
+/** Command-line helpers shared by the simulations and benchmarks. */
 
 /** Exits after `--help`, and with code 2 for a bad flag. Code 1 is reserved for a violated rule. */
 export function optionsOrExit<Options>(usage: string, parse: (args: string[]) => Options): Options {

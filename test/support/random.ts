@@ -1,5 +1,5 @@
 /** A seeded random generator: sfc32 from PractRand, 32 bits at a time. */
-import { assert } from '../../../src/base/assert.ts'
+import { assert } from '../../src/base/assert.ts'
 
 export class Random {
   #a: number
