@@ -16,10 +16,14 @@ test('the seed determines the situations', () => {
   assert.notDeepEqual(firstSituations(2, 2), situations.slice(0, 2))
 })
 
-test('thirty situations have every kind of client on every kind of link, and under every memory limit', () => {
-  assert.equal(new Set(groups.map(({ kind, link }) => kind + linkClass(link))).size, 3 * loadKinds.length)
-  const limited = situations.flatMap(({ load, memoryLimitMiB }) => load.map(({ kind }) => kind + memoryLimitMiB))
-  assert.equal(new Set(limited).size, 3 * loadKinds.length)
+test('thirty situations have every kind of client on fast and impaired links, and every kind of cluster', () => {
+  assert.equal(new Set(groups.map(({ kind, link }) => kind + (linkClass(link) === 'fast'))).size, 2 * loadKinds.length)
+  const traits = ['members', 'memoryLimitMiB', 'syncMs', 'identities'] as const
+  assert.deepEqual(
+    traits.map((trait) => new Set(situations.map((situation) => situation[trait])).size),
+    [2, 3, 2, 2],
+  )
+  assert.equal(new Set(groups.map(({ link }) => linkClass(link))).size, 3)
   assert.deepEqual(new Set(situations.map(({ load }) => load.length)), new Set([1, 2, 3]))
   assert.ok(groups.some(({ connections }) => connections === 1000))
 })

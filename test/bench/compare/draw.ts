@@ -3,6 +3,7 @@
  *
  * A run has time for only a few dozen, and independent draws would repeat some combinations and miss others. Each
  * situation is therefore the best of many candidates: the one whose combinations of traits have been tried least.
+ * A fault that shows under little pressure usually shows under more too, so demanding candidates are preferred.
  */
 import { defined } from '../../../src/base/assert.ts'
 import { Random } from '../../support/random.ts'
@@ -17,7 +18,7 @@ import {
   writingKinds,
 } from './situation.ts'
 
-const candidates = 100
+const candidates = 300
 const identitiesPerGroup = 8
 const manyConnections = 1000
 
@@ -34,31 +35,45 @@ type Shape = Pick<Group, 'connections' | 'workers' | 'intervalMs' | 'keys' | 'va
 export function* drawSituations(seed: number): Generator<Situation, never> {
   const random = new Random(seed)
   const tried = new Map<string, number>()
-  const novelty = (situation: Situation): number =>
-    combinations(situation).reduce((sum, combination) => sum + 4 ** -(tried.get(combination) ?? 0), 0)
+  const score = (situation: Situation): number => {
+    let sum = 0
+    for (const group of situation.load) {
+      const weight = pressure(situation, group)
+      for (const combination of combinations(situation, group)) sum += weight / (1 + (tried.get(combination) ?? 0))
+    }
+    return sum
+  }
   for (;;) {
-    // The number of kinds is drawn first, because the candidates with the most kinds would always win.
-    const kindCount = random.pick([1, 2, 2, 3, 3, 3])
-    const drawn = Array.from({ length: candidates }, () => drawSituation(random, kindCount))
-    const scores = drawn.map(novelty)
+    // These are drawn first, because they make a run longer, and the candidates that have them would always win.
+    const size = { kindCount: random.pick([1, 2, 2, 3, 3, 3, 3, 3]), hasMany: random.chance(0.15) }
+    const drawn = Array.from({ length: candidates }, () => drawSituation(random, size))
+    const scores = drawn.map(score)
     const best = defined(drawn[scores.indexOf(Math.max(...scores))], 'a candidate has the highest score')
-    for (const combination of combinations(best)) tried.set(combination, (tried.get(combination) ?? 0) + 1)
+    for (const combination of best.load.flatMap((group) => combinations(best, group)))
+      tried.set(combination, (tried.get(combination) ?? 0) + 1)
     yield best
   }
 }
 
-/** Each kind of client, on fast and on impaired links, with each pair of the other traits. */
-function combinations({ members, memoryLimitMiB, syncMs, identities, load }: Situation): string[] {
-  return load.flatMap(({ kind, link, prefix, workers, span, valueBytes }) => {
-    const magnitude = (count: number): number => Math.round(Math.log10(count))
-    const client = [kind, linkClass(link) === 'fast']
-    const sizes = [magnitude(workers), magnitude(span * valueBytes)]
-    const traits = Object.entries([members, memoryLimitMiB, syncMs, identities, linkClass(link), prefix, ...sizes])
-    return traits.flatMap((trait, i) => traits.slice(0, i).map((other) => String([client, trait, other])))
-  })
+/** From 1 to 5. Clients on impaired links tie up memory, and writers on fast links keep the log busy. */
+function pressure({ memoryLimitMiB = 8192, syncMs }: Situation, group: Group): number {
+  const { kind, link, workers, span, valueBytes, intervalMs } = group
+  const carriesValues = kind !== 'prefix deletes' && kind !== 'watchers'
+  const megabytes = carriesValues ? (workers * span * valueBytes) / 1e6 : 0
+  if (linkClass(link) !== 'fast') return 1 + 4 * Math.min(1, (8 * megabytes) / memoryLimitMiB)
+  const keepsWriting = isOneOf(writingKinds, kind) && intervalMs === 0
+  return 1 + (keepsWriting ? Math.min(1, megabytes) * (syncMs === 0 ? 2 : 4) : 0)
 }
 
-function drawSituation(random: Random, kindCount: number): Situation {
+/** The kind of client, on a fast or an impaired link, with each of its other traits. */
+function combinations({ members, memoryLimitMiB, syncMs, identities }: Situation, group: Group): string[] {
+  const { kind, link, prefix, workers, span, valueBytes } = group
+  const magnitudes = [workers, span * valueBytes].map((count) => Math.round(Math.log10(count)))
+  const traits = [members, memoryLimitMiB, syncMs, identities, linkClass(link), prefix, ...magnitudes]
+  return traits.map((trait, i) => `${kind} ${linkClass(link) === 'fast'} ${i} ${trait}`)
+}
+
+function drawSituation(random: Random, { kindCount, hasMany }: { kindCount: number; hasMany: boolean }): Situation {
   const members = random.pick([1, 3])
   const identities = random.pick(['one identity', 'several identities'] as const)
   const identitiesOf = (name: string, connections: number): string[] =>
@@ -66,10 +81,11 @@ function drawSituation(random: Random, kindCount: number): Situation {
       ? ['shared']
       : Array.from({ length: Math.min(connections, identitiesPerGroup) }, (_, i) => `${slug(name)}-${i}`)
   const load: Group[] = []
-  for (const kind of drawKinds(random, kindCount)) {
-    const hasMany = load.some(({ connections }) => connections === manyConnections)
-    const isMany = !hasMany && random.chance(0.1)
-    const connections = isMany ? manyConnections : random.pick([random.between(1, 4), random.between(30, 120)])
+  const kinds = drawKinds(random, kindCount)
+  const kindOfMany = hasMany ? random.pick(kinds) : undefined
+  for (const kind of kinds) {
+    const connections =
+      kind === kindOfMany ? manyConnections : random.pick([random.between(1, 4), random.between(30, 120)])
     const clients = { name: kind, kind, identities: identitiesOf(kind, connections), link: drawLink(random) }
     if (isOneOf(watchingKinds, kind)) {
       const writer = random.pick(load.filter((group) => isOneOf(writingKinds, group.kind)))

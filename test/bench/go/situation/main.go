@@ -26,7 +26,7 @@ import (
 const (
 	setupTimeout = 2 * time.Minute
 	// drainTimeout limits the wait for the last responses, before the links heal and again afterwards.
-	drainTimeout = 8 * time.Second
+	drainTimeout = 6 * time.Second
 )
 
 var (
