@@ -73,5 +73,5 @@ export function goBuild(module: string, output: string, packages: string): boole
 }
 
 export function hasGo(): boolean {
-  return spawnSync('go', ['version']).status === 0
+  return spawnSync('go', ['version'], { timeout: stepTimeoutMs }).status === 0
 }

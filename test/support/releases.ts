@@ -53,7 +53,7 @@ export function readVersion(program: string): string | undefined {
 
 function resolveCommit(revision: string): string {
   const revParse = (...args: string[]) =>
-    spawnSync('git', ['rev-parse', ...args], { cwd: repository, encoding: 'utf8' })
+    spawnSync('git', ['rev-parse', ...args], { cwd: repository, encoding: 'utf8', timeout: stepTimeoutMs })
   const found = revParse('--verify', '--quiet', '--end-of-options', `${revision}^{commit}`)
   if (found.status === 0) return found.stdout.trim()
   const shallow = revParse('--is-shallow-repository')
