@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { createInterface } from 'node:readline'
 import { pathToFileURL } from 'node:url'
 import { transform } from 'esbuild'
 import { patchedSources, root } from '../support/patch.ts'
@@ -8,7 +9,8 @@ import type { Mutant } from './mutants.ts'
 const timeoutMs = 5 * 60_000
 
 /**
- * Runs the mutant's test file in a new process. `test/run.mjs` must have compiled the sources.
+ * Runs the mutant's test file in a new process, up to the first failure, because a later test may hang.
+ * `test/run.mjs` must have compiled the sources.
  * @throws Error if the patch does not apply or compile, because any test would then fail
  */
 export async function runMutant({ patch, test }: Omit<Mutant, 'name'>): Promise<'killed' | 'survived' | 'hung'> {
@@ -17,14 +19,21 @@ export async function runMutant({ patch, test }: Omit<Mutant, 'name'>): Promise<
     modules[pathToFileURL(path).href] = (await transform(source, { loader: 'ts', target: 'node20' })).code
   }
   const hooks = ['--import', './test/run/use-compiled.mjs', '--import', './test/mutants/use-patched.mjs']
-  const child = spawn(process.execPath, [...hooks, test], {
+  const child = spawn(process.execPath, [...hooks, '--test-reporter=tap', test], {
     cwd: root,
     env: { ...process.env, KEELSON_VERIFY: '1', PATCHED_MODULES: JSON.stringify(modules) },
-    stdio: 'ignore',
+    stdio: ['ignore', 'pipe', 'ignore'],
     timeout: timeoutMs,
     killSignal: 'SIGKILL',
   })
-  const [code] = await once(child, 'exit')
+  let hasFailed = false
+  createInterface(child.stdout).on('line', (line) => {
+    if (!line.startsWith('not ok ')) return
+    hasFailed = true
+    child.kill('SIGKILL')
+  })
+  const [code] = await once(child, 'close')
+  if (hasFailed) return 'killed'
   if (child.killed) return 'hung'
   return code === 0 ? 'survived' : 'killed'
 }

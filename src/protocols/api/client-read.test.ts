@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { ManualLoop } from '../../../test/support/fakes/event-loop.ts'
 import { Resources } from '../../resources/resources.ts'
 import { ClientRead } from './client-read.ts'
@@ -40,10 +41,10 @@ test('a read that waits for memory continues when it is freed, or fails when its
   const [rejected, granted] = [canceled.reserve(MiB), patient.reserve(2 * MiB)]
   assert.equal(holder.blocksOthers, true)
   onCancel[0]?.()
-  await assert.rejects(rejected, { reason: 'Canceled' })
+  await assert.rejects(Promise.race([rejected, setImmediate()]), { reason: 'Canceled' })
   canceled.release()
   holder.release()
   loop.settle()
-  await granted
+  assert.equal(await Promise.race([granted, setImmediate('waiting')]), undefined)
   assert.deepEqual([usedMiB(), responses.waiting], [[10, 0], 0])
 })

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
+import { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import { Event as Codec, EventType } from '../../generated/mvccpb/kv.ts'
 import type { Event } from '../../state/mvcc/key-value.ts'
-import { toSharedEvents } from './shared-events.ts'
+import { encodeEventList, toSharedEvents } from './shared-events.ts'
 
 function eventOf(key: string): Event {
   const kv = { key, createRevision: 2, modRevision: 3, version: 2, value: Buffer.from(`of ${key}`), lease: 7n }
@@ -23,4 +24,16 @@ test('an event is encoded once for its second watcher and then reused in any mes
 test('a delete keeps its type, and an empty list stays empty', () => {
   assert.equal(toSharedEvents([{ ...eventOf('a'), type: 'delete' }])[0]?.type, EventType.DELETE)
   assert.deepEqual(toSharedEvents([]), [])
+})
+
+test('an encoded list has each event once and in order, and shares its large events with other lists', () => {
+  const large = { ...eventOf('large'), kv: { ...eventOf('large').kv, value: Buffer.alloc(32 * 1024) } }
+  const events = [eventOf('a'), eventOf('b'), large, eventOf('c')]
+  const parts = encodeEventList(events)
+  assert.deepEqual(
+    WatchResponse.decode(Buffer.concat(parts)).events.map(({ kv }) => kv?.key),
+    ['a', 'b', 'large', 'c'],
+  )
+  assert.equal(encodeEventList(events), parts)
+  assert.equal(encodeEventList([large])[0], parts[1])
 })

@@ -17,8 +17,8 @@ test('a compaction notifies and waits for every pin below its revision, includin
   await setImmediate()
   assert.deepEqual(events, ['early', 'late'])
   unpinLate()
-  await compaction
-  assert.equal(pins.size, 1)
+  await Promise.race([compaction, setImmediate()])
+  assert.deepEqual([events.at(-1), pins.size], ['compacted', 1])
   assert.throws(unpinLate, BrokenInvariant)
 })
 

@@ -207,3 +207,14 @@ test('the number of quotas is bounded, and an existing quota can still be change
   assert.equal((await subject.set('more/', { keys: 1 })).failed, 'TooManyQuotas')
   assert.equal((await subject.set('0/', { keys: 2 })).failed, undefined)
 })
+
+test('a change to the key at the cursor of a count is counted once', async () => {
+  const { store } = await TestStore.open({ steps: tinySteps })
+  const { usage } = store.state
+  for (const key of ['t/a', 't/b', 't/c']) store.applyPut(putOf(key, ''))
+  const counter = usage.track('t/')
+  usage.count(counter).next()
+  store.applyPut(putOf(counter.cursor ?? assert.fail('the count is complete'), 'value'))
+  Array.from(usage.count(counter))
+  assert.deepEqual([counter.keys, counter.bytes], [3, 14])
+})

@@ -145,3 +145,14 @@ test('a failed sync is reported to the engine, but running out of space only los
     assert.equal(reported.length, hears ? 1 : 0, operation)
   }
 })
+
+test('a removed checkpoint does not return after a power failure', async () => {
+  for (let seed = 0; seed < 20; seed++) {
+    const disk = new SimulatedDisk(seed)
+    const checkpoint = new CheckpointFile(disk.start(), '/', options)
+    await checkpoint.write([Buffer.from('a block')])
+    await checkpoint.remove()
+    disk.stop('power')
+    assert.equal((await read(new CheckpointFile(disk.start(), '/', options))).end, 'missing', `seed ${seed}`)
+  }
+})

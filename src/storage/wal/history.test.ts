@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import fc from 'fast-check'
 import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts'
@@ -33,6 +34,27 @@ function deferred() {
   })
   return { promise, resolve }
 }
+
+test('a finished read frees its slot, so a block can be read any number of times', async () => {
+  const wal = await Wal.create({ ...common, files: new MemoryFiles(), directory: '/wal', segmentBytes: 100_000 })
+  const entries = [entryAt(1, 1, 10)]
+  await wal.append({ entries, mustSync: true })
+  for (let i = 0; i < 20; i++) {
+    wal.history.freeCache()
+    assert.deepEqual(await Promise.race([read(wal, 1), setImmediate('waiting')]), { previousTerm: 0, entries })
+  }
+  await wal.close()
+})
+
+test('a cached block does not return its last entry once that entry is overwritten', async () => {
+  const wal = await Wal.create({ ...common, files: new MemoryFiles(), directory: '/wal', segmentBytes: 100_000 })
+  await wal.append({ entries: [entryAt(1, 1, 10), entryAt(2, 1, 10)], mustSync: true })
+  await read(wal, 1)
+  await wal.append({ entries: [entryAt(2, 2, 10)], mustSync: true })
+  assert.deepEqual(await read(wal, 1), { previousTerm: 0, entries: [entryAt(1, 1, 10)] })
+  assert.deepEqual(await read(wal, 2), { previousTerm: 1, entries: [entryAt(2, 2, 10)] })
+  await wal.close()
+})
 
 const step = fc.record({
   /** How many entries a new leader overwrites. */
