@@ -138,7 +138,7 @@ test('large flushes are neither read ahead nor cached together', async () => {
   for (const index of [1, 2, 3]) await wal.append({ entries: [entryAt(index, 1, 10_000_000)], mustSync: true })
   await read(wal, 1)
   // Reads of memory files need no I/O, so they finish within one iteration of the event loop.
-  await new Promise((resolve) => setImmediate(resolve))
+  await setImmediate()
   assert.ok(wal.history.read(2) === 'unavailable', 'the second flush was read ahead')
   await read(wal, 2)
   assert.ok(wal.history.read(1) === 'unavailable', 'the first flush is still cached')
