@@ -56,11 +56,14 @@ export function* drawSituations(seed: number): Generator<Situation, never> {
 }
 
 /** From 1 to 5. Clients on impaired links tie up memory, and writers on fast links keep the log busy. */
-function pressure({ memoryLimitMiB = 8192, syncMs }: Situation, group: Group): number {
+function pressure({ members, memoryLimitMiB = 8192, syncMs, load }: Situation, group: Group): number {
   const { kind, link, workers, span, valueBytes, intervalMs } = group
-  const carriesValues = kind !== 'prefix deletes' && kind !== 'watchers'
+  // Few values reach the watchers of a writer that can hardly upload them.
+  const source = load.find(({ prefix }) => prefix === group.prefix) ?? group
+  const isStarved = source !== group && source.kind !== 'prefix deletes' && linkClass(source.link) !== 'fast'
+  const carriesValues = kind !== 'prefix deletes' && kind !== 'watchers' && !isStarved
   const megabytes = carriesValues ? (workers * span * valueBytes) / 1e6 : 0
-  if (linkClass(link) !== 'fast') return 1 + 4 * Math.min(1, (8 * megabytes) / memoryLimitMiB)
+  if (linkClass(link) !== 'fast') return 1 + 4 * Math.min(1, (8 * megabytes) / members / memoryLimitMiB)
   const keepsWriting = isOneOf(writingKinds, kind) && intervalMs === 0
   return 1 + (keepsWriting ? Math.min(1, megabytes) * (syncMs === 0 ? 2 : 4) : 0)
 }

@@ -2,8 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"net"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -11,7 +13,9 @@ const (
 	// segmentBytes is the most that an impaired link transfers at once.
 	segmentBytes = 16 << 10
 	// receiveBufferBytes keeps the kernel from accepting megabytes on behalf of a client that does not read.
-	receiveBufferBytes = 128 << 10
+	receiveBufferBytes = 64 << 10
+	// packetBytes is Ethernet's. With loopback's large packets, the server's kernel would buffer megabytes too.
+	packetBytes = 1448
 )
 
 // link describes each connection of a group. The zero value is a fast link.
@@ -25,11 +29,24 @@ type link struct {
 func (l link) isFast() bool { return l == link{} }
 
 func (l link) dial(ctx context.Context, address string, phases *phases) (net.Conn, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-	if err != nil || l.isFast() {
-		return conn, err
+	if l.isFast() {
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
-	return &impairedConn{Conn: conn, link: l, phases: phases}, conn.(*net.TCPConn).SetReadBuffer(receiveBufferBytes)
+	conn, err := (&net.Dialer{Control: limitBuffers}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return &impairedConn{Conn: conn, link: l, phases: phases}, nil
+}
+
+func limitBuffers(_, _ string, socket syscall.RawConn) error {
+	var optionsErr error
+	err := socket.Control(func(fd uintptr) {
+		optionsErr = errors.Join(
+			syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, receiveBufferBytes),
+			syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_MAXSEG, packetBytes))
+	})
+	return errors.Join(err, optionsErr)
 }
 
 // impairedConn is slow or paused from the start of the load until the links heal.
