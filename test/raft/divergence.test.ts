@@ -44,3 +44,11 @@ test('the same holds after the leader has restarted without the fast path, which
   assert.deepEqual(append(3, 3, [3, 'put'], [3, '']), [5])
   assert.deepEqual(append(2, 2, [3, '2/3'], [3, '']), [3])
 })
+
+test('a leader does not count a follower that acknowledges more than the leader has', () => {
+  const leader = new TestMember()
+  leader.lead()
+  leader.receive({ type: 'MsgAppResp', from: 2n, term: leader.status.term, index: 1000 })
+  leader.propose('only on the leader')
+  assert.equal(leader.status.commit, 0)
+})

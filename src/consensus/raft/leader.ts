@@ -87,6 +87,12 @@ function findConflict({ log, findOldConflict }: Core, followerHas: EntryId): Ind
 }
 
 function onAppendAcknowledged(core: Core, leading: LeaderState, progress: Progress, { from, index }: Message): void {
+  // The follower has committed entries that this leader never had, so it must not count toward a quorum. It finds the
+  // difference itself once this log is longer than its own: see `divergence.ts`.
+  if (index > core.log.lastIndex) {
+    core.logEvent('debug', 'ignored an acknowledgement beyond the end of the log', { member: from, index })
+    return
+  }
   // A response to a probe matters even if it acknowledges nothing new, because it shows that the follower is reachable
   // again.
   const isProbeResponse = progress.match === index && progress.state.at === 'probe'
