@@ -25,6 +25,8 @@ const manyConnections = 1000
 // These bounds keep a situation ordinary. Far beyond them, every server is overloaded and the results are noise.
 /** What the workers of one group may have in transit together. */
 export const groupBytesMax = 150e6
+/** The same for each MiB of the members' memory. etcd needs several times the size of a transfer. */
+const groupBytesPerMiB = 90_000
 const groupKeysMax = 100_000
 /** What the watchers of one writer receive. */
 const eventBytesPerSecond = 30e6
@@ -63,9 +65,11 @@ function pressure({ members, memoryLimitMiB = 8192, syncMs, load }: Situation, g
   const isStarved = source !== group && source.kind !== 'prefix deletes' && linkClass(source.link) !== 'fast'
   const carriesValues = kind !== 'prefix deletes' && kind !== 'watchers' && !isStarved
   const megabytes = carriesValues ? (workers * span * valueBytes) / 1e6 : 0
-  if (linkClass(link) !== 'fast') return 1 + 4 * Math.min(1, (8 * megabytes) / members / memoryLimitMiB)
+  if (linkClass(link) !== 'fast') return 1 + 4 * Math.min(1, (12 * megabytes) / members / memoryLimitMiB)
   const keepsWriting = isOneOf(writingKinds, kind) && intervalMs === 0
-  return 1 + (keepsWriting ? Math.min(1, megabytes) * (syncMs === 0 ? 2 : 4) : 0)
+  // Three members on one machine, or very large values, are limited by CPU time instead of by the log.
+  const logShare = (Math.min(1, megabytes, workers / 30, 100_000 / valueBytes) * (syncMs === 0 ? 0.5 : 1)) / members
+  return 1 + (keepsWriting ? 4 * logShare : 0)
 }
 
 /** The kind of client, on a fast or an impaired link, with each of its other traits. */
@@ -78,6 +82,8 @@ function combinations({ members, memoryLimitMiB, syncMs, identities }: Situation
 
 function drawSituation(random: Random, { kindCount, hasMany }: { kindCount: number; hasMany: boolean }): Situation {
   const members = random.pick([1, 3])
+  const memoryLimitMiB = random.pick([undefined, 2048, 512])
+  const bytesMax = Math.min(groupBytesMax, groupBytesPerMiB * (memoryLimitMiB ?? Number.POSITIVE_INFINITY))
   const identities = random.pick(['one identity', 'several identities'] as const)
   const identitiesOf = (name: string, connections: number): string[] =>
     identities === 'one identity'
@@ -92,17 +98,22 @@ function drawSituation(random: Random, { kindCount, hasMany }: { kindCount: numb
     const clients = { name: kind, kind, identities: identitiesOf(kind, connections), link: drawLink(random) }
     if (isOneOf(watchingKinds, kind)) {
       const writer = random.pick(load.filter((group) => isOneOf(writingKinds, group.kind)))
-      const watchers = { ...clients, prefix: writer.prefix, ...readerShape(connections, writer), intervalMs: 0 }
+      const watchers = {
+        ...clients,
+        prefix: writer.prefix,
+        ...readerShape(connections, writer, bytesMax),
+        intervalMs: 0,
+      }
       load[load.indexOf(writer)] = paceFor(watchers, writer)
       load.push(watchers)
     } else {
-      load.push({ ...clients, prefix: `/${slug(kind)}/`, ...drawShape(random, kind, connections) })
+      load.push({ ...clients, prefix: `/${slug(kind)}/`, ...drawShape(random, kind, connections, bytesMax) })
     }
   }
   return {
     members,
     firstMember: members === 1 ? 'leader' : random.pick(['leader', 'follower'] as const),
-    memoryLimitMiB: random.pick([undefined, 2048, 512]),
+    memoryLimitMiB,
     syncMs: random.pick([0, 10]),
     identities,
     load,
@@ -130,6 +141,7 @@ function drawShape(
   random: Random,
   kind: Exclude<LoadKind, (typeof watchingKinds)[number]>,
   connections: number,
+  bytesMax: number,
 ): Shape {
   const intervalMs = connections === manyConnections ? 2000 : 0
   const workers = connections > 4 ? connections : connections * random.pick([1, 32])
@@ -142,7 +154,7 @@ function drawShape(
       return { ...writers, valueBytes: logUniform(random, 50, 4000) }
     case 'large writes': {
       const bytes = random.pick([logUniform(random, 10_000, 100_000), random.between(400_000, 1_400_000)])
-      return { ...writers, valueBytes: Math.min(bytes, Math.floor(groupBytesMax / workers)) }
+      return { ...writers, valueBytes: Math.min(bytes, Math.floor(bytesMax / workers)) }
     }
     case 'prefix deletes': {
       // Emptying a prefix is an administrator's or a controller's job, so few clients do it.
@@ -151,7 +163,7 @@ function drawShape(
     }
     case 'paged lists':
     case 'unpaged lists':
-      return { ...readerShape(connections, objects), intervalMs }
+      return { ...readerShape(connections, objects, bytesMax), intervalMs }
   }
 }
 
@@ -159,8 +171,9 @@ function drawShape(
 function readerShape(
   connections: number,
   { keys, valueBytes }: Pick<Shape, 'keys' | 'valueBytes'>,
+  bytesMax: number,
 ): Omit<Shape, 'intervalMs'> {
-  const keysInTransit = Math.floor(Math.min(groupKeysMax, groupBytesMax / valueBytes))
+  const keysInTransit = Math.floor(Math.min(groupKeysMax, bytesMax / valueBytes))
   const workers = Math.min(connections, keysInTransit)
   return { connections: workers, workers, keys, valueBytes, span: Math.min(keys, Math.floor(keysInTransit / workers)) }
 }

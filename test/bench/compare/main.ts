@@ -98,7 +98,9 @@ async function compareIn(situation: Situation, servers: Servers): Promise<boolea
       scale,
       signal: interruption.signal,
     })
-    if (options.verbose || 'death' in outcome) printOutcome(server, outcome)
+    // A failure that the servers share is no finding, but it must not pass in silence.
+    const hasFailed = 'death' in outcome || Object.values(outcome.groups).some(({ failed }) => failed > 0)
+    if (options.verbose || hasFailed) printOutcome(server, outcome)
     return outcome
   })
   for (const { reference, subject, evidence } of findings) {

@@ -36,7 +36,7 @@ export function controlPlaneMissing(): string | undefined {
   return existsSync(join(root, 'dist/cli/keelson-controller.js')) ? undefined : 'dist is missing: npm run build'
 }
 
-/** Skip reasons for the short form, which `npm test` runs, and for the full form. */
+/** Skip reasons for the short form, which CI runs on every change, and for the full form. */
 export const skip: string | false = controlPlaneMissing() ?? false
 export const full = process.env['KEELSON_K8S_FULL'] === '1'
 export const skipLong: string | false = skip || (full ? false : 'only in the full form: npm run suite -- kubernetes')

@@ -179,8 +179,14 @@ func (w *worker) follow(ctx context.Context) {
 
 func (w *worker) receiveUntilMarker() error {
 	isMarker := func(event *clientv3.Event) bool { return string(event.Kv.Value) == endMarker }
-	for {
+	for received := int64(0); ; {
 		events, err := w.nextEvents()
+		if len(events) > 0 {
+			if first := events[0].Kv.ModRevision; first <= received {
+				return fmt.Errorf("a watcher received revision %d after revision %d", first, received)
+			}
+			received = events[len(events)-1].Kv.ModRevision
+		}
 		w.recordCompleted(len(events))
 		if err != nil || slices.ContainsFunc(events, isMarker) {
 			return err
