@@ -35,7 +35,13 @@ const eventsPerSecond = 20_000
 type Shape = Pick<Group, 'connections' | 'workers' | 'intervalMs' | 'keys' | 'valueBytes' | 'span'>
 
 export function* drawSituations(seed: number): Generator<Situation, never> {
-  const random = new Random(seed)
+  const any = drawBest(new Random(seed), [1, 3])
+  // Three members divide the pressure, so they would hardly ever be preferred.
+  const replicated = drawBest(new Random(seed + 2 ** 32), [3])
+  for (let number = 1; ; number++) yield (number % 4 === 0 ? replicated : any).next().value
+}
+
+function* drawBest(random: Random, memberCounts: readonly number[]): Generator<Situation, never> {
   const tried = new Map<string, number>()
   const score = (situation: Situation): number => {
     let sum = 0
@@ -48,7 +54,7 @@ export function* drawSituations(seed: number): Generator<Situation, never> {
   for (;;) {
     // These are drawn first, because they make a run longer, and the candidates that have them would always win.
     const size = { kindCount: random.pick([1, 2, 2, 3, 3, 3, 3, 3]), hasMany: random.chance(0.15) }
-    const drawn = Array.from({ length: candidates }, () => drawSituation(random, size))
+    const drawn = Array.from({ length: candidates }, () => drawSituation(random, random.pick(memberCounts), size))
     const scores = drawn.map(score)
     const best = defined(drawn[scores.indexOf(Math.max(...scores))], 'a candidate has the highest score')
     for (const combination of best.load.flatMap((group) => combinations(best, group)))
@@ -80,8 +86,11 @@ function combinations({ members, memoryLimitMiB, syncMs, identities }: Situation
   return traits.map((trait, i) => `${kind} ${linkClass(link) === 'fast'} ${i} ${trait}`)
 }
 
-function drawSituation(random: Random, { kindCount, hasMany }: { kindCount: number; hasMany: boolean }): Situation {
-  const members = random.pick([1, 3])
+function drawSituation(
+  random: Random,
+  members: number,
+  { kindCount, hasMany }: { kindCount: number; hasMany: boolean },
+): Situation {
   const memoryLimitMiB = random.pick([undefined, 2048, 512])
   const bytesMax = Math.min(groupBytesMax, groupBytesPerMiB * (memoryLimitMiB ?? Number.POSITIVE_INFINITY))
   const identities = random.pick(['one identity', 'several identities'] as const)
