@@ -6,7 +6,7 @@ const served = (result: Partial<GroupResult> = {}): Outcome => ({
   groups: { puts: { completed: 1000, failed: 0, firstError: '', longestWaitMs: 10, ...result } },
 })
 const waited = (longestWaitMs: number) => served({ longestWaitMs })
-const died = { death: 'SIGKILL' }
+const died = { death: 'SIGKILL', groups: {} }
 
 const rows: [name: string, build: Outcome, other: Outcome, reference: Reference, subject?: string][] = [
   ['a death', died, served(), 'etcd', 'a member dies'],
@@ -15,6 +15,13 @@ const rows: [name: string, build: Outcome, other: Outcome, reference: Reference,
   ['a failed request where the other server dies', served({ failed: 1 }), died, 'etcd'],
   ['a failed request where the other server fails too', served({ failed: 9 }), served({ failed: 1 }), 'etcd'],
   ['a wait of over a second and ten times as long', waited(1001), waited(100), 'etcd', 'puts: longest wait'],
+  [
+    'a wait where the other server dies only later',
+    waited(5000),
+    { ...died, ...served() },
+    'etcd',
+    'puts: longest wait',
+  ],
   ['a wait of under a second', waited(999), waited(1), 'previous'],
   ['a wait of nine times as long', waited(9000), waited(1000), 'previous'],
   ['69% of the previous throughput', served({ completed: 690 }), served(), 'previous', 'puts: throughput'],

@@ -9,8 +9,12 @@ export interface GroupResult {
   readonly longestWaitMs: number
 }
 
-/** How a member exited, or else the results by the groups' names. */
-export type Outcome = { readonly death: string } | { readonly groups: Readonly<Record<string, GroupResult>> }
+export interface Outcome {
+  /** By name. After a death, only the groups that had finished before it. */
+  readonly groups: Readonly<Record<string, GroupResult>>
+  /** How a member exited, if one did. */
+  readonly death?: string | undefined
+}
 
 export type Reference = 'previous' | 'etcd'
 export type Role = 'build' | Reference
@@ -30,9 +34,10 @@ const throughputShareMin = 0.7
 const completedMin = 30
 
 export function judge(build: Outcome, other: Outcome, reference: Reference): Finding[] {
-  if ('death' in other) return []
-  if ('death' in build) return [{ reference, subject: 'a member dies', evidence: build.death }]
   const findings: Finding[] = []
+  if (build.death !== undefined && other.death === undefined) {
+    findings.push({ reference, subject: 'a member dies', evidence: build.death })
+  }
   for (const [name, ours] of Object.entries(build.groups)) {
     const theirs = other.groups[name]
     // A server that rejects requests sets no standard, because a rejection can be quick.

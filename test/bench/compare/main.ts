@@ -80,8 +80,7 @@ function commandFor(situation: number): string {
 }
 
 function printOutcome({ name }: Server, outcome: Outcome): void {
-  console.log(`  ${name}: ${'death' in outcome ? outcome.death : 'operations, longest wait in ms, failures'}`)
-  if ('death' in outcome) return
+  console.log(`  ${name}: ${outcome.death ?? 'operations, longest wait in ms, failures'}`)
   for (const [group, { completed, longestWaitMs, failed, firstError }] of Object.entries(outcome.groups)) {
     const figures = [completed, longestWaitMs, failed].map((figure) => formatInteger(figure).padStart(9))
     console.log(`    ${group.padEnd(26)}${figures.join('')}  ${firstError}`.trimEnd())
@@ -99,7 +98,7 @@ async function compareIn(situation: Situation, servers: Servers): Promise<boolea
       signal: interruption.signal,
     })
     // A failure that the servers share is no finding, but it must not pass in silence.
-    const hasFailed = 'death' in outcome || Object.values(outcome.groups).some(({ failed }) => failed > 0)
+    const hasFailed = outcome.death !== undefined || Object.values(outcome.groups).some(({ failed }) => failed > 0)
     if (options.verbose || hasFailed) printOutcome(server, outcome)
     return outcome
   })

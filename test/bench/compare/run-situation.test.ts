@@ -30,7 +30,7 @@ test('every kind of client runs, and the disk and the links are as slow as the s
     scale: 1,
     signal: new AbortController().signal,
   })
-  assert.ok('groups' in outcome, JSON.stringify(outcome))
+  assert.equal(outcome.death, undefined)
   const result = (name: string) => outcome.groups[name] ?? assert.fail(`no result for ${name}`)
   for (const { name } of plain)
     assert.deepEqual([result(name).firstError, result(name).longestWaitMs > 0], ['', true], name)

@@ -4,7 +4,7 @@ import { Generator, goProgram } from '../../support/load-generators.ts'
 import { MemoryCgroup } from '../../support/memory-cgroup.ts'
 import { MiB, type Run } from '../go-client/run.ts'
 import { startTlsCluster, type TlsCluster, writeCertificates } from '../go-client/tls-cluster.ts'
-import type { GroupResult, Outcome } from './findings.ts'
+import type { Outcome } from './findings.ts'
 import type { Situation } from './situation.ts'
 
 /** At scale 1. */
@@ -36,15 +36,27 @@ export async function runSituation(run: Run, situation: Situation): Promise<Outc
       seconds: loadSeconds * run.scale,
     }
     // The run's signal kills the generator, which would otherwise wait for a member that has died.
-    const pending = new Generator('situation', flags, [], run.signal).nextResult<Record<string, GroupResult>>()
-    for (;;) {
-      const results = await Promise.race([pending, pause(exitPollMs, undefined)])
-      const death = describeDeath(cluster, cgroups)
-      if (death !== undefined) return { death }
-      if (results !== undefined) return { groups: results }
-    }
+    const generator = new Generator('situation', flags, [], run.signal)
+    const beforeHealing = await nextOutcome(generator, cluster, cgroups)
+    if (beforeHealing.death !== undefined) return beforeHealing
+    const last = await nextOutcome(generator, cluster, cgroups)
+    return last.death === undefined ? last : { ...beforeHealing, death: last.death }
   } finally {
     for (const cgroup of cgroups) await cgroup[Symbol.asyncDispose]()
+  }
+}
+
+async function nextOutcome(
+  generator: Generator,
+  cluster: TlsCluster,
+  cgroups: readonly MemoryCgroup[],
+): Promise<Outcome> {
+  const pending = generator.nextResult<Outcome['groups']>()
+  for (;;) {
+    const groups = await Promise.race([pending, pause(exitPollMs, undefined)])
+    const death = describeDeath(cluster, cgroups)
+    if (death !== undefined) return { groups: {}, death }
+    if (groups !== undefined) return { groups }
   }
 }
 

@@ -4,6 +4,9 @@
 //
 // After the load, the impaired links stay impaired until the clients on fast links have their responses, so that a
 // stall shows its length. The links then heal, and the remaining clients finish.
+//
+// The results of the groups on fast links are also printed before the links heal, because the rush that follows may
+// kill the store. That first line is an empty object if some of those clients are still waiting.
 package main
 
 import (
@@ -89,16 +92,24 @@ func run() error {
 	phases.started.reach()
 	time.Sleep(time.Duration(*seconds * float64(time.Second)))
 	phases.stopped.reach()
-	drain(&fast)
+	isDrained := drain(&fast)
+	if err := printResults(groups, func(g *group) bool { return isDrained && g.Link.isFast() }); err != nil {
+		return err
+	}
 	phases.healed.reach()
 	drain(&impaired)
 	cancel()
 	fast.Wait()
 	impaired.Wait()
+	return printResults(groups, func(*group) bool { return true })
+}
 
+func printResults(groups []*group, isFinished func(*group) bool) error {
 	results := map[string]result{}
 	for _, g := range groups {
-		results[g.Name] = g.result
+		if isFinished(g) {
+			results[g.Name] = g.result
+		}
 	}
 	return report.Print(results)
 }
@@ -115,7 +126,8 @@ func (g *group) fill() {
 	}
 }
 
-func drain(workers *sync.WaitGroup) {
+// drain reports whether the workers finished in time.
+func drain(workers *sync.WaitGroup) bool {
 	done := make(chan struct{})
 	go func() {
 		workers.Wait()
@@ -123,6 +135,8 @@ func drain(workers *sync.WaitGroup) {
 	}()
 	select {
 	case <-done:
+		return true
 	case <-time.After(drainTimeout):
+		return false
 	}
 }
