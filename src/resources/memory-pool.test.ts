@@ -2,131 +2,139 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { ManualLoop } from '../../test/support/fakes/event-loop.ts'
-import { MemoryPool, type Reservation } from './memory-pool.ts'
+import { BrokenInvariant } from '../base/assert.ts'
+import type { Client } from './clients.ts'
+import { MemoryPool, type MemoryUse, memoryUses, type Reservation, smallBytes } from './memory-pool.ts'
 
 const MiB = 1024 * 1024
-const connection = {}
-const [heavy, light] = [
-  { id: 'heavy', connection },
-  { id: 'light', connection },
-]
+const connect = (id: string): Client => ({ id, connection: {} })
 
+/** A pool of 100 MiB. */
 function scene() {
   const loop = new ManualLoop()
-  const pool = new MemoryPool(64 * MiB, loop.soon)
-  const granted: Reservation[] = []
-  const request = (client: typeof heavy, bytes: number): Reservation => {
-    const reservation = pool.request(client, bytes, () => granted.push(reservation))
+  const pool = new MemoryPool(100 * MiB, loop.soon)
+  const granted: string[] = []
+  const hold = (client: Client, mib: number) => pool.reserve(client, 'requests', mib * MiB)
+  const request = (client: Client, mib: number, use: MemoryUse = 'responses') =>
+    pool.request(client, use, mib * MiB, () => granted.push(client.id))
+  const settled = (): string[] => {
     loop.settle()
-    return reservation
+    return granted.splice(0)
   }
-  return { loop, pool, granted, request }
+  return { loop, pool, hold, request, settled }
 }
 
-test('a heavy client waits at three quarters of the pool, and a light one does not wait for it', () => {
-  const { loop, pool, granted, request } = scene()
-  for (let i = 0; i < 100; i++) request(heavy, MiB)
-  assert.deepEqual([pool.usedBytes, pool.waiting], [48 * MiB, 52])
-  assert.deepEqual([pool.hasRoom(heavy, 1), pool.hasRoom(light, 8 * MiB)], [false, true])
-  granted[0]?.release()
-  granted[0]?.release()
-  loop.settle()
-  assert.deepEqual([pool.usedBytes, pool.waiting], [48 * MiB, 51])
+test("one connection gets four fifths of the pool, and does not delay its client's other connections", () => {
+  const { pool, request, settled } = scene()
+  const greedy = connect('a')
+  for (let i = 0; i < 100; i++) request(greedy, 1)
+  assert.deepEqual([settled().length, pool.waiting], [80, 20])
+  assert.deepEqual([pool.hasRoom(greedy, smallBytes), pool.hasRoom(connect('a'), 10 * MiB)], [true, true])
 })
 
-test('a request that exceeds the pool is granted once the pool is nearly empty', () => {
-  const { loop, pool, granted, request } = scene()
-  const first = request(heavy, 40 * MiB)
-  const huge = request(light, 200 * MiB)
-  assert.deepEqual(granted, [first])
-  first.release()
-  loop.settle()
-  assert.deepEqual([granted.at(-1), pool.usedBytes], [huge, 200 * MiB])
+test('a client with many connections leaves room for other clients', () => {
+  const { pool, request, settled } = scene()
+  for (let i = 0; i < 100; i++) request(connect('a'), 1)
+  assert.equal(settled().length, 94)
+  assert.ok(pool.hasRoom(connect('b'), 4 * MiB))
 })
 
-test('a withdrawn request is never granted, and does not block the ones behind it', () => {
-  const { loop, pool, granted, request } = scene()
-  request(heavy, 40 * MiB)
-  const withdrawn = request(heavy, 30 * MiB)
-  const behind = request(heavy, MiB)
-  withdrawn.release()
-  loop.settle()
-  assert.deepEqual([granted.slice(1), pool.usedBytes, pool.waiting], [[behind], 41 * MiB, 0])
+test('a small request has room in a full pool, unless its own connection is not light', () => {
+  const { pool, hold } = scene()
+  const heavy = connect('a')
+  hold(heavy, 200)
+  const hasRoom = (bytes: number) => [heavy, connect('a'), connect('b')].map((client) => pool.hasRoom(client, bytes))
+  assert.deepEqual(hasRoom(smallBytes), [false, true, true])
+  assert.deepEqual(hasRoom(smallBytes + 1), [false, false, false])
 })
 
-test('raising the limit grants waiting requests', () => {
-  const { loop, pool, request } = scene()
-  for (let i = 0; i < 10; i++) request(heavy, 10 * MiB)
-  pool.limitBytes = 256 * MiB
-  loop.settle()
-  assert.deepEqual([pool.usedBytes, pool.waiting], [100 * MiB, 0])
-})
-
-test('any requests stay within the limit, and are all granted as memory is released', () => {
-  const requests = fc.array(fc.tuple(fc.nat(30), fc.integer({ min: 0, max: 32 * MiB })), { maxLength: 100 })
-  fc.assert(
-    fc.property(requests, (asked) => {
-      const { loop, pool, granted, request } = scene()
-      for (const [id, bytes] of asked) request({ id: String(id), connection }, bytes)
-      for (let i = 0; i < asked.length; i++) {
-        assert.ok(pool.usedBytes <= pool.limitBytes)
-        assert.ok(i < granted.length, 'no deadlock')
-        granted[i]?.release()
-        loop.settle()
-      }
-      assert.deepEqual([pool.usedBytes, pool.waiting], [0, 0])
-    }),
-  )
-})
-
-test('shrinking a reservation grants a waiting request', () => {
-  const { loop, granted, request } = scene()
-  const [first, second] = [request(heavy, 40 * MiB), request(heavy, 20 * MiB)]
-  first.resize(28 * MiB)
-  assert.deepEqual(granted, [first])
-  loop.settle()
-  assert.deepEqual(granted, [first, second])
-})
-
-test('a heavy client does not overtake waiters, which are granted in turns by bytes', () => {
-  const { loop, pool, granted, request } = scene()
-  const blocker = pool.reserve(heavy, 40 * MiB)
-  const [first, second, third] = [heavy, heavy, light].map((client) => request(client, 10 * MiB))
-  assert.equal(pool.hasRoom(heavy, 1), false)
+test('a waiter that does not fit holds up no other, and the client that holds least goes first', () => {
+  const { hold, request, settled } = scene()
+  const blocker = hold(connect('blocker'), 99)
+  hold(connect('busy'), 1)
+  request(connect('huge'), 50)
+  request(connect('busy'), 8)
+  request(connect('idle'), 8)
+  assert.deepEqual(settled(), [])
+  blocker.resize(85 * MiB)
+  assert.deepEqual(settled(), ['idle'])
   blocker.release()
-  loop.settle()
-  assert.deepEqual(granted, [first, third, second])
+  assert.deepEqual(settled(), ['huge', 'busy'])
 })
 
-test('after any requests, resizes and releases, the counts are exact and no request waits needlessly', () => {
-  const step = fc.tuple(fc.constantFrom('request', 'resize', 'release'), fc.nat(), fc.nat(30))
+test('a higher limit wakes the waiters, except those that have withdrawn', () => {
+  const { pool, hold, request, settled } = scene()
+  hold(connect('blocker'), 100)
+  request(connect('gone'), 1).release()
+  request(connect('patient'), 1)
+  assert.deepEqual(settled(), [])
+  pool.limitBytes = 200 * MiB
+  assert.deepEqual([settled(), pool.waiting], [['patient'], 0])
+})
+
+test('a transfer that is larger than the pool excludes another like it, but no ordinary one', () => {
+  const { pool, request, settled } = scene()
+  for (const id of ['first', 'second']) request(connect(id), pool.chargeFor(500 * MiB) / MiB)
+  request(connect('ordinary'), 20)
+  assert.deepEqual(settled(), ['first', 'ordinary'])
+})
+
+test('uploads whose first parts fill the pool finish one at a time', () => {
+  const { hold, request, settled } = scene()
+  const [first] = ['a', 'b'].map(connect).map((client) => {
+    hold(client, 50)
+    return request(client, 1, 'uploads')
+  })
+  assert.deepEqual(settled(), ['a'])
+  first?.release()
+  assert.deepEqual(settled(), ['b'])
+})
+
+test('a connection that waits for its own share blames no smaller holder', () => {
+  const { pool, hold, request } = scene()
+  const [large, small] = [connect('a'), connect('b')]
+  hold(large, 80)
+  hold(small, 1)
+  assert.equal(pool.blocksOthers(large), false)
+  request(large, 1)
+  assert.deepEqual([pool.blocksOthers(large), pool.blocksOthers(small)], [true, false])
+})
+
+test('a negative reservation breaks an invariant', () => {
+  assert.throws(() => scene().hold(connect('a'), -1), BrokenInvariant)
+})
+
+test('the totals are the sums of the open reservations, and no waiter that has room is left', () => {
+  const step = fc.tuple(
+    fc.constantFrom('reserve', 'request', 'resize', 'release'),
+    fc.constantFrom('a', 'b'),
+    fc.constantFrom(...memoryUses),
+    fc.nat(50 * MiB),
+  )
   fc.assert(
-    fc.property(fc.array(step, { minLength: 20 }), (steps) => {
-      const { loop, pool, granted, request } = scene()
-      const model: { client: typeof heavy; bytes: number; reservation: Reservation; isOpen: boolean }[] = []
-      for (const [action, pick, mib] of steps) {
-        const bytes = mib * MiB
-        const picked = model[pick % model.length]
-        const client = pick % 2 === 0 ? heavy : light
-        if (action === 'request' || picked === undefined)
-          model.push({ client, bytes, reservation: request(client, bytes), isOpen: true })
-        else if (action === 'release') {
-          picked.reservation.release()
-          picked.isOpen = false
-        } else if (granted.includes(picked.reservation)) {
-          picked.reservation.resize(bytes)
-          picked.bytes = bytes
-        }
+    fc.property(fc.array(step, { minLength: 30 }), (steps) => {
+      const { loop, pool } = scene()
+      const all: { client: Client; use: MemoryUse; bytes: number; state: string; reservation: Reservation }[] = []
+      for (const [action, id, use, bytes] of steps) {
+        const [client, earlier] = [connect(id), all[bytes % all.length]]
+        if (action === 'reserve')
+          all.push({ client, use, bytes, state: 'held', reservation: pool.reserve(client, use, bytes) })
+        else if (action === 'request') {
+          const at = all.length
+          const reservation = pool.request(client, use, bytes, () => Object.assign(all[at] ?? {}, { state: 'held' }))
+          all.push({ client, use, bytes, state: 'waiting', reservation })
+        } else if (action === 'release' && earlier) Object.assign(earlier, { state: 'released' }).reservation.release()
+        else if (earlier && earlier.state !== 'waiting') Object.assign(earlier, { bytes }).reservation.resize(bytes)
         loop.settle()
-        const open = model.filter(({ isOpen }) => isOpen)
-        const held = open.filter(({ reservation }) => granted.includes(reservation))
-        const waiting = open.filter((each) => !held.includes(each))
-        const sum = (some: typeof model): number => some.reduce((total, each) => total + each.bytes, 0)
-        assert.deepEqual([pool.usedBytes, pool.waiting], [sum(held), waiting.length])
-        assert.equal(pool.heldBy(client), sum(held.filter((each) => each.client === client)))
-        assert.equal(pool.clientCount, new Set(open.map((each) => each.client)).size)
-        assert.ok(waiting.length === 0 || waiting.some((each) => sum(held) + each.bytes > 48 * MiB), 'a lost wake-up')
+        const sum = (some: typeof all) => some.reduce((sum, each) => sum + (each.state === 'held' ? each.bytes : 0), 0)
+        const waiting = all.filter(({ state }) => state === 'waiting')
+        assert.deepEqual([pool.usedBytes, pool.waiting], [sum(all), waiting.length])
+        assert.equal(pool.heldBy(client), sum(all.filter((each) => each.client.id === id)))
+        assert.equal(pool.usedFor(use), sum(all.filter((each) => each.use === use)))
+        assert.ok(!waiting.some((each) => pool.hasRoom(each.client, each.bytes)))
       }
+      for (const { reservation } of all) reservation.release()
+      assert.deepEqual([pool.usedBytes, pool.waiting, pool.clientCount], [0, 0, 0])
     }),
   )
 })

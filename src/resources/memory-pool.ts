@@ -1,25 +1,37 @@
 /**
- * A bounded amount of memory that clients reserve before they cause an allocation.
+ * The one budget for everything that is on its way from or to a client.
  *
- * - Any client may reserve while three quarters of the pool suffice.
- * - The last quarter is only for clients that hold little, so a light client does not wait for a heavy one.
- * - Other requests wait, and are granted in turns between clients, by bytes.
- * - A request that is larger than the pool is granted once the pool is nearly empty. Without this rule, it would wait
- *   forever.
+ * No part of it is set aside for a use or a client. Instead, what a connection or a client may hold is a multiple of
+ * what would remain free, as with the dynamic thresholds of a switch's shared buffer. One holder can therefore use most
+ * of an idle pool, and as the pool fills, the largest holders are the first to wait.
  *
- * A holder must not wait for a second reservation from the same pool, because that could deadlock.
+ * A read waits before it holds anything, so reads cannot deadlock. An upload waits with its first part in memory, and
+ * such parts can use up a connection's share, a client's share or the pool. Each of these three limits therefore admits
+ * one waiting upload at a time in any case, whose completion frees memory for the next ones.
  */
-
 import { assertCount, assertQueue } from '../base/bookkeeping.ts'
 import type { Client } from './clients.ts'
-import { FairQueue } from './fair-queue.ts'
 
-const commonFraction = 3 / 4
-/** A client that holds at most this fraction of the pool counts as light. */
-const lightFraction = 1 / 16
-/** While at most this fraction is in use, a request of any size is granted. */
-const nearlyEmptyFraction = 1 / 4
-const quantumBytes = 256 * 1024
+/**
+ * - `requests`: calls, and the bytes that a client may send without asking.
+ * - `uploads`: messages that are larger than their stream's window.
+ * - `responses`: what is read for, or queued to, a client.
+ * - `large-reads`: results that stay in memory whole while they are sent, and worker threads.
+ */
+export const memoryUses = ['requests', 'uploads', 'responses', 'large-reads'] as const
+export type MemoryUse = (typeof memoryUses)[number]
+
+const KiB = 1024
+/** A request or response of this size takes about as much memory as an idle connection. */
+export const smallBytes = 16 * KiB
+const lightClientBytes = 256 * KiB
+/** Multiples of the free memory. Alone, a connection may hold 4/5 of the pool, and a client 16/17. */
+const connectionShare = 4
+const clientShare = 16
+const plentifulFraction = 1 / 4
+const overdrawnFraction = 9 / 8
+/** Above a half, so that two such transfers exclude each other, and below a connection's share. */
+const chargeFractionMax = 0.6
 
 export interface Reservation {
   /** Changes the size without waiting, for memory that is already allocated. */
@@ -28,27 +40,43 @@ export interface Reservation {
   release(): void
 }
 
-/** The memory that one client holds. */
-interface Holding {
-  bytes: number
-  reservations: number
+/** What a connection, a client or all clients hold. */
+class Holding {
+  bytes = 0
+  /** Including those that wait. */
+  reservations = 0
+  /** The open reservations of uploads that had to wait. */
+  resumedUploads = 0
 }
 
 interface Waiter {
   readonly client: Client
+  readonly use: MemoryUse
   readonly bytes: number
-  readonly reservation: Reservation
-  /** Undefined once the request is withdrawn. */
-  onGranted: (() => void) | undefined
+  readonly grant: () => void
 }
 
+/** The waiters of each connection, in the order of arrival. */
+type Queues = Map<object, Set<Waiter>>
+
+const nothing = new Holding()
+
 export class MemoryPool {
+  /** A read that needs more memory than this is rejected. */
+  readBytesMax = Number.MAX_SAFE_INTEGER
+  /** Metric: calls that were rejected for lack of memory. */
+  rejectedRequests = 0
   readonly #soon: (next: () => void) => void
-  readonly #holdings = new Map<string, Holding>()
-  readonly #waiters = new FairQueue<Waiter>(quantumBytes)
+  readonly #total = new Holding()
+  readonly #clients = new Map<string, Holding>()
+  readonly #connections = new WeakMap<object, Holding>()
+  readonly #uses: Record<MemoryUse, { bytes: number; readonly queues: Queues }> = {
+    requests: { bytes: 0, queues: new Map() },
+    uploads: { bytes: 0, queues: new Map() },
+    responses: { bytes: 0, queues: new Map() },
+    'large-reads': { bytes: 0, queues: new Map() },
+  }
   #limitBytes: number
-  #usedBytes = 0
-  /** The waiters that have not withdrawn. */
   #waiting = 0
   #isWakeScheduled = false
 
@@ -68,12 +96,7 @@ export class MemoryPool {
   }
 
   get usedBytes(): number {
-    return this.#usedBytes
-  }
-
-  /** The number of clients that have a reservation, granted or not. */
-  get clientCount(): number {
-    return this.#holdings.size
+    return this.#total.bytes
   }
 
   /** The number of requests that are waiting for memory. */
@@ -81,79 +104,156 @@ export class MemoryPool {
     return this.#waiting
   }
 
-  /** True if `request` would be granted immediately. */
-  hasRoom(client: Client, bytes = 0): boolean {
-    return (this.#waiting === 0 && this.#fitsAnyClient(bytes)) || this.#fitsLightClient(client, bytes)
+  /** The number of clients that hold memory or wait for it. */
+  get clientCount(): number {
+    return this.#clients.size
   }
 
-  heldBy({ id }: Client): number {
-    return this.#holdings.get(id)?.bytes ?? 0
+  /** True if memory that could not wait has taken the pool well beyond its limit. */
+  get isOverdrawn(): boolean {
+    return this.usedBytes > overdrawnFraction * this.#limitBytes
+  }
+
+  usedFor(use: MemoryUse): number {
+    return this.#uses[use].bytes
+  }
+
+  heldBy({ id }: Pick<Client, 'id'>): number {
+    return this.#clients.get(id)?.bytes ?? 0
+  }
+
+  /** True if `bytes` may be taken only to make a transfer faster, such as by reading ahead. */
+  isPlentiful(bytes = 0): boolean {
+    return this.usedBytes + bytes <= plentifulFraction * this.#limitBytes
+  }
+
+  /** True if the connection or its client holds next to nothing. Its small requests never wait and are never rejected. */
+  isLight(client: Client): boolean {
+    return this.#connectionOf(client).bytes <= smallBytes || this.heldBy(client) <= lightClientBytes
+  }
+
+  /** True if the client may reserve `bytes` now. */
+  hasRoom(client: Client, bytes: number): boolean {
+    if (bytes <= smallBytes) return this.usedBytes < this.#limitBytes || this.isLight(client)
+    return this.#fits(client, bytes, false)
+  }
+
+  /**
+   * What to reserve for one transfer of this size. A transfer may be larger than the pool, which is only a part of the
+   * free memory. It then excludes others like it, but not the ordinary ones.
+   */
+  chargeFor(bytes: number): number {
+    return Math.min(bytes, Math.floor(chargeFractionMax * this.#limitBytes))
+  }
+
+  /** True if a request waits that has a better claim to this connection's memory: its own, or one of a smaller holder. */
+  blocksOthers(client: Client): boolean {
+    if (this.#waiting === 0) return false
+    const { bytes } = this.#connectionOf(client)
+    for (const { queues } of Object.values(this.#uses)) {
+      for (const [first] of queues.values()) {
+        const held = this.#connectionOf((first as Waiter).client).bytes
+        // A connection that holds most of the memory in use waits only for itself.
+        if (held <= bytes || 2 * held <= this.usedBytes) return true
+      }
+    }
+    return false
   }
 
   /** Reserves without waiting, even beyond the limit. Use it after `hasRoom`, or for memory that is already allocated. */
-  reserve(client: Client, bytes: number): Reservation {
-    const reservation = this.#open(client, undefined)
+  reserve(client: Client, use: MemoryUse, bytes: number): Reservation {
+    const reservation = this.#open(client, use)
     reservation.resize(bytes)
     return reservation
   }
 
-  /** Waits for the client's turn, then reserves and calls `onGranted`. The call is never synchronous. */
-  request(client: Client, bytes: number, onGranted: () => void): Reservation {
-    const reservation = this.#open(client, () => {
-      if (waiter.onGranted === undefined) return
-      waiter.onGranted = undefined
-      this.#waiting--
-      this.#dropWithdrawn()
-      assertQueue('waiters for memory', this.#waiters.length, this.#waiting)
-    })
-    const waiter: Waiter = { client, bytes, reservation, onGranted }
-    this.#waiters.push(client, waiter)
+  /** Waits for room, then reserves and calls `onGranted`. The call is never synchronous. */
+  request(client: Client, use: MemoryUse, bytes: number, onGranted: () => void): Reservation {
+    const { resize, release } = this.#open(client, use)
+    const { queues } = this.#uses[use]
+    const queue = queues.get(client.connection) ?? new Set()
+    let resumedIn: Holding[] = []
+    const dequeue = (): void => {
+      if (!queue.delete(waiter)) return
+      if (queue.size === 0) queues.delete(client.connection)
+      assertCount('requests that wait for memory', --this.#waiting)
+    }
+    const grant = (): void => {
+      dequeue()
+      if (use === 'uploads') resumedIn = [this.#connectionOf(client), this.#clientOf(client), this.#total]
+      for (const holding of resumedIn) holding.resumedUploads++
+      resize(bytes)
+      onGranted()
+    }
+    const waiter: Waiter = { client, use, bytes, grant }
+    queues.set(client.connection, queue.add(waiter))
     this.#waiting++
     this.#scheduleWake()
-    return reservation
+    return {
+      resize,
+      release: () => {
+        dequeue()
+        for (const holding of resumedIn.splice(0)) holding.resumedUploads--
+        release()
+      },
+    }
   }
 
-  #open({ id }: Client, onRelease: (() => void) | undefined): Reservation {
-    const holding = this.#holdings.get(id) ?? { bytes: 0, reservations: 0 }
-    if (holding.reservations++ === 0) this.#holdings.set(id, holding)
+  #connectionOf({ connection }: Client): Holding {
+    return this.#connections.get(connection) ?? nothing
+  }
+
+  #clientOf({ id }: Client): Holding {
+    return this.#clients.get(id) ?? nothing
+  }
+
+  #open({ id, connection }: Client, use: MemoryUse): Reservation {
+    if (!this.#connections.has(connection)) this.#connections.set(connection, new Holding())
+    const ofConnection = this.#connections.get(connection) as Holding
+    const ofClient = this.#clients.get(id) ?? new Holding()
+    const ofUse = this.#uses[use]
+    if (ofClient.reservations++ === 0) this.#clients.set(id, ofClient)
     let heldBytes = 0
     let isOpen = true
     const resize = (bytes: number): void => {
       if (!isOpen) return
-      const change = bytes - heldBytes
       assertCount('bytes of a reservation', bytes)
-      heldBytes = bytes
-      holding.bytes += change
-      this.#usedBytes += change
+      // Fractions would leave rounding errors in the sums.
+      const change = Math.ceil(bytes) - heldBytes
+      heldBytes += change
+      ofConnection.bytes += change
+      ofClient.bytes += change
+      ofUse.bytes += change
+      this.#total.bytes += change
       if (change < 0) this.#scheduleWake()
     }
     const release = (): void => {
       if (!isOpen) return
       resize(0)
       isOpen = false
-      if (--holding.reservations === 0) this.#holdings.delete(id)
-      assertQueue('reservations of a client', holding.reservations, holding.bytes)
-      assertQueue('reservations of a pool', this.#holdings.size, this.#usedBytes)
-      onRelease?.()
+      if (--ofClient.reservations === 0) this.#clients.delete(id)
+      assertQueue('reservations of a client', ofClient.reservations, ofClient.bytes)
+      assertQueue('clients of the memory pool', this.#clients.size, this.usedBytes)
       this.#scheduleWake()
     }
     return { resize, release }
   }
 
-  #fitsAnyClient(bytes: number): boolean {
-    const limit = this.#limitBytes
-    return this.#usedBytes + bytes <= commonFraction * limit || this.#usedBytes <= nearlyEmptyFraction * limit
+  #fits(client: Client, bytes: number, isWaitingUpload: boolean): boolean {
+    // The limit may have fallen since a waiting transfer was sized.
+    const charge = this.chargeFor(bytes)
+    const leftBytes = this.#limitBytes - this.usedBytes - charge
+    const isExempt = (holding: Holding): boolean => isWaitingUpload && holding.resumedUploads === 0
+    const allows = (holding: Holding, share: number): boolean =>
+      (isExempt(holding) ? 0 : holding.bytes) + charge <= share * leftBytes
+    return (
+      isExempt(this.#total) ||
+      (allows(this.#connectionOf(client), connectionShare) && allows(this.#clientOf(client), clientShare))
+    )
   }
 
-  #fitsLightClient(client: Client, bytes: number): boolean {
-    if (this.#usedBytes + bytes > this.#limitBytes) return false
-    const heldBytes = this.heldBy(client)
-    return heldBytes === 0 || heldBytes + bytes <= lightFraction * this.#limitBytes
-  }
-
-  /** Withdrawn waiters are skipped when their turn comes, unless they are the majority. */
-  #dropWithdrawn(): void {
-    if (this.#waiters.length > 2 * this.#waiting) this.#waiters.removeWhere(({ onGranted }) => onGranted === undefined)
+  #mayGrant({ client, use, bytes }: Waiter): boolean {
+    return this.hasRoom(client, bytes) || (use === 'uploads' && this.#fits(client, bytes, true))
   }
 
   /** Waiters run in a later iteration, because memory is often released in the middle of other work. */
@@ -163,22 +263,29 @@ export class MemoryPool {
     this.#soon(this.#wake)
   }
 
+  /** Serves the connections in rounds, those of the clients that hold least first. */
   readonly #wake = (): void => {
     this.#isWakeScheduled = false
-    // A waiter may request again, so the loop is limited to those that are queued now.
-    for (let left = this.#waiters.length; left > 0; left--) {
-      const waiter = this.#waiters.peek()
-      if (waiter === undefined) return
-      const { client, bytes, reservation, onGranted } = waiter
-      if (onGranted !== undefined && !this.#fitsAnyClient(bytes) && !this.#fitsLightClient(client, bytes)) return
-      this.#waiters.shift()
-      if (onGranted === undefined) continue
-      this.#waiters.charge(Math.max(bytes, 1))
-      waiter.onGranted = undefined
-      this.#waiting--
-      assertQueue('waiters for memory', this.#waiters.length, this.#waiting)
-      reservation.resize(bytes)
-      onGranted()
+    const turns: { readonly queue: Set<Waiter>; readonly heldBytes: number }[] = []
+    for (const { queues } of Object.values(this.#uses)) {
+      for (const queue of queues.values()) {
+        const [first] = queue
+        if (first !== undefined && this.#mayGrant(first)) turns.push({ queue, heldBytes: this.heldBy(first.client) })
+      }
+    }
+    turns.sort((a, b) => a.heldBytes - b.heldBytes)
+    // A waiter may request again, so the grants are limited to the number that waits now.
+    let left = this.#waiting
+    for (const turn of turns) {
+      const [first] = turn.queue
+      if (first === undefined || !this.#mayGrant(first)) continue
+      // The connection goes to the back of the line.
+      const { queues } = this.#uses[first.use]
+      queues.delete(first.client.connection)
+      queues.set(first.client.connection, turn.queue)
+      first.grant()
+      if (--left === 0) return
+      turns.push(turn)
     }
   }
 }

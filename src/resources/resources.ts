@@ -1,8 +1,11 @@
 import { Clients } from './clients.ts'
 import { InputTurns } from './input-turns.ts'
-import { MemoryAccount } from './memory-account.ts'
+import { MemoryPool } from './memory-pool.ts'
 import { RecentAuthors } from './recent-authors.ts'
 import { WorkScheduler } from './work-scheduler.ts'
+
+/** For a proxy. A member sizes the pool from its memory limit. */
+const defaultPoolBytes = 512 * 1024 * 1024
 
 /** What the clients of one member or proxy share. It outlives the replacement of a member by a snapshot. */
 export class Resources {
@@ -10,12 +13,12 @@ export class Resources {
   readonly authors = new RecentAuthors()
   readonly scheduler: WorkScheduler
   readonly inputTurns: InputTurns
-  readonly memory: MemoryAccount
+  readonly memory: MemoryPool
 
   /** @param soon runs a callback in the next event loop iteration */
   constructor(soon: (next: () => void) => void) {
     this.scheduler = new WorkScheduler(soon)
     this.inputTurns = new InputTurns(soon)
-    this.memory = new MemoryAccount(soon)
+    this.memory = new MemoryPool(defaultPoolBytes, soon)
   }
 }

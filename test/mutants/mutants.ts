@@ -101,23 +101,19 @@ export const mutants: readonly Mutant[] = [
     'small events are encoded twice': ['\n    small = []', ''],
   }),
   ...mutate('protocols/rpc/bridged-body.ts', {
-    'an admitted upload gets no credit': ["'admitted'\n        this.#credit()", "'admitted'"],
+    'an admitted upload gets no credit': ['() => this.#credit()', '() => {}'],
     'a consumed message keeps its upload': ['this.#upload?.release()', ''],
   }),
   ...mutate('protocols/rpc/grpc/chunk-slots.ts', {
     'a finished response keeps its slot': ['this.#holders.delete(response)', ''],
   }),
-  ...mutate('protocols/rpc/grpc/request-memory.ts', {
-    'the reservation does not shrink': [
-      'else this.#reservation.resize',
-      'else if (bytes > 0) this.#reservation.resize',
-    ],
-    'a released reservation is reused': ['this.#reservation = undefined', ''],
+  ...mutate('protocols/rpc/grpc/upload.ts', {
+    'an announced size is reserved whole': ['pool.isPlentiful(missingBytes)', 'true'],
+    'a resumed upload waits again': ['this.#hasWaited || ', ''],
   }),
   ...mutate('protocols/rpc/http2/response-memory.ts', {
     'a sent allocation stays reserved': ['known.reservation.release()', ''],
     'a released allocation stays known': ['this.#allocations.delete(buffer)', ''],
-    'a released reservation is reused': ['this.#unsent = undefined', ''],
   }),
   ...mutate('protocols/rpc/http2/stall-monitor.ts', {
     'earlier pauses extend the timeout': [' - since.pausedMs', ''],
@@ -142,11 +138,22 @@ export const mutants: readonly Mutant[] = [
   }),
   ...mutate('resources/memory-pool.ts', {
     'shrinking wakes no waiter': ['if (change < 0) this.#scheduleWake()', ''],
-    "a client's bytes are not reduced": ['holding.bytes += change', 'holding.bytes += Math.max(0, change)'],
-    'a released reservation can be resized': ['if (!isOpen) return\n      const change', 'const change'],
-    'a grant is not charged': ['this.#waiters.charge(Math.max(bytes, 1))', ''],
-    'a request overtakes waiters': ['this.#waiting === 0 && this.#fitsAnyClient', 'this.#fitsAnyClient'],
+    "a client's bytes are not reduced": ['ofClient.bytes += change', 'ofClient.bytes += Math.max(0, change)'],
+    'a released reservation can be resized': ['if (!isOpen) return\n      assertCount', 'assertCount'],
+    'a finished upload still counts as resumed': ['holding.resumedUploads--', 'void 0'],
+    'the largest holder goes first': ['a.heldBytes - b.heldBytes', 'b.heldBytes - a.heldBytes'],
   }),
+  ...mutate(
+    'resources/memory-tally.ts',
+    {
+      'the reservation does not shrink': [
+        'else this.#reservation.resize',
+        'else if (bytes > 0) this.#reservation.resize',
+      ],
+      'a released reservation is reused': ['this.#reservation = undefined', ''],
+    },
+    'src/protocols/rpc/grpc/request-memory.test.ts',
+  ),
   ...mutate('resources/recent-authors.ts', {
     'a replaced author keeps its serial': ['this.#serialByKey.delete(authorKey(replaced))', 'void 0'],
     'an old revision overwrites a newer one': ['if (this.#covers(revision)) this.#serials', 'this.#serials'],
@@ -183,9 +190,7 @@ export const mutants: readonly Mutant[] = [
   ...mutate('server/member/loop/write-admission.ts', {
     'a started write still counts as waiting': ['this.#waitingBytes -= write.bytes', ''],
     'a failed write still counts as waiting': ['this.#waitingBytes -= bytes', ''],
-    'a finished write still counts for its client': ['own.bytes -= bytes', ''],
-    'a tick forgets a busy client': ['if (bytes === 0) this.#admitted.delete(id)', 'this.#admitted.delete(id)'],
-    'a small write overtakes its own client': ['isLight && !this.#waiting.has(client)', 'isLight'],
+    'a finished write stays in the window': ['this.#admittedBytes -= bytes', ''],
     'a tick keeps canceled writes': ["this.#failWaiting('Canceled', ({ call }) => call.canceled)", ''],
   }),
   ...mutate('server/member/loop/write-window.ts', {

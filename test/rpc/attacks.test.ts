@@ -257,12 +257,12 @@ attack('tiny windows: many unread responses delay later ones, and no request is 
   sendRanges(raw, 400)
   const { sender } = raw.connection
   assert.ok(sender.waitingBytes > waitingBytesMax && sender.waitingBytes < waitingBytesMax + 200_000)
-  assert.equal(raw.totalWaiting.bytes, sender.waitingBytes)
+  assert.ok(raw.resources.memory.usedFor('responses') >= sender.waitingBytes)
   raw.send(settingsFrame([[Setting.InitialWindowSize, uint31Max]]))
   const sent = raw.take()
   const ends = sent.filter(({ type, flags }) => type === FrameType.Headers && flags & Flag.EndStream)
   assert.deepEqual([resetsOf(sent).size, ends.length], [0, 400])
-  assert.deepEqual([raw.connection.streamCount, sender.waitingBytes, raw.totalWaiting.bytes], [0, 0, 0])
+  assert.deepEqual([raw.connection.streamCount, sender.waitingBytes, raw.resources.memory.usedBytes], [0, 0, 0])
 })
 
 attack('tiny windows: a stream blocked on its own window costs nothing when the connection window grows', () => {
@@ -283,11 +283,8 @@ attack('tiny windows: a stream blocked on its own window costs nothing when the 
 })
 
 attack('tiny windows on many connections: when the total backlog is large, each connection may queue little', () => {
-  const totalWaitingBytesMax = 8 * megabyte
-  const raw = new RawConnection(services([], 100_000), { totalWaitingBytesMax }).sendPreface([
-    [Setting.InitialWindowSize, 1],
-  ])
-  raw.totalWaiting.bytes = totalWaitingBytesMax
+  const raw = new RawConnection(services([], 100_000)).sendPreface([[Setting.InitialWindowSize, 1]])
+  raw.resources.memory.reserve({ id: 'others', connection: {} }, 'responses', 200 * megabyte)
   sendRanges(raw, 400)
   const { waitingBytes } = raw.connection.sender
   assert.ok(waitingBytes > megabyte && waitingBytes < megabyte + 200_000, String(waitingBytes))
@@ -405,7 +402,7 @@ attack('almost complete messages on many connections: a client that ignores the 
     return blocks.filter((block) => raw.decode(block)['grpc-status'] === '14').length
   }
   assert.equal(hold(1, 3_001), 0, 'one client may hold more while others do not')
-  raw.resources.memory.requests.reserve({ id: 'others', connection: {} }, 512 * megabyte)
+  raw.resources.memory.reserve({ id: 'others', connection: {} }, 'requests', 600 * megabyte)
   assert.equal(hold(3_001, 3_401), 200)
   assert.equal(raw.ended, false)
 })

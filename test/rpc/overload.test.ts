@@ -12,9 +12,10 @@ import { frame, limits, RawConnection, resetsOf, uint32 } from '../support/rpc/r
 const MiB = 1024 * 1024
 const putPath = KvService.methods.put.path
 const watchPath = WatchService.methods.watch.path
+const poolBytes = 64 * MiB
 const other = { id: 'other', connection: {} }
 
-/** A client that obeys flow control, and a member in 512 MiB that answers puts when the test says so. */
+/** A client that obeys flow control, and a member that answers puts when the test says so. */
 function scene() {
   const calls: UnaryCall<object>[] = []
   const streams: BidiStream<unknown, object>[] = []
@@ -31,7 +32,7 @@ function scene() {
   const acknowledge = frame(FrameType.Settings, Flag.Ack, 0)
   raw.send(acknowledge)
   const { memory } = raw.resources
-  memory.setLimits({ processBytes: 512 * MiB, heapBytes: 256 * MiB })
+  memory.limitBytes = poolBytes
   const unsent = new Map<number, { body: Buffer; window: number }>()
   const statuses: string[] = []
   const client = { initialWindow: limits.streamWindowBytes, nextId: 1, peakBytes: 0 }
@@ -80,7 +81,7 @@ function scene() {
         )
         stream.body = stream.body.subarray(length)
         stream.window -= length
-        client.peakBytes = Math.max(client.peakBytes, memory.requests.usedBytes + memory.uploads.usedBytes)
+        client.peakBytes = Math.max(client.peakBytes, memory.usedBytes)
         idleRounds = 0
         if (++count % 64 === 0) readFrames()
       }
@@ -106,15 +107,15 @@ for (const [count, valueBytes] of [
     for (let i = 0; i < count; i++) put(valueBytes)
     for (sendAll(); calls.length > 0; sendAll()) for (const call of calls.splice(0)) call.reply({})
     assert.equal(statuses.filter((status) => status === '0').length, count)
-    assert.ok(client.peakBytes < 36 * MiB, `${client.peakBytes} bytes`)
-    assert.deepEqual([memory.requests.usedBytes, memory.uploads.usedBytes, raw.ended], [0, 0, false])
+    assert.ok(client.peakBytes < poolBytes, `${client.peakBytes} bytes`)
+    assert.deepEqual([memory.usedBytes, raw.ended], [0, false])
   })
 }
 
 test('streams and tiny requests keep flowing on a narrowed connection, which is widened again later', () => {
   const { raw, calls, client, unsent, open, put, sendAll } = scene()
   const before = open(watchPath)
-  for (let i = 0; i < 1000; i++) put(50_000)
+  for (let i = 0; i < 1500; i++) put(50_000)
   sendAll()
   assert.equal(client.initialWindow, 1024)
   const after = open(watchPath)
@@ -131,7 +132,7 @@ test('calls beyond the request pool are rejected with the error that the Go clie
   const { raw, memory, calls, put, sendAll } = scene()
   for (let i = 0; i < 200; i++) put(100)
   sendAll()
-  memory.requests.reserve(other, memory.requests.limitBytes)
+  memory.reserve(other, 'requests', memory.limitBytes)
   put(100)
   const [rejection] = raw.take().filter(({ type }) => type === FrameType.Headers)
   assert.ok(rejection !== undefined)
@@ -141,7 +142,7 @@ test('calls beyond the request pool are rejected with the error that the Go clie
 
 test('a client with few requests is not rejected when others have filled the pool', () => {
   const { memory, calls, client, put, sendAll } = scene()
-  memory.requests.reserve(other, 2 * memory.requests.limitBytes)
+  memory.reserve(other, 'requests', 2 * memory.limitBytes)
   put(10_000)
   sendAll()
   assert.deepEqual([calls.length, client.initialWindow], [1, limits.streamWindowBytes])
@@ -152,9 +153,9 @@ test('a buffer that many unread streams share is counted once, until the last of
   const shared = Buffer.alloc(MiB)
   for (let i = 0; i < 100; i++) open(watchPath)
   for (const stream of streams) stream.writeEncoded?.([shared.subarray(0, 200_000)])
-  assert.ok(memory.responses.usedBytes >= MiB && memory.responses.usedBytes < 1.1 * MiB)
+  assert.ok(memory.usedBytes >= MiB && memory.usedBytes < 1.1 * MiB)
   raw.connection.onTransportClose()
-  assert.equal(memory.responses.usedBytes, 0)
+  assert.equal(memory.usedBytes, 0)
 })
 
 test('an unread stream is reset only after it has stalled while other requests wait for its memory', () => {
@@ -164,7 +165,7 @@ test('an unread stream is reset only after it has stalled while other requests w
   wait(100)
   assert.equal(resetsOf(raw.take()).size, 0)
   let isGranted = false
-  memory.responses.request(other, 8 * MiB, () => {
+  memory.request(other, 'responses', poolBytes / 2, () => {
     isGranted = true
   })
   for (let i = 0; i < 5; i++) {
@@ -223,10 +224,10 @@ test('an upload that stops halfway gives up its memory once other uploads wait',
   sendAll()
   wait(100)
   assert.equal(resetsOf(raw.take()).size, 0)
-  memory.uploads.request(other, 8 * MiB, () => undefined)
+  memory.request(other, 'responses', poolBytes / 2, () => undefined)
   wait(1)
   raw.turn()
-  assert.deepEqual([[...resetsOf(raw.take()).keys()], memory.uploads.usedBytes], [ids, 8 * MiB])
+  assert.deepEqual([[...resetsOf(raw.take()).keys()], memory.usedBytes], [ids, poolBytes / 2])
 })
 
 test('the unread response of a write is not reset with the code that makes clients repeat the write', () => {
@@ -234,7 +235,7 @@ test('the unread response of a write is not reset with the code that makes clien
   const id = put(100)
   sendAll()
   calls[0]?.reply({ prevKv: { key: 'k', value: Buffer.alloc(30 * MiB) } })
-  memory.responses.request(other, 8 * MiB, () => undefined)
+  memory.request(other, 'responses', poolBytes / 2, () => undefined)
   wait(11)
   assert.deepEqual([...resetsOf(raw.take())], [[id, ErrorCode.InternalError]])
 })

@@ -25,14 +25,15 @@ import {
 
 const MiB = 1024 * 1024
 const putsPerTurn = 32
+const poolBytes = 64 * MiB
 const other = { id: 'other', connection: {} }
 
-/** A host in 512 MiB with another active client. The test controls the clock and the turns. */
+/** A host with another active client. The test controls the clock and the turns. */
 function scene(changed: Partial<GrpcHostOptions> = {}) {
   const timers = new FakeTimers()
   const soon: (() => void)[] = []
   const resources = new Resources((next) => void soon.push(next))
-  resources.memory.setLimits({ processBytes: 512 * MiB, heapBytes: 256 * MiB })
+  resources.memory.limitBytes = poolBytes
   resources.clients.noteActive(other)
   const calls: UnaryCall<object>[] = []
   const kv = { put: (_request: unknown, call: UnaryCall<object>) => calls.push(call) }
@@ -82,7 +83,8 @@ async function blockingUploads() {
   const uploads = Array.from({ length: 6 }, client.open)
   await client.send(...uploads.flatMap(([id, head]) => [head, frame(FrameType.Data, 0, id, begun)]))
   await turnAfter(0)
-  memory.uploads.request(other, 8 * MiB, () => undefined)
+  memory.reserve({ id: 'third', connection: {} }, 'responses', 20 * MiB)
+  memory.request(other, 'responses', poolBytes / 2, () => undefined)
   return { client, ids: uploads.map(([id]) => id), turnAfter }
 }
 
@@ -92,7 +94,7 @@ async function blockingResponse() {
   const client = connect()
   await client.send(...client.puts(1))
   calls[0]?.reply({ prevKv: { key: 'k', value: Buffer.alloc(30 * MiB) } })
-  memory.responses.request(other, 8 * MiB, () => undefined)
+  memory.request(other, 'responses', poolBytes / 2, () => undefined)
   await settle()
   return { client, turnAfter }
 }

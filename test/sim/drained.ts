@@ -33,7 +33,7 @@ export function loopDepths(consensus: Consensus): Depths {
 
 /** The queues of `server/member/limits.ts`, and the reservations of a running member. */
 export function memberDepths(owners: Omit<QueueOwners, 'config'>): Depths {
-  const { consensus, reads, writes, quotas, machine } = owners.host.member
+  const { consensus, reads, quotas, machine } = owners.host.member
   const { memory, scheduler } = owners.host.resources
   const { logInMemory, ...queues } = queueDepths(owners)
   return {
@@ -42,15 +42,10 @@ export function memberDepths(owners: Omit<QueueOwners, 'config'>): Depths {
     // Applied entries stay in memory for slow followers.
     logInMemory: logInMemory < limits.logInMemory.bound ? 0 : logInMemory,
     reads: reads.count,
-    admittedWrites: writes.admittedBytes,
     reservedWriteRates: quotas.rates.reservedBytes,
-    watchRounds: machine.hub.roundBytes,
     unpublishedEvents: machine.hub.stats.pendingEvents,
     pinnedRevisions: machine.store.state.pins.size,
     scheduledJobs: scheduler.waiting,
-    requestPool: memory.requests.clientCount,
-    uploadPool: memory.uploads.clientCount,
-    responsePool: memory.responses.clientCount,
-    largeReadPool: memory.largeReads.clientCount,
+    memoryHolders: memory.clientCount,
   }
 }

@@ -5,14 +5,9 @@ import { noBytes } from '../../generated/runtime/codec.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
 import type { DeferredKeyValues, EncodedKeyValues } from '../../state/mvcc/requests.ts'
-import type { ClientRead } from './client-read.ts'
+import { type ClientRead, responseChunkBytes } from './client-read.ts'
 import type { Blocked, ChunkedResponse } from './service.ts'
 
-/**
- * The approximate chunk size: large enough to keep the network busy, and small enough to encode in a fraction of a
- * millisecond.
- */
-export const responseChunkBytes = 128 * 1024
 /** Encoding one key takes as long as copying this many bytes. */
 const keyCostBytes = 64
 

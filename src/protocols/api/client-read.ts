@@ -1,27 +1,28 @@
 /** Ties one read to its client's turns and memory. The memory is reserved until `release` is called. */
 import { RequestError } from '../../base/errors.ts'
 import type { Client } from '../../resources/clients.ts'
-import type { MemoryPool, Reservation } from '../../resources/memory-pool.ts'
+import { type MemoryUse, type Reservation, smallBytes } from '../../resources/memory-pool.ts'
 import type { Resources } from '../../resources/resources.ts'
 import type { ReadControl } from '../../state/mvcc/requests.ts'
 import type { UnaryCall } from './service.ts'
 
 const KiB = 1024
-/** A response of this size takes no more memory than its request did, so it never waits. */
-const tinyBytes = KiB
-/** A response of this size waits only if the pool is full. It does not queue behind the same client's lists. */
-export const smallResponseBytes = 16 * KiB
 /** A larger response is encoded in chunks. */
 export const inlineResponseBytesMax = 1024 * KiB
-/** A read that needs more than this fraction of the response pool uses the pool for large reads. */
-const largeReadFraction = 1 / 4
+/**
+ * The approximate chunk size: large enough to keep the network busy, and small enough to encode in a fraction of a
+ * millisecond.
+ */
+export const responseChunkBytes = 128 * KiB
+/** A larger reservation is for a result that is in memory whole. */
+const streamedBytesMax = 8192 * KiB
 
 export class ClientRead implements ReadControl {
   readonly mayDefer: boolean
   readonly client: Client
   readonly #resources: Resources
   readonly #call: UnaryCall<never>
-  #held: { readonly pool: MemoryPool; readonly reservation: Reservation } | undefined = undefined
+  #reservation: Reservation | undefined = undefined
 
   constructor(resources: Resources, call: UnaryCall<never>, mayDefer: boolean) {
     this.mayDefer = mayDefer
@@ -31,9 +32,19 @@ export class ClientRead implements ReadControl {
   }
 
   mayReturnInline(bytes: number): boolean {
-    if (this.#isSmall(bytes)) return true
     const { scheduler, memory } = this.#resources
-    return bytes < inlineResponseBytesMax && scheduler.mayRunInline && memory.responses.hasRoom(this.client, bytes)
+    return (
+      memory.hasRoom(this.client, bytes) &&
+      (bytes <= smallBytes || (scheduler.mayRunInline && this.maySendWhole(bytes)))
+    )
+  }
+
+  maySendWhole(bytes: number): boolean {
+    return bytes < (this.isPlentiful(bytes) ? inlineResponseBytesMax : responseChunkBytes)
+  }
+
+  isPlentiful(bytes: number): boolean {
+    return this.#resources.memory.isPlentiful(bytes)
   }
 
   async turn(cost: number): Promise<void> {
@@ -44,51 +55,41 @@ export class ClientRead implements ReadControl {
   async reserve(bytes: number): Promise<void> {
     const { memory } = this.#resources
     if (bytes > memory.readBytesMax) throw new RequestError('RangeTooLargeForMemory')
-    const pool = this.#poolFor(bytes)
-    if (this.#isSmall(bytes) || pool.hasRoom(this.client, bytes)) {
-      this.#held = { pool, reservation: pool.reserve(this.client, bytes) }
-    } else {
+    if (memory.hasRoom(this.client, bytes)) this.hold(bytes)
+    else {
       await new Promise<void>((resolve, reject) => {
-        this.#held = { pool, reservation: pool.request(this.client, bytes, resolve) }
+        this.#reservation = memory.request(this.client, useFor(bytes), memory.chargeFor(bytes), resolve)
         this.#call.onCancel(() => reject(new RequestError('Canceled')))
       })
     }
     // Reading and encoding up to one chunk follows without another pause.
-    if (bytes > smallResponseBytes && bytes < inlineResponseBytesMax) await this.turn(bytes)
+    if (bytes > smallBytes && bytes < inlineResponseBytesMax) await this.turn(bytes)
   }
 
   tryResize(bytes: number): boolean {
-    if (this.#held === undefined) return false
-    const { pool, reservation } = this.#held
-    if (pool.waiting > 0 || pool.usedBytes + bytes > pool.limitBytes / 2) return false
-    reservation.resize(bytes)
+    if (this.#reservation === undefined || !this.isPlentiful(bytes)) return false
+    this.#reservation.resize(bytes)
     return true
   }
 
   /** Replaces the reservation by one for memory that the result already holds. */
   hold(bytes: number): void {
-    const pool = this.#poolFor(bytes)
+    const { memory } = this.#resources
     this.release()
-    this.#held = { pool, reservation: pool.reserve(this.client, bytes) }
+    this.#reservation = memory.reserve(this.client, useFor(bytes), memory.chargeFor(bytes))
   }
 
-  /** True if other reads are waiting for the pool that this read holds memory from. */
+  /** True if other requests are waiting for this read's memory. */
   get blocksOthers(): boolean {
-    return this.#held !== undefined && this.#held.pool.waiting > 0
+    return this.#reservation !== undefined && this.#resources.memory.blocksOthers(this.client)
   }
 
   release(): void {
-    this.#held?.reservation.release()
-    this.#held = undefined
+    this.#reservation?.release()
+    this.#reservation = undefined
   }
+}
 
-  #isSmall(bytes: number): boolean {
-    const { responses } = this.#resources.memory
-    return bytes <= tinyBytes || (bytes <= smallResponseBytes && responses.usedBytes < responses.limitBytes)
-  }
-
-  #poolFor(bytes: number): MemoryPool {
-    const { responses, largeReads } = this.#resources.memory
-    return bytes > largeReadFraction * responses.limitBytes ? largeReads : responses
-  }
+function useFor(bytes: number): MemoryUse {
+  return bytes > streamedBytesMax ? 'large-reads' : 'responses'
 }

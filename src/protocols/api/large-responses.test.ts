@@ -68,7 +68,7 @@ async function scene({ valueCacheBytes = 0, poolBytes = 256 * MiB, engine = new 
     readTxn: (request, _call, control) => store.readTxn(request, control),
   })
   const { memory } = backend.resources
-  memory.responses.limitBytes = poolBytes
+  memory.limitBytes = poolBytes
   const handlers = kvHandlers(backend)
   const start = (asked: RangeRequestInit = {}, address = '10.0.0.1'): ChunkedCall => {
     const call = new ChunkedCall(address)
@@ -126,7 +126,7 @@ for (const [name, asked] of Object.entries({
       const first = await nextChunk(chunks)
       overwriteAll(fixture, 'second')
       assert.deepEqual(await receive(RangeResponse, chunks, [first]), want)
-      assert.equal(memory.responses.usedBytes, 0)
+      assert.equal(memory.usedBytes, 0)
     })
   }
 }
@@ -177,13 +177,13 @@ test('a list includes a cached row that another program stored in a longer encod
 
 test('a get of a large value waits for memory before it reads the value', async () => {
   const { store, memory, start } = await scene({ poolBytes: 16 * MiB })
-  const held = memory.responses.reserve({ id: 'address:10.0.0.1', connection: {} }, 16 * MiB)
+  const held = memory.reserve({ id: 'address:10.0.0.1', connection: {} }, 'responses', 16 * MiB)
   const call = start({ key: 'key 1008', rangeEnd: '' })
   await settle()
-  assert.deepEqual([store.stats.cacheMisses, memory.responses.waiting], [0, 1])
+  assert.deepEqual([store.stats.cacheMisses, memory.waiting], [0, 1])
   held.release()
   await call.answered
-  assert.deepEqual([call.failure, store.stats.cacheMisses, memory.responses.usedBytes], [undefined, 1, 0])
+  assert.deepEqual([call.failure, store.stats.cacheMisses, memory.usedBytes], [undefined, 1, 0])
 })
 
 test('a client that does not read causes only a few values to be read', async () => {
@@ -193,7 +193,7 @@ test('a client that does not read causes only a few values to be read', async ()
   await nextChunk(chunks)
   await settle()
   assert.ok(store.stats.cacheMisses - missesBefore < keys / 2)
-  assert.ok(memory.responses.usedBytes < 2 * MiB)
+  assert.ok(memory.usedBytes < 2 * MiB)
   chunks.close()
 })
 
@@ -213,7 +213,7 @@ test('without that memory, the compaction waits and the list still arrives whole
   const { finished } = defined(store.applyCompaction(store.revision).ok, 'it compacts')
   while (chunks.blocks === undefined) await yieldToLoop()
   assert.deepEqual([chunks.blocks, store.stats.compactedRows], ['compaction', 0])
-  assert.ok(memory.responses.usedBytes < 2 * MiB)
+  assert.ok(memory.usedBytes < 2 * MiB)
   assert.deepEqual(await receive(RangeResponse, chunks, [first]), want)
   await finished
 })
@@ -261,38 +261,47 @@ test('a range that is larger than the value cache evicts nothing from it', async
   assert.ok(before.includes(true) && before.every((isCached, i) => !isCached || after[i]))
 })
 
-test("lists wait for memory, but the same client's gets and another client's list do not", async () => {
-  const { memory, start } = await scene({ poolBytes: 16 * MiB })
+test('unread lists hold about one chunk each, and delay no other list of the same client', async () => {
+  const { memory, start, list } = await scene({ poolBytes: 16 * MiB })
+  const unread = Array.from({ length: 50 }, () => start())
+  await Promise.all(unread.map(({ answered }) => answered))
+  const { chunks, want } = await list()
+  assert.deepEqual(await receive(RangeResponse, chunks), want)
+  for (const call of unread) call.chunks?.close()
+  assert.equal(memory.usedBytes, 0)
+})
+
+test("lists beyond a client's share wait, but its gets and another client's list do not", async () => {
+  const { memory, start } = await scene({ poolBytes: 4 * MiB })
   const lists = Array.from({ length: 30 }, () => start())
   await settle()
-  const begun = lists.filter(({ chunks }) => chunks !== undefined)
-  assert.deepEqual([begun.length, begun[0]?.chunks?.blocks], [6, 'requests'])
+  assert.deepEqual([memory.waiting, lists[0]?.chunks?.blocks], [10, 'requests'])
   const [get, other] = [start({ key: 'key 1002', rangeEnd: '' }), start({}, '10.0.0.2')]
   await Promise.all([get.answered, other.answered])
   other.chunks?.close()
   for (const call of lists) {
     await call.answered
-    assert.ok(memory.responses.usedBytes <= 16 * MiB)
+    assert.ok(memory.usedBytes <= 4 * MiB)
     assert.equal((await receive(RangeResponse, defined(call.chunks, 'it is sent in chunks'))).count, keys)
   }
-  assert.equal(memory.responses.usedBytes, 0)
+  assert.equal(memory.usedBytes, 0)
 })
 
 test('a list whose client has gone while it waits for memory reads nothing and holds nothing', async () => {
   const { store, memory, start } = await scene({ poolBytes: 16 * MiB })
-  const held = memory.responses.reserve({ id: 'address:10.0.0.1', connection: {} }, 16 * MiB)
+  const held = memory.reserve({ id: 'address:10.0.0.1', connection: {} }, 'responses', 16 * MiB)
   const call = start()
   await settle()
   call.cancel()
   await store.state.pins.waitUntilUnpinned(store.revision + 1)
   await call.answered
   held.release()
-  assert.deepEqual([store.stats.cacheMisses, memory.responses.usedBytes, memory.responses.waiting], [0, 0, 0])
+  assert.deepEqual([store.stats.cacheMisses, memory.usedBytes, memory.waiting], [0, 0, 0])
 })
 
 test('sorted ranges and transactions reserve their whole result before they read a value', async () => {
   const { store, memory, handlers, start } = await scene({ poolBytes: 16 * MiB })
-  memory.largeReads.limitBytes = 10 * MiB
+  memory.limitBytes = 10 * MiB
   const sorted = start({ sortOrder: 2 })
   await sorted.answered
   const misses = store.stats.cacheMisses
@@ -303,7 +312,7 @@ test('sorted ranges and transactions reserve their whole result before they read
   sorted.chunks?.close()
   await txn.answered
   const { responses } = await receive(TxnResponse, defined(txn.chunks, 'it is sent in chunks'))
-  assert.deepEqual([responses.length, memory.largeReads.usedBytes], [1, 0])
+  assert.deepEqual([responses.length, memory.usedBytes], [1, 0])
 })
 
 test('a read that can never fit is rejected, unless it can be read while it is sent', async () => {
@@ -338,14 +347,14 @@ test('a response is charged for the cache segments that its values keep alive', 
   const deleted = { revision: 9, deleted: 200, prevKvs }
   const call = new ChunkedCall('10.0.0.1')
   new LargeResponseSender(backend.resources).sendDeleteRange(call, deleted, deleted)
-  assert.ok(memory.responses.usedBytes >= 25 * MiB)
+  assert.ok(memory.usedBytes >= 25 * MiB)
   const want = DeleteRangeResponse.decode(DeleteRangeResponse.encode(deleted))
   assert.deepEqual(await receive(DeleteRangeResponse, defined(call.chunks, 'it is sent in chunks')), want)
-  assert.equal(memory.responses.usedBytes, 0)
+  assert.equal(memory.usedBytes, 0)
 })
 
 test("unread streamed ranges delay only the same client's next ranges", async () => {
-  const { backend } = await scene({ poolBytes: 32 * MiB })
+  const { backend } = await scene({ poolBytes: 29 * MiB })
   const responses = new LargeResponseSender(backend.resources)
   const began: FakeStream<unknown, unknown>[] = []
   const begin = (peer: string): void => {

@@ -15,14 +15,15 @@ import {
   TxnResponse,
   type TxnResponseInit,
 } from '../../generated/etcdserverpb/kv.ts'
+import { smallBytes } from '../../resources/memory-pool.ts'
 import type { Resources } from '../../resources/resources.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import { type KeyValue, retainedValueBytes } from '../../state/mvcc/key-value.ts'
 import { resultKeyHeapBytes } from '../../state/mvcc/range-size.ts'
 import type { DeleteRangeResult, RangeResult, TxnResult } from '../../state/mvcc/requests.ts'
 import { forEachKvList, sumKvBytes, txnResultBytes } from '../../state/mvcc/result-size.ts'
-import { ChunkedRangeResponse, chunkShareBytes, findChunkEnd, responseChunkBytes } from './chunked-range.ts'
-import { ClientRead, inlineResponseBytesMax, smallResponseBytes } from './client-read.ts'
+import { ChunkedRangeResponse, chunkShareBytes, findChunkEnd } from './chunked-range.ts'
+import { ClientRead, inlineResponseBytesMax, responseChunkBytes } from './client-read.ts'
 import { type ResponseStream, runOrFail, type UnaryCall } from './service.ts'
 
 /** Approximate memory held by a streamed range: one unsent chunk plus the next. */
@@ -58,10 +59,10 @@ export class LargeResponseSender {
   startStream(stream: ResponseStream<unknown>, start: () => void): void {
     const { clients, memory } = this.#resources
     const client = clients.identify(stream)
-    const hasRoom = memory.responses.hasRoom(client, streamedBytes)
+    const hasRoom = memory.hasRoom(client, streamedBytes)
     const reservation = hasRoom
-      ? memory.responses.reserve(client, streamedBytes)
-      : memory.responses.request(client, streamedBytes, start)
+      ? memory.reserve(client, 'responses', streamedBytes)
+      : memory.request(client, 'responses', streamedBytes, start)
     stream.onEnd(() => reservation.release())
     if (hasRoom) start()
   }
@@ -122,12 +123,11 @@ export class LargeResponseSender {
     read: ClientRead | undefined,
   ): boolean {
     const { scheduler, memory } = this.#resources
-    const isShort = read === undefined && memory.responses.usedBytes > memory.responses.limitBytes
-    if (bytes >= (isShort ? smallResponseBytes : inlineResponseBytesMax) && call.replyInChunks !== undefined)
-      return false
+    const isShort = read === undefined && memory.usedBytes > memory.limitBytes
+    if (bytes >= (isShort ? smallBytes : inlineResponseBytesMax) && call.replyInChunks !== undefined) return false
     call.reply(response)
     read?.release()
-    if (bytes + extraCost > smallResponseBytes) scheduler.chargeInline(bytes + extraCost)
+    if (bytes + extraCost > smallBytes) scheduler.chargeInline(bytes + extraCost)
     return true
   }
 

@@ -26,9 +26,7 @@ const maxEventsPerSlice = 2048
 /** Longer event lists are sent by reference instead of being copied into each message. */
 const copiedBytesMax = 4096
 const eventOverheadBytes = 64
-/** The fraction of the response pool up to which any client's events are sent. */
-const eventFraction = 7 / 8
-/** A stream that waits for memory resumes once this much is free. */
+/** Events are sent while the connection has room for a message of this size. */
 const resumeBytes = 256 * 1024
 
 /** An empty key means the lowest possible key. */
@@ -203,10 +201,10 @@ class WatchCall {
   }
 
   #mustWaitForMemory(): boolean {
-    const { responses } = this.#backend.resources.memory
-    // Events do not queue behind lists that wait for memory, as long as some of the pool is left for light clients.
-    if (responses.usedBytes < eventFraction * responses.limitBytes || responses.hasRoom(this.#client)) return false
-    this.#memoryWait ??= responses.request(this.#client, resumeBytes, () => {
+    const { memory } = this.#backend.resources
+    if (memory.isPlentiful() || memory.hasRoom(this.#client, resumeBytes)) return false
+    if (memory.isLight(this.#client) && !memory.isOverdrawn) return false
+    this.#memoryWait ??= memory.request(this.#client, 'responses', resumeBytes, () => {
       this.#memoryWait?.release()
       this.#memoryWait = undefined
       if (!this.#full) this.#watches.drained()

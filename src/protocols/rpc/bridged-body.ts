@@ -2,13 +2,13 @@
  * Applies the connection's `RequestMemory` to the body of a non-gRPC request.
  *
  * An HTTP handler buffers a message until it is complete. The bridge cannot see message boundaries, so it counts the
- * bytes that have arrived since the handler last responded. The client may send more than one stream window only once
- * the upload pool can hold the whole message.
+ * bytes that have arrived since the handler last responded. The client may send more than one stream window only as
+ * far as an `Upload` has memory for it.
  */
 import type { Client } from '../../resources/clients.ts'
-import type { Reservation } from '../../resources/memory-pool.ts'
 import type { RequestMemory } from './grpc/request-memory.ts'
 import type { GrpcSession } from './grpc/session.ts'
+import type { Upload } from './grpc/upload.ts'
 import type { Stream } from './http2/stream.ts'
 
 export class BridgedBody {
@@ -16,9 +16,11 @@ export class BridgedBody {
   readonly #memory: RequestMemory
   readonly #client: Client
   readonly #messageBytes: number
-  #upload: Reservation | undefined
-  #state: 'small' | 'waiting' | 'admitted' | 'closed' = 'small'
+  #upload: Upload | undefined
+  #isClosed = false
   #bufferedBytes = 0
+  /** The part of `#bufferedBytes` that `#upload` does not cover. */
+  #heldBytes = 0
   /** Bytes that the handler has accepted, and that are not yet returned to the stream's window. */
   #uncreditedBytes = 0
 
@@ -38,49 +40,50 @@ export class BridgedBody {
     session.client = this.#client
   }
 
-  /** True while the client may send a message for which memory is reserved. */
+  /** True while a large message is incomplete, and the client may send more of it. */
   get isUploading(): boolean {
-    return this.#state === 'admitted'
-  }
-
-  get blocksOthers(): boolean {
-    return this.isUploading && this.#memory.areUploadsWaiting
+    return this.#upload?.isWaiting === false
   }
 
   /** Returns false if the client holds too many bytes of incomplete messages. */
   onReceived(bytes: number): boolean {
-    if (this.#state === 'closed') return true
+    if (this.#isClosed) return true
     this.#bufferedBytes += bytes
-    this.#memory.add(this.#client, bytes)
+    this.#hold(Math.max(this.#heldBytes, this.#bufferedBytes - (this.#upload?.grantedBytes ?? 0)))
     return this.isUploading || !this.#memory.mustDropMessage(this.#client)
   }
 
   /** Called when the handler has accepted bytes. */
   onAccepted(bytes: number): void {
     this.#uncreditedBytes += bytes
-    if (this.#state === 'small' && this.#bufferedBytes * 2 >= this.#stream.connection.limits.streamWindowBytes) {
-      this.#state = 'waiting'
-      this.#upload = this.#memory.admitUpload(this.#client, this.#messageBytes, () => {
-        this.#state = 'admitted'
-        this.#credit()
-      })
-    } else if (this.#state !== 'waiting') this.#credit()
+    if (this.#upload?.isWaiting === true) return
+    const allowedBytes = (this.#stream.connection.limits.streamWindowBytes >> 1) + (this.#upload?.grantedBytes ?? 0)
+    if (this.#bufferedBytes < allowedBytes || this.#messageBytes <= allowedBytes) this.#credit()
+    else {
+      this.#upload ??= this.#memory.openUpload(this.#client)
+      this.#upload.extend(this.#messageBytes - allowedBytes, () => this.#credit())
+    }
   }
 
   /** Called when the handler responds, which shows that it has consumed a message. */
   release(): void {
-    if (this.#state === 'closed') return
-    this.#memory.add(this.#client, -this.#bufferedBytes)
+    if (this.#isClosed) return
+    this.#hold(0)
     this.#bufferedBytes = 0
-    this.#state = 'small'
     this.#upload?.release()
+    this.#upload = undefined
     this.#credit()
   }
 
   /** Called when the body is complete, or the handler discards the rest. */
   close(): void {
     this.release()
-    this.#state = 'closed'
+    this.#isClosed = true
+  }
+
+  #hold(bytes: number): void {
+    this.#memory.add(this.#client, bytes - this.#heldBytes)
+    this.#heldBytes = bytes
   }
 
   #credit(): void {

@@ -16,7 +16,7 @@ import { closeOnError } from '../../platform/io/error-boundary.ts'
 import { httpServerOptions } from '../../platform/io/http-server-options.ts'
 import { type ResponseBacklog, setBacklog } from '../../platform/io/response-backlog.ts'
 import { setUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
-import type { Blocked, Log } from '../api/service.ts'
+import type { Log } from '../api/service.ts'
 import { BridgedBody } from './bridged-body.ts'
 import type { GrpcSession } from './grpc/session.ts'
 import { type Http1Head, toHttp1Head } from './http1-head.ts'
@@ -136,10 +136,6 @@ class BridgedStream extends Stream implements ResponseBacklog {
 
   override get isUploading(): boolean {
     return this.#body.isUploading
-  }
-
-  override get blocks(): Blocked | undefined {
-    return this.#body.blocksOthers ? 'requests' : undefined
   }
 
   get isBehind(): boolean {

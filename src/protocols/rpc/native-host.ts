@@ -20,7 +20,7 @@ import { type GrpcHostOptions, receiveOverheadBytes } from './host-options.ts'
 import { Http1Bridge } from './http1-bridge.ts'
 import { Connection } from './http2/connection.ts'
 import type { FieldsListener } from './http2/header-reader.ts'
-import type { ConnectionLimits, SharedByteCount } from './http2/ports.ts'
+import type { ConnectionLimits } from './http2/ports.ts'
 import type { RequestHead } from './http2/request-head.ts'
 import { type QueuedAllocations, ResponseMemory } from './http2/response-memory.ts'
 import type { Stream } from './http2/stream.ts'
@@ -35,7 +35,6 @@ const fixedLimits = {
   streamWindowBytes: 64 * 1024,
   connectionWindowBytes: 4 * 1024 * 1024,
   waitingBytesMax: 64 * 1024 * 1024,
-  totalWaitingBytesMax: 512 * 1024 * 1024,
   waitingBytesMin: 1024 * 1024,
   headersTimeoutMs: 10_000,
 }
@@ -48,7 +47,6 @@ export class NativeHost {
   readonly #tickMs: number
   readonly #connections = new Map<Connection, { readonly transport: SocketTransport; readonly session: GrpcSession }>()
   readonly #deadlines: Deadlines
-  readonly #totalWaiting: SharedByteCount = { bytes: 0 }
   readonly #queuedAllocations: QueuedAllocations = new Map()
   #httpBridge: Http1Bridge | undefined
   #dirty: Connection[] = []
@@ -113,8 +111,7 @@ export class NativeHost {
       transport,
       nowMs: () => this.#cachedNowMs(),
       soon: setImmediate,
-      totalWaiting: this.#totalWaiting,
-      responseMemory: new ResponseMemory(resources.memory.responses, this.#queuedAllocations, () => session.client),
+      responseMemory: new ResponseMemory(resources.memory, this.#queuedAllocations, () => session.client),
       isShared: () => resources.clients.isShared,
       onStalled: (blocked) =>
         log.warn('aborting a stalled transfer that blocks other work', {

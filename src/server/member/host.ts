@@ -108,7 +108,7 @@ export class Host implements MemberPort {
     this.#directory = directory
     const { files, clock, logger, startBulkJob: start = startThread } = options
     this.#copies = new StateCopies({ files, directory: directory.member, clock, logger })
-    this.#bulkJobs = new BulkJobs({ copies: this.#copies, start, memory: this.resources.memory.largeReads, logger })
+    this.#bulkJobs = new BulkJobs({ copies: this.#copies, start, memory: this.resources.memory, logger })
     this.resources.clients.findUser = (call) => this.#member?.auth.findUser(call)
   }
 

@@ -5,18 +5,16 @@
  * - `reject`: the request fails with an error that clients retry.
  * - `fallBack`: the consumer is served by a slower path.
  * - `drop`: the item is dropped, and the protocol resends it.
- *
- * The bounds of `requests`, `writeBehind`, `logInMemory`, `inflightBytes` and `longAnswers` are lower under a small
- * memory limit. See `MemoryAccount`.
  */
 
 import type { PeerLimits } from '../../consensus/peer/peer-limits.ts'
 import { explorerCallsMax } from '../../protocols/api/explorer/call-limiter.ts'
-import { poolSizes } from '../../resources/memory-account.ts'
 import { hardMaxRequestBytes } from '../../resources/request-size.ts'
 
 export interface Limit {
   readonly bound: number
+  /** Lowers the bound to this fraction of the memory limit. See `MemoryBudget.boundOf`. */
+  readonly memoryFraction?: number
   readonly unit: 'requests' | 'entries' | 'bytes' | 'messages'
   readonly whenFull: 'wait' | 'reject' | 'fallBack' | 'drop'
   readonly why: string
@@ -25,11 +23,26 @@ export interface Limit {
 const MiB = 1024 * 1024
 
 export const limits = {
-  requests: {
-    bound: poolSizes.requests.bytesMax,
+  transfers: {
+    bound: 2048 * MiB,
+    memoryFraction: 5 / 32,
     unit: 'bytes',
-    whenFull: 'reject',
-    why: 'gRPC requests that have no response yet; flow control slows heavy clients first, and only they are rejected',
+    whenFull: 'wait',
+    why: 'requests and responses in the `MemoryPool`, which also gets half of the memory that the data leaves free',
+  },
+  watchRounds: {
+    bound: 16 * MiB,
+    memoryFraction: 1 / 128,
+    unit: 'bytes',
+    whenFull: 'fallBack',
+    why: 'events that wait for their round; their watchers catch up from the store',
+  },
+  writeWindow: {
+    bound: 16 * MiB,
+    memoryFraction: 1 / 128,
+    unit: 'bytes',
+    whenFull: 'wait',
+    why: "clients' writes between admission and apply; the window is smaller if that keeps the log busy",
   },
   waitingWrites: {
     bound: 100_000,
@@ -75,6 +88,7 @@ export const limits = {
   },
   inflightBytes: {
     bound: 64 * MiB,
+    memoryFraction: 1 / 32,
     unit: 'bytes',
     whenFull: 'wait',
     why: 'entries in the appends in flight to one follower',
@@ -93,12 +107,14 @@ export const limits = {
   },
   writeBehind: {
     bound: 64 * MiB,
+    memoryFraction: 1 / 64,
     unit: 'bytes',
     whenFull: 'wait',
     why: 'applied but not yet written to the engine; applying waits, and then writes wait for admission',
   },
   logInMemory: {
-    bound: poolSizes.log.bytesMax,
+    bound: 64 * MiB,
+    memoryFraction: 1 / 32,
     unit: 'bytes',
     whenFull: 'fallBack',
     why: 'entries kept for slow followers; a follower that needs older entries gets them from disk, or a snapshot',
@@ -150,12 +166,6 @@ export const limits = {
     unit: 'entries',
     whenFull: 'drop',
     why: 'entries being traced, for up to ten seconds; tracing stops for the oldest',
-  },
-  longAnswers: {
-    bound: poolSizes.responses.bytesMax,
-    unit: 'bytes',
-    whenFull: 'wait',
-    why: 'responses and watch events that clients have not yet received',
   },
   leaseRevokes: {
     bound: 256,

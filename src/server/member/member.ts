@@ -127,6 +127,7 @@ export class Member implements MemberPort {
       nowMs: () => clock.monotonicMs(),
       soon: setImmediate,
       requestTimeoutMs: services.limits.requestTimeoutMs,
+      windowBytesMax: () => parts.memoryBudget.boundOf('writeWindow'),
       isBacklogged: () => parts.consensus.applyBacklog > limits.applyBacklog.bound,
       propose: (request, call, finish, span) => this.#proposeAdmitted(request, call, finish, span),
     })

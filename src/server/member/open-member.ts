@@ -208,7 +208,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   const running = (): Member => defined(member, 'nothing is applied before the member runs')
   const { spans, observe } = createTracing(options, running)
   const memoryBudget = createMemoryBudget(config)
-  options.resources.memory.setLimits(memoryBudget.limits)
+  options.resources.memory.limitBytes = memoryBudget.boundOf('transfers')
   const assembly: Assembly = { options, disk, peers, proposals, memoryBudget, spans, observe, running }
   const machine = await openMachine(assembly, () => defined(node, 'nothing is applied before the core runs'))
   // Regions read the log in memory to supply their own members.
@@ -261,7 +261,7 @@ function createTracing(
 }
 
 async function openMachine(
-  { options, disk, proposals, spans, observe, running }: Assembly,
+  { options, disk, proposals, memoryBudget, spans, observe, running }: Assembly,
   core: () => RawNode,
 ): Promise<StateMachine> {
   const { config, clock, logger, resources } = options
@@ -304,7 +304,7 @@ async function openMachine(
   }
   const machine = await StateMachine.open({
     engine,
-    ...stateMachineOptions({ config, clock, observe }, resources),
+    ...stateMachineOptions({ config, clock, observe }, resources, memoryBudget),
     hooks,
   })
   const { checkpointLoadResult: checkpointResult } = machine.store
@@ -322,7 +322,7 @@ async function openMachine(
   return machine
 }
 
-function coreConfig({ options, disk, peers }: Assembly, machine: StateMachine): RaftConfig {
+function coreConfig({ options, disk, peers, memoryBudget }: Assembly, machine: StateMachine): RaftConfig {
   const { config, entropy, logger } = options
   const { memberId, storage } = disk
   const raftLogger = logger.child('consensus/raft/core.ts', { name: 'raft' })
@@ -337,7 +337,7 @@ function coreConfig({ options, disk, peers }: Assembly, machine: StateMachine): 
     maxCommittedSizePerReady: limits.applyBytes.bound,
     maxUncommittedEntriesSize: limits.uncommitted.bound,
     maxInflightMessages: limits.inflightMessages.bound,
-    maxInflightBytes: Math.min(limits.inflightBytes.bound, options.resources.memory.limitOf('log')),
+    maxInflightBytes: memoryBudget.boundOf('inflightBytes'),
     checkQuorum: true,
     preVote: config.preVote,
     fastPath: fastPathOptions(options, peers, machine),
@@ -408,7 +408,7 @@ function createLogTruncator(
       replicatedIndex: options.openRegions === undefined ? () => running().consensus.replicatedIndex : undefined,
       retention,
       pinnedBytesMax: () => memoryBudget.pinnedLogBytesMax,
-      appliedBytesMax: () => options.resources.memory.limitOf('log'),
+      appliedBytesMax: () => memoryBudget.boundOf('logInMemory'),
       onFailure: (error) => running().consensus.onDiskFailure(error),
       onSnapshotMarked: (seconds) => options.observe?.onWork('mark', seconds),
       nowMs: () => clock.monotonicMs(),
@@ -599,12 +599,13 @@ function createMemoryBudget({ readMemoryLimits, valueCacheBytes }: MemberConfig)
 
 export function stateMachineOptions(
   { config, clock, observe }: Pick<OpenMemberOptions, 'config' | 'clock' | 'observe'>,
-  { scheduler, memory }: Resources,
+  { scheduler }: Resources,
+  memoryBudget = createMemoryBudget(config),
 ) {
-  const { valueCacheBytes, watcherBytesMax } = createMemoryBudget(config)
+  const { valueCacheBytes, watcherBytesMax } = memoryBudget
   return {
     watcherBytesMax,
-    watchRoundBytesMax: () => memory.limitOf('watchRounds'),
+    watchRoundBytesMax: () => memoryBudget.boundOf('watchRounds'),
     store: {
       scheduler,
       valueCacheBytes,
@@ -618,7 +619,7 @@ export function stateMachineOptions(
         observe,
       }),
     },
-    writeBehindBytes: () => Math.min(config.writeBehindBytes, memory.limitOf('writeBehind')),
+    writeBehindBytes: () => memoryBudget.boundOf('writeBehind', config.writeBehindBytes),
     watchFragmentBytes: config.maxRequestBytes + 512 * 1024,
     nowMs: () => clock.monotonicMs(),
     scheduleWrite: (go: () => void) => clock.setTimer(engineWritePauseMs, go),

@@ -6,14 +6,11 @@
  * deadlock with another. Every step waits for the client's turn.
  */
 import { workCost } from '../../resources/work-scheduler.ts'
-import { DeferredValues, deferredMemoryBytes } from './deferred-values.ts'
+import { chooseBatching, DeferredValues, deferredMemoryBytes } from './deferred-values.ts'
 import { RangeExecution } from './range.ts'
 import type { RangeResult, ReadControl, RequestOp, TxnRequest } from './requests.ts'
 import { LoadedRows, type StoreState } from './state.ts'
 import type { Steps } from './steps.ts'
-
-/** A result that takes at least this much memory may be returned without its keys. See `DeferredValues`. */
-const deferredBytesMin = 1 << 20
 
 /** @param run an execution whose `trySync` has failed */
 export async function readRange(state: StoreState, run: RangeExecution, control: ReadControl): Promise<RangeResult> {
@@ -30,9 +27,10 @@ export async function readRange(state: StoreState, run: RangeExecution, control:
     const size = await runSteps(state, run.measure(), new LoadedRows(), control)
     const { count } = run
     const again = run.restart()
-    if (control.mayDefer && size.memoryBytes >= deferredBytesMin && size.returned > 0) {
-      await control.reserve(deferredMemoryBytes(size))
-      const deferred = new DeferredValues(state, again, size, control)
+    if (control.mayDefer && !control.maySendWhole(size.memoryBytes) && size.returned > 0) {
+      const batching = chooseBatching(size, control)
+      await control.reserve(deferredMemoryBytes(size, batching))
+      const deferred = new DeferredValues(state, again, size, control, batching)
       return { revision: run.current, kvs: [], more: size.found > size.returned, count, deferred }
     }
     await control.reserve(size.memoryBytes)

@@ -13,6 +13,8 @@ async function scene({ hasMemory = true } = {}) {
   const resizes: number[] = []
   const { deferred, more } = await store.range(rangeOf({ key: 'k', rangeEnd: 'l', limit: 39 }), {
     mayDefer: true,
+    maySendWhole: () => false,
+    isPlentiful: () => true,
     mayReturnInline: () => false,
     turn: async () => {},
     reserve: async () => {},

@@ -17,16 +17,30 @@ import { encodedKeyValueBytes, fieldBytes, type RangeSize, resultKeyHeapBytes } 
 import type { DeferredKeyValues, EncodedKeyValues, ReadControl } from './requests.ts'
 import type { StoreState } from './state.ts'
 
-const batchBytes = 384 << 10
-/** Batches that are read ahead of the sender: one for each of the engine's reading threads, and one ready to send. */
-const batchesAhead = 3
+export interface Batching {
+  readonly batchBytes: number
+  /** Batches that are read before the sender asks for them. */
+  readonly batchesAhead: number
+}
+
+/** One batch for each of the engine's reading threads, and one ready to send. */
+const readingAhead: Batching = { batchBytes: 384 << 10, batchesAhead: 3 }
+/** A client that does not read holds one chunk. */
+const onDemand: Batching = { batchBytes: 96 << 10, batchesAhead: 0 }
 /** A batch's buffer is rounded up to this size, so that it usually fits a later batch too. */
 const bufferStepBytes = 32 << 10
 
 const noBatch: EncodedKeyValues = { buffer: Buffer.alloc(0), sizes: [] }
 
+export function chooseBatching(size: RangeSize, control: ReadControl): Batching {
+  return control.isPlentiful(deferredMemoryBytes(size, readingAhead)) ? readingAhead : onDemand
+}
+
 /** The most memory that a deferred range holds: the batches read ahead, and the one being sent. */
-export function deferredMemoryBytes({ memoryBytes, largestBytes }: RangeSize): number {
+export function deferredMemoryBytes(
+  { memoryBytes, largestBytes }: RangeSize,
+  { batchBytes, batchesAhead }: Batching,
+): number {
   return Math.min(memoryBytes, (batchesAhead + 1) * (batchBytes + largestBytes))
 }
 
@@ -37,6 +51,7 @@ export class DeferredValues implements DeferredKeyValues {
   readonly #state: StoreState
   readonly #control: ReadControl
   readonly #keysOnly: boolean
+  readonly #batching: Batching
   readonly #batchBytesMax: number
   readonly #keys: AsyncGenerator<FoundKey[], void>
   /** The batches that have been started and not yet returned, in order. */
@@ -55,13 +70,14 @@ export class DeferredValues implements DeferredKeyValues {
   #unpin: (() => void) | undefined
 
   /** @param run an execution that has not started, at a revision that the caller still has pinned */
-  constructor(state: StoreState, run: RangeExecution, size: RangeSize, control: ReadControl) {
+  constructor(state: StoreState, run: RangeExecution, size: RangeSize, control: ReadControl, batching = readingAhead) {
+    this.#batching = batching
     this.encodedBytes = size.encodedBytes
     this.keyCount = size.returned
     this.#state = state
     this.#control = control
     this.#keysOnly = run.keysOnly
-    this.#batchBytesMax = batchBytes + size.largestBytes
+    this.#batchBytesMax = batching.batchBytes + size.largestBytes
     this.#keys = this.#findKeys(run)
     this.#remainingBytes = size.memoryBytes
     this.#unpin = state.pins.pin(run.at, () => {
@@ -74,7 +90,7 @@ export class DeferredValues implements DeferredKeyValues {
   async next(): Promise<EncodedKeyValues> {
     this.#spare = this.#lent ?? this.#spare
     this.#lent = undefined
-    this.#readAhead()
+    this.#readAhead(1)
     const batch = await defined(this.#batches.shift(), 'some values have not been returned yet')
     this.#lent = batch.buffer
     for (const bytes of batch.sizes) this.#remainingBytes -= bytes + resultKeyHeapBytes
@@ -88,7 +104,8 @@ export class DeferredValues implements DeferredKeyValues {
     this.#readAhead()
   }
 
-  #readAhead(): void {
+  #readAhead(batchesMin = 0): void {
+    const batchesAhead = Math.max(batchesMin, (this.#mayReadAll ? readingAhead : this.#batching).batchesAhead)
     const onRead = (): void => {
       this.#reading--
       this.#readAhead()
@@ -115,7 +132,8 @@ export class DeferredValues implements DeferredKeyValues {
       for (const key of defined(found, 'a pinned revision keeps its keys').slice(0, left)) {
         batch.push(key)
         bytes += resultKeyHeapBytes + encodedKeyValueBytes(key, this.#keysOnly)
-        if (--left > 0 && bytes < batchBytes) continue
+        if (--left > 0 && bytes < this.#batching.batchBytes) continue
+        if (left === 0) this.#isExhausted = true
         yield batch
         batch = []
         bytes = 0

@@ -125,6 +125,10 @@ export interface ReadControl {
   readonly mayDefer: boolean
   /** True if a result of this size may be returned without a turn or a reservation. */
   mayReturnInline(bytes: number): boolean
+  /** True if a result of this size need not be deferred. */
+  maySendWhole(bytes: number): boolean
+  /** True if this much memory may be used only to make the read faster. */
+  isPlentiful(bytes: number): boolean
   /** Resolves when work of this cost may run. Rejects if the client has gone. */
   turn(cost: number): Promise<void>
   /** Resolves when the read may hold this much memory. Rejects if the client has gone, or the member is too small. */

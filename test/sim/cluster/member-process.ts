@@ -11,7 +11,6 @@ import { type HostedMethod, hostService } from '../../../src/protocols/api/servi
 import { createServices, type Services } from '../../../src/protocols/api/services.ts'
 import { type Queue, type QueueOwners, queueDepths } from '../../../src/server/app/metrics/queue-metrics.ts'
 import type { Host } from '../../../src/server/member/host.ts'
-import { limits } from '../../../src/server/member/limits.ts'
 import { replicaHandlers } from '../../../src/server/replica/service.ts'
 import { SimpleTokens } from '../../../src/state/auth/simple-tokens.ts'
 import { type HostInTest, openHost } from '../../support/host.ts'
@@ -85,7 +84,6 @@ export class MemberProcess extends Process {
   async #start(): Promise<void> {
     const host = await openHost(this.#hostOptions())
     this.host = host
-    host.resources.memory.responses.limitBytes = limits.longAnswers.bound
     this.#machine.hasOpened = true
     this.#machine.forcesNewCluster = false
     this.#machine.repair = undefined

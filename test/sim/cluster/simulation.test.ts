@@ -111,7 +111,7 @@ test('a reservation that is never released is detected at the end of the run', a
   for (const { seed } of plans.filter((plan) => plan.profile.config.snapshotCount === 5).slice(0, 30)) {
     const { violation } = await simulator.run({ seed, mutant: leakingMutant })
     if (violation === undefined) continue
-    assert.match(`${violation.rule}: ${violation.detail}`, /^queues drain: .*largeReadPool holds 1/s)
+    assert.match(`${violation.rule}: ${violation.detail}`, /^queues drain: .*memoryHolders holds 1/s)
     return
   }
   assert.fail('no seed found it')

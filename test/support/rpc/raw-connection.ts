@@ -41,7 +41,6 @@ export const limits: ConnectionLimits = {
   streamWindowBytes: 64 * 1024,
   connectionWindowBytes: 4 * 1024 * 1024,
   waitingBytesMax: 64 * 1024 * 1024,
-  totalWaitingBytesMax: 512 * 1024 * 1024,
   waitingBytesMin: 1024 * 1024,
   headersTimeoutMs: 10_000,
   keepaliveTimeMs: 7_200_000,
@@ -65,8 +64,6 @@ export class RawConnection {
   readonly resources = new Resources((next) => void this.#soon.push(next))
   /** What each aborted transfer was blocking. */
   readonly stalls: string[] = []
-  /** Bytes queued for the clients of all connections. */
-  readonly totalWaiting = { bytes: 0 }
   /** Total bytes that the server has sent. */
   sentBytes = 0
   #output: Buffer[] = []
@@ -108,8 +105,7 @@ export class RawConnection {
         },
         nowMs: () => this.timers.nowMs(),
         soon,
-        totalWaiting: this.totalWaiting,
-        responseMemory: new ResponseMemory(this.resources.memory.responses, new Map(), () => session.client),
+        responseMemory: new ResponseMemory(this.resources.memory, new Map(), () => session.client),
         isShared: () => this.resources.clients.isShared,
         onStalled: (blocked) => void this.stalls.push(blocked),
         onDirty: () => undefined,

@@ -8,9 +8,8 @@ import { errorMessage } from '../../../base/error-message.ts'
 import { Code, errorTable } from '../../../base/errors.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
 import type { Client } from '../../../resources/clients.ts'
-import type { Reservation } from '../../../resources/memory-pool.ts'
 import type { ClientSocket, Protocol } from '../../api/call-record.ts'
-import type { Blocked, CallContext } from '../../api/service.ts'
+import type { CallContext } from '../../api/service.ts'
 import type { Connection } from '../http2/connection.ts'
 import { readUint32 } from '../http2/frames.ts'
 import type { SentField } from '../http2/hpack-encoder.ts'
@@ -21,6 +20,7 @@ import { PartialMessage, prefixBytes } from './message-reader.ts'
 import { findMetadata, type Route, type RoutingResult } from './routes.ts'
 import type { GrpcSession } from './session.ts'
 import { metadataField, responseHeaderFields, statusTrailers, trailersOnlyFields } from './status.ts'
+import type { Upload } from './upload.ts'
 
 interface ResponseMetadataFields {
   readonly initial: SentField[]
@@ -51,12 +51,11 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   /** The bytes that this call has added to the connection's `RequestMemory`. */
   #heldBytes = 0
   /** Set while a message that does not fit the stream window waits for memory or holds it. */
-  #upload: Reservation | undefined = undefined
-  #isUploadAdmitted = false
+  #upload: Upload | undefined = undefined
+  /** The bytes of the incomplete message that are part of `#heldBytes`. Its other bytes belong to `#upload`. */
+  #partialHeldBytes = 0
   /** The memory of a complete upload, for a call that keeps its message. */
-  #keptUpload: Reservation | undefined = undefined
-  /** The extra flow control window granted for the incoming message. */
-  #grantedBytes = 0
+  #keptUpload: Upload | undefined = undefined
 
   wheelSlot = -1
   wheelNext: DeadlineEntry | undefined = undefined
@@ -90,11 +89,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   }
 
   override get isUploading(): boolean {
-    return this.#isUploadAdmitted && this.#partial !== undefined
-  }
-
-  override get blocks(): Blocked | undefined {
-    return this.isUploading && this.session.requestMemory.areUploadsWaiting ? 'requests' : undefined
+    return this.#partial !== undefined && this.#upload?.isWaiting !== true && !this.paused
   }
 
   protected hold(bytes: number): void {
@@ -243,38 +238,43 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     this.#partial ??= new PartialMessage()
     const partial = this.#partial
     const at = partial.take(buffer, from, to)
-    if (!this.#isUploadAdmitted) this.hold(at - from)
+    const grantedBytes = this.#upload?.grantedBytes ?? 0
+    const unreservedBytes = partial.bytes - grantedBytes - this.#partialHeldBytes
+    if (unreservedBytes > 0) {
+      this.#partialHeldBytes += unreservedBytes
+      this.hold(unreservedBytes)
+    }
     if (partial.hasLength && partial.length > maxMessageBytes) {
       const text = `grpc: received message larger than max (${partial.length} vs. ${maxMessageBytes})`
       this.finish(Code.ResourceExhausted, text)
     } else if (partial.isComplete) this.#onCollected(partial)
-    else if (!this.#isUploadAdmitted && this.session.requestMemory.mustDropMessage(this.client))
-      this.rejectAsOverloaded()
+    else if (grantedBytes === 0 && this.session.requestMemory.mustDropMessage(this.client)) this.rejectAsOverloaded()
     else this.requestWindow()
     return at
   }
 
   #onCollected({ buffer, bytes }: PartialMessage): void {
     this.#partial = undefined
-    // A unary call may have a second message, which is ignored. It must not use the first one's admission.
-    const upload =
-      this.keepsMessage && this.#isUploadAdmitted && this.#keptUpload === undefined ? this.#upload : undefined
-    if (upload !== undefined) this.#keptUpload = upload
-    else this.#upload?.release()
-    this.#upload = undefined
-    this.#isUploadAdmitted = false
+    this.#partialHeldBytes = 0
+    this.connection.credit(this, Math.max(0, bytes - (this.#upload?.grantedBytes ?? 0)))
     if (!this.keepsMessage) this.#releaseMemory()
-    this.connection.credit(this, Math.max(0, bytes - this.#grantedBytes))
-    this.#grantedBytes = 0
+    // A unary call may have a second message, which is ignored. An upload that still waits was completed by a wider window.
+    else if (this.#keptUpload === undefined && this.#upload?.isWaiting === false) this.#keptUpload = this.#upload
+    else this.#moveToRequests(this.#upload)
+    this.#upload = undefined
     this.#deliver(buffer, 0, bytes)
   }
 
-  /** Frees the upload pool from a message that may be kept indefinitely. */
+  /** Counts a message that may be kept indefinitely as a request, because other uploads wait for uploads to finish. */
   protected moveUploadToRequests(): void {
-    if (this.#keptUpload === undefined) return
-    this.#keptUpload.release()
+    this.#moveToRequests(this.#keptUpload)
     this.#keptUpload = undefined
-    this.hold(this.transferredBytes)
+  }
+
+  #moveToRequests(upload: Upload | undefined): void {
+    if (upload === undefined) return
+    upload.release()
+    this.hold(upload.grantedBytes)
   }
 
   protected rejectAsOverloaded(): void {
@@ -289,34 +289,24 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   }
 
   /**
-   * Lets the client send the rest of an incomplete message that exceeds the window, once there is memory for it.
+   * Lets the client send more of an incomplete message that exceeds the window, once there is memory for it.
    * Returns false if no message with a known length is incomplete.
    */
   protected requestWindow(): boolean {
     const partial = this.#partial
     if (partial === undefined || !partial.hasLength) return false
-    if (this.#missingBytes(partial) <= 0) return true
-    if (this.#isUploadAdmitted) this.#grantRest(partial)
-    else {
-      this.#upload ??= this.session.requestMemory.admitUpload(this.client, partial.length, () => {
-        this.#isUploadAdmitted = true
-        this.hold(-partial.bytes)
-        partial.allocateWhole()
-        this.#grantRest(partial)
-      })
-    }
+    const missingBytes = prefixBytes + partial.length - partial.bytes - this.receiveWindow
+    if (missingBytes <= 0) return true
+    this.#upload ??= this.session.requestMemory.openUpload(this.client)
+    const { isWaiting, grantedBytes } = this.#upload
+    if (isWaiting || (grantedBytes > 0 && 2 * this.receiveWindow > partial.bytes)) return true
+    this.#upload.extend(missingBytes, (bytes) => {
+      this.connection.grantWindow(this, bytes)
+      partial.allocate(this.receiveWindow)
+      // The window may have been narrowed, so that this step does not open it.
+      if (this.receiveWindow <= 0) this.requestWindow()
+    })
     return true
-  }
-
-  /** The number of bytes of the message that the current window does not cover. */
-  #missingBytes(partial: PartialMessage): number {
-    return prefixBytes + partial.length - partial.bytes - this.receiveWindow
-  }
-
-  #grantRest(partial: PartialMessage): void {
-    const bytes = Math.max(0, this.#missingBytes(partial))
-    this.#grantedBytes += bytes
-    this.connection.grantWindow(this, bytes)
   }
 
   /** Decodes and delivers the prefixed message in [`from`, `to`). */

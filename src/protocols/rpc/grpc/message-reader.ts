@@ -42,9 +42,9 @@ export class PartialMessage {
     return from + taken
   }
 
-  /** Allocates the whole message, once memory is reserved for it. */
-  allocateWhole(): void {
-    this.#grow(prefixBytes + this.length, 0)
+  /** Allocates room for up to this many further bytes, once memory is reserved for them. */
+  allocate(bytes: number): void {
+    this.#grow(Math.min(prefixBytes + this.length, this.bytes + bytes), 0)
   }
 
   /**

@@ -11,17 +11,17 @@ const client = { id: 'heavy', connection: {} }
 function scene() {
   const loop = new ManualLoop()
   const { memory } = new Resources(loop.soon)
-  memory.requests.limitBytes = 8 * MiB
-  return { loop, pools: memory, memory: new RequestMemory(memory, MiB) }
+  memory.limitBytes = 16 * MiB
+  return { pool: memory, memory: new RequestMemory(memory) }
 }
 
 test("the pool follows a connection's bytes up and down, and never below zero", () => {
-  const { pools, memory } = scene()
+  const { pool, memory } = scene()
   let held = 0
   for (const change of [10, 5, -8, -7, 3, -3]) {
     memory.add(client, change)
     held += change
-    assert.deepEqual([pools.requests.usedBytes, pools.requests.clientCount], [held, Math.sign(held)])
+    assert.deepEqual([pool.usedBytes, pool.clientCount], [held, Math.sign(held)])
   }
   assert.throws(() => memory.add(client, -1), BrokenInvariant)
 })
@@ -32,7 +32,7 @@ test('each restriction begins above its threshold, and only for a heavy client',
     ['needsNarrowWindow', 2],
     ['mustRejectBlockingCall', 4],
     ['mustRejectCall', 8],
-    ['mustDropMessage', 13],
+    ['mustDropMessage', 18],
   ] as const
   for (const [rule, mib] of thresholdsMiB) {
     const { memory } = scene()
@@ -46,15 +46,4 @@ test('each restriction begins above its threshold, and only for a heavy client',
       rule,
     )
   }
-})
-
-test('an upload waits until the pool can hold all of it', () => {
-  const { loop, pools, memory } = scene()
-  let admitted = 0
-  const [first] = [1, 2].map(() => memory.admitUpload(client, pools.uploads.limitBytes / 2, () => admitted++))
-  loop.settle()
-  assert.deepEqual([admitted, memory.areUploadsWaiting], [1, true])
-  first?.release()
-  loop.settle()
-  assert.deepEqual([admitted, memory.areUploadsWaiting], [2, false])
 })

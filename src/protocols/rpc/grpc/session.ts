@@ -62,6 +62,6 @@ export class GrpcSession {
     this.peer = peer
     this.commonName = commonName
     this.socket = socket
-    this.requestMemory = new RequestMemory(ports.resources.memory, ports.maxMessageBytes)
+    this.requestMemory = new RequestMemory(ports.resources.memory)
   }
 }

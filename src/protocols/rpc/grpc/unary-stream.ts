@@ -82,7 +82,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
   }
 
   override get blocks(): Blocked | undefined {
-    return this.#pendingChunks?.chunks.blocks ?? super.blocks
+    return this.#pendingChunks?.chunks.blocks
   }
 
   protected override onMessage(message: unknown, bytes: number): void {

@@ -4,15 +4,13 @@
  * The connection keeps reading, because incoming frames include the window updates that release responses, as well as
  * lease renewals and other requests with small responses.
  */
-import type { ConnectionLimits, SharedByteCount } from './ports.ts'
+import type { ConnectionLimits } from './ports.ts'
+import type { ResponseMemory } from './response-memory.ts'
 
 interface BacklogPorts {
   /** Bytes queued for this client. */
   readonly waitingBytes: () => number
-  /** Bytes queued across all connections. */
-  readonly totalWaiting: SharedByteCount
-  /** The size of the pool for all responses. */
-  readonly poolBytes: () => number
+  readonly memory: ResponseMemory
   readonly soon: (next: () => void) => void
 }
 
@@ -21,8 +19,6 @@ export class Backlog {
   readonly #ports: BacklogPorts
   #waiters: (() => void)[] = []
   #scheduled = false
-  /** Bytes of responses that exist but are not queued yet. */
-  #reservedBytes = 0
 
   constructor(limits: ConnectionLimits, ports: BacklogPorts) {
     this.#limits = limits
@@ -41,8 +37,7 @@ export class Backlog {
 
   /** Counts bytes of a response that is not queued yet, or releases them if negative. */
   reserve(bytes: number): void {
-    this.#reservedBytes += bytes
-    this.#ports.totalWaiting.bytes += bytes
+    this.#ports.memory.addUnqueued(bytes)
     if (bytes < 0) this.onBacklogReduced()
   }
 
@@ -64,10 +59,8 @@ export class Backlog {
   }
 
   #hasCapacity(): boolean {
-    const { waitingBytesMax, waitingBytesMin, totalWaitingBytesMax } = this.#limits
-    const waitingBytes = this.#ports.waitingBytes() + this.#reservedBytes
-    if (waitingBytes <= waitingBytesMin) return true
-    const bytesMax = Math.min(waitingBytesMax, this.#ports.poolBytes() / 4)
-    return waitingBytes <= bytesMax && this.#ports.totalWaiting.bytes <= totalWaitingBytesMax
+    const { waitingBytesMax, waitingBytesMin } = this.#limits
+    const { memory, waitingBytes } = this.#ports
+    return waitingBytes() + memory.unqueuedBytes <= (memory.isPlentiful ? waitingBytesMax : waitingBytesMin)
   }
 }

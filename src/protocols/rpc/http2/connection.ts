@@ -91,14 +91,12 @@ export class Connection {
         onDirty: () => this.#onDirty(),
         onBacklogReduced: () => this.backlog.onBacklogReduced(),
       },
-      ports.totalWaiting,
       ports.responseMemory,
     )
     this.windows = new StreamWindows(limits.streamWindowBytes, this.sender, this.#streams)
     this.backlog = new Backlog(limits, {
       waitingBytes: () => this.sender.waitingBytes,
-      totalWaiting: ports.totalWaiting,
-      poolBytes: () => ports.responseMemory.limitBytes,
+      memory: ports.responseMemory,
       soon: ports.soon,
     })
     this.#frames = new FrameReader(this)

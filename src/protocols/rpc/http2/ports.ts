@@ -7,11 +7,6 @@ import type { RequestHead } from './request-head.ts'
 import type { ResponseMemory } from './response-memory.ts'
 import type { Stream } from './stream.ts'
 
-/** A byte total shared by all connections. */
-export interface SharedByteCount {
-  bytes: number
-}
-
 /** The destination of a connection's output. */
 export interface Transport {
   /**
@@ -32,13 +27,9 @@ export interface ConnectionLimits {
   /** The receive windows for each stream and for the whole connection. */
   readonly streamWindowBytes: number
   readonly connectionWindowBytes: number
-  /**
-   * With more response bytes than this queued for a client, its requests with large responses are held back. A quarter
-   * of the response pool is the limit if that is less.
-   */
+  /** With more response bytes than this queued for a client, its requests with large responses are held back. */
   readonly waitingBytesMax: number
-  /** With more bytes than this queued across all connections, each connection is limited to {@link waitingBytesMin}. */
-  readonly totalWaitingBytesMax: number
+  /** The same limit while memory is not plentiful. */
   readonly waitingBytesMin: number
   /** Timeout for the initial SETTINGS, and for completing a header block. */
   readonly headersTimeoutMs: number
@@ -54,8 +45,6 @@ export interface ConnectionPorts {
   nowMs(): number
   /** Schedules a callback for the next event loop iteration. */
   readonly soon: (next: () => void) => void
-  /** Bytes queued across all connections. */
-  readonly totalWaiting: SharedByteCount
   readonly responseMemory: ResponseMemory
   /** True if other clients need the event loop too. */
   isShared(): boolean

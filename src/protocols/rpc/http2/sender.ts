@@ -21,7 +21,6 @@ import {
 } from './frames.ts'
 import { HpackEncoder, type SentField } from './hpack-encoder.ts'
 import { OutputBuffer } from './output.ts'
-import type { SharedByteCount } from './ports.ts'
 import type { ResponseMemory } from './response-memory.ts'
 import type { Stream } from './stream.ts'
 
@@ -29,6 +28,8 @@ import type { Stream } from './stream.ts'
 const copyBytesMax = 4_096
 /** Once the transport holds this many unsent bytes, new bodies are queued, and short bodies are sent first. */
 const busyBytes = 256 * 1024
+/** The same limit while memory is not plentiful, so that a slow connection holds less. */
+const busyBytesMin = 64 * 1024
 /**
  * The most body data given to the transport before it must drain. About what the kernel buffers for a fast connection.
  */
@@ -57,8 +58,6 @@ export class Sender {
   responseBytesSent = 0
   /** Queued body bytes, excluding streams with `boundsOwnQueue`. */
   waitingBytes = 0
-  /** The sum of `waitingBytes` over all connections. */
-  readonly #totalWaiting: SharedByteCount
   #unsentBytes = 0
   /**
    * Streams with queued data that are blocked by other streams, in FIFO order. Streams blocked by their own window are
@@ -68,10 +67,9 @@ export class Sender {
   readonly #listener: SenderListener
   readonly #memory: ResponseMemory
 
-  constructor(listener: SenderListener, totalWaiting: SharedByteCount, memory: ResponseMemory) {
+  constructor(listener: SenderListener, memory: ResponseMemory) {
     this.#memory = memory
     this.#listener = listener
-    this.#totalWaiting = totalWaiting
   }
 
   /** The number of streams to scan on a connection window update. */
@@ -149,7 +147,7 @@ export class Sender {
       this.#addQueuedBytes(stream, bytes.length)
       return
     }
-    const sent = this.#unsentBytes < busyBytes ? this.#sendSome(stream, bytes, bytes.length) : 0
+    const sent = this.#isBusy ? 0 : this.#sendSome(stream, bytes, bytes.length)
     if (sent === bytes.length) return
     stream.waiting = [bytes.subarray(sent)]
     this.#memory.onQueued(bytes)
@@ -163,7 +161,7 @@ export class Sender {
    */
   tryConsumeWindow(stream: Stream, bytes: number): boolean {
     if (bytes > stream.sendWindow || bytes > this.window || bytes > this.maxFrameBytes) return false
-    if (this.#unsentBytes >= busyBytes) return false
+    if (this.#isBusy) return false
     this.#consumeWindow(stream, bytes)
     this.#listener.onDirty()
     return true
@@ -221,9 +219,9 @@ export class Sender {
 
   /** Called when the transport has sent everything. */
   onSent(): void {
-    const wasBusy = this.#unsentBytes >= busyBytes
+    const mayHaveQueued = this.#unsentBytes >= busyBytesMin
     this.#unsentBytes = 0
-    if (wasBusy) this.#resumeAll()
+    if (mayHaveQueued) this.#resumeAll()
   }
 
   #addQueuedBytes(stream: Stream, bytes: number): void {
@@ -231,7 +229,6 @@ export class Sender {
     assertCount('queued bytes of a stream', stream.waitingBytes)
     if (stream.boundsOwnQueue) return
     this.waitingBytes += bytes
-    this.#totalWaiting.bytes += bytes
     assertCount('queued bytes of a connection', this.waitingBytes)
   }
 
@@ -250,6 +247,10 @@ export class Sender {
       if (!this.#maySend) return
       this.#resume(stream)
     }
+  }
+
+  get #isBusy(): boolean {
+    return this.#unsentBytes >= busyBytesMin && (this.#unsentBytes >= busyBytes || !this.#memory.isPlentiful)
   }
 
   get #maySend(): boolean {

@@ -67,7 +67,7 @@ export class StallMonitor {
 
   /**
    * Call after `checkConnection`. Returns the streams whose time is up.
-   * @param isMemoryShort true if requests are waiting for the memory of queued responses
+   * @param isMemoryShort true if requests are waiting for the connection's memory
    */
   findStalled(streams: Iterable<Stream>, isMemoryShort: boolean, nowMs: number): [Stream, Blocked][] {
     const before = this.#streams
@@ -81,7 +81,7 @@ export class StallMonitor {
       // A stream with an open window is waiting for other streams, so it is stalled only if they are.
       const waitsForOthers = isSending && stream.sendWindow > 0
       const since = waitsForOthers ? this.#connection && later(progress, this.#connection) : progress
-      const blocked = isSending && isMemoryShort ? 'requests' : stream.blocks
+      const blocked = isMemoryShort ? 'requests' : stream.blocks
       if (since === undefined || blocked === undefined) continue
       const dueMs = since.sinceMs + stallTimeoutsMs[blocked]
       if (nowMs < dueMs) continue

@@ -50,12 +50,12 @@ export abstract class Stream {
     return this.waiting !== undefined
   }
 
-  /** True while the client may send a message for which memory is reserved. */
+  /** True while a message is incomplete, and the client may send more of it. */
   get isUploading(): boolean {
     return false
   }
 
-  /** What is waiting for this stream's transfer to finish, apart from requests that need the memory of queued data. */
+  /** What is waiting for this stream's transfer to finish, apart from requests that need the connection's memory. */
   get blocks(): Blocked | undefined {
     return undefined
   }

@@ -1,5 +1,6 @@
 /** Reports the member's memory account by pool. Called on each scrape. */
 import type { Metrics } from '../../../platform/telemetry/metrics.ts'
+import { memoryUses } from '../../../resources/memory-pool.ts'
 import type { Config } from '../../config/config.ts'
 import type { Host } from '../../member/host.ts'
 
@@ -12,14 +13,16 @@ export function refreshMemoryMetrics(metrics: Metrics, host: Host, config: Confi
     data: [footprint.heapBytes + footprint.offHeapBytes, budget.dataBytesMax],
     'value-cache': [machine.store.cachedBytes, budget.valueCacheBytes],
     watchers: [machine.hub.watcherBytes, budget.watcherBytesMax],
-    'watch-rounds': [machine.hub.roundBytes, memory.limitOf('watchRounds')],
-    requests: [memory.requests.usedBytes, memory.requests.limitBytes],
-    uploads: [memory.uploads.usedBytes, memory.uploads.limitBytes],
-    responses: [memory.responses.usedBytes, memory.responses.limitBytes],
-    'large-reads': [memory.largeReads.usedBytes, memory.largeReads.limitBytes],
-    proposals: [proposals.bytes, memory.limitOf('proposals')],
-    log: [machine.appliedBytes, memory.limitOf('log')],
-    'write-behind': [machine.pendingBytes, Math.min(config.writeBehindBytes, memory.limitOf('writeBehind'))],
+    'watch-rounds': [machine.hub.roundBytes, budget.boundOf('watchRounds')],
+    proposals: [proposals.bytes, budget.boundOf('writeWindow')],
+    log: [machine.appliedBytes, budget.boundOf('logInMemory')],
+    'write-behind': [machine.pendingBytes, budget.boundOf('writeBehind', config.writeBehindBytes)],
+  }
+  // The uses have no limits of their own. With the free memory divided between them, the reported limits add up to the
+  // pool's, and each is reached when the pool is full.
+  const freeBytes = Math.max(0, memory.limitBytes - memory.usedBytes)
+  for (const use of memoryUses) {
+    pools[use] = [memory.usedFor(use), memory.usedFor(use) + freeBytes / memoryUses.length]
   }
   for (const [pool, [usedBytes, limitBytes]] of Object.entries(pools)) {
     metrics.memoryPoolBytes.with(pool).value = usedBytes

@@ -6,7 +6,7 @@ import type { Metrics } from '../../../platform/telemetry/metrics.ts'
 import type { Services } from '../../../protocols/api/services.ts'
 import type { Config } from '../../config/config.ts'
 import type { Host } from '../../member/host.ts'
-import { limits, peerLimits } from '../../member/limits.ts'
+import { type limits, peerLimits } from '../../member/limits.ts'
 
 export type Queue = keyof typeof limits
 
@@ -26,17 +26,23 @@ export function refreshQueueMetrics(metrics: Metrics, owners: QueueOwners): void
   }
   if (host.running === undefined) return
   const { memory } = host.resources
+  const { budget } = host.member.background.memory
   const byFlags: Partial<Record<Queue, number | undefined>> = {
-    writeBehind: Math.min(config.writeBehindBytes, memory.limitOf('writeBehind')),
-    logInMemory: memory.limitOf('log'),
-    inflightBytes: Math.min(limits.inflightBytes.bound, memory.limitOf('log')),
-    longAnswers: memory.responses.limitBytes,
-    requests: memory.requests.limitBytes,
+    writeBehind: budget.boundOf('writeBehind', config.writeBehindBytes),
+    transfers: memory.limitBytes,
     peerLog: peerLimits(config.maxRequestBytes).logQueueBytes,
   }
   for (const [queue, depth] of Object.entries(queueDepths(owners)) as [Queue, number][]) {
     metrics.queueDepth.with(toQueueLabel(queue)).value = depth
-    metrics.queueLimit.with(toQueueLabel(queue)).value = byFlags[queue] ?? limits[queue].bound
+    metrics.queueLimit.with(toQueueLabel(queue)).value = byFlags[queue] ?? budget.boundOf(queue)
+  }
+  // Released names of parts of `transfers`.
+  for (const [label, use] of [
+    ['requests', 'requests'],
+    ['long-answers', 'responses'],
+  ] as const) {
+    metrics.queueDepth.with(label).value = memory.usedFor(use)
+    metrics.queueLimit.with(label).value = memory.limitBytes
   }
   const { proposer, deferred, catchUp } = host.member.consensus
   for (const [queue, times] of Object.entries({
@@ -56,7 +62,9 @@ export function queueDepths({ host, services, passwords }: Omit<QueueOwners, 'co
   const followers = [...status.progress.values()]
   const peers = [...(host.peers?.transport.peers() ?? [])]
   return {
-    requests: host.resources.memory.requests.usedBytes,
+    transfers: host.resources.memory.usedBytes,
+    watchRounds: machine.hub.roundBytes,
+    writeWindow: host.member.writes.admittedBytes,
     waitingWrites: host.member.writes.waiting,
     proposals: proposals.count,
     applyBacklog: status.commit - machine.appliedIndex,
@@ -75,7 +83,6 @@ export function queueDepths({ host, services, passwords }: Omit<QueueOwners, 'co
     snapshotSends: peers.reduce((sum, peer) => sum + peer.snapshotSendsInFlight, 0),
     passwords: passwords.waiting,
     tracedEntries: consensus.tracedEntries,
-    longAnswers: host.resources.memory.responses.usedBytes,
     leaseRevokes: leases.lessor.revoking,
     ...services.explorerCalls,
   }

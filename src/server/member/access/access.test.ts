@@ -202,7 +202,15 @@ test('a large range that fails because permissions changed releases its revision
   const reads = new KeyReads(parts, at.access, new RequestSpans('off'), memory)
 
   const done = async () => undefined
-  const control = { mayDefer: true, mayReturnInline: () => false, turn: done, reserve: done, tryResize: () => false }
+  const control = {
+    mayDefer: true,
+    maySendWhole: () => false,
+    isPlentiful: () => true,
+    mayReturnInline: () => false,
+    turn: done,
+    reserve: done,
+    tryResize: () => false,
+  }
   const read = reads.range(rangeOf({ key: 'a', rangeEnd: 'z' }), callOf({ token: at.login('root', 7) }), control)
   at.auth.addRole('new')
   await assert.rejects(async () => read, { reason: 'AuthOldRevision' })

@@ -98,7 +98,7 @@ export class BackgroundTasks {
       this.#followMemoryLimit()
       if (this.#ticks > 1) machine.store.checkpointIndexIfLoadIsLight(slowCheckSeconds)
     }
-    this.memory.resizeLargeReads(this.#parts.resources.memory)
+    this.memory.resizePool(this.#parts.resources.memory)
     this.space.tick()
     // The truncator checks after each apply call, but misses entries that are applied asynchronously or during a
     // truncation. Check again here, in case no further write arrives.
@@ -106,12 +106,11 @@ export class BackgroundTasks {
   }
 
   #followMemoryLimit(): void {
-    const { config, memoryBudget, resources, logger } = this.#parts
+    const { config, memoryBudget, logger } = this.#parts
     const from = memoryBudget.limits.processBytes
     const to = config.readMemoryLimits?.().processBytes ?? from
     if (to === from) return
     memoryBudget.setProcessBytes(to)
-    resources.memory.setLimits(memoryBudget.limits)
     logger.info('the memory limit has changed', { 'previous-limit-bytes': from, 'limit-bytes': to })
   }
 

@@ -13,6 +13,8 @@
  *
  *   65 %  replicated data      10 %  watchers      the rest, and whatever is unused: requests
  */
+import { type Limit, limits } from '../limits.ts'
+
 const MiB = 1024 * 1024
 
 export interface MemoryLimits {
@@ -37,8 +39,10 @@ export interface Footprint {
 
 /** The heap of a member without data. */
 const baseHeapBytes = 32 * MiB
-/** Memory reserved for Node.js, RocksDB and the pools of the `MemoryAccount`. */
+/** Memory reserved for Node.js, RocksDB and the queues of `limits.ts`. */
 const baseProcessBytes = 320 * MiB
+/** The queues are sized for at least this memory limit, because the largest request must pass through each. */
+const queueMemoryBytesMin = 256 * MiB
 /** A Map with ongoing deletions can hold 2^23 entries in V8. */
 const mapEntriesMax = 8_000_000
 /** The key index numbers its keys with 32 bits, and sorts them at startup in one buffer with eight bytes per key. */
@@ -66,6 +70,18 @@ export class MemoryBudget {
   /** Follows a change of the container's limit. The limit of V8's heap cannot change in a running process. */
   setProcessBytes(processBytes: number): void {
     this.#limits = { ...this.#limits, processBytes }
+  }
+
+  /**
+   * The bound of a queue under the current memory limit.
+   * @param bound replaces the table's bound, for a queue that has a flag
+   */
+  boundOf(queue: keyof typeof limits, bound: number = limits[queue].bound): number {
+    const { memoryFraction }: Limit = limits[queue]
+    if (memoryFraction === undefined) return bound
+    // Small requests and keys are on the heap, which Node.js sizes at half of the memory unless it is told otherwise.
+    const memoryBytes = Math.min(this.#limits.processBytes, 2.5 * this.#limits.heapBytes)
+    return Math.min(bound, Math.floor(memoryFraction * Math.max(memoryBytes, queueMemoryBytesMin)))
   }
 
   /** The container's memory that remains for data and large requests. */

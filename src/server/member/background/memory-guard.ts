@@ -1,8 +1,9 @@
 import { RequestError } from '../../../base/errors.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
-import type { MemoryAccount } from '../../../resources/memory-account.ts'
+import type { MemoryPool } from '../../../resources/memory-pool.ts'
 import { deletedKeyHeapBytes } from '../../../state/mvcc/key-slots.ts'
 import { txnPutCost } from '../../../state/quota/backend-cost.ts'
+import { limits } from '../limits.ts'
 import { rulesOf } from '../state/command-table.ts'
 import { createKeyCounter, deleteHeapBytes, type HeapEstimate, txnHeapBytes } from '../state/request-memory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
@@ -62,12 +63,13 @@ export class MemoryGuard {
     return this.budget.usage({ heapBytes: share * heapBytes, offHeapBytes: share * offHeapBytes, keys, leases: 0 })
   }
 
-  /** Gives the memory that the data leaves free to reads that must be in memory whole. */
-  resizeLargeReads(account: MemoryAccount): void {
-    const { footprint } = this
-    account.readBytesMax = this.budget.freeBytes(footprint)
-    // Half, because sending such a read may copy it once more.
-    account.largeReads.limitBytes = this.budget.requestHeapBytes(footprint, this.#machine.hub.watcherBytes) / 2
+  /** Lends the memory that the data leaves free to requests and responses. */
+  resizePool(pool: MemoryPool): void {
+    const { footprint, budget } = this
+    pool.readBytesMax = budget.freeBytes(footprint)
+    // Half, because a transfer leaves garbage and may be copied once more.
+    const lentBytes = Math.floor(budget.requestHeapBytes(footprint, this.#machine.hub.watcherBytes) / 2)
+    pool.limitBytes = Math.min(limits.transfers.bound, budget.boundOf('transfers') + lentBytes)
   }
 
   /**

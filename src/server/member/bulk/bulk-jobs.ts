@@ -12,16 +12,10 @@ import type { StateCopies, StateCopy } from './state-copies.ts'
 
 /** A thread's heap, the memtables that it recovers from RocksDB's log, and its uncollected rows. */
 const jobBytes = 96 * 1024 * 1024
-/**
- * A scan lasts as long as its client likes. It therefore starts only if the pool stays nearly empty, which lets any other
- * read proceed.
- */
-const scanPoolFractionMax = 1 / 4
 
 export interface BulkJobsOptions {
   readonly copies: StateCopies
   readonly start: StartJob
-  /** The pool of the memory that the data leaves free. */
   readonly memory: MemoryPool
   readonly logger: Logger
 }
@@ -70,8 +64,8 @@ export class BulkJobs {
    */
   async scan(engine: Engine, createTask: () => Promise<BulkTask | undefined>): Promise<ScanOutput | undefined> {
     const { copies, memory, logger } = this.#options
-    const hasMemory = memory.usedBytes + jobBytes <= scanPoolFractionMax * memory.limitBytes
-    if (this.#isScanning || !hasMemory || !copies.isWorthCopying(engine)) return undefined
+    // A scan lasts as long as its client likes, and the main thread can do the same work with less memory.
+    if (this.#isScanning || !memory.isPlentiful(jobBytes) || !copies.isWorthCopying(engine)) return undefined
     this.#isScanning = true
     const cleanups: Cleanup[] = [
       () => {
@@ -128,7 +122,7 @@ export class BulkJobs {
     if (this.#isClosed) throw new RequestError('Stopped')
     const { start, memory } = this.#options
     const started = start(description)
-    const reservation = memory.reserve(memberItself, jobBytes)
+    const reservation = memory.reserve(memberItself, 'large-reads', memory.chargeFor(jobBytes))
     const job: RunningJob = {
       output: started.output,
       stop: async () => {

@@ -24,6 +24,7 @@ function scene() {
     nowMs: () => state.nowMs,
     soon: loop.soon,
     requestTimeoutMs: 7_000,
+    windowBytesMax: () => 16 * MiB,
     isBacklogged: () => state.isBacklogged,
     propose: (request, _call, finish) => {
       const { key, value } = request.case === 'put' ? request.value : putOf(request.case, '')
@@ -62,7 +63,8 @@ test("a small write does not wait for another client's backlog", () => {
   flood('noisy', 1000, 50_000)
   for (let i = 0; i < 100; i++) applyNext()
   put('quiet', 'second', 100)
-  assert.equal(log.at(-1)?.key, 'second')
+  applyNext()
+  assert.ok(log.some(({ key }) => key === 'second'))
   assert.ok(admission.waiting > 0)
 })
 
@@ -74,7 +76,7 @@ test('the window stays short while writes queue behind each other', () => {
   for (let i = 0; i < 1500; i++) {
     state.nowMs += 1
     applyNext()
-    assert.ok(loggedBytes() < 512 * KiB, `${loggedBytes()} bytes after ${i} writes`)
+    assert.ok(loggedBytes() < 5 * MiB, `${loggedBytes()} bytes after ${i} writes`)
   }
 })
 
@@ -137,7 +139,7 @@ test('waiting has no timeout while writes complete, and has one when they do not
 
 test('at the limit, only a client that has writes waiting is rejected, with the error that clients retry', () => {
   const { loop, resources, put, flood, outcomes } = scene()
-  resources.memory.setLimits({ processBytes: 512 * MiB, heapBytes: 256 * MiB })
+  resources.memory.limitBytes = 128 * MiB
   flood('noisy', 100, MiB)
   put('quiet', 'large', MiB)
   loop.settle()
@@ -171,7 +173,7 @@ test('a transaction counts with its full size, even if it puts nothing', () => {
 for (const exit of ['applied', 'canceled', 'expired'] as const) {
   test(`writes that were ${exit} leave the whole queue to later ones`, () => {
     const { resources, admission, state, log, flood, applyNext } = scene()
-    resources.memory.setLimits({ processBytes: 512 * MiB, heapBytes: 256 * MiB })
+    resources.memory.limitBytes = 128 * MiB
     for (let round = 0; round < 3; round++) {
       state.isBacklogged = true
       for (const call of flood('noisy', 100, MiB)) call.canceled = exit === 'canceled'
@@ -185,23 +187,12 @@ for (const exit of ['applied', 'canceled', 'expired'] as const) {
   })
 }
 
-test('a client bypasses the queue only while it has little in the window and nothing waiting', () => {
-  const { admission, log, put, flood } = scene()
-  const bypasses = (client: string, bytes: number): boolean => {
-    const before = log.length
-    put(client, 'key', bytes)
-    return log.length > before
-  }
-  put('other', 'first', 1)
-  flood('noisy', 100, 100 * KiB)
-  assert.ok(bypasses('quiet', 40 * KiB))
-  log.pop()?.finish(undefined, {})
-  assert.ok(bypasses('quiet', 40 * KiB), 'the finished write no longer counts')
-  admission.tick()
-  assert.ok(!bypasses('quiet', 40 * KiB), 'the unfinished write still counts')
-  assert.ok(!bypasses('quiet', 1), 'the order of the connection is kept')
-  const lightClients = Array.from({ length: 20 }, (_, i) => bypasses(`light ${i}`, 61 * KiB))
-  assert.equal(lightClients.filter(Boolean).length, 7, 'light clients exceed the window by 512 KiB in all')
+test('another client does not shrink the window, and a small write does not overtake its own connection', () => {
+  const { resources, log, put, flood } = scene()
+  resources.clients.noteActive({ id: 'reader' })
+  flood('writer', 200, 20_000)
+  put('writer', 'small', 1)
+  assert.deepEqual([log.length, log.at(-1)?.key], [96, 'writer 95'])
 })
 
 test('finishing a write twice breaks an invariant', () => {

@@ -2,19 +2,18 @@
  * Admits the writes of clients to the Raft log, in turns between clients and by bytes.
  *
  * Once a write is proposed, nothing can overtake it. Writes therefore wait here, where their order can still be chosen,
- * and only a short window of them is between admission and apply (`WriteWindow`). A client that has little in that
- * window and nothing waiting does not queue at all.
+ * and only a short window of them is between admission and apply (`WriteWindow`). A client without a backlog is
+ * admitted first.
  *
  * The writes of one connection keep their order. The member's own commands, such as lease expiries, bypass admission.
  */
 
-import { assert } from '../../../base/assert.ts'
 import { assertQueue } from '../../../base/bookkeeping.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/member-port.ts'
-import type { Client } from '../../../resources/clients.ts'
+import type { CallOrigin, Client } from '../../../resources/clients.ts'
 import { FairQueue } from '../../../resources/fair-queue.ts'
 import type { Resources } from '../../../resources/resources.ts'
 import { limits } from '../limits.ts'
@@ -25,10 +24,7 @@ import { writtenRevision } from './written-revision.ts'
 const KiB = 1024
 /** Added to the size of each write, because small writes cost more per byte. */
 const overheadBytes = 2 * KiB
-/** A client with at most this many bytes in the window is light, and may exceed the window. */
-const lightClientBytes = 64 * KiB
-/** Light clients together may exceed the window by this much. */
-const lightClientsBytes = 512 * KiB
+const quantumBytes = 64 * KiB
 /** Applying a write takes about as long as sending this many times its cost to a watcher. */
 const deferrableWorkPerByte = 4
 
@@ -37,6 +33,7 @@ export interface WriteAdmissionOptions {
   readonly nowMs: () => number
   readonly soon: (next: () => void) => void
   readonly requestTimeoutMs: number
+  readonly windowBytesMax: () => number
   /** True while this member is too far behind in applying to take more writes. */
   readonly isBacklogged: () => boolean
   /** Proposes an admitted write. */
@@ -59,9 +56,7 @@ interface WaitingWrite extends Write {
 export class WriteAdmission {
   readonly #options: WriteAdmissionOptions
   readonly #window: WriteWindow
-  readonly #waiting = new FairQueue<WaitingWrite>(lightClientBytes)
-  /** The bytes that each client has in the window. Idle clients are removed on each tick. */
-  readonly #admitted = new Map<string, { bytes: number }>()
+  readonly #waiting = new FairQueue<WaitingWrite>(quantumBytes)
   #admittedWrites = 0
   #admittedBytes = 0
   #waitingBytes = 0
@@ -73,12 +68,8 @@ export class WriteAdmission {
   rejected = 0
 
   constructor(options: WriteAdmissionOptions) {
-    const { clients, memory } = options.resources
     this.#options = options
-    this.#window = new WriteWindow(
-      () => clients.isShared,
-      () => memory.limitOf('proposals'),
-    )
+    this.#window = new WriteWindow(options.windowBytesMax)
   }
 
   get waiting(): number {
@@ -95,13 +86,14 @@ export class WriteAdmission {
     const { resources, nowMs, soon } = this.#options
     const client = resources.clients.identify(call)
     const write = { request, call, finish, span, client, bytes: overheadBytes + payloadBytes(request) }
-    if (this.#mayStartNow(write)) this.#start(write)
-    else if (this.#isFull && this.#waiting.has(client)) {
+    if (this.#waiting.length === 0 && this.#isWindowOpen) this.#start(write)
+    else if (this.#isFull(call) && this.#waiting.has(client)) {
       this.rejected++
       soon(() => finish(new RequestError('Overloaded'), undefined))
     } else {
       this.#waiting.push(client, { ...write, sinceMs: nowMs() })
       this.#waitingBytes += write.bytes
+      this.#startWaiting()
     }
   }
 
@@ -110,7 +102,6 @@ export class WriteAdmission {
    * out like proposed ones.
    */
   tick(): void {
-    for (const [id, { bytes }] of this.#admitted) if (bytes === 0) this.#admitted.delete(id)
     if (this.#waiting.length === 0) return
     const expiredMs = this.#options.nowMs() - this.#options.requestTimeoutMs
     this.#failWaiting('Canceled', ({ call }) => call.canceled)
@@ -122,35 +113,27 @@ export class WriteAdmission {
     this.#failWaiting('Stopped', () => true)
   }
 
-  /** The native gRPC host applies flow control long before this limit. The other hosts cannot. */
-  get #isFull(): boolean {
-    const bytesMax = 2 * this.#options.resources.memory.requests.limitBytes
-    return this.#waiting.length >= limits.waitingWrites.bound || this.#waitingBytes > bytesMax
+  /** The native gRPC host, which identifies its clients itself, bounds their bytes by flow control. The others cannot. */
+  #isFull({ client }: CallOrigin): boolean {
+    if (this.#waiting.length >= limits.waitingWrites.bound) return true
+    return client === undefined && this.#waitingBytes > this.#options.resources.memory.limitBytes / 2
   }
 
-  #mayStartNow({ client, bytes }: Write): boolean {
-    if (this.#options.isBacklogged()) return false
-    const windowBytes = this.#window.bytes
-    if (this.#waiting.length === 0 && this.#admittedBytes < windowBytes) return true
-    const isLight = (this.#admitted.get(client.id)?.bytes ?? 0) + bytes <= lightClientBytes
-    return isLight && !this.#waiting.has(client) && this.#admittedBytes < windowBytes + lightClientsBytes
+  get #isWindowOpen(): boolean {
+    return this.#admittedBytes < this.#window.bytes && !this.#options.isBacklogged()
   }
 
   #start({ request, call, finish, span, client, bytes }: Write): void {
     const { resources, nowMs, propose } = this.#options
-    const own = this.#admitted.get(client.id) ?? this.#addClient(client)
-    own.bytes += bytes
     this.#admittedWrites++
     this.#admittedBytes += bytes
     const sampledSinceMs = this.#isSampling ? undefined : nowMs()
     this.#isSampling = true
     const kind = request.case
     const onFinished: Finish = (error, result) => {
-      own.bytes -= bytes
       this.#admittedBytes -= bytes
       this.#admittedWrites--
       assertQueue('admitted writes', this.#admittedWrites, this.#admittedBytes)
-      assert(own.bytes >= 0 && own.bytes <= this.#admittedBytes, "a client's bytes are part of the window", own.bytes)
       resources.scheduler.creditWrites(deferrableWorkPerByte * bytes)
       if (sampledSinceMs !== undefined) this.#onSampleFinished(sampledSinceMs, error === undefined)
       const revision = writtenRevision(kind, result)
@@ -159,12 +142,6 @@ export class WriteAdmission {
       this.#startWaiting()
     }
     propose(request, call, onFinished, span)
-  }
-
-  #addClient({ id }: Client): { bytes: number } {
-    const own = { bytes: 0 }
-    this.#admitted.set(id, own)
-    return own
   }
 
   /** A failed write may not have gone through the log, so its latency says nothing about the window. */
@@ -176,7 +153,7 @@ export class WriteAdmission {
   }
 
   #startWaiting(): void {
-    while (this.#waiting.length > 0 && this.#admittedBytes < this.#window.bytes && !this.#options.isBacklogged()) {
+    while (this.#waiting.length > 0 && this.#isWindowOpen) {
       const write = this.#waiting.shift() as WaitingWrite
       this.#waitingBytes -= write.bytes
       assertQueue('waiting writes', this.#waiting.length, this.#waitingBytes)

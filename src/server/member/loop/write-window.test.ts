@@ -5,10 +5,7 @@ import { WriteWindow } from './write-window.ts'
 const KiB = 1024
 
 function scene() {
-  const window = new WriteWindow(
-    () => true,
-    () => 1000 * KiB,
-  )
+  const window = new WriteWindow(() => 8000 * KiB)
   /** Returns the window in KiB after each sample. */
   return (latenciesMs: number[], { isLimiting = true, nowMs = 0 } = {}): number[] =>
     latenciesMs.map((latencyMs) => {
@@ -17,15 +14,15 @@ function scene() {
     })
 }
 
-test('the window grows only while it limits writes, and shrinks once they wait over 4 ms', () => {
+test('the window grows only while it limits writes, and shrinks once they wait over 30 ms', () => {
   const sample = scene()
-  assert.deepEqual(sample([9, 2], { isLimiting: false }), [256, 256])
-  assert.deepEqual(sample([6, 6, 6, 6]), [384, 576, 864, 1000])
-  assert.deepEqual(sample([7, 7, 7]), [600, 360, 256])
+  assert.deepEqual(sample([9, 2], { isLimiting: false }), [2048, 2048])
+  assert.deepEqual(sample([32, 32, 32, 32]), [3072, 4608, 6912, 8000])
+  assert.deepEqual(sample([33, 33, 33]), [4800, 2880, 2048])
 })
 
-test('the lowest latency is measured again, so the window adapts to a longer link', () => {
+test('on a longer link, the lowest latency is measured again, and a write may wait for two round trips', () => {
   const sample = scene()
-  assert.deepEqual(sample([1, 1]), [256, 384])
-  assert.deepEqual(sample([100, 100, 150, 151], { nowMs: 30_001 }), [256, 384, 576, 346])
+  assert.deepEqual(sample([1, 1]), [2048, 3072])
+  assert.deepEqual(sample([60, 120, 180, 181], { nowMs: 30_001 }), [2048, 3072, 4608, 2765])
 })

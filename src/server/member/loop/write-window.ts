@@ -7,42 +7,31 @@
  * that the write spent behind other writes.
  */
 
-const KiB = 1024
-
-interface Regime {
-  readonly bytesMin: number
-  /** The acceptable wait behind other writes. */
-  readonly delayMs: number
-}
-
-/** A client that is alone delays only itself, and gains throughput from larger batches. */
-const alone: Regime = { bytesMin: 2048 * KiB, delayMs: 30 }
-const shared: Regime = { bytesMin: 256 * KiB, delayMs: 4 }
-
+const bytesMin = 2 * 1024 * 1024
+/** The acceptable wait behind other writes, on a fast disk and a short link. */
+const delayMsMin = 30
+/**
+ * The same as a multiple of the lowest latency. However small the window is, a write may wait for the sync or the round
+ * trip that is in progress, so a target of 1 or less would shrink the window although the log is idle.
+ */
+const delayRoundTrips = 2
 const growthFactor = 1.5
 const shrinkFactor = 0.6
 /** The lowest latency is measured again at this interval, because the leader or the network may have changed. */
 const remeasureMs = 30_000
 
 export class WriteWindow {
-  readonly #isShared: () => boolean
   readonly #bytesMax: () => number
   #bytes = 0
   #lowestMs = Number.POSITIVE_INFINITY
   #measuredSinceMs = Number.NEGATIVE_INFINITY
 
-  /** @param isShared true if several clients are active */
-  constructor(isShared: () => boolean, bytesMax: () => number) {
-    this.#isShared = isShared
+  constructor(bytesMax: () => number) {
     this.#bytesMax = bytesMax
   }
 
   get bytes(): number {
-    return Math.max(this.#bytes, this.#regime.bytesMin)
-  }
-
-  get #regime(): Regime {
-    return this.#isShared() ? shared : alone
+    return Math.max(this.#bytes, bytesMin)
   }
 
   /**
@@ -58,7 +47,7 @@ export class WriteWindow {
       return
     }
     this.#lowestMs = Math.min(this.#lowestMs, latencyMs)
-    const acceptableMs = Math.max(this.#regime.delayMs, this.#lowestMs / 2)
+    const acceptableMs = Math.max(delayMsMin, delayRoundTrips * this.#lowestMs)
     if (latencyMs - this.#lowestMs > acceptableMs) this.#bytes *= shrinkFactor
     else if (isLimiting) this.#bytes = Math.min(this.bytes * growthFactor, this.#bytesMax())
   }

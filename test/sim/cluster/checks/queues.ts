@@ -26,7 +26,7 @@ const smallBounds: Partial<Record<Queue, number>> = {
   peerCalls: 2,
   snapshotSends: 1,
   leaseRevokes: 1,
-  longAnswers: 20_000,
+  transfers: 20_000,
 }
 
 const largestEntryBytes = 6_200
@@ -80,7 +80,7 @@ function excessAllowed(queue: Queue, { largestMessageBytes }: World, { member }:
       // At these bounds a member rejects requests or truncates, but committed entries still arrive. See
       // `checkAdmission` and `checkDrained`.
       return Number.POSITIVE_INFINITY
-    case 'longAnswers':
+    case 'transfers':
       // The results of writes, and tiny reads, take memory without waiting for it.
       return Number.POSITIVE_INFINITY
     case 'forwarded':
