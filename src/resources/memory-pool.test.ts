@@ -90,6 +90,39 @@ test('uploads whose first parts fill the pool finish one at a time', () => {
   assert.deepEqual(settled(), ['b'])
 })
 
+test("reads whose own messages fill their connection's share finish one at a time", () => {
+  const { pool, request, settled } = scene()
+  const client = connect('a')
+  pool.reserve(client, 'uploads', 80 * MiB)
+  request(client, 1, 'uploads')
+  assert.equal(settled().length, 1)
+  const [first] = [request(client, 1), request(client, 1)]
+  assert.equal(settled().length, 1)
+  first.release()
+  assert.equal(settled().length, 1)
+})
+
+test("events do not wait behind their connection's lists, and reserve nothing", () => {
+  const { pool, hold, request, settled } = scene()
+  const client = connect('a')
+  const held = hold(client, 100)
+  let calls = 0
+  request(client, 8)
+  pool.whenRoom(client, MiB, () => calls++)
+  assert.deepEqual([settled(), calls], [[], 0])
+  held.resize(75 * MiB)
+  assert.deepEqual([settled(), calls, pool.usedBytes], [[], 1, 75 * MiB])
+})
+
+test('a large read that waits blames no connection that holds little', () => {
+  const { pool, hold, request } = scene()
+  const [large, small] = [connect('a'), connect('b')]
+  hold(large, 30)
+  hold(small, 1)
+  request(connect('c'), 60, 'large-reads')
+  assert.deepEqual([pool.blocksOthers(large), pool.blocksOthers(small)], [true, false])
+})
+
 test('a connection that waits for its own share blames no smaller holder', () => {
   const { pool, hold, request } = scene()
   const [large, small] = [connect('a'), connect('b')]

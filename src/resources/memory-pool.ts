@@ -5,9 +5,9 @@
  * what would remain free, as with the dynamic thresholds of a switch's shared buffer. One holder can therefore use most
  * of an idle pool, and as the pool fills, the largest holders are the first to wait.
  *
- * A read waits before it holds anything, so reads cannot deadlock. An upload waits with its first part in memory, and
- * such parts can use up a connection's share, a client's share or the pool. Each of these three limits therefore admits
- * one waiting upload at a time in any case, whose completion frees memory for the next ones.
+ * A request waits with its message in memory, or with the first part of it. Such messages can use up a connection's
+ * share, a client's share or the pool, and would then wait for each other. Each of these three limits therefore lets one
+ * upload and one read continue in any case, whose completion frees memory for the next ones.
  */
 import { assertCount, assertQueue } from '../base/bookkeeping.ts'
 import type { Client } from './clients.ts'
@@ -45,13 +45,21 @@ class Holding {
   bytes = 0
   /** Including those that wait. */
   reservations = 0
-  /** The open reservations of uploads that had to wait. */
-  resumedUploads = 0
+  /** The open reservations that had to wait. */
+  resumed: Partial<Record<Lane, number>> | undefined = undefined
+
+  countResumed(lane: Lane, change: number): void {
+    this.resumed ??= {}
+    this.resumed[lane] = (this.resumed[lane] ?? 0) + change
+  }
 }
+
+/** A waiter holds up only the later ones of its own connection and lane. */
+type Lane = 'small' | 'reads' | 'uploads' | 'large-reads'
 
 interface Waiter {
   readonly client: Client
-  readonly use: MemoryUse
+  readonly lane: Lane
   readonly bytes: number
   readonly grant: () => void
 }
@@ -70,11 +78,17 @@ export class MemoryPool {
   readonly #total = new Holding()
   readonly #clients = new Map<string, Holding>()
   readonly #connections = new WeakMap<object, Holding>()
-  readonly #uses: Record<MemoryUse, { bytes: number; readonly queues: Queues }> = {
-    requests: { bytes: 0, queues: new Map() },
-    uploads: { bytes: 0, queues: new Map() },
-    responses: { bytes: 0, queues: new Map() },
-    'large-reads': { bytes: 0, queues: new Map() },
+  readonly #uses: Record<MemoryUse, { bytes: number }> = {
+    requests: { bytes: 0 },
+    uploads: { bytes: 0 },
+    responses: { bytes: 0 },
+    'large-reads': { bytes: 0 },
+  }
+  readonly #lanes: Record<Lane, Queues> = {
+    small: new Map(),
+    reads: new Map(),
+    uploads: new Map(),
+    'large-reads': new Map(),
   }
   #limitBytes: number
   #waiting = 0
@@ -124,7 +138,7 @@ export class MemoryPool {
 
   /** True if `bytes` may be taken only to make a transfer faster, such as by reading ahead. */
   isPlentiful(bytes = 0): boolean {
-    return this.usedBytes + bytes <= plentifulFraction * this.#limitBytes
+    return this.usedBytes + bytes <= plentifulFraction * this.#limitBytes && this.#waiting === 0
   }
 
   /** True if the connection or its client holds next to nothing. Its small requests never wait and are never rejected. */
@@ -134,8 +148,10 @@ export class MemoryPool {
 
   /** True if the client may reserve `bytes` now. */
   hasRoom(client: Client, bytes: number): boolean {
+    // A tiny response takes less memory than its call frees by finishing.
+    if (bytes <= KiB) return true
     if (bytes <= smallBytes) return this.usedBytes < this.#limitBytes || this.isLight(client)
-    return this.#fits(client, bytes, false)
+    return this.#fits(client, bytes, undefined)
   }
 
   /**
@@ -146,13 +162,14 @@ export class MemoryPool {
     return Math.min(bytes, Math.floor(chargeFractionMax * this.#limitBytes))
   }
 
-  /** True if a request waits that has a better claim to this connection's memory: its own, or one of a smaller holder. */
+  /** True if a request waits that this connection's memory would bring noticeably closer to its grant. */
   blocksOthers(client: Client): boolean {
     if (this.#waiting === 0) return false
     const { bytes } = this.#connectionOf(client)
-    for (const { queues } of Object.values(this.#uses)) {
+    for (const queues of Object.values(this.#lanes)) {
       for (const [first] of queues.values()) {
-        const held = this.#connectionOf((first as Waiter).client).bytes
+        if (first === undefined || bytes < first.bytes / clientShare) continue
+        const held = this.#connectionOf(first.client).bytes
         // A connection that holds most of the memory in use waits only for itself.
         if (held <= bytes || 2 * held <= this.usedBytes) return true
       }
@@ -169,8 +186,25 @@ export class MemoryPool {
 
   /** Waits for room, then reserves and calls `onGranted`. The call is never synchronous. */
   request(client: Client, use: MemoryUse, bytes: number, onGranted: () => void): Reservation {
-    const { resize, release } = this.#open(client, use)
-    const { queues } = this.#uses[use]
+    const lane = use === 'uploads' || use === 'large-reads' ? use : bytes > smallBytes ? 'reads' : 'small'
+    return this.#wait(this.#open(client, use), { client, lane, bytes }, onGranted)
+  }
+
+  /** Calls `next` once `hasRoom` is true, without reserving anything. The call is never synchronous. */
+  whenRoom(client: Client, bytes: number, next: () => void): Pick<Reservation, 'release'> {
+    const reservation = this.#wait(this.#open(client, 'responses'), { client, lane: 'small', bytes }, () => {
+      reservation.release()
+      next()
+    })
+    return reservation
+  }
+
+  #wait(
+    { resize, release }: Reservation,
+    { client, lane, bytes }: Omit<Waiter, 'grant'>,
+    onGranted: () => void,
+  ): Reservation {
+    const queues = this.#lanes[lane]
     const queue = queues.get(client.connection) ?? new Set()
     let resumedIn: Holding[] = []
     const dequeue = (): void => {
@@ -180,12 +214,12 @@ export class MemoryPool {
     }
     const grant = (): void => {
       dequeue()
-      if (use === 'uploads') resumedIn = [this.#connectionOf(client), this.#clientOf(client), this.#total]
-      for (const holding of resumedIn) holding.resumedUploads++
+      resumedIn = [this.#connectionOf(client), this.#clientOf(client), this.#total]
+      for (const holding of resumedIn) holding.countResumed(lane, 1)
       resize(bytes)
       onGranted()
     }
-    const waiter: Waiter = { client, use, bytes, grant }
+    const waiter: Waiter = { client, lane, bytes, grant }
     queues.set(client.connection, queue.add(waiter))
     this.#waiting++
     this.#scheduleWake()
@@ -193,7 +227,7 @@ export class MemoryPool {
       resize,
       release: () => {
         dequeue()
-        for (const holding of resumedIn.splice(0)) holding.resumedUploads--
+        for (const holding of resumedIn.splice(0)) holding.countResumed(lane, -1)
         release()
       },
     }
@@ -239,11 +273,11 @@ export class MemoryPool {
     return { resize, release }
   }
 
-  #fits(client: Client, bytes: number, isWaitingUpload: boolean): boolean {
+  #fits(client: Client, bytes: number, exemptLane: Lane | undefined): boolean {
     // The limit may have fallen since a waiting transfer was sized.
     const charge = this.chargeFor(bytes)
     const leftBytes = this.#limitBytes - this.usedBytes - charge
-    const isExempt = (holding: Holding): boolean => isWaitingUpload && holding.resumedUploads === 0
+    const isExempt = (holding: Holding): boolean => exemptLane !== undefined && !holding.resumed?.[exemptLane]
     const allows = (holding: Holding, share: number): boolean =>
       (isExempt(holding) ? 0 : holding.bytes) + charge <= share * leftBytes
     return (
@@ -252,8 +286,11 @@ export class MemoryPool {
     )
   }
 
-  #mayGrant({ client, use, bytes }: Waiter): boolean {
-    return this.hasRoom(client, bytes) || (use === 'uploads' && this.#fits(client, bytes, true))
+  #mayGrant({ client, lane, bytes }: Waiter): boolean {
+    if (this.hasRoom(client, bytes)) return true
+    // Memory that responses hold is freed without another read.
+    const mayDeadlock = lane === 'uploads' || (lane === 'reads' && 2 * this.usedFor('uploads') > this.usedBytes)
+    return mayDeadlock && this.#fits(client, bytes, lane)
   }
 
   /** Waiters run in a later iteration, because memory is often released in the middle of other work. */
@@ -263,14 +300,16 @@ export class MemoryPool {
     this.#soon(this.#wake)
   }
 
-  /** Serves the connections in rounds, those of the clients that hold least first. */
+  /** Serves the connections in rounds, the smallest holders first. */
   readonly #wake = (): void => {
     this.#isWakeScheduled = false
     const turns: { readonly queue: Set<Waiter>; readonly heldBytes: number }[] = []
-    for (const { queues } of Object.values(this.#uses)) {
+    for (const queues of Object.values(this.#lanes)) {
       for (const queue of queues.values()) {
         const [first] = queue
-        if (first !== undefined && this.#mayGrant(first)) turns.push({ queue, heldBytes: this.heldBy(first.client) })
+        if (first !== undefined && this.#mayGrant(first)) {
+          turns.push({ queue, heldBytes: this.heldBy(first.client) + this.#connectionOf(first.client).bytes })
+        }
       }
     }
     turns.sort((a, b) => a.heldBytes - b.heldBytes)
@@ -280,7 +319,7 @@ export class MemoryPool {
       const [first] = turn.queue
       if (first === undefined || !this.#mayGrant(first)) continue
       // The connection goes to the back of the line.
-      const { queues } = this.#uses[first.use]
+      const queues = this.#lanes[first.lane]
       queues.delete(first.client.connection)
       queues.set(first.client.connection, turn.queue)
       first.grant()

@@ -140,7 +140,7 @@ export const mutants: readonly Mutant[] = [
     'shrinking wakes no waiter': ['if (change < 0) this.#scheduleWake()', ''],
     "a client's bytes are not reduced": ['ofClient.bytes += change', 'ofClient.bytes += Math.max(0, change)'],
     'a released reservation can be resized': ['if (!isOpen) return\n      assertCount', 'assertCount'],
-    'a finished upload still counts as resumed': ['holding.resumedUploads--', 'void 0'],
+    'a finished upload still counts as resumed': ['holding.countResumed(lane, -1)', 'void 0'],
     'the largest holder goes first': ['a.heldBytes - b.heldBytes', 'b.heldBytes - a.heldBytes'],
   }),
   ...mutate(

@@ -15,7 +15,7 @@ import { MemoryTally } from '../../../resources/memory-tally.ts'
 import { Upload } from './upload.ts'
 
 const narrowFraction = 1 / 8
-const rejectFraction = 1 / 2
+export const rejectFraction = 1 / 2
 
 export class RequestMemory {
   readonly #pool: MemoryPool
@@ -32,7 +32,7 @@ export class RequestMemory {
   }
 
   openUpload(client: Client): Upload {
-    return new Upload(this.#pool, client, this.#tally)
+    return new Upload(this.#pool, client)
   }
 
   needsNarrowWindow(client: Client): boolean {

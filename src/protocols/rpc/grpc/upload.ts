@@ -10,7 +10,6 @@
  */
 import type { Client } from '../../../resources/clients.ts'
 import type { MemoryPool, Reservation } from '../../../resources/memory-pool.ts'
-import type { MemoryTally } from '../../../resources/memory-tally.ts'
 
 const stepBytesMin = 64 * 1024
 
@@ -20,15 +19,12 @@ export class Upload {
   isWaiting = false
   readonly #pool: MemoryPool
   readonly #client: Client
-  readonly #arrived: MemoryTally
   readonly #reservations: Reservation[] = []
   #hasWaited = false
 
-  /** @param arrived the first bytes of all requests on the connection */
-  constructor(pool: MemoryPool, client: Client, arrived: MemoryTally) {
+  constructor(pool: MemoryPool, client: Client) {
     this.#pool = pool
     this.#client = client
-    this.#arrived = arrived
   }
 
   /**
@@ -44,7 +40,7 @@ export class Upload {
     }
     // A narrowed window can make an upload ask again. Other uploads may be waiting for it to finish by then.
     if (this.#hasWaited || pool.hasRoom(this.#client, missingBytes)) {
-      const stepBytes = Math.max(stepBytesMin, this.#arrived.bytes + this.grantedBytes)
+      const stepBytes = Math.max(stepBytesMin, this.grantedBytes)
       const bytes = pool.isPlentiful(missingBytes) ? missingBytes : Math.min(missingBytes, stepBytes)
       this.#reservations.push(pool.reserve(this.#client, 'uploads', bytes))
       grant(bytes)

@@ -4,6 +4,7 @@ import { connectionLimits } from '../../../platform/io/connection-limit.ts'
 import type { Passwords } from '../../../platform/io/passwords.ts'
 import type { Metrics } from '../../../platform/telemetry/metrics.ts'
 import type { Services } from '../../../protocols/api/services.ts'
+import { rejectFraction } from '../../../protocols/rpc/grpc/request-memory.ts'
 import type { Config } from '../../config/config.ts'
 import type { Host } from '../../member/host.ts'
 import { type limits, peerLimits } from '../../member/limits.ts'
@@ -37,12 +38,12 @@ export function refreshQueueMetrics(metrics: Metrics, owners: QueueOwners): void
     metrics.queueLimit.with(toQueueLabel(queue)).value = byFlags[queue] ?? budget.boundOf(queue)
   }
   // Released names of parts of `transfers`.
-  for (const [label, use] of [
-    ['requests', 'requests'],
-    ['long-answers', 'responses'],
+  for (const [label, use, fraction] of [
+    ['requests', 'requests', rejectFraction],
+    ['long-answers', 'responses', 1],
   ] as const) {
     metrics.queueDepth.with(label).value = memory.usedFor(use)
-    metrics.queueLimit.with(label).value = memory.limitBytes
+    metrics.queueLimit.with(label).value = Math.floor(fraction * memory.limitBytes)
   }
   const { proposer, deferred, catchUp } = host.member.consensus
   for (const [queue, times] of Object.entries({
