@@ -12,6 +12,9 @@ import { decodeRow } from './row.ts'
 import type { LoadedRows, OperationContext, StoreState } from './state.ts'
 import { type Steps, yieldOnly } from './steps.ts'
 
+/** A compare over a range loads rows until they have this size, and drops them before it loads more. */
+const loadBytes = 512 * 1024
+
 /** Evaluates a compare at revision `at`. Returns undefined if it covers a range or needs a row that is only on disk. */
 export function tryEvaluateCompare(
   { state, loaded }: OperationContext,
@@ -38,19 +41,27 @@ export function* evaluateCompareInSteps(
   for (let next: string | undefined = range.from; next !== undefined; ) {
     const slots: number[] = []
     next = state.index.collect({ from: next, to }, state.steps.keys, slots)
-    const onDisk: RowRef[] = []
+    const loads: { readonly refs: RowRef[]; bytes: number }[] = []
     for (const slot of slots) {
       const record = state.index.visibleRecordAt(slot, at)
       if (record === notFound) continue
       exists = true
       const verdict = evaluateForRecord(state, { slot, record }, compare, loaded)
       if (verdict === false) return false
-      if (verdict !== true) onDisk.push(verdict)
+      if (verdict === true) continue
+      const bytes = state.index.rowBytesOf(slot, record)
+      const load = loads.at(-1)
+      if (load !== undefined && load.bytes < loadBytes && load.refs.length < state.steps.values) {
+        load.refs.push(verdict)
+        load.bytes += bytes
+      } else loads.push({ refs: [verdict], bytes })
     }
-    for (let start = 0; start < onDisk.length; start += state.steps.values) {
-      const refs = onDisk.slice(start, start + state.steps.values)
+    for (const { refs } of loads) {
       yield refs
-      for (const ref of refs) if (!evaluateForRow(compare, loaded.take(ref))) return false
+      const holds = refs.every((ref) => evaluateForRow(compare, loaded.take(ref)))
+      if (holds) continue
+      loaded.clear()
+      return false
     }
     budget.chargeKeys(slots.length)
     if (budget.shouldYield()) yield yieldOnly
