@@ -164,6 +164,11 @@ export const errorTable = {
     code: Code.FailedPrecondition,
     text: 'keelson: the range has too many keys for the memory of this member: read it in pages with a limit, or delete it in smaller ranges and compact in between',
   },
+  /** The data grew, or the memory shrank, after the write was checked and proposed. */
+  ResponseTooLargeForMemory: {
+    code: Code.FailedPrecondition,
+    text: 'keelson: the write was applied, but its response is too large for the memory of this member',
+  },
   CompactBeforeDeleting: {
     code: Code.FailedPrecondition,
     text: 'keelson: deleted keys stay in memory until they are compacted: compact, then delete more',

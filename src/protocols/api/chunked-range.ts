@@ -1,11 +1,12 @@
-/** A large range response whose keys are read from the store while it is sent. */
+/** A large KV response whose ranges are read from the store while it is sent. */
 
-import { RangeResponse, type RangeResponseInit } from '../../generated/etcdserverpb/kv.ts'
+import { RangeResponse } from '../../generated/etcdserverpb/kv.ts'
 import { noBytes } from '../../generated/runtime/codec.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
 import type { DeferredKeyValues, EncodedKeyValues } from '../../state/mvcc/requests.ts'
 import { type ClientRead, responseChunkBytes } from './client-read.ts'
+import { type KvResponse, keyValueJson, layOutJson, layOutProtobuf, type ProtobufLayout } from './response-layout.ts'
 import type { Blocked, ChunkedResponse } from './service.ts'
 
 /** Encoding one key takes as long as copying this many bytes. */
@@ -25,24 +26,36 @@ export function chunkShareBytes({ key, value }: KeyValue): number {
 
 const noBatch: EncodedKeyValues = { buffer: noBytes, sizes: [] }
 
-export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> {
+/** Consecutive keys of one list. The buffer is a view that is valid until the next `prepare`. */
+interface Chunk extends EncodedKeyValues {
+  readonly list: number
+  readonly startsList: boolean
+}
+
+export class DeferredResponse<Response extends KvResponse> implements ChunkedResponse<Response['value']> {
   readonly bytes: number
-  readonly summary: RangeResponseInit
+  readonly summary: Response['value']
+  readonly #response: Response
+  readonly #protobuf: ProtobufLayout
+  #json: readonly string[] | undefined
   readonly #deferred: DeferredKeyValues
   readonly #read: ClientRead
   /** The batch being sent. `#at` is the number of its keys already sent, and `#offset` is their size. */
   #batch = noBatch
   #at = 0
   #offset = 0
-  #unsentKeys: number
+  /** The list being sent, and the number of its keys already sent. */
+  #list = 0
+  #sentKeys = 0
 
-  /** @param response the response without its keys */
-  constructor(deferred: DeferredKeyValues, response: RangeResponseInit, read: ClientRead) {
-    this.bytes = RangeResponse.size(response) + deferred.encodedBytes
-    this.summary = response
+  /** @param response has a placeholder for each deferred list */
+  constructor(deferred: DeferredKeyValues, response: Response, read: ClientRead) {
+    this.#response = response
+    this.#protobuf = layOutProtobuf(response, deferred.lists)
+    this.bytes = this.#protobuf.bytes
+    this.summary = response.value
     this.#deferred = deferred
     this.#read = read
-    this.#unsentKeys = deferred.keyCount
   }
 
   get blocks(): Blocked | undefined {
@@ -50,7 +63,7 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
   }
 
   prepare(): Promise<void> | undefined {
-    if (this.#unsentKeys === 0 || this.#at < this.#batch.sizes.length) return undefined
+    if (this.#isFinished || this.#at < this.#batch.sizes.length) return undefined
     return this.#deferred.next().then((batch) => {
       this.#batch = batch
       this.#at = this.#offset = 0
@@ -61,41 +74,51 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
     return this.#read.turn(workCost.slice)
   }
 
-  /** The first chunk has all other fields. */
-  next(): RangeResponseInit | undefined {
-    if (this.#unsentKeys === 0) return undefined
-    const otherFields = this.#isAtStart ? this.summary : {}
-    return { ...otherFields, kvs: RangeResponse.decode(Buffer.from(this.#takeKeys())).kvs }
+  nextEncoded(): Buffer | undefined {
+    if (this.#isFinished) return undefined
+    const { between, tags } = this.#protobuf
+    const { buffer, sizes, list, startsList } = this.#takeChunk()
+    let offset = 0
+    for (const bytes of sizes) {
+      buffer[offset] = tags[list] as number
+      offset += bytes
+    }
+    const before = startsList ? (between[list] as Buffer) : noBytes
+    return Buffer.concat([before, buffer, this.#isFinished ? (between[list + 1] as Buffer) : noBytes])
   }
 
-  /** The fields are in the order of a response that is encoded whole. */
-  nextEncoded(): Buffer | undefined {
-    if (this.#unsentKeys === 0) return undefined
-    const { header, more, count } = this.summary
-    const before = this.#isAtStart ? RangeResponse.encode({ header }) : noBytes
-    const keys = this.#takeKeys()
-    const after = this.#unsentKeys === 0 ? RangeResponse.encode({ more, count }) : noBytes
-    return Buffer.concat([before, keys, after])
+  nextJson(): string | undefined {
+    if (this.#isFinished) return undefined
+    this.#json ??= layOutJson(this.#response)
+    const { buffer, list, startsList } = this.#takeChunk()
+    const items = RangeResponse.decode(buffer).kvs.map(keyValueJson).join(',')
+    return `${startsList ? this.#json[list] : ','}${items}${this.#isFinished ? this.#json[list + 1] : ''}`
   }
 
   close(): void {
-    this.#unsentKeys = 0
+    this.#list = this.#deferred.lists.length
     this.#batch = noBatch
     this.#deferred.close()
     this.#read.release()
   }
 
-  get #isAtStart(): boolean {
-    return this.#unsentKeys === this.#deferred.keyCount
+  get #isFinished(): boolean {
+    return this.#list === this.#deferred.lists.length
   }
 
-  /** Returns the keys of the next chunk, as a view that is valid until the next `prepare`. */
-  #takeKeys(): Buffer {
-    const { buffer, sizes } = this.#batch
-    const end = findChunkEnd(sizes, this.#at, (bytes) => keyCostBytes + bytes)
+  #takeChunk(): Chunk {
+    const end = findChunkEnd(this.#batch.sizes, this.#at, (bytes) => keyCostBytes + bytes)
+    const sizes = this.#batch.sizes.slice(this.#at, end)
     const start = this.#offset
-    this.#unsentKeys -= end - this.#at
-    while (this.#at < end) this.#offset += sizes[this.#at++] as number
-    return buffer.subarray(start, this.#offset)
+    this.#at = end
+    for (const bytes of sizes) this.#offset += bytes
+    const buffer = this.#batch.buffer.subarray(start, this.#offset)
+    const chunk = { buffer, sizes, list: this.#list, startsList: this.#sentKeys === 0 }
+    this.#sentKeys += sizes.length
+    if (this.#sentKeys === this.#deferred.lists[this.#list]?.keyCount) {
+      this.#list++
+      this.#sentKeys = 0
+    }
+    return chunk
   }
 }

@@ -18,7 +18,7 @@ function scene() {
     metadata: () => undefined,
     onCancel: (listener) => void onCancel.push(listener),
   }
-  const open = () => new ClientRead(resources, call as UnaryCall<never>, false)
+  const open = () => new ClientRead(resources, call as UnaryCall<never>)
   return {
     loop,
     memory,

@@ -4,7 +4,7 @@ import type { Client } from '../../resources/clients.ts'
 import { type MemoryUse, type Reservation, smallBytes } from '../../resources/memory-pool.ts'
 import type { Resources } from '../../resources/resources.ts'
 import type { ReadControl } from '../../state/mvcc/requests.ts'
-import type { UnaryCall } from './service.ts'
+import type { ResponseStream, UnaryCall } from './service.ts'
 
 const KiB = 1024
 /** A larger response is encoded in chunks. */
@@ -21,11 +21,14 @@ export class ClientRead implements ReadControl {
   readonly mayDefer: boolean
   readonly client: Client
   readonly #resources: Resources
-  readonly #call: UnaryCall<never>
+  readonly #call: UnaryCall<never> | ResponseStream<never>
+  readonly #followsWrite: boolean
   #reservation: Reservation | undefined = undefined
 
-  constructor(resources: Resources, call: UnaryCall<never>, mayDefer: boolean) {
-    this.mayDefer = mayDefer
+  /** @param followsWrite true if the read completes the result of a write that has been applied */
+  constructor(resources: Resources, call: UnaryCall<never> | ResponseStream<never>, followsWrite = false) {
+    this.#followsWrite = followsWrite
+    this.mayDefer = call.replyInChunks !== undefined
     this.client = resources.clients.identify(call)
     this.#resources = resources
     this.#call = call
@@ -49,17 +52,22 @@ export class ClientRead implements ReadControl {
 
   async turn(cost: number): Promise<void> {
     await this.#resources.scheduler.turn(this.client, cost)
-    if (this.#call.canceled) throw new RequestError('Canceled')
+    // A lock whose client has gone needs the result of its write in order to leave the queue.
+    if (this.#call.canceled && !this.#followsWrite) throw new RequestError('Canceled')
   }
 
   async reserve(bytes: number): Promise<void> {
     const { memory } = this.#resources
-    if (bytes > memory.readBytesMax) throw new RequestError('RangeTooLargeForMemory')
+    if (bytes > memory.readBytesMax)
+      throw new RequestError(this.#followsWrite ? 'ResponseTooLargeForMemory' : 'RangeTooLargeForMemory')
+    this.release()
     if (memory.hasRoom(this.client, bytes)) this.hold(bytes)
     else {
       await new Promise<void>((resolve, reject) => {
         this.#reservation = memory.request(this.client, useFor(bytes), memory.chargeFor(bytes), resolve)
-        this.#call.onCancel(() => reject(new RequestError('Canceled')))
+        const cancel = (): void => reject(new RequestError('Canceled'))
+        if ('onCancel' in this.#call) this.#call.onCancel(cancel)
+        else this.#call.onEnd(cancel)
       })
     }
     // Reading and encoding up to one chunk follows without another pause.

@@ -236,8 +236,8 @@ async function stream(results: readonly (RangeResult | RequestError)[], request 
 }
 
 test('only the last chunk of a streamed range has header, more and count, and chunks respect backpressure', async () => {
-  const piece = (key: string): RangeResult => ({ revision: 9, kvs: [kv(key)], more: true, count: 3 })
-  const { written, failure } = await stream([piece('a'), piece('b'), piece('c')])
+  const piece = (key: string, revision = 0): RangeResult => ({ revision, kvs: [kv(key)], more: true, count: 3 })
+  const { written, failure } = await stream([piece('a'), piece('b'), piece('c', 9)])
   assert.deepEqual(written, [
     { rangeResponse: { kvs: [kv('a')] } },
     { rangeResponse: { kvs: [kv('b')] } },
@@ -248,7 +248,7 @@ test('only the last chunk of a streamed range has header, more and count, and ch
 
 test('a streamed range closes with the error that interrupts it', async () => {
   const piece: RangeResult = { revision: 9, kvs: [kv('a')], more: true, count: 3 }
-  const { written, failure } = await stream([piece, piece, new RequestError('Compacted')])
+  const { written, failure } = await stream([{ ...piece, revision: 0 }, piece, new RequestError('Compacted')])
   assert.equal(written.length, 1)
   assert.equal(failure?.message, 'etcdserver: mvcc: required revision has been compacted')
   const refused = await stream([], range({ key: 'a', sortOrder: 2 }))

@@ -18,7 +18,14 @@ import type {
   TxnResponseInit,
 } from '../../generated/etcdserverpb/kv.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
-import type { DeleteRangeResult, OpResult, PutResult, RangeResult, TxnResult } from '../../state/mvcc/requests.ts'
+import type {
+  DeleteRangeResult,
+  OpResult,
+  PutResult,
+  RangeResult,
+  TxnResult,
+  WriteResult,
+} from '../../state/mvcc/requests.ts'
 import { sumKvBytes } from '../../state/mvcc/result-size.ts'
 import { putCost, txnPutCost } from '../../state/quota/backend-cost.ts'
 import { ClientRead } from './client-read.ts'
@@ -33,13 +40,23 @@ import {
   isSerializable,
 } from './kv-check.ts'
 import { LargeResponseSender } from './large-responses.ts'
-import type { Call, MemberPort } from './member-port.ts'
-import { isStreamableRange, rangeReturnsValues, txnReturnsValues, writeReturnsValues } from './response-shape.ts'
+import type { Done, MemberPort } from './member-port.ts'
+import { rangeReturnsValues, txnReturnsValues, writeReturnsValues } from './response-shape.ts'
 import { sendAll } from './send-all.ts'
-import { type Handlers, runOrFail, type UnaryCall } from './service.ts'
+import { type Handlers, type ResponseStream, runOrFail, type UnaryCall } from './service.ts'
+
+type Send<Result, Response> = (call: UnaryCall<Response>, result: Result, read?: ClientRead) => void
 
 export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
   const largeResponses = new LargeResponseSender(backend.resources)
+  const sendPut: Send<PutResult, PutResponseInit> = (call, result, read) =>
+    largeResponses.sendPut(call, result, { header: header(backend, result.revision), prevKv: result.prevKv }, read)
+  const sendDeleteRange: Send<DeleteRangeResult, DeleteRangeResponseInit> = (call, result, read) => {
+    const { revision, deleted, prevKvs } = result
+    largeResponses.sendDeleteRange(call, result, { header: header(backend, revision), deleted, prevKvs }, read)
+  }
+  const sendTxn: Send<TxnResult, TxnResponseInit> = (call, result, read) =>
+    largeResponses.sendTxn(call, result, txnResponse(backend, result), read)
   return {
     range(request, call) {
       const rejection = checkRange(request)
@@ -56,8 +73,7 @@ export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
     rangeStream(request, stream) {
       const rejection = checkRangeStream(request)
       if (rejection !== undefined) return stream.end(rejection)
-      const start = (): void =>
-        largeResponses.startStream(stream, () => sendAll(stream, rangeChunks(backend, request, stream)))
+      const start = (): void => sendAll(stream, rangeChunks(backend, request, stream))
       if (request.serializable) return start()
       backend.linearize(stream, (error) => (error === undefined ? start() : stream.end(error)))
     },
@@ -66,10 +82,7 @@ export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
       const rejection = backend.checkQuota(putCost(request)) ?? checkPut(request)
       if (rejection !== undefined) return call.fail(rejection)
       largeResponses.whenClientReads(call, request, writeReturnsValues, () => {
-        backend.propose({ case: 'put', value: request }, call, (error, result) => {
-          if (result === undefined) call.fail(error)
-          else call.reply({ header: header(backend, result.revision), prevKv: result.prevKv })
-        })
+        backend.propose({ case: 'put', value: request }, call, respondToWrite(backend, call, sendPut))
       })
     },
 
@@ -77,11 +90,7 @@ export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
       const rejection = checkDeleteRange(request)
       if (rejection !== undefined) return call.fail(rejection)
       largeResponses.whenClientReads(call, request, writeReturnsValues, () => {
-        backend.propose({ case: 'deleteRange', value: request }, call, (error, result) => {
-          if (result === undefined) return call.fail(error)
-          const { revision, deleted, prevKvs } = result
-          largeResponses.sendDeleteRange(call, result, { header: header(backend, revision), deleted, prevKvs })
-        })
+        backend.propose({ case: 'deleteRange', value: request }, call, respondToWrite(backend, call, sendDeleteRange))
       })
     },
 
@@ -92,7 +101,7 @@ export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
       const start = (): void =>
         largeResponses.whenClientReads(call, request, txnReturnsValues, () => {
           if (isRead) whenMayScan(backend, call, () => serveReadTxn(backend, request, call, largeResponses))
-          else proposeTxn(backend, request, call, largeResponses)
+          else backend.propose({ case: 'txn', value: request }, call, respondToWrite(backend, call, sendTxn))
         })
       if (isRead && !isSerializable(request)) afterLinearize(backend, call, start)
       else start()
@@ -135,7 +144,7 @@ function serveRange(
   call: UnaryCall<RangeResponseInit>,
   largeResponses: LargeResponseSender,
 ): void {
-  const read = new ClientRead(backend.resources, call, call.replyInChunks !== undefined && isStreamableRange(request))
+  const read = new ClientRead(backend.resources, call)
   const result = backend.keys.range(request, call, read)
   const respond = (found: RangeResult): void =>
     largeResponses.sendRange(call, found, rangeResponse(backend, found), read)
@@ -150,7 +159,7 @@ function serveReadTxn(
   call: UnaryCall<TxnResponseInit>,
   largeResponses: LargeResponseSender,
 ): void {
-  const read = new ClientRead(backend.resources, call, false)
+  const read = new ClientRead(backend.resources, call)
   const result = backend.keys.readTxn(request, call, read)
   const respond = (found: TxnResult): void => largeResponses.sendTxn(call, found, txnResponse(backend, found), read)
   if (result instanceof Promise) respondLater(result, respond, call, read)
@@ -169,16 +178,18 @@ function respondLater<T>(
   })
 }
 
-function proposeTxn(
+/** Returns the completion of a write, which reads the values that the apply has left out. */
+function respondToWrite<Result extends WriteResult<Result>, Response>(
   backend: MemberPort,
-  request: TxnRequest,
-  call: UnaryCall<TxnResponseInit>,
-  largeResponses: LargeResponseSender,
-): void {
-  backend.propose({ case: 'txn', value: request }, call, (error, result) => {
-    if (result === undefined) call.fail(error)
-    else largeResponses.sendTxn(call, result, txnResponse(backend, result))
-  })
+  call: UnaryCall<Response>,
+  send: Send<Result, Response>,
+): Done<Result> {
+  return (error, result) => {
+    if (result === undefined) return call.fail(error)
+    if (result.readValues === undefined) return send(call, result)
+    const read = new ClientRead(backend.resources, call, true)
+    respondLater(result.readValues(read), (found) => send(call, found, read), call, read)
+  }
 }
 
 /** A transaction without puts is allowed when the store is full, because it may be deleting keys to free space. */
@@ -233,16 +244,21 @@ function innerDeleteRange({ revision, deleted, prevKvs }: DeleteRangeResult): De
 async function* rangeChunks(
   backend: MemberPort,
   request: RangeRequest,
-  call: Call,
+  stream: ResponseStream<never>,
 ): AsyncGenerator<{ readonly rangeResponse: RangeResponseInit }> {
-  const { scheduler, clients } = backend.resources
-  let previous: RangeResult | undefined
-  for await (const chunk of backend.keys.rangeStream(request, call)) {
-    if (previous !== undefined) {
-      await scheduler.turn(clients.identify(call), sumKvBytes(previous.kvs) + workCost.key * previous.kvs.length)
-      yield { rangeResponse: { kvs: previous.kvs } }
+  const read = new ClientRead(backend.resources, stream)
+  let last: RangeResult | undefined
+  try {
+    for await (const chunk of backend.keys.rangeStream(request, stream, read)) {
+      // The last chunk waits for the end of the source, which checks the caller's permissions again.
+      if (chunk.revision !== 0) last = chunk
+      else {
+        yield { rangeResponse: { kvs: chunk.kvs } }
+        await read.turn(sumKvBytes(chunk.kvs) + workCost.key * chunk.kvs.length)
+      }
     }
-    previous = chunk
+    if (last !== undefined) yield { rangeResponse: rangeResponse(backend, last) }
+  } finally {
+    read.release()
   }
-  if (previous !== undefined) yield { rangeResponse: rangeResponse(backend, previous) }
 }

@@ -17,7 +17,7 @@ import { revisionKey } from '../../storage/engine/keyspace.ts'
 import { header } from './header.ts'
 import { kvHandlers } from './kv.ts'
 import { LargeResponseSender } from './large-responses.ts'
-import type { ChunkedResponse } from './service.ts'
+import { type ChunkedResponse, encodeNextChunk } from './service.ts'
 
 const MiB = 1024 * 1024
 const keys = 300
@@ -66,6 +66,7 @@ async function scene({ valueCacheBytes = 0, poolBytes = 256 * MiB, engine = new 
   const backend = fakeMemberPort({
     range: (request, _call, control) => store.range(request, control),
     readTxn: (request, _call, control) => store.readTxn(request, control),
+    rangeStream: (request, _call, control) => store.rangeStream(request, { targetBytes: 2 * MiB, control }),
   })
   const { memory } = backend.resources
   memory.limitBytes = poolBytes
@@ -88,20 +89,24 @@ async function scene({ valueCacheBytes = 0, poolBytes = 256 * MiB, engine = new 
   return { fixture, store, backend, memory, handlers, start, list }
 }
 
-async function nextChunk(chunks: ChunkedResponse<unknown>): Promise<unknown> {
+async function nextChunk(
+  chunks: ChunkedResponse<unknown>,
+  codec: { encode(message: unknown): Buffer } = RangeResponse,
+): Promise<Buffer | undefined> {
   await chunks.prepare?.()
-  return chunks.next()
+  return encodeNextChunk(chunks, codec)
 }
 
 /** Merges the remaining chunks as a client would, and leaves out the header. */
 async function receive<T extends object, Init>(
   codec: Codec<T, Init>,
   chunks: ChunkedResponse<unknown>,
-  received: unknown[] = [],
+  received: (Buffer | undefined)[] = [],
 ) {
-  for (let chunk = await nextChunk(chunks); chunk !== undefined; chunk = await nextChunk(chunks)) received.push(chunk)
+  for (let chunk = await nextChunk(chunks, codec); chunk !== undefined; chunk = await nextChunk(chunks, codec))
+    received.push(chunk)
   chunks.close()
-  const bytes = Buffer.concat(received.map((chunk) => codec.encode(chunk as Init)))
+  const bytes = Buffer.concat(received as Buffer[])
   assert.equal(bytes.length, chunks.bytes)
   return { ...codec.decode(bytes), header: undefined }
 }
@@ -117,6 +122,8 @@ for (const [name, asked] of Object.entries({
   'later keys': { key: 'key 1100' },
   'the past': { revision: 250 },
   'sorted keys': { sortOrder: 2, sortTarget: 3, limit: 250 },
+  'descending keys': { sortOrder: 2 },
+  'keys sorted by value': { sortOrder: 1, sortTarget: 4 },
   'filtered keys': { minModRevision: 20 },
 })) {
   for (const [cached, valueCacheBytes] of Object.entries({ no: 0, some: 2_000_000, all: 20_000_000 })) {
@@ -170,7 +177,7 @@ test('a list includes a cached row that another program stored in a longer encod
   const { chunks, want } = await (await scene({ engine, valueCacheBytes: 20_000_000 })).list()
   const kvs = []
   for (let chunk = await nextChunk(chunks); chunk !== undefined; chunk = await nextChunk(chunks))
-    kvs.push(...(chunk as RangeResponse).kvs)
+    kvs.push(...RangeResponse.decode(chunk).kvs)
   chunks.close()
   assert.deepEqual(kvs, want.kvs)
 })
@@ -299,26 +306,22 @@ test('a list whose client has gone while it waits for memory reads nothing and h
   assert.deepEqual([store.stats.cacheMisses, memory.usedBytes, memory.waiting], [0, 0, 0])
 })
 
-test('sorted ranges and transactions reserve their whole result before they read a value', async () => {
-  const { store, memory, handlers, start } = await scene({ poolBytes: 16 * MiB })
-  memory.limitBytes = 10 * MiB
-  const sorted = start({ sortOrder: 2 })
-  await sorted.answered
-  const misses = store.stats.cacheMisses
+test('unread sorted ranges and transactions hold no more values than a plain list', async () => {
+  const { memory, handlers, start } = await scene({ poolBytes: 7 * MiB })
   const txn = new ChunkedCall('10.0.0.1')
   handlers.txn(TxnRequest.create({ success: [{ request: { case: 'requestRange', value: everything } }] }), txn)
-  await settle()
-  assert.deepEqual([txn.chunks, store.stats.cacheMisses], [undefined, misses])
-  sorted.chunks?.close()
-  await txn.answered
+  const calls = [txn, start({ sortTarget: 3, sortOrder: 2 }), start({ sortTarget: 4, sortOrder: 1 })]
+  await Promise.all(calls.map(({ answered }) => answered))
+  assert.ok(memory.usedBytes < MiB)
   const { responses } = await receive(TxnResponse, defined(txn.chunks, 'it is sent in chunks'))
+  for (const { chunks } of calls) chunks?.close()
   assert.deepEqual([responses.length, memory.usedBytes], [1, 0])
 })
 
 test('a read that can never fit is rejected, unless it can be read while it is sent', async () => {
   const { memory, start } = await scene()
   memory.readBytesMax = 3 * MiB
-  const [sorted, plain] = [start({ sortOrder: 2 }), start()]
+  const [sorted, plain] = [start({ sortTarget: 4, sortOrder: 2 }), start()]
   await Promise.all([sorted.answered, plain.answered])
   assert.match(sorted.failure?.message ?? '', /for the memory of this member/)
   defined(plain.chunks, 'it is sent in chunks').close()
@@ -353,19 +356,18 @@ test('a response is charged for the cache segments that its values keep alive', 
   assert.equal(memory.usedBytes, 0)
 })
 
-test("unread streamed ranges delay only the same client's next ranges", async () => {
-  const { backend } = await scene({ poolBytes: 29 * MiB })
-  const responses = new LargeResponseSender(backend.resources)
-  const began: FakeStream<unknown, unknown>[] = []
-  const begin = (peer: string): void => {
-    const stream = Object.assign(new FakeStream(), { peer })
-    responses.startStream(stream, () => began.push(stream))
-  }
-  for (let i = 0; i < 100; i++) begin('10.0.0.1:1')
-  assert.equal(began.length, 6)
-  begin('10.0.0.2:1')
-  assert.equal(began.length, 7)
-  for (const stream of began.slice(0, 2)) stream.end()
-  await settle()
-  assert.equal(began.length, 8)
-})
+for (const sortTarget of [0, 3] as const) {
+  test(`an unread streamed range with sort target ${sortTarget} holds one chunk and no pin`, async () => {
+    const { store, memory, handlers } = await scene()
+    const stream = new FakeStream<never, unknown>()
+    stream.roomFor = 4
+    handlers.rangeStream(RangeRequest.create({ ...everything, sortTarget }), stream)
+    await settle()
+    assert.deepEqual([stream.written.length, store.state.pins.size], [4, 0])
+    assert.ok(memory.usedBytes > 0 && memory.usedBytes < MiB / 2)
+    assert.ok(store.stats.cacheMisses < 70)
+    stream.cancel()
+    await settle()
+    assert.equal(memory.usedBytes, 0)
+  })
+}

@@ -4,12 +4,14 @@
  * A client receives a large response only as fast as its network and CPU allow, so thirty slow clients would otherwise
  * hold thirty encoded copies. Instead, each chunk is encoded only after the previous one is sent.
  *
- * - An unfiltered range in key order is read from the store as it is sent, so it holds only a few batches.
- * - Any other result (a sorted range, a transaction) stays in memory whole, with the cache segments of its values.
+ * - A large result from this member's store is read as it is sent, so it holds only a few batches of values.
+ * - A single value, or a result from a replica's source, stays in memory whole.
  */
+import { assert } from '../../base/assert.ts'
 import {
   DeleteRangeResponse,
   type DeleteRangeResponseInit,
+  type PutResponseInit,
   RangeResponse,
   type RangeResponseInit,
   TxnResponse,
@@ -20,14 +22,18 @@ import type { Resources } from '../../resources/resources.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import { type KeyValue, retainedValueBytes } from '../../state/mvcc/key-value.ts'
 import { resultKeyHeapBytes } from '../../state/mvcc/range-size.ts'
-import type { DeleteRangeResult, RangeResult, TxnResult } from '../../state/mvcc/requests.ts'
+import type {
+  DeferredKeyValues,
+  DeleteRangeResult,
+  PutResult,
+  RangeResult,
+  TxnResult,
+} from '../../state/mvcc/requests.ts'
 import { forEachKvList, sumKvBytes, txnResultBytes } from '../../state/mvcc/result-size.ts'
-import { ChunkedRangeResponse, chunkShareBytes, findChunkEnd } from './chunked-range.ts'
+import { chunkShareBytes, DeferredResponse, findChunkEnd } from './chunked-range.ts'
 import { ClientRead, inlineResponseBytesMax, responseChunkBytes } from './client-read.ts'
-import { type ResponseStream, runOrFail, type UnaryCall } from './service.ts'
-
-/** Approximate memory held by a streamed range: one unsent chunk plus the next. */
-const streamedBytes = 4 * 1024 * 1024
+import type { KvResponse } from './response-layout.ts'
+import { runOrFail, type UnaryCall } from './service.ts'
 
 export class LargeResponseSender {
   readonly #resources: Resources
@@ -55,18 +61,6 @@ export class LargeResponseSender {
     }
   }
 
-  /** Starts a streamed range once there is memory for it, unless the stream has closed by then. */
-  startStream(stream: ResponseStream<unknown>, start: () => void): void {
-    const { clients, memory } = this.#resources
-    const client = clients.identify(stream)
-    const hasRoom = memory.hasRoom(client, streamedBytes)
-    const reservation = hasRoom
-      ? memory.reserve(client, 'responses', streamedBytes)
-      : memory.request(client, 'responses', streamedBytes, start)
-    stream.onEnd(() => reservation.release())
-    if (hasRoom) start()
-  }
-
   /** Sends `response`, which contains the keys of `result`, and releases the read's memory afterwards. */
   sendRange(
     call: UnaryCall<RangeResponseInit>,
@@ -75,7 +69,7 @@ export class LargeResponseSender {
     read: ClientRead,
   ): void {
     const { kvs, deferred, count } = result
-    if (deferred !== undefined) call.replyInChunks?.(new ChunkedRangeResponse(deferred, response, read))
+    if (deferred !== undefined) sendDeferred(call, { case: 'responseRange', value: response }, deferred, read)
     // Counting a key takes about as long as sending a byte.
     else if (!this.#tryReplyWhole(call, response, sumKvBytes(kvs), workCost.key * kvs.length + count, read)) {
       const parts = splitIntoChunks(response, kvs, chunkShareBytes, (some) => ({ kvs: some }))
@@ -83,21 +77,38 @@ export class LargeResponseSender {
     }
   }
 
-  sendDeleteRange(
-    call: UnaryCall<DeleteRangeResponseInit>,
-    { prevKvs }: DeleteRangeResult,
-    response: DeleteRangeResponseInit,
+  /** @param read undefined for a write whose apply has provided all values, here and below */
+  sendPut(
+    call: UnaryCall<PutResponseInit>,
+    { deferred }: PutResult,
+    response: PutResponseInit,
+    read?: ClientRead,
   ): void {
-    if (this.#tryReplyWhole(call, response, sumKvBytes(prevKvs), 0, undefined)) return
-    const parts = splitIntoChunks(response, prevKvs, chunkShareBytes, (some) => ({ prevKvs: some }))
-    this.#replyInChunks(call, response, DeleteRangeResponse.size(response), parts, prevKvs, undefined)
+    if (deferred !== undefined) sendDeferred(call, { case: 'responsePut', value: response }, deferred, read)
+    else {
+      call.reply(response)
+      read?.release()
+    }
   }
 
-  /**
-   * The result of a single operation is never split.
-   * @param read undefined for a transaction that writes
-   */
+  sendDeleteRange(
+    call: UnaryCall<DeleteRangeResponseInit>,
+    { prevKvs, deferred }: DeleteRangeResult,
+    response: DeleteRangeResponseInit,
+    read?: ClientRead,
+  ): void {
+    if (deferred !== undefined) sendDeferred(call, { case: 'responseDeleteRange', value: response }, deferred, read)
+    else if (!this.#tryReplyWhole(call, response, sumKvBytes(prevKvs), 0, read)) {
+      const parts = splitIntoChunks(response, prevKvs, chunkShareBytes, (some) => ({ prevKvs: some }))
+      this.#replyInChunks(call, response, DeleteRangeResponse.size(response), parts, prevKvs, read)
+    }
+  }
+
   sendTxn(call: UnaryCall<TxnResponseInit>, result: TxnResult, response: TxnResponseInit, read?: ClientRead): void {
+    if (result.deferred !== undefined) {
+      sendDeferred(call, { case: 'responseTxn', value: response }, result.deferred, read)
+      return
+    }
     if (this.#tryReplyWhole(call, response, txnResultBytes(result), 0, read)) return
     const lists: (readonly KeyValue[])[] = []
     forEachKvList(result, (kvs) => lists.push(kvs))
@@ -137,7 +148,7 @@ export class LargeResponseSender {
     bytes: number,
     parts: Iterator<T, undefined>,
     kvs: readonly KeyValue[],
-    read = new ClientRead(this.#resources, call, false),
+    read = new ClientRead(this.#resources, call),
   ): void {
     read.hold(Math.max(bytes, retainedValueBytes(kvs)) + kvs.length * resultKeyHeapBytes)
     call.replyInChunks?.({
@@ -151,6 +162,16 @@ export class LargeResponseSender {
       close: () => read.release(),
     })
   }
+}
+
+function sendDeferred<Response extends KvResponse>(
+  call: UnaryCall<NoInfer<Response>['value']>,
+  response: Response,
+  deferred: DeferredKeyValues,
+  read: ClientRead | undefined,
+): void {
+  assert(read !== undefined && call.replyInChunks !== undefined, 'values are deferred only if the read allows it')
+  call.replyInChunks(new DeferredResponse(deferred, response, read))
 }
 
 /** Splits a response's list into chunks. The other fields go in the first chunk. */

@@ -36,6 +36,8 @@ export interface Call extends CallOrigin {
   readonly deadlineMs: number | undefined
   /** True once the caller has gone away and will not read the response. */
   readonly canceled: boolean
+  /** Undefined if the response must be in memory whole. See `UnaryCall`. */
+  readonly replyInChunks?: unknown
   /** Set before the call is handled, if the call is traced. */
   span?: Span | undefined
 }
@@ -171,7 +173,8 @@ export interface KeysPort {
    */
   range(request: RangeRequest, call: Call | undefined, control?: ReadControl): RangeResult | Promise<RangeResult>
   readTxn(request: TxnRequest, call: Call, control?: ReadControl): TxnResult | Promise<TxnResult>
-  rangeStream(request: RangeRequest, call: Call | undefined): AsyncIterable<RangeResult>
+  /** All chunks but the last have revision 0. */
+  rangeStream(request: RangeRequest, call: Call | undefined, control?: ReadControl): AsyncIterable<RangeResult>
   /**
    * Starts a long scan of everything that the caller may read. `throwIfCancelled` is called between slices and throws to
    * cancel the scan.

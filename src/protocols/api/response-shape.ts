@@ -1,11 +1,5 @@
 /** What a KV request says about its response before it runs. */
-import { type RangeRequest, type RequestOp, SortTarget, type TxnRequest } from '../../generated/etcdserverpb/kv.ts'
-import { checkRangeStream } from './kv-check.ts'
-
-/** True if the result is in the order of the index, so it can be read while it is sent. */
-export function isStreamableRange(request: RangeRequest): boolean {
-  return request.rangeEnd !== '' && request.sortTarget === SortTarget.KEY && checkRangeStream(request) === undefined
-}
+import type { RangeRequest, RequestOp, TxnRequest } from '../../generated/etcdserverpb/kv.ts'
 
 export function rangeReturnsValues({ countOnly }: RangeRequest): boolean {
   return !countOnly

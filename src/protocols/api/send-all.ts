@@ -19,6 +19,7 @@ async function pump<T>(stream: ResponseStream<T>, source: AsyncIterable<T>): Pro
     for await (const message of source) {
       if (stream.ended) return
       if (stream.write(message)) continue
+      if (stream.ended) return
       await new Promise<void>((resolve) => {
         wake = resolve
       })

@@ -52,12 +52,13 @@ export interface ChunkedResponse<Response> {
   /** Resolves in the client's turn, for a host that does not use the work scheduler itself. */
   waitForTurn?(): Promise<void>
   /** Returns the next chunk, or undefined after the last. Called once the previous chunk has been sent. */
-  next(): Response | undefined
+  next?(): Response | undefined
   /**
-   * Like `next`, for a response that already has its protobuf encoding. The caller owns the bytes. A host uses only one
-   * of the two methods.
+   * A response that is split inside a nested message has these two methods instead of `next`. They return the next part
+   * of its protobuf encoding, whose bytes the caller owns, or of its JSON text. A host uses only one of them.
    */
   nextEncoded?(): Buffer | undefined
+  nextJson?(): string | undefined
   /** Called when no more chunks are needed, whether or not all were sent. */
   close(): void
 }
@@ -68,7 +69,7 @@ export function encodeNextChunk<Response>(
   codec: { encode(message: Response): Buffer },
 ): Buffer | undefined {
   if (response.nextEncoded !== undefined) return response.nextEncoded()
-  const chunk = response.next()
+  const chunk = response.next?.()
   return chunk === undefined ? undefined : codec.encode(chunk)
 }
 

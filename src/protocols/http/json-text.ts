@@ -22,14 +22,27 @@ export function jsonFragments(value: JsonValue): Generator<JsonFragment, void> {
 }
 
 /**
- * Serializes a chunked response. It has one large list, and each later chunk adds items to that list.
+ * Serializes a chunked response. Unless it provides its own text, it has one large list, and each later chunk adds items
+ * to that list.
  * @param toJson must return lists as `LazyList`
  */
 export function chunkedJson<T>(
   response: ChunkedResponse<T>,
   toJson: (part: T) => JsonObject,
 ): Generator<JsonFragment, void> {
-  return coalesceFragments(serializeChunks(response, toJson))
+  return response.nextJson === undefined
+    ? coalesceFragments(serializeChunks(response, toJson))
+    : readJsonChunks(response)
+}
+
+function* readJsonChunks<T>(response: ChunkedResponse<T>): Generator<JsonFragment, void> {
+  for (;;) {
+    const preparing = response.prepare?.()
+    if (preparing !== undefined) yield preparing
+    const text = response.nextJson?.()
+    if (text === undefined) return
+    yield text
+  }
 }
 
 /** Coalesces small strings into fragments of about `fragmentCharacters`. */
@@ -83,7 +96,7 @@ function* serializeChunkedList<T>(
 function* readNextChunk<T>(response: ChunkedResponse<T>): Generator<JsonFragment, T | undefined> {
   const preparing = response.prepare?.()
   if (preparing !== undefined) yield preparing
-  return response.next()
+  return response.next?.()
 }
 
 function* serializeValue(value: JsonValue): Generator<string> {

@@ -19,6 +19,10 @@ export function paceResponse<T>(
     } else timer = timers.after(checkIntervalMs, check)
   }
   timer = timers.after(checkIntervalMs, check)
+  const noteSent = <Chunk>(chunk: Chunk): Chunk => {
+    sentMs = timers.nowMs()
+    return chunk
+  }
   return {
     bytes: response.bytes,
     prepare: async () => {
@@ -26,10 +30,8 @@ export function paceResponse<T>(
       await response.prepare?.()
       await response.waitForTurn?.()
     },
-    next: () => {
-      sentMs = timers.nowMs()
-      return response.next()
-    },
+    next: () => noteSent(response.next?.()),
+    ...(response.nextJson !== undefined && { nextJson: () => noteSent(response.nextJson?.()) }),
     close: () => {
       timer.cancel()
       response.close()

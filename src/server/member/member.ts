@@ -377,9 +377,27 @@ export class Member implements MemberPort {
   }
 
   #proposeAdmitted(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
-    const tooLarge = this.background.memory.checkCommand(request)
-    if (tooLarge !== undefined) setImmediate(() => finish(tooLarge, undefined))
-    else if (this.machine.auth.enabled) this.auth.propose(request, call, finish, span)
+    const { memory } = this.background
+    const tooLarge = memory.checkCommand(request)
+    if (tooLarge !== undefined) {
+      setImmediate(() => finish(tooLarge, undefined))
+      return
+    }
+    // A replica receives the response from its source in one message.
+    const checking = memory.checkValues(request, call.replyInChunks === undefined || !this.acceptsWrites)
+    if (checking === undefined) this.#proposeChecked(request, call, finish, span)
+    else {
+      checking
+        .then((error) => {
+          if (error === undefined && !call.canceled) this.#proposeChecked(request, call, finish, span)
+          else finish(error ?? new RequestError('Canceled'), undefined)
+        })
+        .catch(this.#parts.onFatal)
+    }
+  }
+
+  #proposeChecked(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
+    if (this.machine.auth.enabled) this.auth.propose(request, call, finish, span)
     else this.submit(request, finish, undefined, span, call)
   }
 

@@ -18,6 +18,7 @@ async function scene({ hasMemory = true } = {}) {
     mayReturnInline: () => false,
     turn: async () => {},
     reserve: async () => {},
+    hold: () => {},
     tryResize: (bytes) => {
       resizes.push(bytes)
       return hasMemory
@@ -45,16 +46,18 @@ async function scene({ hasMemory = true } = {}) {
 test('a deferred range returns the announced keys and bytes of its revision, and then releases its pin', async () => {
   const { store, deferred, expected, received, readUpTo } = await scene()
   store.applyPut(putOf('key 45', 'newer'))
-  await readUpTo(deferred.keyCount)
-  assert.deepEqual([received, store.state.pins.size], [{ keys: expected, bytes: deferred.encodedBytes }, 0])
+  await readUpTo(expected.length)
+  assert.deepEqual([received, store.state.pins.size], [{ keys: expected, bytes: deferred.lists[0]?.encodedBytes }, 0])
 })
 
 test('for a waiting compaction, the range reserves only its remaining values and reads them at once', async () => {
   const { deferred, expected, received, resizes, readUpTo, waitForPins } = await scene()
   await readUpTo(8)
   await waitForPins()
-  assert.deepEqual(resizes, [deferred.encodedBytes - received.bytes + (40 - received.keys.length) * resultKeyHeapBytes])
-  await readUpTo(deferred.keyCount)
+  assert.deepEqual(resizes, [
+    (deferred.lists[0]?.encodedBytes ?? 0) - received.bytes + (40 - received.keys.length) * resultKeyHeapBytes,
+  ])
+  await readUpTo(expected.length)
   assert.deepEqual(received.keys, expected)
 })
 

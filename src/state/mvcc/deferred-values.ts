@@ -1,21 +1,34 @@
 /**
- * Reads and encodes the keys and values of a large range while its response is being sent, so that a range of any size
+ * Reads and encodes the keys and values of a result's ranges while its response is being sent, so that a result of any size
  * holds only a few batches in memory. The index knows the size of each row, so the response can announce its length
  * before any value is read.
  *
- * The range's revision stays pinned until the last value is read, so a compaction cannot cut the response short. Once
+ * The oldest revision stays pinned until the last value is read, so a compaction cannot cut the response short. Once
  * a compaction waits for the pin, the remaining values are read at once if there is memory for them. Otherwise the
  * compaction's deletes wait for the client.
  */
-import { defined } from '../../base/assert.ts'
+import { assert, defined } from '../../base/assert.ts'
 import { assertCount } from '../../base/bookkeeping.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import { encodeRange } from './encode-range.ts'
 import type { FoundKey } from './found-key.ts'
 import type { RangeExecution } from './range.ts'
 import { encodedKeyValueBytes, fieldBytes, type RangeSize, resultKeyHeapBytes } from './range-size.ts'
-import type { DeferredKeyValues, EncodedKeyValues, ReadControl } from './requests.ts'
+import type { DeferredKeyValues, EncodedKeyValues, ListSize, ReadControl } from './requests.ts'
 import type { StoreState } from './state.ts'
+
+/** A range whose execution has not started, apart from `sortKeys`. */
+export interface MeasuredRange {
+  readonly run: RangeExecution
+  readonly size: RangeSize
+}
+
+type TotalSize = Pick<RangeSize, 'memoryBytes' | 'largestBytes'>
+
+interface KeyBatch {
+  readonly keys: readonly FoundKey[]
+  readonly keysOnly: boolean
+}
 
 export interface Batching {
   readonly batchBytes: number
@@ -32,28 +45,37 @@ const bufferStepBytes = 32 << 10
 
 const noBatch: EncodedKeyValues = { buffer: Buffer.alloc(0), sizes: [] }
 
-export function chooseBatching(size: RangeSize, control: ReadControl): Batching {
+export function totalSize(ranges: readonly MeasuredRange[]): TotalSize {
+  return {
+    memoryBytes: ranges.reduce((sum, { size }) => sum + size.memoryBytes, 0),
+    largestBytes: ranges.reduce((largest, { size }) => Math.max(largest, size.largestBytes), 0),
+  }
+}
+
+export function oldestRevision(runs: readonly RangeExecution[]): number {
+  return runs.reduce((oldest, run) => Math.min(oldest, run.revisionToPin), Number.MAX_SAFE_INTEGER)
+}
+
+export function chooseBatching(size: TotalSize, control: ReadControl): Batching {
   return control.isPlentiful(deferredMemoryBytes(size, readingAhead)) ? readingAhead : onDemand
 }
 
 /** The most memory that a deferred range holds: the batches read ahead, and the one being sent. */
 export function deferredMemoryBytes(
-  { memoryBytes, largestBytes }: RangeSize,
+  { memoryBytes, largestBytes }: TotalSize,
   { batchBytes, batchesAhead }: Batching,
 ): number {
   return Math.min(memoryBytes, (batchesAhead + 1) * (batchBytes + largestBytes))
 }
 
 export class DeferredValues implements DeferredKeyValues {
-  readonly encodedBytes: number
-  readonly keyCount: number
+  readonly lists: readonly ListSize[]
   blocksCompaction = false
   readonly #state: StoreState
   readonly #control: ReadControl
-  readonly #keysOnly: boolean
   readonly #batching: Batching
   readonly #batchBytesMax: number
-  readonly #keys: AsyncGenerator<FoundKey[], void>
+  readonly #keys: AsyncGenerator<KeyBatch, void>
   /** The batches that have been started and not yet returned, in order. */
   #batches: Promise<EncodedKeyValues>[] = []
   /**
@@ -69,18 +91,17 @@ export class DeferredValues implements DeferredKeyValues {
   #remainingBytes: number
   #unpin: (() => void) | undefined
 
-  /** @param run an execution that has not started, at a revision that the caller still has pinned */
-  constructor(state: StoreState, run: RangeExecution, size: RangeSize, control: ReadControl, batching = readingAhead) {
+  /** @param ranges each returns at least one key, at a revision that the caller still has pinned */
+  constructor(state: StoreState, ranges: readonly MeasuredRange[], control: ReadControl, batching: Batching) {
+    const size = totalSize(ranges)
     this.#batching = batching
-    this.encodedBytes = size.encodedBytes
-    this.keyCount = size.returned
+    this.lists = ranges.map(({ size }) => ({ keyCount: size.returned, encodedBytes: size.encodedBytes }))
     this.#state = state
     this.#control = control
-    this.#keysOnly = run.keysOnly
     this.#batchBytesMax = batching.batchBytes + size.largestBytes
-    this.#keys = this.#findKeys(run)
+    this.#keys = this.#findKeys(ranges)
     this.#remainingBytes = size.memoryBytes
-    this.#unpin = state.pins.pin(run.at, () => {
+    this.#unpin = state.pins.pin(oldestRevision(ranges.map(({ run }) => run)), () => {
       this.#mayReadAll = control.tryResize(this.#remainingBytes)
       this.blocksCompaction = !this.#mayReadAll
       if (this.#mayReadAll) this.#readAhead()
@@ -123,35 +144,40 @@ export class DeferredValues implements DeferredKeyValues {
   }
 
   /** Yields the keys in batches. Concurrent calls of `next` are served in order. */
-  async *#findKeys(run: RangeExecution): AsyncGenerator<FoundKey[], void> {
-    let batch: FoundKey[] = []
-    let bytes = 0
-    let left = this.keyCount
-    while (left > 0 && !this.#isExhausted) {
-      const found = run.takeSlice(this.#state.steps.values)
-      for (const key of defined(found, 'a pinned revision keeps its keys').slice(0, left)) {
-        batch.push(key)
-        bytes += resultKeyHeapBytes + encodedKeyValueBytes(key, this.#keysOnly)
+  async *#findKeys(ranges: readonly MeasuredRange[]): AsyncGenerator<KeyBatch, void> {
+    for (const range of ranges) {
+      const { keysOnly } = range.run
+      let keys: FoundKey[] = []
+      let bytes = 0
+      let left = range.size.returned
+      for (const key of range.run.keys()) {
+        if (this.#isExhausted) return
+        // The sender pays for the keys that it sends, but not for deleted or filtered keys.
+        if (key === undefined || (this.#mayReadAll && keys.length === 0)) await this.#control.turn(workCost.slice / 2)
+        if (key === undefined) continue
+        keys.push(key)
+        bytes += resultKeyHeapBytes + encodedKeyValueBytes(key, keysOnly)
         if (--left > 0 && bytes < this.#batching.batchBytes) continue
-        if (left === 0) this.#isExhausted = true
-        yield batch
-        batch = []
+        if (left === 0 && range === ranges.at(-1)) this.#isExhausted = true
+        yield { keys, keysOnly }
+        if (left === 0) break
+        keys = []
         bytes = 0
       }
-      // The sender pays for the keys that it sends, but a slice may consist of deleted keys.
-      if (found?.length === 0 || this.#mayReadAll) await this.#control.turn(workCost.slice / 2)
+      assert(left === 0, 'a pinned revision keeps its keys', left)
     }
   }
 
   async #readBatch(): Promise<EncodedKeyValues> {
-    const { value: keys, done } = await this.#keys.next()
+    const { value: batch, done } = await this.#keys.next()
     if (done === true) {
       this.#isExhausted = true
       return noBatch
     }
-    const sizes = keys.map((key) => fieldBytes(encodedKeyValueBytes(key, this.#keysOnly)))
+    const { keys, keysOnly } = batch
+    const sizes = keys.map((key) => fieldBytes(encodedKeyValueBytes(key, keysOnly)))
     const buffer = this.#takeBuffer(sizes.reduce((sum, bytes) => sum + bytes, 0))
-    await encodeRange(this.#state, keys, this.#keysOnly, buffer)
+    await encodeRange(this.#state, keys, keysOnly, buffer)
     return { buffer, sizes }
   }
 

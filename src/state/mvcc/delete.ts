@@ -1,26 +1,23 @@
 /** Deletes many keys in steps, as a single revision. Used by DeleteRange, transactions and lease revocation. */
 import { keyRange } from '../../base/bytes.ts'
-import type { KeyValue } from './key-value.ts'
-import { RangeExecution, rangeToDelete } from './range.ts'
+import { plainRange } from './range.ts'
 import type { DeleteRangeRequest, DeleteRangeResult } from './requests.ts'
+import type { ResultLists } from './result-lists.ts'
 import type { OperationContext } from './state.ts'
 import { type Steps, sortInSteps, yieldOnly } from './steps.ts'
 import type { Writer } from './writer.ts'
 
-/**
- * Deletes a single key synchronously. Returns undefined, with no effect, for a range or if the previous value is
- * requested and is only on disk.
- */
+/** Deletes a single key synchronously. Returns undefined, with no effect, for a range. */
 export function tryDeleteSync(
   { state, loaded }: OperationContext,
   writer: Writer,
+  lists: ResultLists,
   { key, rangeEnd, prevKv }: DeleteRangeRequest,
 ): DeleteRangeResult | undefined {
   if (rangeEnd !== '') return undefined
   const slot = state.index.find(key)
   if (slot < 0 || !state.index.isLive(slot)) return { revision: writer.revision, deleted: 0, prevKvs: [] }
-  const previous = prevKv ? state.newestKv(slot, loaded) : undefined
-  if (prevKv && previous === undefined) return undefined
+  const previous = prevKv ? lists.previous(slot, writer) : undefined
   writer.delete(slot, loaded)
   return { revision: writer.revision, deleted: 1, prevKvs: previous === undefined ? [] : [previous] }
 }
@@ -29,16 +26,11 @@ export function tryDeleteSync(
 export function* deleteRange(
   context: OperationContext,
   writer: Writer,
+  lists: ResultLists,
   request: DeleteRangeRequest,
 ): Steps<DeleteRangeResult> {
   const { index, steps } = context.state
-  let prevKvs: readonly KeyValue[] = []
-  if (request.prevKv) {
-    const run = new RangeExecution(context.state, rangeToDelete(request), writer.revision)
-    prevKvs = (run.trySync(context.loaded) ?? (yield* run.steps(context.loaded))).kvs
-    context.budget.chargeKeys(run.keysVisited)
-    if (context.budget.shouldYield()) yield yieldOnly
-  }
+  const prevKvs = request.prevKv ? lists.range(plainRange(request.key, request.rangeEnd), writer).kvs : []
   const range = keyRange(request.key, request.rangeEnd)
   const to = range.isSingleKey ? `${range.from}\0` : range.to
   let deleted = 0

@@ -5,7 +5,6 @@
  *   | 0x12 | length varint | row |   for each key
  */
 import type { FoundKey } from './found-key.ts'
-import { emptyValue } from './key-value.ts'
 import { encodedKeyValueBytes } from './range-size.ts'
 import type { RowRef } from './requests.ts'
 import { writeRow } from './row.ts'
@@ -61,8 +60,7 @@ function writeKeysInMemory(
     // A row from a restored snapshot may be longer than its shortest encoding, for example with an empty value field.
     if (!isInMemory || writeKey(into, start, key) !== end)
       missing.push({ main: key.modRevision, sub: key.sub, start, end })
-    // A cached value would keep its whole segment alive.
-    key.value = emptyValue
+    key.dropValue()
   }
   return missing
 }

@@ -32,6 +32,12 @@ export class FoundKey implements KeyValue {
     return found
   }
 
+  /** A cached value would keep its whole segment alive. `fill` can set the value again. */
+  dropValue(): void {
+    this.value = emptyValue
+    this.filled = false
+  }
+
   /** @returns the row that must be loaded first, or undefined once value and lease are set */
   fill(state: StoreState, loaded: LoadedRows): RowRef | undefined {
     if (this.filled) return undefined

@@ -172,6 +172,17 @@ export class KeyIndex {
     return record === notFound || this.versionOf(slot, record) === 0 ? notFound : record
   }
 
+  /** Like `visibleRecordAt`, in the middle of revision `main`: its changes from `sub` on are ignored. */
+  visibleRecordBefore(slot: number, main: number, sub: number): number {
+    let record = this.recordAt(slot, main)
+    if (record === notFound) return notFound
+    while (this.mainRevisionOf(slot, record) === main && this.subRevisionOf(slot, record) >= sub) {
+      record = (record === newestRecord ? this.olderRecordsEnd(slot) : record) - numbersPerRecord
+      if (record < 0) return notFound
+    }
+    return this.versionOf(slot, record) === 0 ? notFound : record
+  }
+
   /** Like `visibleRecordAt`, but also returns tombstones. */
   recordAt(slot: number, at: number): number {
     if (this.mainRevisionOf(slot, newestRecord) <= at) return newestRecord

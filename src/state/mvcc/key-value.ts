@@ -29,6 +29,22 @@ export interface Event {
 
 export const emptyValue: Buffer = Buffer.alloc(0)
 
+/** Takes the place of a list of key-values, or of a put's previous one, that has not been read. No key has its version. */
+export const placeholderKv: KeyValue = {
+  key: '',
+  createRevision: 0,
+  modRevision: 0,
+  version: -1,
+  value: emptyValue,
+  lease: 0n,
+}
+
+/** Returns a copy that keeps no cache segment alive. */
+export function detachKv({ key, createRevision, modRevision, version, value, lease }: KeyValue): KeyValue {
+  const isSmallView = value.buffer.byteLength > 2 * value.length
+  return { key, createRevision, modRevision, version, value: isSmallView ? Buffer.from(value) : value, lease }
+}
+
 /** Approximate wire size of the numeric fields and framing, excluding key and value. */
 const overheadBytes = 48
 

@@ -61,10 +61,9 @@ test('a very large revision is delivered completely, before later revisions, wit
   await hub.close()
 })
 
-const putWithPrevious = { ...putOf('key', 'new'), prevKv: true }
+const putWithPrevious = { ...putOf('key', ''), ignoreValue: true }
 const waitingWrites: Record<string, (store: Store) => Outcome<unknown>> = {
   put: (store) => store.applyPut(putWithPrevious),
-  delete: (store) => store.applyDeleteRange({ key: 'key', rangeEnd: '', prevKv: true }),
   transaction: (store) =>
     store.applyTxn({
       compare: [],

@@ -1,7 +1,6 @@
 /** Validates a put and determines the value and lease to write. */
 import { defined } from '../../base/assert.ts'
 import type { Reason } from '../../base/errors.ts'
-import { emptyValue, type KeyValue } from './key-value.ts'
 import type { PutRequest, RowRef } from './requests.ts'
 import type { LoadedRows, StoreState } from './state.ts'
 
@@ -20,12 +19,11 @@ export interface PreparedPut {
   readonly slot: number
   readonly value: Buffer
   readonly lease: bigint
-  readonly prevKv: KeyValue | undefined
 }
 
-/** Returns the row to load if the put needs the previous value and that value is only on disk. */
+/** Returns the row to load if the put keeps the previous value and that value is only on disk. */
 export function findRowToLoadForPut(state: StoreState, request: PutRequest, loaded: LoadedRows): RowRef | undefined {
-  if (!request.prevKv && !request.ignoreValue) return undefined
+  if (!request.ignoreValue) return undefined
   const slot = state.index.find(request.key)
   if (slot < 0 || !state.index.isLive(slot) || state.newestValue(slot, loaded) !== undefined) return undefined
   return state.newestRef(slot)
@@ -39,14 +37,11 @@ export function preparePut(state: StoreState, request: PutRequest, loaded: Loade
   const slot = state.index.find(request.key)
   const live = slot >= 0 && state.index.isLive(slot)
   if (!live && (request.ignoreValue || request.ignoreLease)) return undefined
-  const previous =
-    live && (request.prevKv || request.ignoreValue)
-      ? defined(state.newestKv(slot, loaded), 'the previous value has been loaded')
-      : undefined
   return {
     slot,
-    value: request.ignoreValue ? (previous?.value ?? emptyValue) : request.value,
+    value: request.ignoreValue
+      ? defined(state.newestValue(slot, loaded), 'the previous value has been loaded')
+      : request.value,
     lease: request.ignoreLease ? state.index.slots.leaseOf(slot) : request.lease,
-    prevKv: request.prevKv ? previous : undefined,
   }
 }

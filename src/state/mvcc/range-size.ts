@@ -1,7 +1,9 @@
 /** The size of a range's result, which the index knows before any value is read. */
 import { revisionKeyBytes } from '../../storage/engine/keyspace.ts'
 import type { FoundKey } from './found-key.ts'
+import { emptyValue } from './key-value.ts'
 import { type RangeRequest, SortTarget } from './requests.ts'
+import { encodeRow } from './row.ts'
 import { varintSize } from './varint.ts'
 
 /** The heap that one key of a result takes, apart from the bytes of its key and value. */
@@ -16,6 +18,7 @@ export class RangeSize {
   encodedBytes = 0
   largestBytes = 0
   #foundBytes = 0
+  #keyBytes = 0
   /** The size of all rows found, if sorting has to load them. */
   #sortedBytes = 0
   readonly #sortsByValue: boolean
@@ -34,8 +37,19 @@ export class RangeSize {
     const bytes = fieldBytes(encodedKeyValueBytes(key, this.#keysOnly))
     if (this.found++ < this.#limit) this.encodedBytes += bytes
     this.#foundBytes += bytes
+    this.#keyBytes += key.key.length
     if (this.#sortsByValue) this.#sortedBytes += key.rowBytes
     this.largestBytes = Math.max(this.largestBytes, bytes)
+  }
+
+  /** The memory that the keys found take without their values. */
+  get keysMemoryBytes(): number {
+    return this.found * resultKeyHeapBytes + this.#keyBytes
+  }
+
+  /** The memory that sorting the keys takes. */
+  get sortMemoryBytes(): number {
+    return this.keysMemoryBytes + this.#sortedBytes
   }
 
   /** The memory that the result takes if it is read whole. Sorting may select any of the keys found. */
@@ -50,7 +64,9 @@ export function encodedKeyValueBytes(key: FoundKey, keysOnly: boolean): number {
   return keysOnly ? bytesWithoutValue(key) : key.rowBytes - revisionKeyBytes
 }
 
-function bytesWithoutValue({ key, createRevision, modRevision, version }: FoundKey): number {
+function bytesWithoutValue({ key, createRevision, modRevision, version, lease }: FoundKey): number {
+  // As in etcd, a key without its value has a lease only if the range is sorted by value.
+  if (lease !== 0n) return encodeRow(key, createRevision, modRevision, version, emptyValue, lease).length
   return fieldBytes(key.length) + 3 + varintSize(createRevision) + varintSize(modRevision) + varintSize(version)
 }
 

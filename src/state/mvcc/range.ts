@@ -11,7 +11,6 @@ import { notFound } from './key-index.ts'
 import { emptyValue, type KeyValue } from './key-value.ts'
 import { RangeSize } from './range-size.ts'
 import {
-  type DeleteRangeRequest,
   type RangeRequest,
   type RangeResult,
   type ReadControl,
@@ -32,6 +31,8 @@ export class RangeExecution {
   readonly current: number
   /** The revision being read. */
   readonly at: number
+  /** If not 0, only this many changes of revision `at` are visible. */
+  #changeCount = 0
   readonly #span: KeyRange
   readonly #descending: boolean
   /** The maximum number of keys to collect. */
@@ -71,7 +72,7 @@ export class RangeExecution {
   }
 
   /** Returns the result if it takes one step and all values are in memory. Otherwise continue with `steps`. */
-  trySync(loaded: LoadedRows, control?: ReadControl): RangeResult | undefined {
+  trySync(loaded: LoadedRows, control?: Pick<ReadControl, 'mayReturnInline'>): RangeResult | undefined {
     if (!this.#collect()) return undefined
     if (control !== undefined && !control.mayReturnInline(this.#foundBytes())) return undefined
     if (this.#order !== undefined) {
@@ -84,11 +85,61 @@ export class RangeExecution {
 
   /** @param loaded the caller adds the rows that a step requests before it runs the next step; this method clears it */
   *steps(loaded: LoadedRows): Steps<RangeResult> {
+    yield* this.#collectAndSort(loaded)
+    yield* this.#fillInSteps(this.#toFill, loaded)
+    return this.#result()
+  }
+
+  *#collectAndSort(loaded: LoadedRows): Steps<void> {
     while (!this.#collect()) yield yieldOnly
     if (this.#sortsByValue) yield* this.#fillInSteps(this.#found.length, loaded)
     if (this.#order !== undefined) yield* sortInSteps(this.#found, this.#order, this.#state.steps)
-    yield* this.#fillInSteps(this.#toFill, loaded)
-    return this.#result()
+  }
+
+  /** True if `sortKeys` must run before `keys`. */
+  get needsSort(): boolean {
+    return this.#order !== undefined
+  }
+
+  /** Keeps the keys in response order, without values and with at most one beyond the limit. Returns their size. */
+  *sortKeys(loaded: LoadedRows): Steps<RangeSize> {
+    yield* this.#collectAndSort(loaded)
+    if (this.#found.length > this.limit) this.#found.length = this.limit + 1
+    const size = new RangeSize(this.#request)
+    for (const key of this.#found) {
+      key.dropValue()
+      size.add(key)
+      if (size.found % this.#state.steps.keys === 0) yield yieldOnly
+    }
+    return size
+  }
+
+  /**
+   * Yields the keys in response order, without values, and may exceed the limit. Yields undefined after it has skipped
+   * so many keys that the caller should let other work run.
+   */
+  *keys(): Generator<FoundKey | undefined, void> {
+    const { steps } = this.#state
+    for (let skipped = 0; ; ) {
+      const visitedBefore = this.keysVisited
+      const found = this.#takeSlice(steps.values)
+      if (found === undefined) return
+      yield* found
+      skipped += this.keysVisited - visitedBefore - found.length
+      if (skipped < steps.keys) continue
+      skipped = 0
+      yield undefined
+    }
+  }
+
+  /** The most keys to return, which may be infinite. */
+  get limit(): number {
+    return this.#request.limit > 0 ? this.#request.limit : Number.POSITIVE_INFINITY
+  }
+
+  /** A compaction above this revision may delete rows of the result. */
+  get revisionToPin(): number {
+    return this.#changeCount > 0 ? this.at - 1 : this.at
   }
 
   /** The result's `count`, once the scan is complete. */
@@ -117,20 +168,33 @@ export class RangeExecution {
 
   /** A method of its own, so that the suspended generator does not keep the slice alive. */
   #measureSlice(size: RangeSize): boolean {
-    for (const key of this.takeSlice(this.#state.steps.keys) ?? []) size.add(key)
+    for (const key of this.#takeSlice(this.#state.steps.keys) ?? []) size.add(key)
     return this.#collected
   }
 
   /** Returns a new execution of the same request at the same revision, which does not count. */
   restart(): RangeExecution {
-    return new RangeExecution(this.#state, this.#request, this.current, false)
+    const run = new RangeExecution(this.#state, this.#request, this.current, false)
+    run.#changeCount = this.#changeCount
+    return run
+  }
+
+  /**
+   * Returns an execution that holds no keys, and that gives this one's result even after the request has changed more keys.
+   * @param changeCount the changes that the request has made so far
+   */
+  postpone(changeCount: number): RangeExecution {
+    const run = new RangeExecution(this.#state, this.#request, this.current, this.#countsWhileWalking)
+    if (!this.#countsWhileWalking) run.#count = this.#count
+    if (this.at === this.current) run.#changeCount = changeCount
+    return run
   }
 
   /**
    * Removes and returns the keys found so far, after visiting up to `keys` index keys if there were none. Returns
    * undefined at the end of the scan.
    */
-  takeSlice(keys: number): readonly FoundKey[] | undefined {
+  #takeSlice(keys: number): readonly FoundKey[] | undefined {
     if (this.#found.length === 0) {
       if (this.#collected) return undefined
       this.#collect(keys)
@@ -192,10 +256,16 @@ export class RangeExecution {
     return { revision: this.current, kvs, more, count: this.#count }
   }
 
+  #visibleRecord(slot: number): number {
+    const { index } = this.#state
+    if (this.#changeCount === 0) return index.visibleRecordAt(slot, this.at)
+    return index.visibleRecordBefore(slot, this.at, this.#changeCount)
+  }
+
   #collectOne(): boolean {
     const slot = this.#state.index.find(this.#span.from)
     if (slot < 0) return true
-    const record = this.#state.index.visibleRecordAt(slot, this.at)
+    const record = this.#visibleRecord(slot)
     if (record === notFound) return true
     this.#count = 1
     this.#take(slot, record)
@@ -212,7 +282,7 @@ export class RangeExecution {
       const next = this.#descending ? index.collectDescending(span, wanted, slots) : index.collect(span, wanted, slots)
       this.keysVisited += slots.length
       for (const slot of slots) {
-        const record = index.visibleRecordAt(slot, this.at)
+        const record = this.#visibleRecord(slot)
         if (record === notFound) continue
         if (this.#countsWhileWalking) this.#count++
         if (this.#found.length < this.#collectMax) this.#take(slot, record)
@@ -263,8 +333,8 @@ export function hasFilter(request: RangeRequest): boolean {
   )
 }
 
-/** Builds the range request that reads the keys and values that a delete will remove. */
-export function rangeToDelete({ key, rangeEnd }: DeleteRangeRequest): RangeRequest {
+/** Builds the request for all current keys and values of a range. */
+export function plainRange(key: string, rangeEnd = ''): RangeRequest {
   return {
     key,
     rangeEnd,

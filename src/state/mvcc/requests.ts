@@ -76,24 +76,35 @@ export interface TxnRequest {
   readonly failure: readonly RequestOp[]
 }
 
-export interface PutResult {
+export interface MayDefer {
+  /** The key-values for each `placeholderKv` in the result. Set only if the caller allowed it, and the caller must close it. */
+  readonly deferred?: DeferredKeyValues
+}
+
+export interface WriteResult<Result> extends MayDefer {
+  /**
+   * Set if the apply has left a `placeholderKv` in the result. Returns the result with those lists read or deferred.
+   * Call it at most once, in the event loop iteration of the apply. A result that is dropped needs no cleanup.
+   */
+  readonly readValues?: (control?: ReadControl) => Promise<Result>
+}
+
+export interface PutResult extends WriteResult<PutResult> {
   readonly revision: number
   readonly prevKv: KeyValue | undefined
 }
 
-export interface DeleteRangeResult {
+export interface DeleteRangeResult extends WriteResult<DeleteRangeResult> {
   readonly revision: number
   readonly deleted: number
   readonly prevKvs: readonly KeyValue[]
 }
 
-export interface RangeResult {
+export interface RangeResult extends MayDefer {
   readonly revision: number
   readonly kvs: readonly KeyValue[]
   readonly more: boolean
   readonly count: number
-  /** Set only if the caller allowed it. `kvs` then lacks values and leases, and the caller must close this. */
-  readonly deferred?: DeferredKeyValues
 }
 
 /** Consecutive key-values, encoded as the `kvs` field of a RangeResponse. */
@@ -104,16 +115,22 @@ export interface EncodedKeyValues {
   readonly sizes: readonly number[]
 }
 
-/** The complete key-values of a large range, which are read on demand. */
-export interface DeferredKeyValues {
+export interface ListSize {
+  /** At least one. */
   readonly keyCount: number
-  /** The size of all key-values as a repeated field of a response. */
+  /** The size of the key-values as a repeated field of a response. */
   readonly encodedBytes: number
+}
+
+/** The key-values of a large result, which are read on demand. */
+export interface DeferredKeyValues {
+  /** In the order of the result's placeholders. */
+  readonly lists: readonly ListSize[]
   /** True while a compaction cannot delete its rows until the remaining key-values are read. */
   readonly blocksCompaction: boolean
   /**
-   * Returns the next key-values, at least one. The call may overwrite the buffer that the previous call returned. Must
-   * not be called after the last ones, or after `close`.
+   * Returns the next key-values, at least one and all of one list. The call may overwrite the buffer that the previous
+   * call returned. Must not be called after the last ones, or after `close`.
    */
   next(): Promise<EncodedKeyValues>
   close(): void
@@ -121,7 +138,7 @@ export interface DeferredKeyValues {
 
 /** Limits the CPU time and memory that one read by a client uses. */
 export interface ReadControl {
-  /** True if the caller handles `RangeResult.deferred`. The range must then be unfiltered and in ascending key order. */
+  /** True if the caller handles `MayDefer.deferred`. */
   readonly mayDefer: boolean
   /** True if a result of this size may be returned without a turn or a reservation. */
   mayReturnInline(bytes: number): boolean
@@ -133,12 +150,14 @@ export interface ReadControl {
   turn(cost: number): Promise<void>
   /** Resolves when the read may hold this much memory. Rejects if the client has gone, or the member is too small. */
   reserve(bytes: number): Promise<void>
+  /** Replaces the reservation without waiting. */
+  hold(bytes: number): void
   /** Changes the size of the reservation, if that needs no waiting. */
   tryResize(bytes: number): boolean
 }
 
 /** `revision` belongs to the outer header. The header of a nested response is empty on the wire. */
-export interface TxnResult {
+export interface TxnResult extends WriteResult<TxnResult> {
   readonly revision: number
   readonly succeeded: boolean
   readonly responses: readonly OpResult[]

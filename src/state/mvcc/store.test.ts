@@ -16,6 +16,7 @@ import {
   type RangeRequest,
   type RangeResult,
   type RequestOp,
+  type WriteResult,
 } from './requests.ts'
 import { encodeRow, encodeTombstone } from './row.ts'
 import { defaultStepSizes, type StepSizes } from './steps.ts'
@@ -158,12 +159,12 @@ class StoreWithModel {
   /** @param onPause called each time the apply pauses */
   async #apply(command: Command, onPause?: () => Promise<void>): Promise<unknown> {
     const { store } = this.#real
-    const apply = async <T>(outcome: Outcome<T>): Promise<unknown> => {
+    const apply = async <T extends WriteResult<T>>(outcome: Outcome<T>): Promise<unknown> => {
       const { ok, failed } = await this.#real.apply(
         mapOutcome(outcome, (done) => this.#applied(command, done)),
         onPause,
       )
-      return ok ?? { failed }
+      return (await ok?.readValues?.()) ?? ok ?? { failed }
     }
     switch (command.kind) {
       case 'put':

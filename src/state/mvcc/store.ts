@@ -6,7 +6,8 @@
  * the key index has to fit in memory: values are cached up to a limit and otherwise read from the engine.
  *
  * An apply that needs a value from disk, or that touches too many keys for one step, returns a pause, and the server
- * resumes it later. Reads during the pause see none of its changes.
+ * resumes it later. Reads during the pause see none of its changes. Values that only the response needs are read after
+ * the apply (see `result-lists.ts`).
  */
 
 import { defined } from '../../base/assert.ts'
@@ -15,7 +16,7 @@ import type { Event } from '../../generated/mvccpb/kv.ts'
 import type { WorkScheduler } from '../../resources/work-scheduler.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, EngineWrite } from '../../storage/engine/engine.ts'
-import { readRange, reserveForTxn, runSteps } from './client-reads.ts'
+import { readRange, runSteps } from './client-reads.ts'
 import { type CompactionPace, Compactor } from './compaction.ts'
 import { copyEvents } from './copy-events.ts'
 import { deleteKeys, deleteRange, tryDeleteSync } from './delete.ts'
@@ -23,7 +24,7 @@ import { type HashOffload, hashRows, type KvHash, planHash } from './hash-kv.ts'
 import { IndexCheckpointer } from './index-checkpointer.ts'
 import { checkPut, findRowToLoadForPut, preparePut } from './put.ts'
 import { hasFilter, RangeExecution } from './range.ts'
-import { streamRange, streamSortedRange } from './range-stream.ts'
+import { type StreamOptions, streamRange } from './range-stream.ts'
 import type {
   DeleteRangeRequest,
   DeleteRangeResult,
@@ -39,7 +40,7 @@ import type {
 } from './requests.ts'
 import { quotaExceeded, SortOrder, SortTarget } from './requests.ts'
 import { type CheckpointLoadResult, restore } from './restore.ts'
-import { txnResultBytes } from './result-size.ts'
+import { ResultLists } from './result-lists.ts'
 import { RowLog, scheduledCompactionKey } from './row-log.ts'
 import { type LeaseAttachments, LoadedRows, type OperationContext, StoreState, type StoreStats } from './state.ts'
 import { StepBudget, type StepSizes, type Steps } from './steps.ts'
@@ -268,10 +269,11 @@ export class Store {
     const writer = this.#writer
     writer.begin(false)
     const context = this.#newContext()
-    const result = tryDeleteSync(context, writer, request)
-    if (result === undefined) return this.#runStep(this.#deleteRange(context, request))
+    const lists = new ResultLists(context)
+    const result = tryDeleteSync(context, writer, lists, request)
+    if (result === undefined) return this.#runStep(this.#deleteRange(context, lists, request))
     this.#state.stats.deletes++
-    return { ok: { ...result, revision: writer.commit() } }
+    return { ok: lists.finish('responseDeleteRange', { ...result, revision: writer.commit() }) }
   }
 
   /** Deletes a lease's keys in one revision, in key order. Missing keys are skipped. */
@@ -330,7 +332,15 @@ export class Store {
    * @throws RequestError Compacted, FutureRevision; the returned promise may also reject with it
    */
   range(request: RangeRequest, control?: ReadControl): RangeResult | Promise<RangeResult> {
-    return this.#range(request, true, control)
+    const state = this.#state
+    this.#checkReadable(request.revision)
+    state.stats.ranges++
+    const run = new RangeExecution(state, request, state.revision)
+    const result = run.trySync(this.#noRows, control)
+    if (result !== undefined) return result
+    if (control !== undefined) return readRange(state, run, control)
+    const loaded = new LoadedRows()
+    return this.#runRead(run.steps(loaded), { at: run.at, loaded })
   }
 
   /**
@@ -338,35 +348,28 @@ export class Store {
    * @throws RequestError as `range` does
    */
   readTxn(request: TxnRequest, control?: ReadControl): TxnResult | Promise<TxnResult> {
-    if (control === undefined) return this.#readTxn(request, undefined)
-    const outcome = new TxnExecution(request, this.#newContext(new LoadedRows()), undefined).trySync()
-    const result = outcome === undefined ? undefined : unwrapOutcome(outcome)
-    if (result !== undefined && control.mayReturnInline(txnResultBytes(result))) return result
-    return reserveForTxn(this.#state, request, control).then(() => this.#readTxn(request, control))
-  }
-
-  #readTxn(request: TxnRequest, control: ReadControl | undefined): TxnResult | Promise<TxnResult> {
     const loaded = new LoadedRows()
-    const run = new TxnExecution(request, this.#newContext(loaded), undefined)
+    const run = new TxnExecution(request, this.#newContext(loaded), undefined, control)
     const outcome = run.trySync()
-    if (outcome !== undefined) return unwrapOutcome(outcome)
+    if (outcome !== undefined) return readResult(outcome, control)
     // The transaction's ranges may read any uncompacted revision, so pin the oldest.
-    return this.#runRead(run.steps(), { at: Math.max(1, this.compactRevision), loaded }, control).then(unwrapOutcome)
+    return this.#runRead(run.steps(), { at: Math.max(1, this.compactRevision), loaded }, control).then((last) =>
+      readResult(last, control),
+    )
   }
 
   /**
    * Streams a range in chunks that together form the range's result (proto: `RangeStreamResponse`). The last chunk
-   * carries the header, count and `more`. The first chunk has at most 10 keys, and later chunks aim for `targetBytes`.
+   * carries the header, count and `more`. The others have revision 0.
    * All chunks are read at the revision of the first, and the stream fails if that revision is compacted.
    * @throws RequestError RangeStreamSort, RangeStreamFilter, Compacted, FutureRevision
    */
-  rangeStream(request: RangeRequest, options: { readonly targetBytes: number }): AsyncIterable<RangeResult> {
+  rangeStream(request: RangeRequest, options: StreamOptions): AsyncIterable<RangeResult> {
     const byKeyAscending = request.sortTarget === SortTarget.Key && request.sortOrder === SortOrder.Ascend
     if (request.sortOrder !== SortOrder.None && !byKeyAscending) throw new RequestError('RangeStreamSort')
     if (hasFilter(request)) throw new RequestError('RangeStreamFilter')
     this.#checkReadable(request.revision)
-    const stream = request.sortTarget === SortTarget.Key ? streamRange : streamSortedRange
-    return stream((chunk, counting) => this.#range(chunk, counting), this.revision, request, options.targetBytes)
+    return streamRange(this.#state, new RangeExecution(this.#state, request, this.revision), options)
   }
 
   /**
@@ -420,18 +423,6 @@ export class Store {
     this.#compactionHashes = [...this.#compactionHashes, hashed].slice(-compactionHashesKept)
   }
 
-  #range(request: RangeRequest, counting: boolean, control?: ReadControl): RangeResult | Promise<RangeResult> {
-    const state = this.#state
-    this.#checkReadable(request.revision)
-    state.stats.ranges++
-    const run = new RangeExecution(state, request, state.revision, counting)
-    const result = run.trySync(this.#noRows, control)
-    if (result !== undefined) return result
-    if (control !== undefined) return readRange(state, run, control)
-    const loaded = new LoadedRows()
-    return this.#runRead(run.steps(loaded), { at: run.at, loaded })
-  }
-
   #applyPutWithPrevious(request: PutRequest): Outcome<PutResult> {
     const state = this.#state
     const failed = checkPut(state, request)
@@ -443,9 +434,11 @@ export class Store {
     const put = preparePut(state, request, this.#loaded)
     if (put === undefined) return this.#fail('KeyNotFound')
     this.#writer.begin(false)
+    const lists = new ResultLists(this.#newContext())
+    const prevKv = request.prevKv ? lists.previous(put.slot, this.#writer) : undefined
     this.#writer.put(put.slot, request.key, put.value, put.lease, this.#loaded)
     state.stats.puts++
-    return { ok: { revision: this.#commit(), prevKv: put.prevKv } }
+    return { ok: lists.finish('responsePut', { revision: this.#commit(), prevKv }) }
   }
 
   #commit(): number {
@@ -471,12 +464,16 @@ export class Store {
     if (revision > 0 && revision < this.#state.compactRevision) throw new RequestError('Compacted')
   }
 
-  *#deleteRange(context: OperationContext, request: DeleteRangeRequest): Steps<Outcome<DeleteRangeResult>> {
+  *#deleteRange(
+    context: OperationContext,
+    lists: ResultLists,
+    request: DeleteRangeRequest,
+  ): Steps<Outcome<DeleteRangeResult>> {
     const writer = this.#writer
-    const result = yield* deleteRange(context, writer, request)
+    const result = yield* deleteRange(context, writer, lists, request)
     this.#state.stats.deletes++
     if (writer.hasManyLeases) yield* writer.settleLeases()
-    return { ok: { ...result, revision: writer.commit() } }
+    return { ok: lists.finish('responseDeleteRange', { ...result, revision: writer.commit() }) }
   }
 
   *#revoke(keys: Iterable<string>): Steps<Outcome<DeleteRangeResult>> {
@@ -538,7 +535,8 @@ export class Store {
   }
 }
 
-function unwrapOutcome(outcome: Outcome<TxnResult>): TxnResult {
+function readResult(outcome: Outcome<TxnResult>, control: ReadControl | undefined): TxnResult | Promise<TxnResult> {
   if (outcome.failed !== undefined) throw new RequestError(outcome.failed)
-  return defined(outcome.ok, 'a successful read has a result')
+  const result = defined(outcome.ok, 'a successful read has a result')
+  return result.readValues?.(control) ?? result
 }

@@ -9,12 +9,11 @@
  * Size quotas apply to the net effect of the transaction. A lone put is checked before it runs. The effect of several
  * writes is known only afterwards, so they run with an undo log and are rolled back if they exceed a limit.
  */
-import { defined } from '../../base/assert.ts'
+import { assert, defined } from '../../base/assert.ts'
 import type { Reason } from '../../base/errors.ts'
 import { evaluateCompareInSteps, tryEvaluateCompare } from './compare.ts'
 import { deleteRange, tryDeleteSync } from './delete.ts'
 import { checkPut, findRowToLoadForPut, preparePut } from './put.ts'
-import { RangeExecution } from './range.ts'
 import {
   type OpResult,
   type Outcome,
@@ -22,10 +21,12 @@ import {
   type PutResult,
   quotaExceeded,
   type RangeRequest,
+  type ReadControl,
   type RequestOp,
   type TxnRequest,
   type TxnResult,
 } from './requests.ts'
+import { ResultLists } from './result-lists.ts'
 import type { OperationContext } from './state.ts'
 import { type Steps, yieldOnly } from './steps.ts'
 import type { Writer } from './writer.ts'
@@ -46,6 +47,7 @@ export class TxnExecution {
   readonly #request: TxnRequest
   readonly #context: OperationContext
   readonly #writer: Writer | undefined
+  readonly #lists: ResultLists
   /** The store's revision before the first operation. */
   readonly #revision: number
   #decision: Decision | undefined = undefined
@@ -62,7 +64,8 @@ export class TxnExecution {
   #ranges = 0
 
   /** @param writer undefined for a read-only transaction */
-  constructor(request: TxnRequest, context: OperationContext, writer: Writer | undefined) {
+  constructor(request: TxnRequest, context: OperationContext, writer: Writer | undefined, control?: ReadControl) {
+    this.#lists = new ResultLists(context, control)
     this.#request = request
     this.#context = context
     this.#writer = writer
@@ -224,19 +227,17 @@ export class TxnExecution {
 
   /** Returns undefined, with no effect, if the operation exceeds one step or needs values from disk. */
   #tryExecuteOp(request: Operation): OpResult | undefined {
-    const { state, loaded, budget } = this.#context
+    const { state, loaded } = this.#context
     switch (request.case) {
       case 'requestRange': {
-        const run = this.#range(request.value)
-        const value = run.trySync(loaded)
-        budget.chargeKeys(run.keysVisited)
-        return value === undefined ? undefined : { case: 'responseRange', value }
+        const position = this.#writer ?? { revision: this.#revision, changeCount: 0 }
+        return { case: 'responseRange', value: this.#lists.range(request.value, position) }
       }
       case 'requestPut':
         if (findRowToLoadForPut(state, request.value, loaded) !== undefined) return undefined
         return { case: 'responsePut', value: this.#put(request.value) }
       case 'requestDeleteRange': {
-        const value = tryDeleteSync(this.#context, this.#requireWriter(), request.value)
+        const value = tryDeleteSync(this.#context, this.#requireWriter(), this.#lists, request.value)
         return value === undefined ? undefined : { case: 'responseDeleteRange', value }
       }
     }
@@ -244,24 +245,15 @@ export class TxnExecution {
 
   *#executeOpInSteps(request: Operation): Steps<OpResult> {
     const { state, loaded } = this.#context
-    switch (request.case) {
-      case 'requestRange':
-        return { case: 'responseRange', value: yield* this.#range(request.value).steps(loaded) }
-      case 'requestPut': {
-        const missing = findRowToLoadForPut(state, request.value, loaded)
-        if (missing !== undefined) yield [missing]
-        return { case: 'responsePut', value: this.#put(request.value) }
-      }
-      case 'requestDeleteRange':
-        return {
-          case: 'responseDeleteRange',
-          value: yield* deleteRange(this.#context, this.#requireWriter(), request.value),
-        }
+    assert(request.case !== 'requestRange', 'a range that needs steps is postponed')
+    if (request.case === 'requestDeleteRange') {
+      const value = yield* deleteRange(this.#context, this.#requireWriter(), this.#lists, request.value)
+      return { case: 'responseDeleteRange', value }
     }
-  }
-
-  #range(request: RangeRequest): RangeExecution {
-    return new RangeExecution(this.#context.state, request, this.#writer?.revision ?? this.#revision)
+    loaded.clear()
+    const missing = findRowToLoadForPut(state, request.value, loaded)
+    if (missing !== undefined) yield [missing]
+    return { case: 'responsePut', value: this.#put(request.value) }
   }
 
   #put(request: PutRequest): PutResult {
@@ -273,8 +265,9 @@ export class TxnExecution {
       this.#failed = 'KeyNotFound'
       return { revision: writer.revision, prevKv: undefined }
     }
+    const prevKv = request.prevKv ? this.#lists.previous(put.slot, writer) : undefined
     writer.put(put.slot, request.key, put.value, put.lease, loaded)
-    return { revision: writer.revision, prevKv: put.prevKv }
+    return { revision: writer.revision, prevKv }
   }
 
   #commit({ succeeded }: Decision): Outcome<TxnResult> {
@@ -284,7 +277,7 @@ export class TxnExecution {
     stats.ranges += this.#ranges
     if (this.#puts + this.#deletes + this.#ranges > 1) stats.txns++
     const revision = this.#writer?.commit() ?? this.#revision
-    return { ok: { revision, succeeded, responses: this.#responses } }
+    return { ok: this.#lists.finish('responseTxn', { revision, succeeded, responses: this.#responses }) }
   }
 
   #requireWriter(): Writer {

@@ -69,6 +69,11 @@ export class Writer {
     return this.#sub > 0 ? this.#main : this.#main - 1
   }
 
+  /** The number of changes that this request has made so far. */
+  get changeCount(): number {
+    return this.#sub
+  }
+
   /**
    * Puts a key. The caller must have checked that the lease exists.
    * @param slot the key's slot, or -1

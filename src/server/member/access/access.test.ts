@@ -191,7 +191,7 @@ test('an asynchronous read fails if permissions changed while it ran', async () 
   await assert.rejects(async () => read, { reason: 'AuthOldRevision' })
 })
 
-test('a large range that fails because permissions changed releases its revision without reading values', async () => {
+test('a large range or transaction that fails because permissions changed releases its revision without reading values', async () => {
   const at = scene()
   const fixture = await TestStore.open({ valueCacheBytes: 0 })
   const { store } = fixture
@@ -209,11 +209,14 @@ test('a large range that fails because permissions changed releases its revision
     mayReturnInline: () => false,
     turn: done,
     reserve: done,
+    hold: () => undefined,
     tryResize: () => false,
   }
   const read = reads.range(rangeOf({ key: 'a', rangeEnd: 'z' }), callOf({ token: at.login('root', 7) }), control)
+  const success = [{ request: { case: 'requestRange', value: rangeOf() } } as const]
+  const txn = reads.readTxn({ compare: [], success, failure: [] }, callOf({ token: at.login('root', 7) }), control)
   at.auth.addRole('new')
-  await assert.rejects(async () => read, { reason: 'AuthOldRevision' })
+  await Promise.all([read, txn].map((result) => assert.rejects(async () => result, { reason: 'AuthOldRevision' })))
   await store.state.pins.waitUntilUnpinned(store.revision + 1)
   assert.equal(store.stats.cacheMisses, 0)
 })

@@ -230,8 +230,13 @@ export class Access implements AuthPort {
     return this.#read(call, (caller) => this.#auth.checkRangeAccess(caller, 'read', key, rangeEnd), get, discard)
   }
 
-  readTxn<T>(call: Call, request: TxnRequest, get: () => T | Promise<T>): T | Promise<T> {
-    return this.#read(call, (caller) => checkTxnPermission(this.#options, caller, request), get)
+  readTxn<T>(
+    call: Call,
+    request: TxnRequest,
+    get: () => T | Promise<T>,
+    discard?: (result: T) => void,
+  ): T | Promise<T> {
+    return this.#read(call, (caller) => checkTxnPermission(this.#options, caller, request), get, discard)
   }
 
   async *rangeStream<T>(call: Call, { key, rangeEnd }: KeyRange, get: () => AsyncIterable<T>): AsyncGenerator<T> {

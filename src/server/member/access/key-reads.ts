@@ -58,7 +58,8 @@ export class KeyReads implements KeysPort {
   #readTxn(request: TxnRequest, call: Call, control: ReadControl | undefined): TxnResult | Promise<TxnResult> {
     const { auth, store } = this.#machine
     if (!auth.enabled) return store.readTxn(this.#checkMemory(request, txnHeapBytes), control)
-    return this.#auth.readTxn(call, request, () => store.readTxn(this.#checkMemory(request, txnHeapBytes), control))
+    const read = () => store.readTxn(this.#checkMemory(request, txnHeapBytes), control)
+    return this.#auth.readTxn<TxnResult>(call, request, read, ({ deferred }) => deferred?.close())
   }
 
   /** @throws RequestError if the request needs more memory than is available */
@@ -68,9 +69,10 @@ export class KeyReads implements KeysPort {
     return request
   }
 
-  rangeStream(request: RangeRequest, call: Call | undefined): AsyncIterable<RangeResult> {
+  rangeStream(request: RangeRequest, call: Call | undefined, control?: ReadControl): AsyncIterable<RangeResult> {
     const { auth, store } = this.#machine
-    const read = (): AsyncIterable<RangeResult> => store.rangeStream(request, { targetBytes: this.#chunkBytes })
+    const read = (): AsyncIterable<RangeResult> =>
+      store.rangeStream(request, { targetBytes: this.#chunkBytes, control })
     return auth.enabled && call !== undefined ? this.#auth.rangeStream(call, request, read) : read()
   }
 

@@ -1,7 +1,11 @@
 import { RequestError } from '../../../base/errors.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { MemoryPool } from '../../../resources/memory-pool.ts'
+import { runSteps } from '../../../state/mvcc/client-reads.ts'
 import { deletedKeyHeapBytes } from '../../../state/mvcc/key-slots.ts'
+import type { RequestOp } from '../../../state/mvcc/requests.ts'
+import { LoadedRows } from '../../../state/mvcc/state.ts'
+import { measureWriteMemory, writeMemoryBytesMax } from '../../../state/mvcc/write-memory.ts'
 import { txnPutCost } from '../../../state/quota/backend-cost.ts'
 import { limits } from '../limits.ts'
 import { rulesOf } from '../state/command-table.ts'
@@ -99,6 +103,26 @@ export class MemoryGuard {
       default:
         return rulesOf(request).growth === 'memory' && this.usage >= 1 ? new RequestError('NoSpace') : undefined
     }
+  }
+
+  /**
+   * Checks a command that may have to hold many values at once. Returns undefined if it certainly fits.
+   * @param isSentWhole true if the response cannot be read while it is sent
+   */
+  checkValues(request: CommandRequest, isSentWhole: boolean): Promise<RequestError | undefined> | undefined {
+    let op: RequestOp
+    if (request.case === 'txn') op = { request: { case: 'requestTxn', value: request.value } }
+    else if (request.case === 'deleteRange') op = { request: { case: 'requestDeleteRange', value: request.value } }
+    else return undefined
+    const { state } = this.#machine.store
+    const atMost = writeMemoryBytesMax(state, op, isSentWhole)
+    if (atMost === 0) return undefined
+    const freeBytes = this.budget.freeBytes(this.footprint)
+    if (atMost <= freeBytes) return undefined
+    const steps = measureWriteMemory(state, [op], isSentWhole)
+    return runSteps(state, steps, new LoadedRows(), { turn: state.waitForTurn }).then((bytes) =>
+      bytes > freeBytes ? new RequestError('RangeTooLargeForMemory') : undefined,
+    )
   }
 
   /** A delete takes memory until it is compacted, so deletes under NOSPACE must not continue without limit. */

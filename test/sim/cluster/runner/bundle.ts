@@ -13,7 +13,6 @@ import { type Patch, patchedSources, root } from '../../../support/patch.ts'
  * index checkpoints and reach tasks that normally run every five minutes.
  */
 const smallSizes = {
-  'protocols/api/large-responses.ts': { streamedBytes: 1_000 },
   'protocols/api/client-read.ts': { tinyBytes: 300, smallResponseBytes: 600, inlineResponseBytesMax: 1_000 },
   'resources/work-scheduler.ts': { KiB: 16 },
   'protocols/api/chunked-range.ts': { responseChunkBytes: 500 },
@@ -29,7 +28,8 @@ const smallSizes = {
   'state/mvcc/slot-page.ts': { pageBits: 5 },
   'state/mvcc/key-tree.ts': { leafSlots: 8 },
   'state/mvcc/range.ts': { maxSyncSortKeys: 4 },
-  'state/mvcc/range-stream.ts': { firstKeys: 2 },
+  'state/mvcc/range-stream.ts': { firstKeys: 2, chunkBytes: 2_000 },
+  'state/mvcc/result-lists.ts': { inlineBytesMax: 600 },
   'state/mvcc/state.ts': { loadRows: 8 },
   'server/member/bulk/state-copies.ts': { stateBytesMin: 4_000 },
   'server/member/transfer/file-stream.ts': { chunkBytes: 4_096, bytesPerSync: 10_000 },
