@@ -182,3 +182,19 @@ test('keep-alive: renewals stay in order when a paused stream resumes', async ()
     ids,
   )
 })
+
+test('a long list of keys waits for memory and is then queried again, and a TTL alone does not wait', async () => {
+  let keys = ['old'.repeat(100_000)]
+  const backend = fakeMemberPort({ timeToLive: async () => ({ remainingSeconds: 1, grantedSeconds: 2, keys }) })
+  const { memory } = backend.resources
+  const held = memory.reserve({ id: 'other', connection: {} }, 'responses', memory.limitBytes)
+  const [long, short] = [new FakeCall(), new FakeCall()]
+  leaseHandlers(backend).leaseTimeToLive({ id: 1n, keys: true }, long)
+  leaseHandlers(backend).leaseTimeToLive({ id: 1n, keys: false }, short)
+  await short.answered
+  assert.equal(memory.waiting, 1)
+  keys = ['new']
+  held.release()
+  await long.answered
+  assert.deepEqual([long.response, memory.usedBytes], [{ header, id: 1n, ttl: 1, grantedTtl: 2, keys }, 0])
+})

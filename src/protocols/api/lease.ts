@@ -4,18 +4,22 @@
  */
 import { assert } from '../../base/assert.ts'
 import { RequestError } from '../../base/errors.ts'
-import type {
-  LeaseGrantRequest,
-  LeaseGrantResponseInit,
-  LeaseKeepAliveRequest,
-  LeaseKeepAliveResponseInit,
-  LeaseService,
+import {
+  type LeaseGrantRequest,
+  type LeaseGrantResponseInit,
+  type LeaseKeepAliveRequest,
+  type LeaseKeepAliveResponseInit,
+  LeaseLeasesResponse,
+  type LeaseService,
+  LeaseTimeToLiveResponse,
 } from '../../generated/etcdserverpb/lease.ts'
+import { smallBytes } from '../../resources/memory-pool.ts'
 import { leaseGrantCost } from '../../state/quota/backend-cost.ts'
 import { whenAuthorized } from './authorization.ts'
+import { ClientRead } from './client-read.ts'
 import { header } from './header.ts'
 import type { MemberPort } from './member-port.ts'
-import { type BidiStream, type Handlers, replyWhenResolved, type UnaryCall } from './service.ts'
+import type { BidiStream, Handlers, UnaryCall } from './service.ts'
 
 /** The maximum lease TTL in seconds. Clients rely on this value. */
 const leaseTtlSecondsMax = 9_000_000_000
@@ -50,7 +54,8 @@ export function leaseHandlers(backend: MemberPort): Handlers<typeof LeaseService
     },
 
     leaseTimeToLive({ id, keys }, call) {
-      replyWhenResolved(call, backend.leases.timeToLive(id, keys, call), (lease) => {
+      replyWithList(backend, call, LeaseTimeToLiveResponse, async () => {
+        const lease = await backend.leases.timeToLive(id, keys, call)
         if (lease === undefined) return { header: header(backend), id, ttl: -1 }
         const { remainingSeconds: ttl, grantedSeconds: grantedTtl } = lease
         return { header: header(backend), id, ttl, grantedTtl, keys: keys ? lease.keys : [] }
@@ -58,12 +63,40 @@ export function leaseHandlers(backend: MemberPort): Handlers<typeof LeaseService
     },
 
     leaseLeases(_request, call) {
-      replyWhenResolved(call, backend.leases.ids(call), (ids) => ({
-        header: header(backend),
-        leases: ids.map((id) => ({ id })),
-      }))
+      replyWithList(backend, call, LeaseLeasesResponse, async () => {
+        const ids = await backend.leases.ids(call)
+        return { header: header(backend), leases: ids.map((id) => ({ id })) }
+      })
     },
   }
+}
+
+/**
+ * Leases have no history from which a list could be read as it is sent. If there is no room to encode the response, it
+ * is dropped, and is queried again once memory of that size is reserved.
+ */
+function replyWithList<Response>(
+  { resources }: MemberPort,
+  call: UnaryCall<Response>,
+  codec: { size(response: NoInfer<Response>): number },
+  query: () => Promise<NoInfer<Response>>,
+): void {
+  const replyLater = async (bytes: number): Promise<void> => {
+    const read = new ClientRead(resources, call)
+    try {
+      await read.reserve(Math.min(bytes, resources.memory.readBytesMax))
+      call.reply(await query())
+    } finally {
+      read.release()
+    }
+  }
+  query()
+    .then((response) => {
+      const bytes = codec.size(response)
+      const fits = bytes <= smallBytes || resources.memory.hasRoom(resources.clients.identify(call), bytes)
+      return fits ? call.reply(response) : replyLater(bytes)
+    })
+    .catch((error: unknown) => call.fail(error))
 }
 
 /** etcd checks the TTL last, at apply time, so authentication errors and alarms take precedence. */
