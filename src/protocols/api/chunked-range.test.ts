@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { RangeResponse } from '../../generated/etcdserverpb/kv.ts'
-import { ChunkedRangeResponse } from './chunked-range.ts'
+import { placeholderKv } from '../../state/mvcc/key-value.ts'
+import { DeferredResponse } from './chunked-range.ts'
 import type { ClientRead } from './client-read.ts'
 
 test('the chunks of any batches add up to the whole response, and closing frees the pin and the memory', async () => {
@@ -13,11 +14,10 @@ test('the chunks of any batches add up to the whole response, and closing frees 
         sizes.map((bytes, j) => ({ key: `${i}/${j}`, value: Buffer.alloc(bytes) })),
       )
       const kvs = batches.flat()
-      const summary = { header: { revision: 7 }, more: true, count: 100 }
+      const summary = { header: { revision: 7 }, more: true, count: 100, kvs: [placeholderKv] }
       const freed = new Set<string>()
       const deferred = {
-        keyCount: kvs.length,
-        encodedBytes: RangeResponse.size({ kvs }),
+        lists: [{ keyCount: kvs.length, encodedBytes: RangeResponse.size({ kvs }) }],
         blocksCompaction: false,
         close: () => void freed.add('pin'),
         next: async () => {
@@ -29,7 +29,7 @@ test('the chunks of any batches add up to the whole response, and closing frees 
         },
       }
       const read: Partial<ClientRead> = { release: () => void freed.add('memory') }
-      const response = new ChunkedRangeResponse(deferred, summary, read as ClientRead)
+      const response = new DeferredResponse(deferred, { case: 'responseRange', value: summary }, read as ClientRead)
       const chunks: Buffer[] = []
       for (let i = 0; i <= kvs.length; i++) {
         await response.prepare()
