@@ -169,6 +169,10 @@ export const errorTable = {
     code: Code.FailedPrecondition,
     text: 'keelson: the write was applied, but its response is too large for the memory of this member',
   },
+  EventsTooLargeForMemory: {
+    code: Code.FailedPrecondition,
+    text: 'keelson: the events of one revision are too large for the memory of this member: watch with fragments, or without previous values',
+  },
   CompactBeforeDeleting: {
     code: Code.FailedPrecondition,
     text: 'keelson: deleted keys stay in memory until they are compacted: compact, then delete more',

@@ -181,6 +181,28 @@ test('an unread stream is reset only after it has stalled while other requests w
   )
 })
 
+test('a stream that ends in the middle of a message is reset with the code that makes clients retry', () => {
+  const { raw, streams, open } = scene()
+  const ids = [open(watchPath), open(watchPath)]
+  let ended = 0
+  for (const [i, stream] of streams.entries()) {
+    stream.onEnd(() => ended++)
+    stream.writeInParts?.(100 + i, { blocks: undefined })(Buffer.alloc(100))
+    stream.end()
+  }
+  raw.turn()
+  const resets = resetsOf(raw.take())
+  assert.deepEqual([ids.map((id) => resets.get(id)), ended], [[ErrorCode.NoError, ErrorCode.RefusedStream], 2])
+})
+
+test('a stream that stalls in the middle of a message is reset if it blocks a compaction', () => {
+  const { raw, streams, open, wait } = scene()
+  const id = open(watchPath)
+  assert.equal(streams[0]?.writeInParts?.(2 * MiB, { blocks: 'compaction' })(Buffer.alloc(MiB)), false)
+  wait(70)
+  assert.deepEqual([[...resetsOf(raw.take()).keys()], raw.stalls], [[id], ['compaction']])
+})
+
 /** A response of four chunks, whose memory other requests are waiting for. */
 function chunkedResponse() {
   const chunk = { prevKv: { key: 'k', value: Buffer.alloc(100_000) } }

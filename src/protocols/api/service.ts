@@ -87,6 +87,14 @@ export interface UnaryCall<Response> extends CallContext {
   fail(error: unknown): void
 }
 
+export interface TransferStatus {
+  /** What is waiting for the client to receive the data that is queued on its stream, if anything. */
+  readonly blocks: Blocked | undefined
+}
+
+/** Writes the next part of a message, without modifying it. Returns false under backpressure, as `write` does. */
+export type PartWriter = (part: Buffer) => boolean
+
 /** The sending half of a stream. Anything written after `end` is dropped. */
 export interface ResponseStream<Response> extends CallContext {
   /** True once the stream is closed, by `end` or by the client. */
@@ -95,6 +103,11 @@ export interface ResponseStream<Response> extends CallContext {
   write(response: Response): boolean
   /** Like `write`, for a message that is already encoded in parts. Absent if the host supports only `write`. */
   writeEncoded?(parts: readonly Buffer[]): boolean
+  /**
+   * Begins a message of `bytes` bytes. No other message may be written until its parts are complete, and ending the
+   * stream before then resets it. Absent if the host supports only `write`.
+   */
+  writeInParts?(bytes: number, status: TransferStatus): PartWriter
   /** Sets the single listener that is called each time the stream drains after `write` returned false. */
   onDrain(listener: () => void): void
   /** Closes the stream with OK or, given an error, with the status that {@link toFailure} derives from it. */

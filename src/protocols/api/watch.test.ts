@@ -3,7 +3,7 @@ import test from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { FakeStream, FakeTimers, fakeMemberPort } from '../../../test/support/fakes/api.ts'
 import { RequestError } from '../../base/errors.ts'
-import { WatchRequest, WatchResponse, type WatchResponseInit } from '../../generated/etcdserverpb/watch.ts'
+import { WatchRequest, type WatchResponseInit } from '../../generated/etcdserverpb/watch.ts'
 import type { WatchMessage, WatchSink } from '../../state/mvcc/watch-stream.ts'
 import { watchHandlers } from './watch.ts'
 
@@ -125,43 +125,6 @@ test('a full stream signals the hub and stops reading until it drains', () => {
   assert.equal(deliver({ watchId: 1 }), false)
   assert.equal(stream.paused, true)
   stream.drain()
-  assert.equal(stream.paused, false)
-  assert.deepEqual(asked, ['drained'])
-})
-
-test('a message with many events is encoded in parts, and later messages wait for it', async () => {
-  const { asked, stream, deliver } = open()
-  const messages: Buffer[] = []
-  const written = new Promise<void>((resolve) => {
-    Object.assign(stream, {
-      writeEncoded: (parts: readonly Buffer[]) => {
-        assert.ok(parts.length > 1)
-        messages.push(Buffer.concat(parts))
-        resolve()
-        return true
-      },
-    })
-  })
-  const events = Array.from({ length: 5000 }, (_, i) => {
-    const kv = { key: `${i}`, createRevision: 0, modRevision: 7, version: 0, value: Buffer.alloc(0), lease: 0n }
-    return { type: 'delete' as const, kv, prevKv: undefined, sent: undefined }
-  })
-  assert.equal(deliver({ watchId: 3, revision: 7, events }), false)
-  assert.equal(deliver({ watchId: 3, canceled: true }), false)
-  assert.equal(stream.paused, true)
-  assert.deepEqual(stream.written, [])
-  await written
-  await new Promise((resolve) => setImmediate(resolve))
-  const [whole] = messages.map((bytes) => WatchResponse.decode(bytes))
-  assert.deepEqual([whole?.watchId, whole?.header?.revision], [3, 7])
-  assert.deepEqual(
-    whole?.events.map(({ kv }) => kv?.key),
-    events.map(({ kv }) => kv.key),
-  )
-  assert.deepEqual(
-    stream.written.map(({ canceled }) => canceled),
-    [true],
-  )
   assert.equal(stream.paused, false)
   assert.deepEqual(asked, ['drained'])
 })

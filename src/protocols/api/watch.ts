@@ -4,14 +4,17 @@
  * clients.
  */
 
+import { assert } from '../../base/assert.ts'
 import { codeNames, RequestError } from '../../base/errors.ts'
 import type { WatchRequest, WatchResponseInit, WatchService } from '../../generated/etcdserverpb/watch.ts'
 import { FilterType, WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import type { Client } from '../../resources/clients.ts'
 import type { Reservation } from '../../resources/memory-pool.ts'
+import type { DeferredEvents, DeferredEventsListener } from '../../state/mvcc/deferred-events.ts'
 import type { Event } from '../../state/mvcc/key-value.ts'
 import type { WatchMessage, WatchStream } from '../../state/mvcc/watch-stream.ts'
 import type { WatchRequest as HubRequest } from '../../state/mvcc/watcher.ts'
+import { EventTransfer } from './event-transfer.ts'
 import { header } from './header.ts'
 import type { MemberPort } from './member-port.ts'
 import type { BidiStream, Handlers, Observer, Timer, Timers } from './service.ts'
@@ -19,9 +22,6 @@ import { encodeEventList, eventValueBytes, toSharedEvents } from './shared-event
 
 /** The fraction of the interval over which the progress notifications of different streams are spread. */
 const progressJitter = 0.1
-
-/** Messages with more events yield to the event loop during encoding, which takes about a microsecond per event. */
-const maxEventsPerSlice = 2048
 
 /** Longer event lists are sent by reference instead of being copied into each message. */
 const copiedBytesMax = 4096
@@ -60,8 +60,8 @@ class WatchCall {
   /** The stream does not read requests while `#full` or `#authorizing` is true. */
   #full = false
   #authorizing = false
-  /** Messages queued behind a large message that is being encoded. Undefined otherwise. */
-  #queuedBehindLarge: WatchMessage[] | undefined
+  /** The large message that is being sent, and the responses without events that must follow it. */
+  #large: { readonly transfer: EventTransfer; readonly followers: WatchMessage[] } | undefined
   /**
    * True while the progress timer is sending, so that metrics can tell periodic progress messages from requested ones.
    */
@@ -82,6 +82,7 @@ class WatchCall {
     this.#watches = backend.keys.openWatch({
       client: this.#client,
       send: (message) => this.#send(message),
+      sendDeferred: (head, open) => this.#sendDeferred(head, open),
       mustWait: () => this.#mustWaitForMemory(),
     })
   }
@@ -90,10 +91,12 @@ class WatchCall {
     this.#stream.onEnd(() => {
       this.#progressTimer?.cancel()
       this.#memoryWait?.release()
+      this.#large?.transfer.onStreamChanged()
       this.#watches.close()
     })
     this.#stream.onDrain(() => {
-      if (this.#queuedBehindLarge === undefined) this.#onDrained()
+      if (this.#large === undefined) this.#onDrained()
+      else this.#large.transfer.onStreamChanged()
     })
     this.#stream.listen({
       onMessage: (request) => this.#onRequest(request),
@@ -192,14 +195,39 @@ class WatchCall {
    * response, and a client that never reads could otherwise exhaust memory.
    */
   #send(message: WatchMessage): boolean {
-    const hasRoom = this.#writeOrQueue(message)
-    if (!hasRoom && !this.#full) {
-      this.#full = true
-      this.#stream.pause()
-    }
-    return hasRoom
+    if (this.#large !== undefined) this.#large.followers.push(message)
+    else if (this.#write(message)) return true
+    this.#onFull()
+    return false
   }
 
+  #sendDeferred(head: WatchMessage, open: (listener: DeferredEventsListener) => DeferredEvents): void {
+    assert(this.#large === undefined, 'a full stream gets no events')
+    const transfer = new EventTransfer({
+      stream: this.#stream,
+      client: this.#client,
+      resources: this.#backend.resources,
+      timers: this.#timers,
+      observer: this.#observer,
+    })
+    const followers: WatchMessage[] = []
+    this.#large = { transfer, followers }
+    this.#onFull()
+    transfer
+      .run(this.#response(head), open(transfer))
+      .then(() => {
+        this.#large = undefined
+        let hasRoom = true
+        for (const message of followers) hasRoom = this.#write(message)
+        if (hasRoom) this.#onDrained()
+      })
+      .catch((error: unknown) => this.#stream.end(error))
+  }
+
+  /**
+   * The size of the next message is not known yet. A light connection may therefore take the pool beyond its limit, but
+   * only until the pool is overdrawn, because thousands of them could stall together.
+   */
   #mustWaitForMemory(): boolean {
     const { memory } = this.#backend.resources
     if (memory.isPlentiful() || memory.hasRoom(this.#client, resumeBytes)) return false
@@ -212,24 +240,18 @@ class WatchCall {
     return true
   }
 
-  #onDrained(): void {
-    if (this.#full) {
-      this.#full = false
-      if (!this.#authorizing) this.#stream.resume()
-    }
-    this.#watches.drained()
+  #onFull(): void {
+    if (this.#full) return
+    this.#full = true
+    this.#stream.pause()
   }
 
-  #writeOrQueue(message: WatchMessage): boolean {
-    if (this.#queuedBehindLarge !== undefined) {
-      this.#queuedBehindLarge.push(message)
-      return false
-    }
-    if (message.events.length <= maxEventsPerSlice || this.#stream.writeEncoded === undefined)
-      return this.#write(message)
-    this.#queuedBehindLarge = []
-    this.#writeInSlices(message).catch((error: unknown) => this.#stream.end(error))
-    return false
+  #onDrained(): void {
+    const wasFull = this.#full
+    this.#full = false
+    // The hub goes first, because it ignores the progress requests of a full stream.
+    this.#watches.drained()
+    if (wasFull && !this.#authorizing) this.#stream.resume()
   }
 
   #write(message: WatchMessage): boolean {
@@ -246,31 +268,6 @@ class WatchCall {
     if (this.#stream.writeEncoded === undefined || isShort(events)) return this.#stream.write(this.#response(message))
     const head = WatchResponse.encode(this.#response({ ...message, events: [] }))
     return this.#stream.writeEncoded([head, ...encodeEventList(events)])
-  }
-
-  /**
-   * Encodes a large message in slices, each in the client's turn, then sends it and the messages queued
-   * behind it.
-   */
-  async #writeInSlices(message: WatchMessage): Promise<void> {
-    const { events } = message
-    const parts: Buffer[] = []
-    let seconds = 0
-    for (let at = 0; at < events.length; at += maxEventsPerSlice) {
-      await this.#backend.resources.scheduler.turn(this.#client)
-      if (this.#stream.ended) return
-      const startMs = this.#timers.nowMs()
-      const slice = events.slice(at, at + maxEventsPerSlice)
-      const part = at === 0 ? this.#response({ ...message, events: slice }) : { events: toSharedEvents(slice) }
-      parts.push(WatchResponse.encode(part))
-      seconds += (this.#timers.nowMs() - startMs) / 1000
-    }
-    let hasRoom = this.#stream.writeEncoded?.(parts) ?? true
-    this.#observer.onWatchSent?.('events', seconds, events.length)
-    const waiting = this.#queuedBehindLarge ?? []
-    this.#queuedBehindLarge = undefined
-    for (const next of waiting) hasRoom = this.#writeOrQueue(next)
-    if (hasRoom) this.#onDrained()
   }
 
   #kindOf({ created, canceled, events }: WatchMessage): 'events' | 'control' | 'progress' {

@@ -4,8 +4,8 @@
  */
 import { defined } from '../../base/assert.ts'
 import { parseRevisionKey, revisionRange } from '../../storage/engine/keyspace.ts'
-import { Change, changeBytes, changesPerYield, messageBytesMax, messageChangesMax } from './change.ts'
-import { notFound } from './key-index.ts'
+import { Change, changeBytes, changesPerYield, isLarge, messageBytesMax, messageChangesMax } from './change.ts'
+import { type KeyIndex, notFound } from './key-index.ts'
 import { emptyValue, type KeyValue, keyValueBytes } from './key-value.ts'
 import type { RowRef } from './requests.ts'
 import { decodeRow } from './row.ts'
@@ -68,7 +68,8 @@ function readFromMemory(state: StoreState, from: number, read: ChangeList): numb
   let upTo = state.revision
   state.log.unflushed.visitFrom(from, (main, row, tombstone) => {
     if (main > state.revision) return false // belongs to an apply still in progress
-    if (read.add(main, row, tombstone)) return true
+    const last = read.changes.at(-1)
+    if (read.add(main, last?.kv.modRevision === main ? last.sub + 1 : 0, row, tombstone)) return true
     upTo = main - 1
     return false
   })
@@ -83,8 +84,8 @@ async function readFromEngine(state: StoreState, from: number, read: ChangeList)
     chunkEntries: messageChangesMax,
   })) {
     for (const { key, value } of rows) {
-      const { main, tombstone } = parseRevisionKey(key)
-      if (!read.add(main, value, tombstone)) return main - 1
+      const { main, sub, tombstone } = parseRevisionKey(key)
+      if (!read.add(main, sub, value, tombstone)) return main - 1
     }
   }
   return flushed
@@ -99,25 +100,26 @@ class ChangeList {
   }
 
   /** Returns false if revision `main` belongs in the next slice. */
-  add(main: number, row: Buffer, tombstone: boolean): boolean {
+  add(main: number, sub: number, row: Buffer, tombstone: boolean): boolean {
     if (this.isFull && main !== this.changes.at(-1)?.kv.modRevision) return false
-    const change = decodeChange(main, row, tombstone)
+    const change = decodeChange(main, sub, row, tombstone)
     this.changes.push(change)
     this.#bytes += changeBytes(change)
     return true
   }
 }
 
-function decodeChange(main: number, row: Buffer, tombstone: boolean): Change {
+export function decodeChange(main: number, sub: number, row: Buffer, tombstone: boolean): Change {
   const kv = decodeRow(row)
-  if (!tombstone) return new Change(false, kv, undefined, kv.createRevision !== kv.modRevision)
+  if (!tombstone) return new Change(sub, false, kv, undefined, kv.createRevision !== kv.modRevision)
   const deleted = { key: kv.key, createRevision: 0, modRevision: main, version: 0, value: emptyValue, lease: 0n }
-  return new Change(true, deleted, undefined, true)
+  return new Change(sub, true, deleted, undefined, true)
 }
 
 /**
  * Loads each change's previous key-value, as of the preceding revision. Compacted ones stay undefined. Small changes
- * can have large previous values, so loading stops at a revision boundary once the size limit is reached.
+ * can have large previous values, so loading stops at a revision boundary once the size limit is reached. Within a
+ * revision, it stops once the list is large, and the remaining changes of that revision keep `previousOnDisk`.
  * @param changes changes from one slice, in order
  * @returns the last revision covered, or undefined if all changes are covered
  */
@@ -149,7 +151,12 @@ export async function loadPrevious(state: StoreState, changes: readonly Change[]
       await loadWaiting()
       return modRevision - 1
     }
-    const ref = change.previousOnDisk ? previousRow(state, change) : undefined
+    if (!isNewRevision && isLarge(i, bytes + waitingBytes)) {
+      await loadWaiting()
+      return modRevision
+    }
+    const isReadable = change.previousOnDisk && modRevision > state.compactRevision
+    const ref = isReadable ? findPreviousRow(state.index, change) : undefined
     const before = seen.get(key)
     seen.set(key, change.kv)
     if (ref === undefined) {
@@ -177,12 +184,13 @@ function setPrevious(change: Change, previous: KeyValue): number {
   return keyValueBytes(previous)
 }
 
-function previousRow(
-  { index, compactRevision }: StoreState,
+/** The revision before the change must be pinned. `bytes` includes the row's revision key. */
+export function findPreviousRow(
+  index: KeyIndex,
   { deleted, kv }: Change,
 ): (RowRef & { readonly bytes: number }) | undefined {
   const before = kv.modRevision - 1
-  if (before < compactRevision || (!deleted && kv.createRevision === kv.modRevision)) return undefined
+  if (!deleted && kv.createRevision === kv.modRevision) return undefined
   const slot = index.find(kv.key)
   const record = slot < 0 ? notFound : index.visibleRecordAt(slot, before)
   if (record === notFound) return undefined

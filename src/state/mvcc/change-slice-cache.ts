@@ -44,7 +44,7 @@ export class ChangeSliceCache {
     if (!changes.some(({ previousOnDisk }) => previousOnDisk)) return slice.upTo
     const upTo = await loadPrevious(this.#state, changes)
     this.#cached = this.#cached.filter((each) => each.slice !== slice)
-    this.#keep(upTo === undefined ? [slice] : slice.splitAfter(upTo))
+    this.#keep(upTo === undefined || upTo === slice.upTo ? [slice] : slice.splitAfter(upTo))
     return upTo ?? slice.upTo
   }
 

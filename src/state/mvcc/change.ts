@@ -10,6 +10,19 @@ export const changesPerYield = 4096
 export const messageBytesMax = 256 * 1024
 export const messageChangesMax = 1000
 
+/** Both limits exceed those above, so that merging live revisions never makes a list large. */
+const largeBytes = 1024 * 1024
+const largeChanges = 2048
+
+/** True if a list of changes or events is sent in chunks from the store (`DeferredEvents`), instead of from memory. */
+export function isLarge(count: number, bytes = 0): boolean {
+  return count > largeChanges || (count > 1 && bytes > largeBytes)
+}
+
+export function areLarge(changes: readonly Change[]): boolean {
+  return isLarge(changes.length) || (changes.length > 1 && isLarge(changes.length, totalChangeBytes(changes)))
+}
+
 /** The size of the key-value, and of the previous one if it is loaded. */
 export function changeBytes({ kv, previous }: Change): number {
   return keyValueBytes(kv) + (previous === undefined ? 0 : keyValueBytes(previous))
@@ -22,6 +35,8 @@ export function totalChangeBytes(changes: readonly Change[]): number {
 }
 
 export class Change {
+  /** The row's sub revision. */
+  readonly sub: number
   readonly deleted: boolean
   /** For a delete, only `key` and `modRevision` are set. */
   readonly kv: KeyValue
@@ -32,11 +47,16 @@ export class Change {
   #plain: Event | undefined = undefined
   #full: Event | undefined = undefined
 
-  constructor(deleted: boolean, kv: KeyValue, previous: KeyValue | undefined, previousOnDisk: boolean) {
+  constructor(sub: number, deleted: boolean, kv: KeyValue, previous: KeyValue | undefined, previousOnDisk: boolean) {
+    this.sub = sub
     this.deleted = deleted
     this.kv = kv
     this.previous = previous
     this.previousOnDisk = previousOnDisk
+  }
+
+  copy(): Change {
+    return new Change(this.sub, this.deleted, this.kv, this.previous, this.previousOnDisk)
   }
 
   /** Returns the shared event, with or without the previous key-value. */

@@ -12,8 +12,8 @@
  * needs, and history is immutable.
  */
 import { workCost } from '../../resources/work-scheduler.ts'
-import { type Change, changesPerYield } from './change.ts'
-import type { ChangeSlice } from './change-reader.ts'
+import { areLarge, type Change, changesPerYield } from './change.ts'
+import { type ChangeSlice, loadPrevious } from './change-reader.ts'
 import { ChangeSliceCache } from './change-slice-cache.ts'
 import type { StoreState } from './state.ts'
 import type { Watcher } from './watcher.ts'
@@ -147,7 +147,8 @@ export class UnsyncedWatchers {
       this.#credit -= slice.bytes
       const notified = new Set<Watcher>()
       for (const { watchers, changes } of deliveries) {
-        const lists = new EventLists(changes.filter(({ kv }) => kv.modRevision <= upTo))
+        let lists = new EventLists(changes.filter(({ kv }) => revision <= kv.modRevision && kv.modRevision <= upTo))
+        if (needsOwnPrevious(watchers, lists)) lists = await this.#loadOwnPrevious(lists)
         for (const watcher of watchers) {
           notified.add(watcher)
           if (this.#credit <= 0) await this.#waitForTurn(watcher)
@@ -161,6 +162,13 @@ export class UnsyncedWatchers {
     } finally {
       unpin()
     }
+  }
+
+  /** Loads into copies, because the slice would otherwise collect the previous values of all watched ranges. */
+  async #loadOwnPrevious({ changes }: EventLists): Promise<EventLists> {
+    const copies = changes.map((change) => change.copy())
+    await loadPrevious(this.#state, copies)
+    return new EventLists(copies)
   }
 
   #planDeliveries(changes: readonly Change[], needsSlice: (watcher: Watcher) => boolean): readonly GroupDelivery[] {
@@ -188,7 +196,7 @@ export class UnsyncedWatchers {
         this.#block(watcher)
         return
       }
-      this.#credit -= watcher.stream.sendEvents(watcher, this.#state.revision, events)
+      this.#credit -= watcher.stream.sendEvents(watcher, this.#state.revision, events, lists)
       // Sending may have closed the stream.
       if (!this.#needsRevision(watcher, upTo)) return
     }
@@ -224,6 +232,13 @@ export class UnsyncedWatchers {
     await this.#state.scheduler.turn(stream.client, workCost.slice - this.#credit)
     this.#credit = workCost.slice
   }
+}
+
+/** True for a range with a small share of a revision whose previous values were too large to load together. */
+function needsOwnPrevious(watchers: readonly Watcher[], lists: EventLists): boolean {
+  return (
+    lists.lacksPrevious && watchers.some(({ prevKv, stream }) => prevKv && !stream.full) && !areLarge(lists.changes)
+  )
 }
 
 /** Returns the changes from `revision` on whose previous values a watcher has requested. */

@@ -13,6 +13,8 @@
  * loop iteration, so no change can slip in between. The events that it has missed are not buffered anywhere: the
  * store is their only source.
  *
+ * A large message is not sent from memory. Its stream gets the positions of its rows instead (`DeferredEvents`).
+ *
  * `Watcher.next`, the first revision not yet delivered, fully describes a watcher's progress. Live and past changes
  * below it are skipped.
  */
@@ -20,7 +22,8 @@
 import { assert, defined } from '../../base/assert.ts'
 import { assertCount, assertQueue } from '../../base/bookkeeping.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
-import { type Change, changesPerYield, totalChangeBytes } from './change.ts'
+import { areLarge, type Change, changesPerYield, totalChangeBytes } from './change.ts'
+import { DeferredEventReader } from './deferred-events.ts'
 import type { Store } from './store.ts'
 import { UnsyncedWatchers, type UnsyncedWatchersOptions } from './unsynced-watchers.ts'
 import { EventBatch, WatchRounds } from './watch-rounds.ts'
@@ -66,10 +69,13 @@ export interface WatchStats {
 interface RevisionChanges {
   readonly revision: number
   readonly changes: readonly Change[]
+  /** Set for a large revision, whose rows are read again when it is sent. */
+  readonly unpin: (() => void) | undefined
 }
 
 export class WatchHub implements WatchStreamHost, ChangeListener {
   readonly fragmentBytes: number
+  readonly deferred: DeferredEventReader
   readonly #store: Store
   readonly #options: WatchHubOptions
   readonly #synced = new WatcherGroups()
@@ -95,11 +101,12 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     this.#store = store
     this.#options = options
     this.fragmentBytes = options.fragmentBytes
+    this.deferred = new DeferredEventReader(store.state, options.fragmentBytes, options.onFailure)
     this.#behind = new UnsyncedWatchers(store.state, {
       ...options,
       onCaughtUp: (watcher) => this.registerWatcher(watcher),
     })
-    this.#rounds = new WatchRounds(store.state.scheduler, (watcher) => this.#fallBehind(watcher))
+    this.#rounds = new WatchRounds(store.state, (watcher) => this.#fallBehind(watcher))
     store.listen(this)
   }
 
@@ -122,15 +129,17 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     for (const { changes } of batches)
       for (const group of this.#synced.routeChanges(changes)) this.#notifyGroup(group, group.takeChanges(), isMerged)
     this.#closeOpenBatches()
+    for (const { unpin } of batches) unpin?.()
     if (long >= 0) this.#incrementalPublish = this.#publishIncrementally()
   }
 
-  /** Stops the hub. Watchers that are behind receive no more events. */
+  /** Stops the hub. Watchers that are behind receive no more events, and large messages are abandoned. */
   async close(): Promise<void> {
     this.#closed = true
     await this.#incrementalPublish
     this.#abandonRounds()
     await this.#behind.close()
+    this.deferred.close()
   }
 
   /**
@@ -172,7 +181,8 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   }
 
   onChanges(revision: number, changes: readonly Change[]): void {
-    this.#pending.push({ revision, changes })
+    const unpin = areLarge(changes) ? this.#store.state.pins.pin(revision - 1) : undefined
+    this.#pending.push({ revision, changes, unpin })
   }
 
   // WatchStreamHost methods, called by streams.
@@ -250,7 +260,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
         this.#notifyGroup(group, group.takeChanges(), false)
         this.#closeOpenBatches()
       }
-      this.#pending.shift()
+      this.#pending.shift()?.unpin?.()
     } catch (error) {
       this.#options.onFailure(error as Error)
       return
@@ -293,18 +303,17 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     const firstRevision = (changes[0] as Change).kv.modRevision
     const lastRevision = (changes.at(-1) as Change).kv.modRevision
     const lists = new EventLists(changes)
-    const previousOnDisk = changes.some((change) => change.previousOnDisk)
     group.forEach((watcher) => {
       if (lastRevision < watcher.next) return
       const events = lists.undeliveredFor(watcher)
       if (events.length === 0) return
-      if ((previousOnDisk && watcher.prevKv) || watcher.stream.full) {
+      if ((watcher.prevKv && lists.lacksPrevious) || watcher.stream.full) {
         watcher.next = Math.max(watcher.next, firstRevision)
         this.#fallBehind(watcher)
         return
       }
       watcher.next = lastRevision + 1
-      this.#flushCost += watcher.stream.sendEvents(watcher, lastRevision, events)
+      this.#flushCost += watcher.stream.sendEvents(watcher, lastRevision, events, lists)
     })
   }
 

@@ -15,7 +15,9 @@
 import { assertCount, assertQueue } from '../../base/bookkeeping.ts'
 import { Fifo } from '../../base/fifo.ts'
 import { type WorkScheduler, workCost } from '../../resources/work-scheduler.ts'
-import { type Change, messageBytesMax, messageChangesMax, totalChangeBytes } from './change.ts'
+import { type Change, isLarge, messageBytesMax, messageChangesMax, totalChangeBytes } from './change.ts'
+import type { RevisionPins } from './revision-pins.ts'
+import type { StoreState } from './state.ts'
 import type { HubStream } from './watch-stream.ts'
 import type { Watcher } from './watcher.ts'
 import { EventLists } from './watcher-group.ts'
@@ -32,6 +34,8 @@ export class EventBatch {
   bytes = 0
   /** The number of watchers that have the batch queued. */
   references = 0
+  /** Set for a large batch, whose rows are read again when it is sent. */
+  unpin: (() => void) | undefined = undefined
   /** The events of this batch and the ones after it, up to `last`. Watchers that are served in a row share them. */
   merged: { readonly last: EventBatch; readonly lists: EventLists } | undefined = undefined
 
@@ -61,6 +65,7 @@ export class EventBatch {
 
 export class WatchRounds {
   readonly #scheduler: WorkScheduler
+  readonly #pins: RevisionPins
   readonly #fallBehind: (watcher: Watcher) => void
   /** The watchers of each stream in the order of their turns. A watcher whose batches were dropped is skipped. */
   readonly #streams = new Map<HubStream, Fifo<Watcher>>()
@@ -68,13 +73,17 @@ export class WatchRounds {
   bytes = 0
 
   /** @param fallBehind moves a watcher to the watchers that are served from the store. It must call `drop`. */
-  constructor(scheduler: WorkScheduler, fallBehind: (watcher: Watcher) => void) {
+  constructor({ scheduler, pins }: StoreState, fallBehind: (watcher: Watcher) => void) {
     this.#scheduler = scheduler
+    this.#pins = pins
     this.#fallBehind = fallBehind
   }
 
   add(watcher: Watcher, batch: EventBatch): void {
-    if (batch.references++ === 0) this.bytes += heldBytes(batch)
+    if (batch.references++ === 0) {
+      this.bytes += heldBytes(batch)
+      if (isLarge(batch.changes.length, batch.bytes)) batch.unpin = this.#pins.pin(batch.firstRevision - 1)
+    }
     this.bytes += referenceBytes
     if (watcher.queued !== undefined) {
       watcher.queued.push(batch)
@@ -154,10 +163,12 @@ export class WatchRounds {
     if (first.merged?.last !== last) {
       first.merged = { last, lists: new EventLists(queued.slice(0, count).flatMap(({ changes }) => changes)) }
     }
-    const events = first.merged.lists.undeliveredFor(watcher)
+    const { lists } = first.merged
+    const events = lists.undeliveredFor(watcher)
+    // This may release the pin, but a compaction resumes only after `sendEvents` has taken its own.
     this.#take(watcher, count)
     watcher.next = last.lastRevision + 1
-    return events.length === 0 ? workCost.key : watcher.stream.sendEvents(watcher, last.lastRevision, events)
+    return events.length === 0 ? workCost.key : watcher.stream.sendEvents(watcher, last.lastRevision, events, lists)
   }
 
   #take(watcher: Watcher, count: number): void {
@@ -166,7 +177,10 @@ export class WatchRounds {
     for (let i = 0; i < count; i++) {
       const batch = queued[i] as EventBatch
       this.bytes -= referenceBytes
-      if (--batch.references === 0) this.bytes -= heldBytes(batch)
+      if (--batch.references === 0) {
+        this.bytes -= heldBytes(batch)
+        batch.unpin?.()
+      }
       assertCount('references to a batch', batch.references)
     }
     watcher.queued = count === queued.length ? undefined : queued.slice(count)

@@ -1,11 +1,15 @@
 /** One client's watch stream (etcd's `Watch` RPC): its watchers by id, and the messages sent for them. */
 
+import { assert } from '../../base/assert.ts'
 import { openEnd } from '../../base/bytes.ts'
 import { errorTable } from '../../base/errors.ts'
 import { type Client, memberItself } from '../../resources/clients.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
+import { isLarge } from './change.ts'
+import type { DeferredEventReader, DeferredEvents, DeferredEventsListener } from './deferred-events.ts'
 import { type Event, keyValueBytes } from './key-value.ts'
 import { Watcher, type WatchRequest } from './watcher.ts'
+import type { EventLists } from './watcher-group.ts'
 
 export interface WatchMessage {
   /** -1 for a failed create or a stream-wide progress notification. */
@@ -33,6 +37,11 @@ export interface WatchSink {
    * responses to requests, and no events. Its watchers fall behind and later catch up from the store.
    */
   send(message: WatchMessage): boolean
+  /**
+   * Accepts a large message without its events, and is then full. It must call `open` before it returns. A sink without
+   * this method gets all events through `send`, and must not request the previous values of a large revision.
+   */
+  sendDeferred?(head: WatchMessage, open: (listener: DeferredEventsListener) => DeferredEvents): void
 }
 
 export interface WatchStream {
@@ -61,6 +70,7 @@ export interface WatchStreamHost {
   readonly revision: number
   readonly compactRevision: number
   readonly fragmentBytes: number
+  readonly deferred: DeferredEventReader
   /** Registers a new or unblocked watcher as synced or behind, depending on its `next`. */
   registerWatcher(watcher: Watcher): void
   /** Removes a watcher from the synced or behind set. */
@@ -206,12 +216,20 @@ export class HubStream implements WatchStream {
     this.#send({ ...blank, watchId: watcher.id, canceled: true, compactRevision })
   }
 
-  /** Sends the events of one or more complete revisions, and returns the cost for the work scheduler. */
-  sendEvents(watcher: Watcher, revision: number, events: readonly Event[]): number {
-    const bytes = totalEventBytes(events)
-    const cost = workCost.message + workCost.key * events.length + bytes
+  /**
+   * Sends the events of one or more complete revisions, and returns the cost for the work scheduler.
+   * @param events the watcher's share of `lists`
+   */
+  sendEvents(watcher: Watcher, revision: number, events: readonly Event[], lists: EventLists): number {
     watcher.sentSinceTick = true
     this.#host.countEvents(events.length)
+    const lacksPrevious = watcher.prevKv && lists.lacksPrevious
+    if ((lacksPrevious || isLarge(events.length)) && this.#tryDefer(watcher, revision, events, lists))
+      return workCost.message
+    assert(!lacksPrevious, 'a sink that requests large previous values accepts deferred events')
+    const bytes = totalEventBytes(events)
+    if (isLarge(events.length, bytes) && this.#tryDefer(watcher, revision, events, lists)) return workCost.message
+    const cost = workCost.message + workCost.key * events.length + bytes
     if (!watcher.fragment || events.length < 2 || bytes < this.#host.fragmentBytes) {
       this.#send({ ...blank, watchId: watcher.id, revision, events })
       return cost
@@ -223,6 +241,15 @@ export class HubStream implements WatchStream {
       start = end
     }
     return cost
+  }
+
+  #tryDefer(watcher: Watcher, revision: number, events: readonly Event[], { changes }: EventLists): boolean {
+    if (this.#sink.sendDeferred === undefined) return false
+    this.#full = true
+    this.#sink.sendDeferred({ ...blank, watchId: watcher.id, revision }, (listener) =>
+      this.#host.deferred.open(watcher, events, changes, listener),
+    )
+    return true
   }
 
   /**

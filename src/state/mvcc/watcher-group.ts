@@ -160,19 +160,26 @@ export class WatcherGroups {
 
 /** Lazily builds and caches the event list of a set of changes for each kind of watcher. */
 export class EventLists {
-  readonly #changes: readonly Change[]
+  readonly changes: readonly Change[]
   readonly #lists: (readonly Event[] | undefined)[] = new Array<undefined>(eventKinds).fill(undefined)
   /** Lists that start at a later revision, for watchers that already have the earlier events. */
   #later: Map<number, EventLists> | undefined = undefined
+  #lacksPrevious: boolean | undefined = undefined
 
   constructor(changes: readonly Change[]) {
-    this.#changes = changes
+    this.changes = changes
+  }
+
+  /** True if a previous value has not been loaded. */
+  get lacksPrevious(): boolean {
+    this.#lacksPrevious ??= this.changes.some((change) => change.previousOnDisk)
+    return this.#lacksPrevious
   }
 
   /** Returns the events that the watcher has not received yet. */
   undeliveredFor(watcher: Watcher): readonly Event[] {
     const { next } = watcher
-    const first = this.#changes[0]
+    const first = this.changes[0]
     return first !== undefined && first.kv.modRevision < next ? this.#from(next).for(watcher) : this.for(watcher)
   }
 
@@ -180,7 +187,7 @@ export class EventLists {
     const cached = this.#lists[watcher.eventKind]
     if (cached !== undefined) return cached
     const events: Event[] = []
-    for (const change of this.#changes) if (watcher.wants(change)) events.push(change.event(watcher.prevKv))
+    for (const change of this.changes) if (watcher.wants(change)) events.push(change.event(watcher.prevKv))
     this.#lists[watcher.eventKind] = events
     return events
   }
@@ -189,7 +196,7 @@ export class EventLists {
     this.#later ??= new Map()
     const known = this.#later.get(revision)
     if (known !== undefined) return known
-    const lists = new EventLists(this.#changes.filter(({ kv }) => kv.modRevision >= revision))
+    const lists = new EventLists(this.changes.filter(({ kv }) => kv.modRevision >= revision))
     this.#later.set(revision, lists)
     return lists
   }

@@ -104,7 +104,7 @@ export class Writer {
     this.#state.indexRevision = this.#main
     if (!this.#recordingChanges) return
     const kv: KeyValue = { key, createRevision: create, modRevision: this.#main, version, value, lease }
-    this.#changes.push(new Change(false, kv, previous, live && previous === undefined))
+    this.#changes.push(new Change(this.#sub - 1, false, kv, previous, live && previous === undefined))
   }
 
   /** Deletes a live key. */
@@ -126,7 +126,7 @@ export class Writer {
     this.#state.indexRevision = this.#main
     if (!this.#recordingChanges) return
     const kv = { key, createRevision: 0, modRevision: this.#main, version: 0, value: emptyValue, lease: 0n }
-    this.#changes.push(new Change(true, kv, previous, previous === undefined))
+    this.#changes.push(new Change(this.#sub - 1, true, kv, previous, previous === undefined))
   }
 
   /** Called when the request yields. Keeps its changes so far out of write batches. */
@@ -153,7 +153,7 @@ export class Writer {
       )
       const deleted = row.version === 0
       this.#changes.push(
-        new Change(deleted, { ...row, modRevision: this.#main }, undefined, deleted || row.version > 1),
+        new Change(sub, deleted, { ...row, modRevision: this.#main }, undefined, deleted || row.version > 1),
       )
     }
   }

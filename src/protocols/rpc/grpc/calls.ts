@@ -1,8 +1,18 @@
 /** Implements the services' call interfaces for the three kinds of RPC. */
 
+import { assert } from '../../../base/assert.ts'
+import { assertCount } from '../../../base/bookkeeping.ts'
 import { Code } from '../../../base/errors.ts'
 import type { CallRecord } from '../../api/call-record.ts'
-import { type BidiStream, type RequestListener, type ResponseStream, toFailure } from '../../api/service.ts'
+import {
+  type BidiStream,
+  type Blocked,
+  type PartWriter,
+  type RequestListener,
+  type ResponseStream,
+  type TransferStatus,
+  toFailure,
+} from '../../api/service.ts'
 import type { Connection } from '../http2/connection.ts'
 import { ErrorCode } from '../http2/frames.ts'
 import type { RequestHead } from '../http2/request-head.ts'
@@ -45,6 +55,13 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
   #onDrain: (() => void) | undefined = undefined
   /** True after `write` has returned false. */
   #wantsDrain = false
+  /** The bytes that the current message has announced and not written yet. */
+  #unwrittenBytes = 0
+  #transfer: TransferStatus | undefined = undefined
+
+  override get blocks(): Blocked | undefined {
+    return this.#transfer?.blocks
+  }
 
   /** No streaming call changes data. Clients report this code as `Unavailable`, and resume their watches. */
   override get abortCode(): ErrorCode {
@@ -57,6 +74,7 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
 
   write(response: unknown): boolean {
     if (this.isFinished) return true
+    assert(this.#unwrittenBytes === 0, 'messages are not interleaved')
     this.sendHead()
     let bytes: number
     try {
@@ -65,28 +83,60 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
       this.end(error)
       return true
     }
-    return this.#onWritten(response, bytes)
+    this.#recordMessage(response, bytes)
+    return this.#onWritten()
   }
 
   writeEncoded(parts: readonly Buffer[]): boolean {
-    if (this.isFinished) return true
-    const bytes = parts.reduce((sum, part) => sum + part.length, 0)
-    const sizeError = checkMessageSize(bytes)
-    if (sizeError !== undefined) {
-      this.end(sizeError)
-      return true
-    }
-    this.sendHead()
-    const { sender } = this.connection
-    sender.body(this, encodeMessagePrefix(bytes))
-    for (const part of parts) sender.body(this, part)
-    return this.#onWritten(undefined, bytes)
+    this.#beginMessage(parts.reduce((sum, part) => sum + part.length, 0))
+    return this.#writeParts(parts)
   }
 
-  /** Records a sent message. Returns true if more can be written. */
-  #onWritten(response: unknown, bytes: number): boolean {
+  writeInParts(bytes: number, status: TransferStatus): PartWriter {
+    this.#transfer = status
+    this.#beginMessage(bytes)
+    return (part) => this.#writeParts([part])
+  }
+
+  #beginMessage(bytes: number): void {
+    const sizeError = checkMessageSize(bytes)
+    if (sizeError !== undefined) this.end(sizeError)
+    if (this.isFinished) return
+    assert(this.#unwrittenBytes === 0, 'messages are not interleaved')
+    this.#unwrittenBytes = bytes
+    this.sendHead()
+    this.connection.sender.body(this, encodeMessagePrefix(bytes))
+    this.#recordMessage(undefined, bytes)
+  }
+
+  #writeParts(parts: readonly Buffer[]): boolean {
+    if (this.isFinished) return true
+    for (const part of parts) {
+      this.#unwrittenBytes -= part.length
+      assertCount('unwritten bytes of a message', this.#unwrittenBytes)
+      this.connection.sender.body(this, part)
+    }
+    return this.#onWritten()
+  }
+
+  /** Clients report a status in the middle of a message as a protocol error, but they retry after a reset. */
+  protected override finish(code: Code, text: string): void {
+    if (this.isFinished || this.#unwrittenBytes === 0) {
+      super.finish(code, text)
+      return
+    }
+    this.close(code, text)
+    this.connection.failStream(this, this.abortCode)
+    this.onFinished()
+  }
+
+  #recordMessage(response: unknown, bytes: number): void {
     this.#recorder?.onResponse(response, bytes)
     this.session.ports.observer.onMessage(this.route.path, 'sent', bytes)
+  }
+
+  /** Returns true if more can be written. */
+  #onWritten(): boolean {
     this.connection.flushIfLarge()
     if (this.waitingBytes < highWaterMarkBytes) return true
     this.#wantsDrain = true

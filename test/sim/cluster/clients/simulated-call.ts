@@ -116,9 +116,24 @@ export class SimulatedCall implements UnaryCall<unknown>, BidiStream<unknown, un
     return this.writeEncoded([this.#encode(response)])
   }
 
-  /** Sometimes simulates a client that reads slowly. */
   writeEncoded(parts: readonly Buffer[]): boolean {
     this.#send(Buffer.concat(parts))
+    return this.#drawRoom()
+  }
+
+  writeInParts(bytes: number): (part: Buffer) => boolean {
+    const parts: Buffer[] = []
+    let left = bytes
+    this.#world.runLog.count('events in parts')
+    return (part) => {
+      parts.push(part)
+      left -= part.length
+      return left > 0 ? this.#drawRoom() : this.writeEncoded(parts)
+    }
+  }
+
+  /** Sometimes simulates a client that reads slowly. */
+  #drawRoom(): boolean {
     const { entropy } = this.#server
     if (!entropy.chance(0.05)) return true
     this.#server.after(entropy.below(800), () => this.ended || this.#onDrain?.())

@@ -1,0 +1,235 @@
+/** Large watch messages, from a real store and hub to a fake host. */
+import assert from 'node:assert/strict'
+import test from 'node:test'
+import { FakeStream, FakeTimers, fakeMemberPort } from '../../../test/support/fakes/api.ts'
+import { putOf, TestStore, yieldToLoop } from '../../../test/support/fixtures/store.ts'
+import { errorTable } from '../../base/errors.ts'
+import {
+  type WatchCreateRequestInit,
+  WatchRequest,
+  WatchResponse,
+  type WatchResponseInit,
+} from '../../generated/etcdserverpb/watch.ts'
+import { hubOf, settle } from '../../state/mvcc/watch.fixture.ts'
+import { type PartWriter, stallTimeoutsMs, type TransferStatus } from './service.ts'
+import { watchHandlers } from './watch.ts'
+
+const MiB = 1024 * 1024
+const fragmentBytes = 500_000
+
+class WholeStream extends FakeStream<WatchRequest, WatchResponseInit> {
+  /** Each event as its key and the start of its previous value. */
+  get events(): string[] {
+    return this.written
+      .flatMap(({ events = [] }) => events)
+      .map(({ kv, prevKv }) => `${kv?.key}=${prevKv?.value?.toString().trim()}`)
+  }
+}
+
+class PartStream extends WholeStream {
+  readonly parts: Buffer[] = []
+  status: TransferStatus | undefined
+  isStalled = false
+
+  writeInParts(bytes: number, status: TransferStatus): PartWriter {
+    const first = this.parts.length
+    let left = bytes
+    this.status = status
+    return (part) => {
+      this.parts.push(part)
+      left -= part.length
+      if (left === 0) this.write(WatchResponse.decode(Buffer.concat(this.parts.slice(first))))
+      return !this.isStalled || this.parts.length === 1
+    }
+  }
+
+  continue(): void {
+    this.isStalled = false
+    this.drain()
+  }
+}
+
+const stalled = (): PartStream => Object.assign(new PartStream(), { isStalled: true })
+
+async function until(isDone: () => boolean): Promise<void> {
+  for (let turns = 0; !isDone(); turns++) {
+    assert.ok(turns < 20_000, `never true: ${isDone}`)
+    await yieldToLoop()
+  }
+}
+
+async function scene({ count = 300, valueBytes = 10_000, valueCacheBytes = 0 } = {}) {
+  const fixture = await TestStore.open({ valueCacheBytes })
+  const { store } = fixture
+  const keys = Array.from({ length: count }, (_, i) => `k${10_000 + i}`)
+  for (const key of keys) store.applyPut(putOf(key, key.padEnd(valueBytes)))
+  await fixture.flush()
+  const hub = hubOf(fixture, fragmentBytes)
+  const backend = fakeMemberPort({ openWatch: (sink) => hub.open(sink) })
+  const { memory } = backend.resources
+  memory.limitBytes = 64 * MiB
+  const timers = new FakeTimers()
+  const watch = <S extends WholeStream>(stream: S, create: WatchCreateRequestInit = {}): S => {
+    if (stream.listener === undefined) watchHandlers(backend, timers).watch(stream)
+    const value = { key: 'k', rangeEnd: 'l', prevKv: true, ...create }
+    stream.send(WatchRequest.create({ requestUnion: { case: 'createRequest', value } }))
+    return stream
+  }
+  const deleteAll = async (): Promise<void> => {
+    await fixture.apply(store.applyDeleteRange({ key: 'k', rangeEnd: 'l', prevKv: false }))
+    hub.flush()
+  }
+  const compactAll = (): void => {
+    store.applyPut(putOf('other', ''))
+    store.applyCompaction(store.revision)
+  }
+  const isCompacted = (): boolean => store.finishedCompactRevision === store.compactRevision
+  const all = keys.map((key) => `${key}=${key}`)
+  return { fixture, store, hub, memory, timers, keys, all, watch, deleteAll, compactAll, isCompacted }
+}
+
+for (const [name, options] of Object.entries({
+  'values on disk': {},
+  'cached values': { valueCacheBytes: 16 * MiB },
+  'many small keys': { count: 5000, valueBytes: 1 },
+})) {
+  test(`a large deletion is one message, whose chunks the watchers share: ${name}`, async () => {
+    const { store, memory, all, watch, deleteAll } = await scene(options)
+    const [first, second, whole] = [watch(new PartStream()), watch(new PartStream()), watch(new WholeStream())]
+    await deleteAll()
+    for (const stream of [first, second, whole]) {
+      await until(() => stream.written.length === 2)
+      assert.deepEqual(stream.events, all)
+    }
+    assert.ok(first.parts.length > 5 && first.parts.slice(1).every((part) => second.parts.includes(part)))
+    assert.ok(Buffer.concat(first.parts).equals(WatchResponse.encode(whole.written[1] ?? {})))
+    assert.deepEqual([store.state.pins.size, memory.usedBytes], [0, 0])
+  })
+}
+
+test('a stalled stream gets one chunk, and its later events and responses follow the message', async () => {
+  const { store, hub, memory, all, watch, deleteAll } = await scene()
+  const stream = watch(stalled())
+  await deleteAll()
+  await settle()
+  assert.deepEqual([stream.parts.length, memory.usedBytes], [2, 0])
+  assert.ok(store.stats.cacheMisses < all.length / 2)
+  store.applyPut(putOf('k', ''))
+  hub.flush()
+  watch(stream, { key: 'a', rangeEnd: '' })
+  stream.continue()
+  await until(() => stream.written.length === 4)
+  assert.deepEqual(
+    stream.written.map(({ events }) => events?.length),
+    [0, all.length, 0, 1],
+  )
+})
+
+test('a progress request during a large message gets its response after the message', async () => {
+  const { store, watch, deleteAll } = await scene()
+  const stream = watch(stalled())
+  await deleteAll()
+  await settle()
+  stream.send(WatchRequest.create({ requestUnion: { case: 'progressRequest', value: {} } }))
+  stream.continue()
+  await until(() => stream.written.length === 3)
+  assert.deepEqual([stream.written[2]?.watchId, stream.written[2]?.header?.revision], [-1, store.revision])
+})
+
+test('a watcher that starts in the past gets puts and deletes from disk, in fragments if it allows them', async () => {
+  const { fixture, store, keys, all, watch, deleteAll } = await scene()
+  const startRevision = store.revision
+  await deleteAll()
+  await fixture.flush()
+  const stream = watch(new PartStream(), { startRevision, fragment: true })
+  await until(() => stream.written.length > 1 && stream.written.at(-1)?.fragment === false)
+  assert.deepEqual(stream.events, [`${keys.at(-1)}=undefined`, ...all])
+  assert.equal(stream.written.length, 1 + 7)
+  assert.ok(stream.written.every((message) => WatchResponse.size(message) < fragmentBytes))
+})
+
+test('a watcher that starts at the compact revision gets its deletes without previous values', async () => {
+  const { store, keys, watch, deleteAll, isCompacted } = await scene({ count: 2100, valueBytes: 1 })
+  await deleteAll()
+  store.applyCompaction(store.revision)
+  await until(isCompacted)
+  const stream = watch(new PartStream(), { startRevision: store.revision })
+  await until(() => stream.written.length === 2)
+  assert.deepEqual(
+    stream.events,
+    keys.map((key) => `${key}=undefined`),
+  )
+})
+
+test('watchers of single keys of a large deletion get ordinary messages with their previous values', async () => {
+  const { keys, all, watch, deleteAll } = await scene()
+  const stream = new PartStream()
+  for (const key of keys) watch(stream, { key, rangeEnd: '' })
+  await deleteAll()
+  await until(() => stream.written.length === 2 * keys.length)
+  assert.deepEqual([stream.events, stream.parts], [all, []])
+})
+
+test('synced watchers get a large deletion that is compacted before it is published', async () => {
+  const { all, watch, deleteAll, compactAll } = await scene({ count: 4200, valueBytes: 1, valueCacheBytes: MiB })
+  const streams = [watch(new PartStream()), watch(new PartStream())]
+  await deleteAll()
+  compactAll()
+  await until(() => streams.every(({ written }) => written.length === 2))
+  for (const stream of streams) assert.deepEqual(stream.events, all)
+})
+
+test('a compaction does not wait for a stalled stream while memory is plentiful', async () => {
+  const { all, watch, deleteAll, compactAll, isCompacted } = await scene()
+  const stream = watch(stalled())
+  await deleteAll()
+  await settle()
+  compactAll()
+  await until(isCompacted)
+  assert.deepEqual([stream.events, stream.status?.blocks], [all, undefined])
+})
+
+test('without memory for its remaining events, a stalled stream blocks a compaction until its host resets it', async () => {
+  const { memory, watch, deleteAll, compactAll, isCompacted } = await scene()
+  memory.limitBytes = 4 * MiB
+  const stream = watch(stalled())
+  await deleteAll()
+  await settle()
+  compactAll()
+  await settle(1000)
+  assert.deepEqual([stream.status?.blocks, stream.parts.length, isCompacted()], ['compaction', 2, false])
+  stream.cancel()
+  await until(isCompacted)
+})
+
+test('closing the hub ends a stream in the middle of a message, so that its client resumes', async () => {
+  const { store, hub, watch, deleteAll } = await scene()
+  const stream = watch(stalled())
+  await deleteAll()
+  await settle()
+  await hub.close()
+  assert.equal(stream.failure?.message, errorTable.Stopped.text)
+  await until(() => store.state.pins.size === 0)
+})
+
+test('a host that needs whole messages fails a stream whose message exceeds the memory, but sends fragments', async () => {
+  const { memory, all, watch, deleteAll } = await scene()
+  memory.readBytesMax = 4 * MiB
+  const [whole, fragmented] = [watch(new WholeStream()), watch(new WholeStream(), { fragment: true })]
+  await deleteAll()
+  await until(() => fragmented.events.length === all.length)
+  assert.equal(whole.failure?.message, errorTable.EventsTooLargeForMemory.text)
+})
+
+test('an unread whole message gives up its memory after a timeout if another one waits', async () => {
+  const { memory, timers, all, watch, deleteAll } = await scene()
+  memory.limitBytes = 16 * MiB
+  const [unread, waiting] = [watch(new WholeStream()), watch(new WholeStream())]
+  unread.roomFor = 2
+  await deleteAll()
+  await settle(200)
+  assert.deepEqual([unread.written.length, waiting.written.length], [2, 1])
+  timers.pass(stallTimeoutsMs.compaction)
+  await until(() => waiting.events.length === all.length)
+  assert.ok(unread.ended)
+})
