@@ -16,14 +16,14 @@ const batch = 1_000
 const all = { key: 'k', rangeEnd: 'l' }
 const keyOf = (i: number): string => `k${String(i).padStart(9, '0')}`
 
-/** Makes Node.js report a container's memory limit. Of 128 MiB, the member uses a fifth for keys and revisions. */
-const containerLimit = '--import=data:text/javascript,process.constrainedMemory=()=>128*2**20'
+/** Of 128 MiB, the member uses a fifth for keys and revisions. */
+const memoryLimit = '--memory-limit-bytes=128MiB'
 
 async function smallMember(dataDir: string) {
   const server = await KeelsonProcess.start({
     dataDir,
-    args: ['--unsafe-no-fsync', `--max-txn-ops=${batch}`],
-    env: { NODE_OPTIONS: `--max-old-space-size=64 --max-semi-space-size=8 ${containerLimit}` },
+    args: ['--unsafe-no-fsync', `--max-txn-ops=${batch}`, memoryLimit],
+    env: { NODE_OPTIONS: '--max-old-space-size=64 --max-semi-space-size=8' },
   })
   const client = new TestClient(server.endpoint)
   return {
@@ -57,6 +57,7 @@ test('small keys raise NOSPACE; then the member restarts, reads, deletes and rec
   let written: number
   {
     await using member = await smallMember(data.path)
+    await member.server.waitForLine(({ msg }) => msg.includes('the memory limit is too low'))
     written = await member.fill(keyOf)
     await member.server.waitForLine(({ msg }) => msg.includes('used up the memory budget'))
     const page = await (await fetch(`http://${member.server.endpoint}/metrics`)).text()

@@ -36,6 +36,15 @@ const cases: Record<string, [Record<string, string>, number]> = {
     },
     300,
   ],
+  'the throttling threshold is a limit, but a reservation is not': [
+    {
+      ...service,
+      '/sys/fs/cgroup/db.slice/keelson.service/memory.low': '100\n',
+      '/sys/fs/cgroup/db.slice/keelson.service/memory.high': '600\n',
+      '/sys/fs/cgroup/db.slice/keelson.service/memory.max': '700\n',
+    },
+    600,
+  ],
   'a cgroup without a limit has none': [service, Number.POSITIVE_INFINITY],
   'a system without cgroups has none': [{}, Number.POSITIVE_INFINITY],
 }

@@ -3,6 +3,8 @@
  *
  * The kernel enforces the lowest limit of the process's cgroup and all its ancestors, such as a systemd slice or an ECS
  * task. `process.constrainedMemory()` reads only the process's own cgroup.
+ *
+ * Reservations (`memory.soft_limit_in_bytes`, `memory.low`) are not limits: a process may exceed them freely.
  */
 import { readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
@@ -55,7 +57,8 @@ function readLimits({ version, root, mountPoint }: CgroupMount, cgroup: string, 
   // Version 1 reports the lowest limit of all ancestors, including those that a container cannot see.
   if (version === 1)
     return parseLimit(/^hierarchical_memory_limit (\d+)$/m.exec(read(join(own, 'memory.stat')) ?? '')?.[1])
-  const limits: number[] = []
+  // Above `memory.high`, the kernel throttles the process until it barely runs.
+  const limits = parseLimit(read(join(own, 'memory.high')))
   for (let directory = own; ; directory = dirname(directory)) {
     limits.push(...parseLimit(read(join(directory, 'memory.max'))))
     if (directory === mountPoint || directory === dirname(directory)) return limits

@@ -25,7 +25,10 @@ export function memoryLimits(flagBytes = 0): MemoryLimits {
   // `heap_size_limit` includes the young generation, whose size V8 does not report. By default it is less than a tenth
   // of the limit.
   const heapBytes = explicitHeapBytes() ?? Math.floor(0.92 * getHeapStatistics().heap_size_limit)
-  const limits = [totalmem(), process.constrainedMemory(), readCgroupLimit(), flagBytes].filter((bytes) => bytes > 0)
+  const cgroupBytes = readCgroupLimit()
+  // Node.js mistakes cgroup v1's soft limit for a limit, so its figure is used only if no other is visible.
+  const containerBytes = Number.isFinite(cgroupBytes) ? cgroupBytes : process.constrainedMemory()
+  const limits = [totalmem(), containerBytes, flagBytes].filter((bytes) => bytes > 0)
   return { heapBytes, processBytes: Math.min(...limits) }
 }
 
@@ -33,7 +36,8 @@ export function memoryLimits(flagBytes = 0): MemoryLimits {
  * The value for `--max-old-space-size`, or undefined if the heap is large enough. A quota of 0 or less is unlimited.
  */
 export function largerHeapMiB({ heapBytes, processBytes }: MemoryLimits, quotaBytes: number): number | undefined {
-  const affordable = Math.min(0.75 * processBytes, processBytes - offHeapBytes)
+  // Half is what Node.js chooses by itself, unless a soft limit has misled it.
+  const affordable = Math.max(processBytes / 2, Math.min(0.75 * processBytes, processBytes - offHeapBytes))
   const wanted = quotaBytes > 0 ? Math.min(affordable, heapPerQuotaByte * quotaBytes) : affordable
   return wanted >= gainMin * heapBytes ? Math.floor(wanted / MiB) : undefined
 }

@@ -12,16 +12,18 @@ import { exitCodeForError, StartupError, startupExitCodes } from '../member/star
 import { checkPlatform } from './check-platform.ts'
 import { tuneCompiler } from './compiler-tuning.ts'
 import { startHeapGrowthTuning } from './heap-growth.ts'
+import { memoryLimits } from './heap-limit.ts'
 import type { RunningComponent } from './process-context.ts'
 import { type ShutdownReason, ShutdownSignals } from './shutdown-signals.ts'
 import { stopOrKill } from './slow-stop.ts'
 import { clientListeners, start } from './start.ts'
-import { logFailedStart, logStart } from './startup-log.ts'
+import { logFailedStart, logStart, warnOfLowMemory } from './startup-log.ts'
 
 /** Runs the server until shutdown and returns the exit code. All errors have already been logged. */
 export async function runServer(config: Config, logger: Logger): Promise<number> {
   logStart(config, logger)
   if (!checkPlatform(process.platform, logger)) return 1
+  warnOfLowMemory(config, memoryLimits(config.memoryLimitBytes), logger)
   startHeapGrowthTuning()
   setYoungCollector(collectYoungGeneration)
   enableHardwareCrc(logger)

@@ -1,10 +1,12 @@
 /** Startup log lines. They match etcd's, except that `--log-format=text` uses shorter ones. */
 import { BrokenInvariant } from '../../base/assert.ts'
+import { formatBinarySize } from '../../base/format-size.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { errorText } from '../../platform/telemetry/log-format.ts'
 import type { Config } from '../config/config.ts'
 import { failedStartMessage } from '../config/config-error.ts'
 import { keelsonVersion } from '../config/version.ts'
+import { MemoryBudget, type MemoryLimits, minimumMemoryBytes } from '../member/background/memory-budget.ts'
 
 /** Logs all settings. The text format shows only the main ones, and the full set at debug level. */
 export function logStart({ log: { format }, effective }: Config, logger: Logger): void {
@@ -16,6 +18,21 @@ export function logStart({ log: { format }, effective }: Config, logger: Logger)
   const { name, 'data-dir': dataDir } = effective
   logger.info('starting an etcd server', { 'keelson-version': keelsonVersion, name, 'data-dir': dataDir })
   logger.debug('effective settings', all)
+}
+
+/** The member starts nevertheless, because with little data and load it may never use its budgets. */
+export function warnOfLowMemory(
+  { valueCacheBytes, maxRequestBytes }: Config,
+  limits: MemoryLimits,
+  logger: Logger,
+): void {
+  if (new MemoryBudget(limits, valueCacheBytes).fits(maxRequestBytes)) return
+  logger.warn('the memory limit is too low, so the member may be killed under load: raise it to the minimum', {
+    limit: formatBinarySize(limits.processBytes),
+    minimum: formatBinarySize(minimumMemoryBytes(valueCacheBytes, maxRequestBytes)),
+    'value-cache-bytes': valueCacheBytes,
+    'max-request-bytes': maxRequestBytes,
+  })
 }
 
 /** Marks a failure to discover the initial members. Its message is etcd's. */

@@ -27,6 +27,10 @@ const refused: [argv: string[], want: string, msg?: string][] = [
     ['--initial-cluster=a=http://a:1', '--discovery-srv=example.com'],
     'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", "discovery-endpoints" or "discovery-srv"',
   ],
+  [
+    ['--memory-limit-bytes=512'],
+    '--memory-limit-bytes=512 is too small: no member can run in less than 64 MiB; use a value such as 512MiB',
+  ],
   [['--discovery-token=x'], 'both --discovery-token and --discovery-endpoints must be set'],
   [
     ['--discovery-token=x', '--discovery-endpoints=http://a:1,'],

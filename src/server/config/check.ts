@@ -18,6 +18,8 @@ export type FlagSource = (name: FlagName) => string | undefined
 
 const MiB = 1024 * 1024
 const GiB = 1024 * MiB
+/** Node.js needs about this much to load the server. */
+const memoryLimitBytesMin = 64 * MiB
 
 /**
  * Rejects invalid settings and returns warnings for questionable ones.
@@ -170,6 +172,11 @@ function checkSizes(values: Values): void {
   const bytes = values['max-request-bytes']
   if (bytes > hardMaxRequestBytes) {
     throw invalidConfigError(`--max-request-bytes=${bytes} is too large: the maximum is ${hardMaxRequestBytes} bytes`)
+  }
+  const limit = values['memory-limit-bytes']
+  if (limit > 0 && limit < memoryLimitBytesMin) {
+    const why = `no member can run in less than ${memoryLimitBytesMin / MiB} MiB`
+    throw invalidConfigError(`--memory-limit-bytes=${limit} is too small: ${why}; use a value such as 512MiB`)
   }
 }
 

@@ -5,8 +5,12 @@
  * - `reject`: the request fails with an error that clients retry.
  * - `fallBack`: the consumer is served by a slower path.
  * - `drop`: the item is dropped, and the protocol resends it.
+ *
+ * `MemoryBudget` sets memory aside for the queues that have a `memoryFraction`. The other queues of entries are filled
+ * through `writeWindow` or `inflightBytes`, so their own bounds are only a second line of defense.
  */
 
+import { assert } from '../../base/assert.ts'
 import type { PeerLimits } from '../../consensus/peer/peer-limits.ts'
 import { explorerCallsMax } from '../../protocols/api/explorer/call-limiter.ts'
 import { hardMaxRequestBytes } from '../../resources/request-size.ts'
@@ -177,6 +181,39 @@ export const limits = {
 
 /** Overhead of an append beyond the largest request: the command and message envelopes. */
 const entryOverheadBytes = MiB
+
+export type Queue = keyof typeof limits
+
+/** The queues are sized for at least this memory limit, because a request of the default size must pass through each. */
+const queueMemoryBytesMin = 256 * MiB
+
+/** The bound of a queue under a memory limit. */
+export function scaleBound(limit: Limit, memoryBytes: number, bound = limit.bound): number {
+  const { memoryFraction } = limit
+  if (memoryFraction === undefined) return bound
+  return Math.min(bound, Math.floor(memoryFraction * Math.max(memoryBytes, queueMemoryBytesMin)))
+}
+
+/** Members may have different memory limits, so each relation compares a largest bound with a smallest one. */
+export function assertRelations(table: Readonly<Record<Queue, Limit>>): void {
+  const fits = (amount: number, queue: Queue, what: string): void => {
+    const smallest = scaleBound(table[queue], 0)
+    assert(amount <= smallest, `the limit ${queue} has room for ${what}`, amount, smallest)
+  }
+  fits(table.writeWindow.bound, 'forwarded', 'a write window')
+  fits(table.writeWindow.bound, 'deferredProposals', "a follower's write window")
+  fits(2 * table.writeWindow.bound, 'transfers', 'the requests of a write window and of the next one')
+  fits(table.writeWindow.bound + hardMaxRequestBytes, 'uncommitted', 'a write window and the largest request')
+  fits(2 * table.forwarded.bound, 'peerLog', 'the forwarded requests and their retransmission')
+  fits(table.inflightBytes.bound, 'peerLog', 'the appends in flight')
+  fits(table.inflightBytes.bound, 'heldAppends', 'the appends in flight')
+  for (const queue of ['writeBehind', 'logInMemory', 'watchRounds'] as const)
+    fits(table.applyBytes.bound, queue, 'one applied batch')
+  fits(table.applyBacklog.bound, 'proposals', 'the apply backlog, so that writes wait before they are rejected')
+  fits(table.leaseRevokes.bound, 'applyBacklog', 'the revokes of expired leases')
+}
+
+assertRelations(limits)
 
 /**
  * Returns the peer transport's limits. Entries larger than this member's `--max-request-bytes` are accepted, because

@@ -18,9 +18,9 @@ export function refreshMemoryMetrics(metrics: Metrics, host: Host, config: Confi
     log: [machine.appliedBytes, budget.boundOf('logInMemory')],
     'write-behind': [machine.pendingBytes, budget.boundOf('writeBehind', config.writeBehindBytes)],
   }
-  // The uses have no limits of their own. With the free memory divided between them, the reported limits add up to the
-  // pool's, and each is reached when the pool is full.
-  const freeBytes = Math.max(0, memory.limitBytes - memory.usedBytes)
+  // The uses have no limits of their own, so the pool's free memory is divided between them. Memory that the pool could
+  // borrow is left out, because the limits of `data` and `watchers` include it.
+  const freeBytes = Math.max(0, Math.min(memory.limitBytes, budget.unborrowedPoolBytes) - memory.usedBytes)
   for (const use of memoryUses) {
     pools[use] = [memory.usedFor(use), memory.usedFor(use) + freeBytes / memoryUses.length]
   }

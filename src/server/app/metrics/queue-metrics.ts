@@ -7,9 +7,7 @@ import type { Services } from '../../../protocols/api/services.ts'
 import { rejectFraction } from '../../../protocols/rpc/grpc/request-memory.ts'
 import type { Config } from '../../config/config.ts'
 import type { Host } from '../../member/host.ts'
-import { type limits, peerLimits } from '../../member/limits.ts'
-
-export type Queue = keyof typeof limits
+import { peerLimits, type Queue } from '../../member/limits.ts'
 
 export interface QueueOwners {
   readonly config: Config

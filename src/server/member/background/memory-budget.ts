@@ -13,7 +13,7 @@
  *
  *   65 %  replicated data      10 %  watchers      the rest, and whatever is unused: requests
  */
-import { type Limit, limits } from '../limits.ts'
+import { limits, type Queue, scaleBound } from '../limits.ts'
 
 const MiB = 1024 * 1024
 
@@ -41,8 +41,12 @@ export interface Footprint {
 const baseHeapBytes = 32 * MiB
 /** Memory reserved for Node.js, RocksDB and the queues of `limits.ts`. */
 const baseProcessBytes = 320 * MiB
-/** The queues are sized for at least this memory limit, because the largest request must pass through each. */
-const queueMemoryBytesMin = 256 * MiB
+/** The part of that reserve for Node.js, its young generation, and RocksDB's write buffers and cache. */
+const runtimeBytes = 128 * MiB
+/** The queues that hold memory outside the `MemoryPool`. */
+const reservedQueues = (Object.keys(limits) as Queue[]).filter(
+  (queue) => queue !== 'transfers' && 'memoryFraction' in limits[queue],
+)
 /** A Map with ongoing deletions can hold 2^23 entries in V8. */
 const mapEntriesMax = 8_000_000
 /** The key index numbers its keys with 32 bits, and sorts them at startup in one buffer with eight bytes per key. */
@@ -60,7 +64,8 @@ export class MemoryBudget {
     this.#limits = limits
     this.#usableHeapBytes = Math.max(heapBytes - baseHeapBytes, heapBytes / 4)
     this.valueCacheBytes = Math.min(valueCacheBytes, Math.floor(processBytes / 2))
-    this.watcherBytesMax = Math.min(0.1 * this.#usableHeapBytes, 2048 * MiB)
+    // Node.js does not know every memory limit, so the heap's limit may exceed the process's.
+    this.watcherBytesMax = Math.min(0.1 * Math.min(this.#usableHeapBytes, 0.75 * processBytes), 2048 * MiB)
   }
 
   get limits(): MemoryLimits {
@@ -76,12 +81,35 @@ export class MemoryBudget {
    * The bound of a queue under the current memory limit.
    * @param bound replaces the table's bound, for a queue that has a flag
    */
-  boundOf(queue: keyof typeof limits, bound: number = limits[queue].bound): number {
-    const { memoryFraction }: Limit = limits[queue]
-    if (memoryFraction === undefined) return bound
+  boundOf(queue: Queue, bound: number = limits[queue].bound): number {
     // Small requests and keys are on the heap, which Node.js sizes at half of the memory unless it is told otherwise.
     const memoryBytes = Math.min(this.#limits.processBytes, 2.5 * this.#limits.heapBytes)
-    return Math.min(bound, Math.floor(memoryFraction * Math.max(memoryBytes, queueMemoryBytesMin)))
+    return scaleBound(limits[queue], memoryBytes, bound)
+  }
+
+  /** The size of the `MemoryPool`, which borrows memory that the data and the watchers leave free. */
+  poolBytes(footprint: Footprint, watcherBytes: number): number {
+    // Half, because a transfer leaves garbage and may be copied once more.
+    const lentBytes = this.requestHeapBytes(footprint, watcherBytes) / 2
+    const spareBytes = this.#spareBytes(footprint.heapBytes + footprint.offHeapBytes + watcherBytes)
+    const bytes = Math.min(this.boundOf('transfers') + lentBytes, spareBytes, limits.transfers.bound)
+    return Math.max(Math.floor(bytes), scaleBound(limits.transfers, 0))
+  }
+
+  /** The size of the pool when the data and the watchers have used up their budgets. */
+  get unborrowedPoolBytes(): number {
+    return this.poolBytes({ heapBytes: 0, offHeapBytes: this.dataBytesMax, keys: 0, leases: 0 }, this.watcherBytesMax)
+  }
+
+  /** True if the memory limit holds all budgets at once, with a pool that has room for the largest request. */
+  fits(maxRequestBytes: number): boolean {
+    const poolBytes = Math.max(scaleBound(limits.transfers, 0), maxRequestBytes)
+    return poolBytes <= this.#spareBytes(this.dataBytesMax + this.watcherBytesMax)
+  }
+
+  #spareBytes(heldBytes: number): number {
+    const queueBytes = reservedQueues.reduce((sum, queue) => sum + this.boundOf(queue), 0)
+    return this.#limits.processBytes - runtimeBytes - this.valueCacheBytes - queueBytes - heldBytes
   }
 
   /** The container's memory that remains for data and large requests. */
@@ -127,5 +155,13 @@ export class MemoryBudget {
     // A small request is always admitted, so that deletes can free memory.
     const minBytes = 0.01 * Math.min(this.#usableHeapBytes, this.#usableProcessBytes)
     return Math.max(totalBytes - heapBytes - watcherBytes, minBytes)
+  }
+}
+
+/** The lowest memory limit, as a multiple of 64 MiB, that holds all budgets at once whatever the size of the heap. */
+export function minimumMemoryBytes(valueCacheBytes: number, maxRequestBytes: number): number {
+  for (let processBytes = runtimeBytes; ; processBytes += 64 * MiB) {
+    if (new MemoryBudget({ ...noMemoryLimits, processBytes }, valueCacheBytes).fits(maxRequestBytes))
+      return processBytes
   }
 }

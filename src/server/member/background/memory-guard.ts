@@ -7,7 +7,6 @@ import type { RequestOp } from '../../../state/mvcc/requests.ts'
 import { LoadedRows } from '../../../state/mvcc/state.ts'
 import { measureWriteMemory, writeMemoryBytesMax } from '../../../state/mvcc/write-memory.ts'
 import { txnPutCost } from '../../../state/quota/backend-cost.ts'
-import { limits } from '../limits.ts'
 import { rulesOf } from '../state/command-table.ts'
 import { createKeyCounter, deleteHeapBytes, type HeapEstimate, txnHeapBytes } from '../state/request-memory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
@@ -71,9 +70,7 @@ export class MemoryGuard {
   resizePool(pool: MemoryPool): void {
     const { footprint, budget } = this
     pool.readBytesMax = budget.freeBytes(footprint)
-    // Half, because a transfer leaves garbage and may be copied once more.
-    const lentBytes = Math.floor(budget.requestHeapBytes(footprint, this.#machine.hub.watcherBytes) / 2)
-    pool.limitBytes = Math.min(limits.transfers.bound, budget.boundOf('transfers') + lentBytes)
+    pool.limitBytes = budget.poolBytes(footprint, this.#machine.hub.watcherBytes)
   }
 
   /**

@@ -1,8 +1,7 @@
 /** Checks the queues of `server/member/limits.ts`. Some seeds make them so small that a burst of writes fills them. */
 
 import { peerLimitsDefault } from '../../../../src/consensus/peer/peer-limits.ts'
-import type { Queue } from '../../../../src/server/app/metrics/queue-metrics.ts'
-import { limits } from '../../../../src/server/member/limits.ts'
+import { limits, type Queue } from '../../../../src/server/member/limits.ts'
 import type { Member } from '../../../../src/server/member/member.ts'
 import type { Machine } from '../machine.ts'
 import type { Profile } from '../plan.ts'
