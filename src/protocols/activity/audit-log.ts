@@ -7,6 +7,7 @@
  */
 import { hexId } from '../../base/bytes.ts'
 import { errorTable } from '../../base/errors.ts'
+import type { CallKind } from '../../base/rpc-table.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { LineOutput } from '../../platform/telemetry/line-output.ts'
 import { LineQueue } from '../../platform/telemetry/line-queue.ts'
@@ -23,7 +24,7 @@ import {
   formatTrace,
   members,
 } from './audit-line.ts'
-import { type CallKind, isDenial } from './call-kinds.ts'
+import { isDenial } from './call-kinds.ts'
 
 export type AuditLevel = 'admin' | 'writes' | 'all'
 

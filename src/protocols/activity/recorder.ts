@@ -1,5 +1,6 @@
 /** Passes the record of each call to the client table, the audit log and the request log. */
 import { Code, codeNames, errorTable } from '../../base/errors.ts'
+import type { CallKind } from '../../base/rpc-table.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { type WatchRequest, type WatchResponseInit, WatchService } from '../../generated/etcdserverpb/watch.ts'
 import { ClientsService } from '../../generated/keelson/clients.ts'
@@ -9,7 +10,7 @@ import type { CallOutcome, CallRecord, CallRecorder, StreamRecorder } from '../a
 import { type Failure, failure } from '../api/service.ts'
 import type { AuditedOutcome } from './audit-line.ts'
 import type { AuditLog } from './audit-log.ts'
-import { type CallKind, kindOf } from './call-kinds.ts'
+import { kindOf } from './call-kinds.ts'
 import type { ClientTable } from './client-table.ts'
 import type { RequestLog } from './request-log.ts'
 

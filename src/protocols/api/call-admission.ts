@@ -10,29 +10,13 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { RequestError } from '../../base/errors.ts'
+import { rpcTable } from '../../base/rpc-table.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
 import type { MemberPort } from './member-port.ts'
 import type { CallContext, CallInterceptor, Observer, ResponseStream, Timer, Timers } from './service.ts'
 
 /** Streams that require a leader close after this many consecutive checks, one per election timeout, find no leader. */
 const maxChecksWithoutLeader = 3
-
-const snapshotPath = '/etcdserverpb.Maintenance/Snapshot'
-const statusPath = '/etcdserverpb.Maintenance/Status'
-const regionListPath = '/keelson.admin.Regions/RegionList'
-
-/** The reads that a learner serves if they are serializable. */
-const learnerReadPaths: ReadonlySet<string> = new Set(['/etcdserverpb.KV/Range', '/keelson.quota.Quotas/QuotaList'])
-
-/** The streams that a learner serves: snapshots and reflection. */
-const learnerStreamPaths: ReadonlySet<string> = new Set([
-  snapshotPath,
-  '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo',
-  '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo',
-])
-
-/** Streams that finish by themselves. All others stay open until the client closes them. */
-const finitePaths: ReadonlySet<string> = new Set([snapshotPath, '/etcdserverpb.KV/RangeStream'])
 
 type OpenStream = ResponseStream<never>
 
@@ -65,7 +49,7 @@ export class CallAdmission implements CallInterceptor {
   stream(definition: MethodDefinition, stream: OpenStream): RequestError | undefined {
     if (this.#stopped) return new RequestError('Stopped')
     if (!this.#isCapable()) return new RequestError('NotCapable')
-    if (this.#backend.isLearner && !learnerStreamPaths.has(definition.path))
+    if (this.#backend.isLearner && rpcTable.get(definition.path)?.onLearner !== 'always')
       return new RequestError('NotSupportedForLearner')
     const rejection = this.#checkMetadata('stream', stream)
     if (rejection === undefined) this.#track(definition, stream)
@@ -86,7 +70,7 @@ export class CallAdmission implements CallInterceptor {
 
   #track(definition: MethodDefinition, stream: OpenStream): void {
     if (requiresLeader(stream)) this.#leaderLossMonitor.add(stream)
-    if (finitePaths.has(definition.path)) return
+    if (rpcTable.get(definition.path)?.isFinite) return
     this.#longLivedStreams.set(stream, definition.path)
     stream.onEnd(() => this.#longLivedStreams.delete(stream))
   }
@@ -113,8 +97,9 @@ export class CallAdmission implements CallInterceptor {
 }
 
 function learnerServes(definition: MethodDefinition, request: unknown): boolean {
-  if (definition.path === statusPath || definition.path === regionListPath) return true
-  return learnerReadPaths.has(definition.path) && (request as { readonly serializable: boolean }).serializable
+  const onLearner = rpcTable.get(definition.path)?.onLearner
+  if (onLearner === 'always') return true
+  return onLearner === 'ifSerializable' && (request as { readonly serializable: boolean }).serializable
 }
 
 function requiresLeader(call: CallContext): boolean {

@@ -1,9 +1,8 @@
-/** Enforces `--console=read-only` with an allowlist, so a new method is rejected until it is listed here. */
+/** Enforces `--console=read-only`. */
 
 import { Code } from '../../base/errors.ts'
-import type { TxnRequest } from '../../generated/etcdserverpb/kv.ts'
-import { AlarmAction, type AlarmRequest } from '../../generated/etcdserverpb/maintenance.ts'
-import { isReadOnly } from '../api/kv-check.ts'
+import { rpcTable } from '../../base/rpc-table.ts'
+import { isReadVariant } from '../api/read-variant.ts'
 import { type CallInterceptor, type Failure, failure, type HostedService, hostMethod } from '../api/service.ts'
 
 export const readOnlyError: Failure = failure(
@@ -11,25 +10,10 @@ export const readOnlyError: Failure = failure(
   'keelson: this console is read-only (--console=read-only)',
 )
 
-const readMethods: ReadonlySet<string> = new Set([
-  ...['Range', 'RangeStream', 'Watch', 'LeaseTimeToLive', 'LeaseLeases', 'Leader', 'Observe'],
-  ...['MemberList', 'Status', 'Hash', 'HashKV'],
-  ...['AuthStatus', 'UserGet', 'UserList', 'RoleGet', 'RoleList'],
-  ...['Tree', 'Search', 'Weigh', 'History', 'Changes', 'Locks', 'Preview'],
-  ...['ClientList', 'Authors'],
-  'QuotaList',
-  'Snapshot',
-])
-
-function isReadRequest(name: string, request: unknown): boolean {
-  if (name === 'Txn') return isReadOnly(request as TxnRequest)
-  if (name === 'Alarm') return (request as AlarmRequest).action === AlarmAction.GET
-  return readMethods.has(name)
-}
-
 const readOnlyInterceptor: CallInterceptor = {
-  unary: ({ name }, request) => (isReadRequest(name, request) ? undefined : readOnlyError),
-  stream: ({ name }) => (readMethods.has(name) ? undefined : readOnlyError),
+  unary: ({ path }, request) =>
+    rpcTable.get(path)?.isReadOnly || isReadVariant(path, request) ? undefined : readOnlyError,
+  stream: ({ path }) => (rpcTable.get(path)?.isReadOnly ? undefined : readOnlyError),
 }
 
 export function readOnlyServices(services: readonly HostedService[]): HostedService[] {

@@ -1,6 +1,7 @@
 /** Routes a request to its method and parses its gRPC headers, once per distinct header block. */
 
 import { Code } from '../../../base/errors.ts'
+import { type RpcProperties, rpcTable } from '../../../base/rpc-table.ts'
 import type { AnyCodec } from '../../../generated/runtime/service.ts'
 import { parseTimeout } from '../../api/grpc-timeout.ts'
 import type { HostedMethod, HostedService } from '../../api/service.ts'
@@ -14,6 +15,7 @@ export interface Route {
   readonly path: string
   readonly request: AnyCodec
   readonly response: AnyCodec
+  readonly underOverload: RpcProperties['underOverload']
   /** The size of the previous response, used as an estimate for the next. */
   lastReplyBytes: number
 }
@@ -62,7 +64,8 @@ export class Routes {
     for (const { methods } of services) {
       for (const method of methods) {
         const { path, request, response } = method.definition
-        this.#routes.set(path, { method, path, request, response, lastReplyBytes: 0 })
+        const underOverload = rpcTable.get(path)?.underOverload
+        this.#routes.set(path, { method, path, request, response, underOverload, lastReplyBytes: 0 })
       }
     }
   }

@@ -18,11 +18,6 @@ export const missingRequestText = 'EOF'
 
 /** The heap that a call takes while it waits, apart from its message. */
 const callOverheadBytes = 1536
-/** Health checks are never rejected, because an overloaded member is still alive. */
-const healthCheckPath = '/grpc.health.v1.Health/Check'
-const rangePath = '/etcdserverpb.KV/Range'
-/** Calls that may wait indefinitely for other calls. They must leave memory for the calls that end their wait. */
-const blockingPaths: ReadonlySet<string> = new Set(['/v3lockpb.Lock/Lock', '/v3electionpb.Election/Campaign'])
 
 /** The unsent remainder of a chunked response. */
 interface PendingChunks {
@@ -47,7 +42,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
 
   override onOpen(): void {
     const { requestMemory } = this.session
-    if (requestMemory.mustRejectCall(this.client) && this.route.path !== healthCheckPath) this.rejectAsOverloaded()
+    if (requestMemory.mustRejectCall(this.client) && this.route.underOverload !== 'exempt') this.rejectAsOverloaded()
     else this.hold(callOverheadBytes)
   }
 
@@ -72,7 +67,9 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
   }
 
   override get abortCode(): ErrorCode {
-    return this.#hasHandlerRun && this.route.path !== rangePath ? ErrorCode.InternalError : ErrorCode.RefusedStream
+    return this.#hasHandlerRun && this.route.underOverload !== 'refusable'
+      ? ErrorCode.InternalError
+      : ErrorCode.RefusedStream
   }
 
   override get isSending(): boolean {
@@ -112,7 +109,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
     }
     const { method } = this.route
     if (method.kind !== 'unary') return
-    if (blockingPaths.has(this.route.path)) {
+    if (this.route.underOverload === 'blocking') {
       this.moveUploadToRequests()
       if (this.session.requestMemory.mustRejectBlockingCall(this.client)) {
         this.rejectAsOverloaded()
