@@ -1,4 +1,4 @@
-import { Clients } from './clients.ts'
+import { type Client, Clients } from './clients.ts'
 import { InputTurns } from './input-turns.ts'
 import { MemoryPool } from './memory-pool.ts'
 import { RecentAuthors } from './recent-authors.ts'
@@ -14,6 +14,8 @@ export class Resources {
   readonly scheduler: WorkScheduler
   readonly inputTurns: InputTurns
   readonly memory: MemoryPool
+  /** Called as a client's read visits keys of the index, so that a read also counts if it never finishes. */
+  onScanned: ((client: Client, keys: number) => void) | undefined
 
   /** @param soon runs a callback in the next event loop iteration */
   constructor(soon: (next: () => void) => void) {

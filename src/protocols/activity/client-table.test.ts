@@ -19,9 +19,9 @@ function recordOf(id: string, socket?: PassThrough): CallRecord {
   }
 }
 
-function createTable() {
+function createTable(heldBytes: Readonly<Record<string, number>> = {}) {
   const clock = { nowMs: 0 }
-  const table = new ClientTable(() => clock.nowMs)
+  const table = new ClientTable(() => clock.nowMs, { heldBy: ({ id }) => heldBytes[id] ?? 0 })
   const write = (id: string): void => table.addRequest(recordOf(id), true, { key: '/a/k' }, 100, 2)
   return { clock, table, write }
 }
@@ -37,6 +37,7 @@ test('traffic counts for ten seconds, and then fades out within one', () => {
     requests: 10,
     bytes: 1000,
     waitMs: 20,
+    keysScanned: 0,
     prefixes: [{ prefix: '/a/', requests: 10 }],
   })
   assert.equal(writesAt(10_500)?.requests, 5)
@@ -64,6 +65,21 @@ test('a connection belongs to the users who use it, and not to the address that 
   assert.deepEqual([shared.destroyed, anonymous.destroyed], [true, false])
   await once(anonymous.destroy(), 'close')
   assert.deepEqual(connections(), [])
+})
+
+test('an unfinished scan and held memory each outweigh many small requests', () => {
+  const { table, write } = createTable({ 'user:stalled': 5_000_000 })
+  for (let i = 0; i < 500; i++) write('user:busy')
+  table.addScan(recordOf('user:scanning').client, false, 100_000)
+  table.addConnection(recordOf('user:stalled', new PassThrough()))
+  assert.deepEqual(
+    table.list(3).clients.map(({ id, reads, memoryBytes }) => [id, reads?.keysScanned, memoryBytes]),
+    [
+      ['user:scanning', 100_000, 0],
+      ['user:stalled', 0, 5_000_000],
+      ['user:busy', 0, 0],
+    ],
+  )
 })
 
 test('a block expires', () => {

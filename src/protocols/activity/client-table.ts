@@ -5,7 +5,9 @@
  * of new clients cannot push out a heavy one. Time advances with `tick`, so that counting a request reads no clock.
  */
 import { ClientInfo, type Traffic } from '../../generated/keelson/clients.ts'
-import { type ClientDetails, describeClient, userOf } from '../../resources/clients.ts'
+import { type Client, type ClientDetails, describeClient, userOf } from '../../resources/clients.ts'
+import type { MemoryPool } from '../../resources/memory-pool.ts'
+import { workCost } from '../../resources/work-scheduler.ts'
 import type { CallRecord, ClientSocket } from '../api/call-record.ts'
 import { TrafficWindow, type WindowTime } from './traffic-window.ts'
 
@@ -15,8 +17,6 @@ export const blockedClientsMax = 1024
 export const detailsMax = 8
 /** A proxy's connection may carry any number of users. */
 const clientsPerConnectionMax = 64
-/** A request costs a member about as much as this many bytes of its messages. */
-const requestCostBytes = 2048
 
 interface ClientTraffic {
   readonly reads: TrafficWindow
@@ -25,11 +25,13 @@ interface ClientTraffic {
   readonly details: ClientDetails[]
 }
 
-export function loadOf(reads: Omit<Traffic, 'prefixes'>, writes: Omit<Traffic, 'prefixes'>): number {
-  return (reads.requests + writes.requests) * requestCostBytes + reads.bytes + writes.bytes
+function loadOf({ requests, bytes, keysScanned }: Omit<Traffic, 'prefixes'>): number {
+  return requests * workCost.message + keysScanned * workCost.key + bytes
 }
 
-export function byLoad(a: Pick<ClientInfo, 'id' | 'load'>, b: Pick<ClientInfo, 'id' | 'load'>): number {
+type Rank = Pick<ClientInfo, 'id' | 'load'>
+
+export function byLoad(a: Rank, b: Rank): number {
   return b.load - a.load || (a.id < b.id ? -1 : 1)
 }
 
@@ -40,6 +42,7 @@ export function distinctDetails(values: readonly string[]): string[] {
 
 export class ClientTable {
   readonly #nowMs: () => number
+  readonly #memory: Pick<MemoryPool, 'heldBy'>
   readonly #traffic = new Map<string, ClientTraffic>()
   /** The clients that have used each open connection, by id. */
   readonly #connections = new Map<ClientSocket, Map<string, ClientDetails>>()
@@ -48,7 +51,8 @@ export class ClientTable {
   #second = 0
 
   /** @param nowMs the monotonic clock */
-  constructor(nowMs: () => number) {
+  constructor(nowMs: () => number, memory: Pick<MemoryPool, 'heldBy'>) {
+    this.#memory = memory
     this.#nowMs = nowMs
     this.tick()
   }
@@ -91,6 +95,13 @@ export class ClientTable {
 
   addStreamedBytes(record: CallRecord, bytes: number): void {
     this.#trafficOf(record).reads.addBytes(this.#second, bytes)
+  }
+
+  addScan({ id, isProvisional }: Client, isWrite: boolean, keys: number): void {
+    // A provisional id is only the address of a user who is not known yet.
+    if (keys === 0 || isProvisional === true) return
+    const { reads, writes } = this.#traffic.get(id) ?? this.#addClient(id)
+    ;(isWrite ? writes : reads).addScan(this.#second, keys)
   }
 
   addWatchers(id: string, change: number): void {
@@ -137,7 +148,8 @@ export class ClientTable {
     }
     const loads = new Map([...connected.keys(), ...this.#blockedUntilMs.keys()].map((id) => [id, 0]))
     for (const { id, load } of this.#loads(time)) if (load > 0) loads.set(id, load)
-    const sorted = [...loads].map(([id, load]) => ({ id, load })).sort(byLoad)
+    // A client that has stopped reading has no traffic, but must not be last in the list.
+    const sorted = [...loads].map(([id, load]) => ({ id, load: load + this.#memory.heldBy({ id }) })).sort(byLoad)
     const clients = sorted
       .slice(0, limit)
       .map(({ id, load }) => this.#describe(id, load, connected.get(id) ?? [], time))
@@ -158,29 +170,31 @@ export class ClientTable {
       reads: traffic?.reads.describe(time) ?? {},
       writes: traffic?.writes.describe(time) ?? {},
       load,
+      memoryBytes: this.#memory.heldBy({ id }),
       blockedSeconds: Math.max(0, Math.ceil(((this.#blockedUntilMs.get(id) ?? 0) - this.#nowMs()) / 1000)),
     })
   }
 
-  #loads(time: WindowTime): Pick<ClientInfo, 'id' | 'load'>[] {
+  #loads(time: WindowTime): Rank[] {
     return [...this.#traffic].map(([id, { reads, writes }]) => ({
       id,
-      load: loadOf(reads.totals(time), writes.totals(time)),
+      load: loadOf(reads.totals(time)) + loadOf(writes.totals(time)),
     }))
   }
 
   #trafficOf(record: CallRecord): ClientTraffic {
-    return this.#traffic.get(record.client.id) ?? this.#addClient(record)
+    const traffic = this.#traffic.get(record.client.id) ?? this.#addClient(record.client.id)
+    if (traffic.details.length === 0) traffic.details.push(describeClient(record.client, record))
+    return traffic
   }
 
-  #addClient(record: CallRecord): ClientTraffic {
+  #addClient(id: string): ClientTraffic {
     if (this.#traffic.size >= trackedClientsMax) {
       const loads = this.#loads(this.tick()).sort(byLoad)
-      for (const { id } of loads.slice(0.75 * trackedClientsMax)) this.#traffic.delete(id)
+      for (const light of loads.slice(0.75 * trackedClientsMax)) this.#traffic.delete(light.id)
     }
-    const details = [describeClient(record.client, record)]
-    const traffic = { reads: new TrafficWindow(this.#second), writes: new TrafficWindow(this.#second), details }
-    this.#traffic.set(record.client.id, traffic)
+    const traffic = { reads: new TrafficWindow(this.#second), writes: new TrafficWindow(this.#second), details: [] }
+    this.#traffic.set(id, traffic)
     return traffic
   }
 }

@@ -23,6 +23,7 @@ function mergeClient(id: string, parts: readonly ClientInfo[]): ClientInfo {
     reads: mergeTraffic(parts.flatMap(({ reads }) => reads ?? [])),
     writes: mergeTraffic(parts.flatMap(({ writes }) => writes ?? [])),
     load: sum(parts, ({ load }) => load),
+    memoryBytes: sum(parts, ({ memoryBytes }) => memoryBytes),
     blockedSeconds: Math.max(...parts.map(({ blockedSeconds }) => blockedSeconds)),
   })
 }
@@ -35,6 +36,7 @@ function mergeTraffic(parts: readonly Traffic[]): Traffic {
     requests: sum(parts, ({ requests }) => requests),
     bytes: sum(parts, ({ bytes }) => bytes),
     waitMs: sum(parts, ({ waitMs }) => waitMs),
+    keysScanned: sum(parts, ({ keysScanned }) => keysScanned),
     prefixes: busiestPrefixes(counts).map(([prefix, requests]) => ({ prefix, requests })),
   })
 }

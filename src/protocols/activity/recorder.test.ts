@@ -14,7 +14,7 @@ const createWatcher = { requestUnion: { case: 'createRequest', value: { key: 'k'
 /** A member that learns on `applyLogin` that the token of each call belongs to ann. */
 function createRecorder() {
   const clients = new Clients()
-  const table = new ClientTable(() => 0)
+  const table = new ClientTable(() => 0, { heldBy: () => 0 })
   const requestLog = { record: () => undefined } as unknown as RequestLog
   const recorder = new Recorder({ clients, table, requestLog, audit: undefined })
   const socket = new PassThrough()

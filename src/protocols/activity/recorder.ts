@@ -8,6 +8,7 @@ import type { Clients } from '../../resources/clients.ts'
 import { rootName } from '../../state/auth/auth-store.ts'
 import type { CallOutcome, CallRecord, CallRecorder, StreamRecorder } from '../api/call-record.ts'
 import { type Failure, failure } from '../api/service.ts'
+import { keysScannedByWrite } from '../api/write-scans.ts'
 import type { AuditedOutcome } from './audit-line.ts'
 import type { AuditLog } from './audit-log.ts'
 import { kindOf } from './call-kinds.ts'
@@ -46,6 +47,7 @@ export class Recorder implements CallRecorder {
     const kind = kindOf(record.path, request)
     const bytes = record.requestBytes + outcome.responseBytes
     table.addRequest(record, kind === 'write', accessOf(kind, request), bytes, outcome.tookMs)
+    if (kind === 'write') table.addScan(record.client, true, keysScannedByWrite(record.path, request, outcome.response))
     audit?.record(record, kind, request, outcome)
     requestLog.record(record, outcome)
   }

@@ -17,12 +17,14 @@ test('the totals cover the last ten seconds, and the second before them fades ou
         second += gap
         if (isRequest) {
           window.addRequest(second, {}, bytes, 3)
+          window.addScan(second, 7)
           requests.push({ second, bytes })
         }
         assert.deepEqual(window.totals({ second, fraction: 0.25 }), {
           requests: total(() => 1),
           bytes: total((each) => each),
           waitMs: total(() => 3),
+          keysScanned: total(() => 7),
         })
       }
     }),

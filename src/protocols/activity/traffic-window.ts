@@ -10,6 +10,7 @@ const buckets = windowSeconds + 1
 const requestsAt = 0
 const bytesAt = buckets
 const waitMsAt = 2 * buckets
+const keysScannedAt = 3 * buckets
 
 /** A point in time: a whole second, and the part of it that has passed. */
 export interface WindowTime {
@@ -18,7 +19,7 @@ export interface WindowTime {
 }
 
 export class TrafficWindow {
-  readonly #counts = new Float64Array(3 * buckets)
+  readonly #counts = new Float64Array(4 * buckets)
   readonly #sample = new KeySample()
   #second: number
   #bucket = 0
@@ -40,12 +41,18 @@ export class TrafficWindow {
     this.#add(bytesAt, bytes)
   }
 
+  addScan(second: number, keys: number): void {
+    this.#advance(second)
+    this.#add(keysScannedAt, keys)
+  }
+
   totals({ second, fraction }: WindowTime): Omit<Traffic, 'prefixes'> {
     this.#advance(second)
     return {
       requests: Math.round(this.#sum(requestsAt, fraction)),
       bytes: Math.round(this.#sum(bytesAt, fraction)),
       waitMs: Math.round(this.#sum(waitMsAt, fraction)),
+      keysScanned: Math.round(this.#sum(keysScannedAt, fraction)),
     }
   }
 

@@ -50,6 +50,11 @@ export class ClientRead implements ReadControl {
     return this.#resources.memory.isPlentiful(bytes)
   }
 
+  onScanned(keys: number): void {
+    // The keys of a write are counted from its response.
+    if (keys > 0 && !this.#followsWrite) this.#resources.onScanned?.(this.client, keys)
+  }
+
   async turn(cost: number): Promise<void> {
     await this.#resources.scheduler.turn(this.client, cost)
     // A lock whose client has gone needs the result of its write in order to leave the queue.

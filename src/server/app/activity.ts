@@ -27,7 +27,7 @@ export function openAuditOutput({ audit }: Config): LineOutput | undefined {
 }
 
 export class Activity {
-  readonly table = new ClientTable(realClock.monotonicMs)
+  readonly table: ClientTable
   readonly audit: AuditLog | undefined
   readonly recorder: Recorder
   readonly memberClients: MemberClients
@@ -35,8 +35,10 @@ export class Activity {
   readonly #ticker: Timer
 
   constructor({ config, logger }: ProcessContext, host: Host, output: LineOutput | undefined) {
-    const { table } = this
-    const { authors, clients } = host.resources
+    const { authors, clients, memory } = host.resources
+    const table = new ClientTable(realClock.monotonicMs, memory)
+    host.resources.onScanned = (client, keys) => table.addScan(client, false, keys)
+    this.table = table
     this.#host = host
     if (config.audit !== undefined && output !== undefined) {
       const log = logger.child('protocols/activity/audit-log.ts')

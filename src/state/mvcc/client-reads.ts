@@ -135,9 +135,12 @@ export async function runSteps<T>(
   state: StoreState,
   steps: Steps<T>,
   loaded: LoadedRows,
-  control: Pick<ReadControl, 'turn'> | undefined,
+  control: Pick<ReadControl, 'turn' | 'onScanned'> | undefined,
 ): Promise<T> {
-  for (let step = steps.next(); ; step = steps.next()) {
+  for (;;) {
+    const { keysScanned } = state.index
+    const step = steps.next()
+    control?.onScanned?.(state.index.keysScanned - keysScanned)
     if (step.done === true) return step.value
     if (step.value.length > 0) await state.load(step.value, loaded)
     else await (control === undefined ? state.yieldToLoop() : control.turn(workCost.slice))

@@ -52,6 +52,8 @@ export interface DroppedRows {
 }
 
 export class KeyIndex {
+  /** Counts the keys of all scans. Its growth during a step of a read is that step's work. */
+  keysScanned = 0
   readonly slots = new KeySlots()
   readonly #hash = new KeyHash(this.slots)
   readonly #tree = new KeyTree(this.slots)
@@ -229,12 +231,18 @@ export class KeyIndex {
 
   /** See `KeyTree.collect`. */
   collect(span: KeySpan, limit: number, out: number[]): string | undefined {
-    return this.#tree.collect(span, limit, out)
+    const before = out.length
+    const next = this.#tree.collect(span, limit, out)
+    this.keysScanned += out.length - before
+    return next
   }
 
   /** See `KeyTree.collectDescending`. */
   collectDescending(span: KeySpan, limit: number, out: number[]): string | undefined {
-    return this.#tree.collectDescending(span, limit, out)
+    const before = out.length
+    const next = this.#tree.collectDescending(span, limit, out)
+    this.keysScanned += out.length - before
+    return next
   }
 
   /** See `KeyTree.leafPartFrom`. */

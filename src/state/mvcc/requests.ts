@@ -146,6 +146,8 @@ export interface ReadControl {
   maySendWhole(bytes: number): boolean
   /** True if this much memory may be used only to make the read faster. */
   isPlentiful(bytes: number): boolean
+  /** Reports the index keys that the read has visited since its last report. */
+  onScanned?(keys: number): void
   /** Resolves when work of this cost may run. Rejects if the client has gone. */
   turn(cost: number): Promise<void>
   /** Resolves when the read may hold this much memory. Rejects if the client has gone, or the member is too small. */

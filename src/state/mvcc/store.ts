@@ -337,6 +337,7 @@ export class Store {
     state.stats.ranges++
     const run = new RangeExecution(state, request, state.revision)
     const result = run.trySync(this.#noRows, control)
+    control?.onScanned?.(run.keysVisited)
     if (result !== undefined) return result
     if (control !== undefined) return readRange(state, run, control)
     const loaded = new LoadedRows()
@@ -350,7 +351,9 @@ export class Store {
   readTxn(request: TxnRequest, control?: ReadControl): TxnResult | Promise<TxnResult> {
     const loaded = new LoadedRows()
     const run = new TxnExecution(request, this.#newContext(loaded), undefined, control)
+    const { keysScanned } = this.#state.index
     const outcome = run.trySync()
+    control?.onScanned?.(this.#state.index.keysScanned - keysScanned)
     if (outcome !== undefined) return readResult(outcome, control)
     // The transaction's ranges may read any uncompacted revision, so pin the oldest.
     return this.#runRead(run.steps(), { at: Math.max(1, this.compactRevision), loaded }, control).then((last) =>

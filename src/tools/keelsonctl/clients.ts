@@ -14,7 +14,18 @@ import { headerJson } from './shared/messages.ts'
 import type { Session } from './shared/session.ts'
 import { formatColumns } from './shared/table.ts'
 
-const headers = ['Client', 'Conns', 'Watchers', 'Reads/s', 'Read bytes/s', 'Writes/s', 'Write bytes/s', 'Mean wait']
+const headers = [
+  'Client',
+  'Conns',
+  'Watchers',
+  'Reads/s',
+  'Read bytes/s',
+  'Writes/s',
+  'Write bytes/s',
+  'Mean wait',
+  'Scanned/s',
+  'Memory',
+]
 const noTraffic = Traffic.create({})
 
 export const clients = command({
@@ -107,6 +118,8 @@ function trafficCells(client: ClientInfo, seconds: number): string[] {
       formatBinarySize(Math.round(each.bytes / seconds)),
     ]),
     requests === 0 ? '-' : `${((reads.waitMs + writes.waitMs) / requests).toFixed(1)} ms`,
+    formatRate(reads.keysScanned + writes.keysScanned, seconds),
+    formatBinarySize(client.memoryBytes),
   ]
 }
 
@@ -136,9 +149,10 @@ function formatRate(count: number, seconds: number): string {
 }
 
 function clientJson(client: ClientInfo, seconds: number): Json {
-  const trafficJson = ({ requests, bytes, waitMs, prefixes } = noTraffic): Json => ({
+  const trafficJson = ({ requests, bytes, waitMs, keysScanned, prefixes } = noTraffic): Json => ({
     requests_per_second: requests / seconds,
     bytes_per_second: bytes / seconds,
+    keys_scanned_per_second: keysScanned / seconds,
     mean_wait_ms: requests === 0 ? 0 : waitMs / requests,
     prefixes: prefixes.map((each) => ({
       prefix: keyToBytes(each.prefix),
@@ -156,6 +170,7 @@ function clientJson(client: ClientInfo, seconds: number): Json {
     watchers: client.watchers,
     reads: trafficJson(client.reads),
     writes: trafficJson(client.writes),
+    memory_bytes: client.memoryBytes,
     blocked_seconds: client.blockedSeconds,
   }
 }

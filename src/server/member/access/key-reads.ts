@@ -86,7 +86,9 @@ export class KeyReads implements KeysPort {
     }
     const { scheduler, clients } = this.#resources
     const client = clients.identify(call)
-    return new KeyspaceReader(store.state, this.#auth.readable(call), check, () => scheduler.turn(client))
+    const reader = new KeyspaceReader(store.state, this.#auth.readable(call), check, () => scheduler.turn(client))
+    reader.onScanned = (keys) => this.#resources.onScanned?.(client, keys)
+    return reader
   }
 
   openWatch(sink: WatchSink): WatchStream {

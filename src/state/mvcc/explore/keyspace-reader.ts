@@ -35,6 +35,8 @@ export class KeyspaceReader {
   readonly state: StoreState
   readonly index: KeyIndex
   readonly revision: number
+  /** Called with the size of each slice. */
+  onScanned: ((keys: number) => void) | undefined
   readonly #readable: readonly KeySpan[]
   readonly #throwIfCancelled: () => void
   readonly #yieldBetweenSlices: () => Promise<void>
@@ -111,6 +113,7 @@ export class KeyspaceReader {
         await this.pause()
         const slots: number[] = []
         from = this.index.collect({ from, to: part.to }, sliceKeys, slots)
+        this.onScanned?.(slots.length)
         yield slots
       }
     }
@@ -136,6 +139,7 @@ export class KeyspaceReader {
         const key = this.index.slots.keyOf(slot)
         if (key >= from && (to === undefined || key < to)) slots.push(slot)
       }
+      this.onScanned?.(slots.length)
       yield slots
     }
   }

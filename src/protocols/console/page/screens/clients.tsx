@@ -32,10 +32,12 @@ function Identity({ id, addresses = [], certificate_names = [], user_agents = []
 /** Each prefix links to `screen`. */
 function Rates({ traffic = {}, seconds, screen }: { traffic: Traffic | undefined; seconds: number; screen: string }) {
   const [requests, bytes] = [int64ToNumber(traffic.requests), int64ToNumber(traffic.bytes)]
-  if (requests === 0 && bytes === 0) return <>–</>
+  const scanned = int64ToNumber(traffic.keys_scanned)
+  if (requests + bytes + scanned === 0) return <>–</>
   return (
     <div>
       {formatRounded(requests / seconds)}/s, {formatSize(bytes / seconds)}/s
+      {scanned > 0 && <small>{formatRounded(scanned / seconds)} keys scanned/s</small>}
       {traffic.prefixes?.map(({ prefix }) => (
         <small key={prefix}>
           <a href={buildPageUrl(screen, decodeBase64(prefix))}>
@@ -84,10 +86,11 @@ function ClientTable({ list, path }: { list: ClientList; path: Bytes }) {
           Writes: ({ writes }) => <Rates traffic={writes} seconds={seconds} screen="changes" />,
           Reads: ({ reads }) => <Rates traffic={reads} seconds={seconds} screen="keys" />,
           Waiting: (client) => <Waiting client={client} seconds={seconds} />,
-          Connections: ({ connections = 0, watchers = 0, members = [] }) => (
+          Connections: ({ connections = 0, watchers = 0, members = [], memory_bytes }) => (
             <div>
               {formatCount(connections)} {members.length > 0 && `to ${escapeName(members.join(', '))}`}
               <small>{formatQuantity(watchers, 'watcher')}</small>
+              <small>{formatSize(int64ToNumber(memory_bytes))} of memory</small>
             </div>
           ),
           Actions: ({ id, blocked_seconds }) =>

@@ -13,6 +13,7 @@ export interface Traffic {
   readonly requests?: Int64
   readonly bytes?: Int64
   readonly wait_ms?: Int64
+  readonly keys_scanned?: Int64
   readonly prefixes?: readonly { readonly prefix?: Base64; readonly requests?: Int64 }[]
 }
 
@@ -28,6 +29,7 @@ export interface ClientInfo {
   readonly reads?: Traffic
   readonly writes?: Traffic
   readonly load?: Int64
+  readonly memory_bytes?: Int64
   readonly blocked_seconds?: number
 }
 
