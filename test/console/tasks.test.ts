@@ -248,12 +248,15 @@ test('an operator finishes five incident tasks in the console', {
     await using metrics = logIn('metrics')
     // One key, which is smaller than the pods, but has a long history.
     for (let i = 0; i < 40; i++) await metrics.kv.put('/metrics/latest', Buffer.alloc(256 * 1024, i))
+    // Another client makes more changes, and the latest ones.
+    await using cleanup = logIn('cleanup')
+    await Promise.all(Array.from({ length: 250 }, () => cleanup.kv.put('/metrics/seen', '')))
     await tab.sees(/uses 1\d(\.\d)? MiB of its quota of 16 MiB/, findings)
     await tab.inspect('task-quota-symptom')
     await follow('Find the largest prefixes and their writers')
     const largest = page.locator('tbody tr').first().filter({ hasText: '/metrics/' })
     await tab.sees('256 KiB', largest)
-    await tab.sees('user:metrics 40 of the last 40 changes', largest)
+    await tab.sees('user:metrics 100% of the bytes', largest)
     await tab.inspect('task-quota-weight')
     await follow('user:metrics', largest)
     await tab.sees('Disconnect', tab.row('user:metrics'))

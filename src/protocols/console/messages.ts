@@ -325,6 +325,8 @@ export interface WeighResponse extends ResponseWithHeader {
   /** Writes are counted after this revision. After a compaction or restart it may be later than requested. */
   readonly since_revision?: Int64
   readonly since_ms?: Int64
+  /** With `with_sample`: writes chosen by size, with the bytes that each stands for. */
+  readonly sample?: readonly { readonly revision: Int64; readonly bytes?: Int64 }[]
 }
 
 export interface KeyRevision {

@@ -1,6 +1,7 @@
 /** Computes bytes, keys and writes per prefix from the key index alone, without reading any value. */
 import { notFound } from '../key-index.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan, sliceKeys } from './keyspace-reader.ts'
+import { type SampledWrite, WriteSample } from './write-sample.ts'
 
 const measures = ['bytes', 'keys', 'writes', 'historyBytes'] as const
 type Measure = (typeof measures)[number]
@@ -17,30 +18,34 @@ export interface PrefixUsageQuery {
   readonly order: UsageOrder
   /** Revisions above this one count as writes. */
   readonly sinceRevision: number
+  readonly withSample?: boolean
 }
 
 export interface PrefixUsageResult {
   readonly weights: readonly PrefixUsage[]
   readonly total: PrefixUsage
   readonly more: boolean
+  /** Empty without `withSample`. */
+  readonly sample: readonly SampledWrite[]
 }
 
 export async function measurePrefixUsage(reader: KeyspaceReader, query: PrefixUsageQuery): Promise<PrefixUsageResult> {
   const { index, revision } = reader
   const groups = new PrefixGroups(query)
+  const sample = query.withSample === true ? new WriteSample() : undefined
   let steps = 0
   for await (const slots of reader.slices(prefixSpan(query.prefix))) {
     for (const slot of slots) {
       if (reader.recordAt(slot, revision) === notFound) continue
       const usage = groups.of(index.slots.keyOf(slot))
       for (let at = revision; at > 0; ) {
-        at = addRevision(reader, slot, at, usage, query.sinceRevision)
+        at = addRevision(reader, slot, at, usage, query.sinceRevision, sample)
         // A single key can have a million revisions.
         if (++steps % (4 * sliceKeys) === 0) await reader.pause()
       }
     }
   }
-  return groups.finish()
+  return { ...groups.finish(), sample: sample?.finish() ?? [] }
 }
 
 /**
@@ -53,6 +58,7 @@ function addRevision(
   at: number,
   usage: PrefixUsage,
   sinceRevision: number,
+  sample: WriteSample | undefined,
 ): number {
   const { index } = reader
   const record = reader.recordAt(slot, at)
@@ -63,6 +69,7 @@ function addRevision(
     usage.bytes += index.rowBytesOf(slot, record)
   } else usage.historyBytes += index.rowBytesOf(slot, record)
   if (main > sinceRevision) usage.writes++
+  sample?.add(main, index.rowBytesOf(slot, record))
   return main - 1
 }
 
@@ -100,7 +107,7 @@ class PrefixGroups {
     return usage
   }
 
-  finish(): PrefixUsageResult {
+  finish(): Omit<PrefixUsageResult, 'sample'> {
     for (const usage of this.#open) this.#close(usage)
     this.#trim()
     let bytes = 0

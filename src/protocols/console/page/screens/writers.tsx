@@ -1,31 +1,29 @@
-/** The clients that wrote most of a prefix's latest changes. */
-import { type Base64, type ChangesResponse, routes } from '../../messages.ts'
-import { formatCount } from '../formats/units.ts'
+/** The clients that wrote most of a prefix's bytes, including its history. */
+import { type Base64, routes, type WeighResponse } from '../../messages.ts'
 import { loadAuthors } from '../server/clients.ts'
+import { int64ToNumber } from '../server/etcd.ts'
 import { call, session } from '../server/requests.ts'
 import { ClientLink } from '../ui/author.tsx'
 import { type Load, useLoad } from '../ui/load.tsx'
 
 /** Each prefix costs a scan of its keys, so only the first rows of a list show their writers. */
 const prefixesExamined = 5
-const revisionsExamined = 200
 const writersShown = 3
 
-interface Writers {
-  readonly revisions: number
-  /** Client IDs with their number of revisions, the most active first. */
-  readonly clients: readonly (readonly [string, number])[]
-}
+/** Client IDs with their fraction of the bytes, the largest first. The ID is empty for the bytes without a known client. */
+type Writers = readonly (readonly [id: string, share: number])[]
 
 async function loadWriters(prefix: Base64, signal: AbortSignal): Promise<Writers> {
-  const { revisions = [] } = await call<ChangesResponse>(routes.changes, { prefix, limit: revisionsExamined }, signal)
+  const { sample = [] } = await call<WeighResponse>(routes.weigh, { prefix, limit: 1, with_sample: true }, signal)
   const { authors = [] } = await loadAuthors(
-    revisions.map(({ revision }) => revision),
+    sample.map(({ revision }) => revision),
     signal,
   )
-  const counts = new Map<string, number>()
-  for (const { client } of authors) if (client !== undefined) counts.set(client, (counts.get(client) ?? 0) + 1)
-  return { revisions: revisions.length, clients: [...counts].sort(([, a], [, b]) => b - a).slice(0, writersShown) }
+  const totalBytes = sample.reduce((sum, { bytes }) => sum + int64ToNumber(bytes), 0)
+  const shares = new Map<string, number>()
+  for (const [i, { client = '' }] of authors.entries())
+    shares.set(client, (shares.get(client) ?? 0) + int64ToNumber(sample[i]?.bytes) / totalBytes)
+  return [...shares].sort(([, a], [, b]) => b - a).slice(0, writersShown)
 }
 
 /** Loads nothing for a user without the root role. */
@@ -40,15 +38,12 @@ export function useWriters(prefixes: readonly Base64[]): Load<ReadonlyMap<Base64
 
 export function WriterList({ writers }: { writers: Writers | undefined }) {
   if (writers === undefined) return null
-  if (writers.clients.length === 0) return <span class="muted">no longer known</span>
   return (
     <ul>
-      {writers.clients.map(([id, count]) => (
+      {writers.map(([id, share]) => (
         <li key={id}>
-          <ClientLink id={id} />{' '}
-          <small>
-            {formatCount(count)} of the last {formatCount(writers.revisions)} changes
-          </small>
+          {id === '' ? <span class="muted">no longer known</span> : <ClientLink id={id} />}{' '}
+          <small>{share < 0.01 ? 'under 1' : Math.round(100 * share)}% of the bytes</small>
         </li>
       ))}
     </ul>
