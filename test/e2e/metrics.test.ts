@@ -99,6 +99,7 @@ const zeroOnSingleMember: { readonly [N in Name]?: string } = {
   proxyEventsCoalescing: noPartOf,
   queueDepth: momentary,
   queueFull: notHappened,
+  memoryWaiting: momentary,
   connectionsRejected: notHappened,
   writeBehindBytes: momentary,
   engineSyncedIndex: 'nothing is synced before the first mark',
@@ -192,7 +193,8 @@ test('after a small session every metric has a sample or a listed reason for hav
   )
   assert.deepEqual(wrong, [], 'fed after all: take them off the list')
   for (const what of ['depth', 'limit']) {
-    assert.equal(page.split(`\nkeelson_queue_${what}_count{`).length - 1, Object.keys(limits).length, what)
+    // `requests` and `long-answers` are parts of `transfers`.
+    assert.equal(page.split(`\nkeelson_queue_${what}_count{`).length - 1, Object.keys(limits).length + 2, what)
   }
   assert.match(page, /^keelson_queue_limit_count\{queue="apply-backlog"\} 5000$/m)
   assert.match(page, /^keelson_queue_depth_count\{queue="log-in-memory"\} [1-9]/m)

@@ -154,6 +154,15 @@ const rows: readonly { name: string; evidence: Evidence; says: readonly string[]
     says: ['warning quota a', 'critical quota b'],
   },
   {
+    name: 'requests wait for memory',
+    evidence: evidenceOf([
+      { ...a, metrics: 'keelson_memory_waiting_requests_count 3' },
+      { ...b, metrics: 'keelson_memory_waiting_requests_count 0' },
+      c,
+    ]),
+    says: ['warning overload a'],
+  },
+  {
     name: 'the memory budget is nearly used up',
     evidence: evidenceOf([
       { ...a, metrics: 'keelson_memory_headroom_ratio 0.15' },

@@ -30,6 +30,7 @@ export const checks: readonly DoctorCheck[] = [
   replica,
   quota,
   memory,
+  overload,
   defrag,
   disk,
   cpu,
@@ -264,6 +265,16 @@ function memory({ view: { members } }: Evidence): readonly Finding[] {
   if (high.length > 0 || usages.length === 0) return high
   const highest = Math.max(...usages.map(({ percent }) => percent))
   return [clusterFinding(check, 'ok', `at most ${highest} % of the memory budget is used`)]
+}
+
+function overload({ view: { members } }: Evidence): readonly Finding[] {
+  return members.flatMap(({ member, metrics }): Finding[] => {
+    const waiting = metrics?.sum(checkedMetrics.memoryWaiting) ?? 0
+    if (waiting === 0) return []
+    const finding = `has ${waiting} ${waiting === 1 ? 'request' : 'requests'} waiting for memory`
+    const advice = 'find the client that holds most memory with keelsonctl clients, or give the members more memory'
+    return [memberFinding('overload', 'warning', member, finding, advice)]
+  })
 }
 
 const unusedBytesMin = 64 * 1024 ** 2

@@ -10,6 +10,7 @@ export const checkedMetrics = {
   startTime: 'process_start_time_seconds',
   fsync: 'etcd_disk_wal_fsync_duration_seconds',
   memoryHeadroom: 'keelson_memory_headroom_ratio',
+  memoryWaiting: 'keelson_memory_waiting_requests_count',
   openFiles: 'process_open_fds',
   openFilesMax: 'process_max_fds',
   connections: 'keelson_connections_open_count',

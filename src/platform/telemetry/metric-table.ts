@@ -420,10 +420,13 @@ const keelson = {
   ),
   memoryDataBytes: gauge('keelson_memory_data_bytes', 'Estimated memory used by keys, revisions, leases and users.'),
   memoryLimitBytes: gauge('keelson_memory_limit_bytes', 'Memory limit from which the member sizes its pools.'),
-  memoryPoolBytes: gauge('keelson_memory_pool_bytes', 'Memory reserved from each pool of the memory account.', [
-    'pool',
-  ]),
-  memoryPoolLimitBytes: gauge('keelson_memory_pool_limit_bytes', 'Size of each pool of the memory account.', ['pool']),
+  memoryPoolBytes: gauge('keelson_memory_pool_bytes', 'Memory held for each use.', ['pool']),
+  memoryPoolLimitBytes: gauge(
+    'keelson_memory_pool_limit_bytes',
+    'Memory set aside for each use. Requests, uploads, responses and large reads share theirs and may borrow more, up to the limit of the transfers queue.',
+    ['pool'],
+  ),
+  memoryWaiting: gauge('keelson_memory_waiting_requests_count', 'Requests and streams that are waiting for memory.'),
   valueCacheBytes: gauge('keelson_value_cache_bytes', 'Size of the value cache, in bytes.'),
   valueCacheHits: counter('keelson_value_cache_hits_total', 'Values served from the cache.'),
   valueCacheMisses: counter('keelson_value_cache_misses_total', 'Values read from the storage engine.'),

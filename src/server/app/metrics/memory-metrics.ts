@@ -1,4 +1,4 @@
-/** Reports the member's memory account by pool. Called on each scrape. */
+/** Reports the member's memory by use. Called on each scrape. */
 import type { Metrics } from '../../../platform/telemetry/metrics.ts'
 import { memoryUses } from '../../../resources/memory-pool.ts'
 import type { Config } from '../../config/config.ts'
@@ -28,5 +28,6 @@ export function refreshMemoryMetrics(metrics: Metrics, host: Host, config: Confi
     metrics.memoryPoolBytes.with(pool).value = usedBytes
     metrics.memoryPoolLimitBytes.with(pool).value = Math.floor(limitBytes)
   }
+  metrics.memoryWaiting.value = memory.waiting
   metrics.memoryLimitBytes.value = budget.limits.processBytes
 }

@@ -13,7 +13,8 @@ function sentenceOf({ member, finding }: ClusterFinding): string {
 function NextStep({ check, finding }: ClusterFinding) {
   if (check === 'quota' || check === 'memory' || finding.startsWith('NOSPACE'))
     return <a href={buildPageUrl('weight')}>Find the largest prefixes and their writers</a>
-  return check === 'cpu' && session().admin ? <a href={buildPageUrl('clients')}>Find the heaviest client</a> : null
+  const isLoad = check === 'cpu' || check === 'overload'
+  return isLoad && session().admin ? <a href={buildPageUrl('clients')}>Find the heaviest client</a> : null
 }
 
 /** Groups findings with the same advice into one notice. */
