@@ -504,10 +504,15 @@ export interface ClientInfo {
   readonly reads: Traffic | undefined
   /** Requests that change keys or leases. */
   readonly writes: Traffic | undefined
-  /** The sort key: the bytes of reads and writes, with each request counted as 2 KiB more than its size. */
+  /**
+   * The sort key: the bytes of reads and writes, with each request counted as 2 KiB more than its size, and each scanned key as
+   * 128 bytes, plus `memory_bytes`.
+   */
   readonly load: number
   /** For how much longer the client's requests are rejected, or 0. See ClientDisconnectRequest. */
   readonly blockedSeconds: number
+  /** The memory that the client's requests and responses hold now. */
+  readonly memoryBytes: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -524,6 +529,7 @@ export interface ClientInfoInit {
   readonly writes?: TrafficInit | undefined
   readonly load?: number | undefined
   readonly blockedSeconds?: number | undefined
+  readonly memoryBytes?: number | undefined
 }
 
 export const ClientInfo: Codec<ClientInfo, ClientInfoInit> = {
@@ -602,6 +608,9 @@ export function sizeClientInfo(m: ClientInfoInit): number {
   if (m.blockedSeconds !== undefined && m.blockedSeconds !== 0) {
     bytes += 1 + sizeUint32(m.blockedSeconds)
   }
+  if (m.memoryBytes !== undefined && m.memoryBytes !== 0) {
+    bytes += 1 + sizeNumber(m.memoryBytes)
+  }
   return bytes
 }
 
@@ -665,6 +674,10 @@ export function writeClientInfo(m: ClientInfoInit, buffer: Buffer, start: number
     buffer[at++] = 96
     at = writeUint32(buffer, at, m.blockedSeconds)
   }
+  if (m.memoryBytes !== undefined && m.memoryBytes !== 0) {
+    buffer[at++] = 104
+    at = writeNumber(buffer, at, m.memoryBytes)
+  }
   return at
 }
 
@@ -681,6 +694,7 @@ const fieldsOfClientInfo: FieldNames = {
   10: 'writes',
   11: 'load',
   12: 'blocked_seconds',
+  13: 'memory_bytes',
 }
 
 export function readClientInfo(r: Reader): ClientInfo {
@@ -696,6 +710,7 @@ export function readClientInfo(r: Reader): ClientInfo {
   let writes: Traffic | undefined
   let load: number = 0
   let blockedSeconds: number = 0
+  let memoryBytes: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -742,6 +757,9 @@ export function readClientInfo(r: Reader): ClientInfo {
       case 96:
         blockedSeconds = r.uint32()
         break
+      case 104:
+        memoryBytes = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.clients.ClientInfo', fieldsOfClientInfo)
     }
@@ -759,6 +777,7 @@ export function readClientInfo(r: Reader): ClientInfo {
     writes,
     load,
     blockedSeconds,
+    memoryBytes,
   }
 }
 
@@ -776,6 +795,7 @@ export function createClientInfo(init?: ClientInfoInit): ClientInfo {
     writes: init?.writes === undefined ? undefined : createTraffic(init.writes),
     load: init?.load ?? 0,
     blockedSeconds: init?.blockedSeconds ?? 0,
+    memoryBytes: init?.memoryBytes ?? 0,
   }
 }
 
@@ -794,6 +814,7 @@ export function toJsonClientInfo(m: ClientInfoInit, lists: ListsToJson = eagerLi
   if (m.writes !== undefined) json['writes'] = toJsonTraffic(m.writes, lists)
   if (m.load !== undefined && m.load !== 0) json['load'] = String(m.load)
   if (m.blockedSeconds !== undefined && m.blockedSeconds !== 0) json['blocked_seconds'] = m.blockedSeconds
+  if (m.memoryBytes !== undefined && m.memoryBytes !== 0) json['memory_bytes'] = String(m.memoryBytes)
   return json
 }
 
@@ -820,6 +841,7 @@ export function fromJsonClientInfo(json: unknown, depth = 0): ClientInfo {
       pick(from, 'blocked_seconds', 'blockedSeconds'),
       'keelson.clients.ClientInfo.blocked_seconds',
     ),
+    memoryBytes: fromInt64Number(pick(from, 'memory_bytes', 'memoryBytes'), 'keelson.clients.ClientInfo.memory_bytes'),
   }
 }
 
@@ -832,6 +854,8 @@ export interface Traffic {
   readonly waitMs: number
   /** The most used prefixes, at most five, the busiest first. They are estimated from a sample of the requests. */
   readonly prefixes: readonly PrefixTraffic[]
+  /** The keys that were visited for ranges of keys, whether or not they were returned. */
+  readonly keysScanned: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -840,6 +864,7 @@ export interface TrafficInit {
   readonly bytes?: number | undefined
   readonly waitMs?: number | undefined
   readonly prefixes?: readonly PrefixTrafficInit[] | undefined
+  readonly keysScanned?: number | undefined
 }
 
 export const Traffic: Codec<Traffic, TrafficInit> = {
@@ -888,6 +913,9 @@ export function sizeTraffic(m: TrafficInit): number {
       bytes += 1 + keep(reserve(), sizePrefixTraffic(item))
     }
   }
+  if (m.keysScanned !== undefined && m.keysScanned !== 0) {
+    bytes += 1 + sizeNumber(m.keysScanned)
+  }
   return bytes
 }
 
@@ -912,10 +940,14 @@ export function writeTraffic(m: TrafficInit, buffer: Buffer, start: number): num
       at = writePrefixTraffic(item, buffer, at)
     }
   }
+  if (m.keysScanned !== undefined && m.keysScanned !== 0) {
+    buffer[at++] = 40
+    at = writeNumber(buffer, at, m.keysScanned)
+  }
   return at
 }
 
-const fieldsOfTraffic: FieldNames = { 1: 'requests', 2: 'bytes', 3: 'wait_ms', 4: 'prefixes' }
+const fieldsOfTraffic: FieldNames = { 1: 'requests', 2: 'bytes', 3: 'wait_ms', 4: 'prefixes', 5: 'keys_scanned' }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
 export function readTraffic(r: Reader, earlier?: Traffic): Traffic {
@@ -923,10 +955,12 @@ export function readTraffic(r: Reader, earlier?: Traffic): Traffic {
   let bytes: number = 0
   let waitMs: number = 0
   const prefixes: PrefixTraffic[] = earlier === undefined ? [] : (earlier.prefixes as PrefixTraffic[])
+  let keysScanned: number = 0
   if (earlier !== undefined) {
     requests = earlier.requests
     bytes = earlier.bytes
     waitMs = earlier.waitMs
+    keysScanned = earlier.keysScanned
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -946,11 +980,14 @@ export function readTraffic(r: Reader, earlier?: Traffic): Traffic {
         r.leave(outer)
         break
       }
+      case 40:
+        keysScanned = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.clients.Traffic', fieldsOfTraffic)
     }
   }
-  return { requests, bytes, waitMs, prefixes }
+  return { requests, bytes, waitMs, prefixes, keysScanned }
 }
 
 export function createTraffic(init?: TrafficInit): Traffic {
@@ -959,6 +996,7 @@ export function createTraffic(init?: TrafficInit): Traffic {
     bytes: init?.bytes ?? 0,
     waitMs: init?.waitMs ?? 0,
     prefixes: init?.prefixes?.map((item) => createPrefixTraffic(item)) ?? [],
+    keysScanned: init?.keysScanned ?? 0,
   }
 }
 
@@ -969,6 +1007,7 @@ export function toJsonTraffic(m: TrafficInit, lists: ListsToJson = eagerLists): 
   if (m.waitMs !== undefined && m.waitMs !== 0) json['wait_ms'] = String(m.waitMs)
   if (m.prefixes !== undefined && m.prefixes.length > 0)
     json['prefixes'] = lists(m.prefixes, (item) => toJsonPrefixTraffic(item, lists))
+  if (m.keysScanned !== undefined && m.keysScanned !== 0) json['keys_scanned'] = String(m.keysScanned)
   return json
 }
 
@@ -982,6 +1021,7 @@ export function fromJsonTraffic(json: unknown, depth = 0): Traffic {
     prefixes: fromList(pick(from, 'prefixes', 'prefixes'), 'keelson.clients.Traffic.prefixes', (item) =>
       fromJsonPrefixTraffic(item, depth + 1),
     ),
+    keysScanned: fromInt64Number(pick(from, 'keys_scanned', 'keysScanned'), 'keelson.clients.Traffic.keys_scanned'),
   }
 }
 

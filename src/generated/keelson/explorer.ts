@@ -1236,6 +1236,8 @@ export interface WeighRequest {
   readonly seconds: number
   /** Set by a proxy: the length of its namespace at the start of `prefix`. Its clients' keys start after the namespace. */
   readonly namespaceBytes: number
+  /** Also return `sample`. */
+  readonly withSample: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -1246,6 +1248,7 @@ export interface WeighRequestInit {
   readonly order?: WeighOrder | undefined
   readonly seconds?: number | undefined
   readonly namespaceBytes?: number | undefined
+  readonly withSample?: boolean | undefined
 }
 
 export const WeighRequest: Codec<WeighRequest, WeighRequestInit> = {
@@ -1298,6 +1301,9 @@ export function sizeWeighRequest(m: WeighRequestInit): number {
   if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) {
     bytes += 1 + sizeUint32(m.namespaceBytes)
   }
+  if (m.withSample !== undefined && m.withSample) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -1327,6 +1333,10 @@ export function writeWeighRequest(m: WeighRequestInit, buffer: Buffer, start: nu
     buffer[at++] = 48
     at = writeUint32(buffer, at, m.namespaceBytes)
   }
+  if (m.withSample !== undefined && m.withSample) {
+    buffer[at++] = 56
+    at = writeBool(buffer, at, m.withSample)
+  }
   return at
 }
 
@@ -1337,6 +1347,7 @@ const fieldsOfWeighRequest: FieldNames = {
   4: 'order',
   5: 'seconds',
   6: 'namespace_bytes',
+  7: 'with_sample',
 }
 
 export function readWeighRequest(r: Reader): WeighRequest {
@@ -1346,6 +1357,7 @@ export function readWeighRequest(r: Reader): WeighRequest {
   let order: WeighOrder = 0
   let seconds: number = 0
   let namespaceBytes: number = 0
+  let withSample: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1368,11 +1380,14 @@ export function readWeighRequest(r: Reader): WeighRequest {
       case 48:
         namespaceBytes = r.uint32()
         break
+      case 56:
+        withSample = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.explorer.WeighRequest', fieldsOfWeighRequest)
     }
   }
-  return { prefix, depth, limit, order, seconds, namespaceBytes }
+  return { prefix, depth, limit, order, seconds, namespaceBytes, withSample }
 }
 
 export function createWeighRequest(init?: WeighRequestInit): WeighRequest {
@@ -1383,6 +1398,7 @@ export function createWeighRequest(init?: WeighRequestInit): WeighRequest {
     order: init?.order ?? 0,
     seconds: init?.seconds ?? 0,
     namespaceBytes: init?.namespaceBytes ?? 0,
+    withSample: init?.withSample ?? false,
   }
 }
 
@@ -1394,6 +1410,7 @@ export function toJsonWeighRequest(m: WeighRequestInit, _lists?: ListsToJson): J
   if (m.order !== undefined && m.order !== 0) json['order'] = toEnum(m.order, WeighOrderName)
   if (m.seconds !== undefined && m.seconds !== 0) json['seconds'] = m.seconds
   if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) json['namespace_bytes'] = m.namespaceBytes
+  if (m.withSample !== undefined && m.withSample) json['with_sample'] = m.withSample
   return json
 }
 
@@ -1410,6 +1427,7 @@ export function fromJsonWeighRequest(json: unknown, depth = 0): WeighRequest {
       pick(from, 'namespace_bytes', 'namespaceBytes'),
       'keelson.explorer.WeighRequest.namespace_bytes',
     ),
+    withSample: fromBool(pick(from, 'with_sample', 'withSample'), 'keelson.explorer.WeighRequest.with_sample'),
   }
 }
 
@@ -1589,6 +1607,8 @@ export interface WeighResponse {
   readonly sinceRevision: number
   /** The approximate time of that revision in Unix milliseconds, or 0 if unknown. */
   readonly sinceMs: number
+  /** Up to 500 of the writes in `total`, chosen by size. Their authors show who wrote the prefix's bytes and history. */
+  readonly sample: readonly SampledWrite[]
 }
 
 /** To be encoded: what is missing has its default. */
@@ -1599,6 +1619,7 @@ export interface WeighResponseInit {
   readonly more?: boolean | undefined
   readonly sinceRevision?: number | undefined
   readonly sinceMs?: number | undefined
+  readonly sample?: readonly SampledWriteInit[] | undefined
 }
 
 export const WeighResponse: Codec<WeighResponse, WeighResponseInit> = {
@@ -1653,6 +1674,11 @@ export function sizeWeighResponse(m: WeighResponseInit): number {
   if (m.sinceMs !== undefined && m.sinceMs !== 0) {
     bytes += 1 + sizeNumber(m.sinceMs)
   }
+  if (m.sample !== undefined) {
+    for (const item of m.sample) {
+      bytes += 1 + keep(reserve(), sizeSampledWrite(item))
+    }
+  }
   return bytes
 }
 
@@ -1687,6 +1713,13 @@ export function writeWeighResponse(m: WeighResponseInit, buffer: Buffer, start: 
     buffer[at++] = 48
     at = writeNumber(buffer, at, m.sinceMs)
   }
+  if (m.sample !== undefined) {
+    for (const item of m.sample) {
+      buffer[at++] = 58
+      at = writeKept(buffer, at)
+      at = writeSampledWrite(item, buffer, at)
+    }
+  }
   return at
 }
 
@@ -1697,6 +1730,7 @@ const fieldsOfWeighResponse: FieldNames = {
   4: 'more',
   5: 'since_revision',
   6: 'since_ms',
+  7: 'sample',
 }
 
 export function readWeighResponse(r: Reader): WeighResponse {
@@ -1706,6 +1740,7 @@ export function readWeighResponse(r: Reader): WeighResponse {
   let more: boolean = false
   let sinceRevision: number = 0
   let sinceMs: number = 0
+  const sample: SampledWrite[] = []
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1737,11 +1772,17 @@ export function readWeighResponse(r: Reader): WeighResponse {
       case 48:
         sinceMs = r.int64Number()
         break
+      case 58: {
+        const outer = r.enter()
+        sample.push(readSampledWrite(r))
+        r.leave(outer)
+        break
+      }
       default:
         r.skip(tag, 'keelson.explorer.WeighResponse', fieldsOfWeighResponse)
     }
   }
-  return { header, weights, total, more, sinceRevision, sinceMs }
+  return { header, weights, total, more, sinceRevision, sinceMs, sample }
 }
 
 export function createWeighResponse(init?: WeighResponseInit): WeighResponse {
@@ -1752,6 +1793,7 @@ export function createWeighResponse(init?: WeighResponseInit): WeighResponse {
     more: init?.more ?? false,
     sinceRevision: init?.sinceRevision ?? 0,
     sinceMs: init?.sinceMs ?? 0,
+    sample: init?.sample?.map((item) => createSampledWrite(item)) ?? [],
   }
 }
 
@@ -1764,6 +1806,8 @@ export function toJsonWeighResponse(m: WeighResponseInit, lists: ListsToJson = e
   if (m.more !== undefined && m.more) json['more'] = m.more
   if (m.sinceRevision !== undefined && m.sinceRevision !== 0) json['since_revision'] = String(m.sinceRevision)
   if (m.sinceMs !== undefined && m.sinceMs !== 0) json['since_ms'] = String(m.sinceMs)
+  if (m.sample !== undefined && m.sample.length > 0)
+    json['sample'] = lists(m.sample, (item) => toJsonSampledWrite(item, lists))
   return json
 }
 
@@ -1782,6 +1826,120 @@ export function fromJsonWeighResponse(json: unknown, depth = 0): WeighResponse {
       'keelson.explorer.WeighResponse.since_revision',
     ),
     sinceMs: fromInt64Number(pick(from, 'since_ms', 'sinceMs'), 'keelson.explorer.WeighResponse.since_ms'),
+    sample: fromList(pick(from, 'sample', 'sample'), 'keelson.explorer.WeighResponse.sample', (item) =>
+      fromJsonSampledWrite(item, depth + 1),
+    ),
+  }
+}
+
+export interface SampledWrite {
+  readonly revision: number
+  /** The bytes that this write stands for, including its part of the writes that were not chosen. */
+  readonly bytes: number
+}
+
+/** To be encoded: what is missing has its default. */
+export interface SampledWriteInit {
+  readonly revision?: number | undefined
+  readonly bytes?: number | undefined
+}
+
+export const SampledWrite: Codec<SampledWrite, SampledWriteInit> = {
+  typeName: 'keelson.explorer.SampledWrite',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeSampledWrite(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeSampledWrite(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeSampledWrite(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeSampledWrite(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeSampledWrite(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readSampledWrite(new Reader(buffer, start, end))
+  },
+  create: createSampledWrite,
+  toJson: toJsonSampledWrite,
+  fromJson: (json) => fromJsonSampledWrite(json),
+}
+
+export function sizeSampledWrite(m: SampledWriteInit): number {
+  let bytes = 0
+  if (m.revision !== undefined && m.revision !== 0) {
+    bytes += 1 + sizeNumber(m.revision)
+  }
+  if (m.bytes !== undefined && m.bytes !== 0) {
+    bytes += 1 + sizeNumber(m.bytes)
+  }
+  return bytes
+}
+
+export function writeSampledWrite(m: SampledWriteInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.revision !== undefined && m.revision !== 0) {
+    buffer[at++] = 8
+    at = writeNumber(buffer, at, m.revision)
+  }
+  if (m.bytes !== undefined && m.bytes !== 0) {
+    buffer[at++] = 16
+    at = writeNumber(buffer, at, m.bytes)
+  }
+  return at
+}
+
+const fieldsOfSampledWrite: FieldNames = { 1: 'revision', 2: 'bytes' }
+
+export function readSampledWrite(r: Reader): SampledWrite {
+  let revision: number = 0
+  let bytes: number = 0
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 8:
+        revision = r.int64Number()
+        break
+      case 16:
+        bytes = r.int64Number()
+        break
+      default:
+        r.skip(tag, 'keelson.explorer.SampledWrite', fieldsOfSampledWrite)
+    }
+  }
+  return { revision, bytes }
+}
+
+export function createSampledWrite(init?: SampledWriteInit): SampledWrite {
+  return {
+    revision: init?.revision ?? 0,
+    bytes: init?.bytes ?? 0,
+  }
+}
+
+export function toJsonSampledWrite(m: SampledWriteInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.revision !== undefined && m.revision !== 0) json['revision'] = String(m.revision)
+  if (m.bytes !== undefined && m.bytes !== 0) json['bytes'] = String(m.bytes)
+  return json
+}
+
+export function fromJsonSampledWrite(json: unknown, depth = 0): SampledWrite {
+  const from = fromObject(json, 'keelson.explorer.SampledWrite', depth)
+
+  return {
+    revision: fromInt64Number(pick(from, 'revision', 'revision'), 'keelson.explorer.SampledWrite.revision'),
+    bytes: fromInt64Number(pick(from, 'bytes', 'bytes'), 'keelson.explorer.SampledWrite.bytes'),
   }
 }
 

@@ -211,7 +211,14 @@ export const fuzzedMethods: readonly FuzzedMethod[] = [
   },
   {
     method: ExplorerService.methods.weigh,
-    message: fc.record({ prefix: key, depth: count, limit: count, order: enumeration(5), seconds: count }),
+    message: fc.record({
+      prefix: key,
+      depth: count,
+      limit: count,
+      order: enumeration(5),
+      seconds: count,
+      withSample: flag,
+    }),
   },
   { method: ExplorerService.methods.history, message: fc.record({ key, before: int64, limit: count }) },
   {
