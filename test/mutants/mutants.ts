@@ -94,8 +94,8 @@ export const mutants: readonly Mutant[] = [
     'closing keeps the memory': ['this.#read.release()', ''],
   }),
   ...mutate('protocols/api/client-read.ts', {
-    'a replaced reservation is not released': ['this.release()', ''],
-    'a canceled read is not woken': ["this.#call.onCancel(() => reject(new RequestError('Canceled')))", ''],
+    'a replaced reservation is not released': ['this.release()\n    this.#reservation', 'this.#reservation'],
+    'a canceled read is not woken': ['this.#call.onCancel(cancel)', 'void 0'],
   }),
   ...mutate('protocols/api/shared-events.ts', {
     'small events are encoded twice': ['\n    small = []', ''],

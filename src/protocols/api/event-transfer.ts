@@ -119,6 +119,8 @@ export class EventTransfer implements DeferredEventsListener {
       decoded.push(...WatchResponse.decode(await this.#read(chunk, events)).events)
     }
     this.#write(() => this.#ports.stream.write({ ...fields, events: decoded.splice(0) }))
+    // Only the queued copy remains, at most in base64.
+    this.#reservation?.resize(this.#ports.resources.memory.chargeFor((4 / 3) * message.bytes))
     this.#limitStall()
     await this.#waitUntil(() => this.#hasRoom)
     this.#release()

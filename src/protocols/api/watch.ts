@@ -55,7 +55,7 @@ class WatchCall {
   readonly #openedMs: number
   readonly #client: Client
   /** Set while events are held back because responses have used up their memory. */
-  #memoryWait: Reservation | undefined
+  #memoryWait: Pick<Reservation, 'release'> | undefined
   #progressTimer: Timer | undefined
   /** The stream does not read requests while `#full` or `#authorizing` is true. */
   #full = false
@@ -232,8 +232,7 @@ class WatchCall {
     const { memory } = this.#backend.resources
     if (memory.isPlentiful() || memory.hasRoom(this.#client, resumeBytes)) return false
     if (memory.isLight(this.#client) && !memory.isOverdrawn) return false
-    this.#memoryWait ??= memory.request(this.#client, 'responses', resumeBytes, () => {
-      this.#memoryWait?.release()
+    this.#memoryWait ??= memory.whenRoom(this.#client, resumeBytes, () => {
       this.#memoryWait = undefined
       if (!this.#full) this.#watches.drained()
     })

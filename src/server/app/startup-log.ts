@@ -29,7 +29,7 @@ export function warnOfLowMemory(
   if (new MemoryBudget(limits, valueCacheBytes).fits(maxRequestBytes)) return
   logger.warn('the memory limit is too low, so the member may be killed under load: raise it to the minimum', {
     limit: formatBinarySize(limits.processBytes),
-    minimum: formatBinarySize(minimumMemoryBytes(valueCacheBytes, maxRequestBytes)),
+    minimum: formatBinarySize(minimumMemoryBytes(valueCacheBytes, maxRequestBytes, limits.processBytes)),
     'value-cache-bytes': valueCacheBytes,
     'max-request-bytes': maxRequestBytes,
   })

@@ -384,10 +384,14 @@ export class Member implements MemberPort {
       return
     }
     // A replica receives the response from its source in one message.
-    const checking = memory.checkValues(request, call.replyInChunks === undefined || !this.acceptsWrites)
+    const checking = memory.checkValues(request, call.replyInChunks === undefined || !this.acceptsWrites, async () => {
+      await this.resources.scheduler.turn(this.resources.clients.identify(call))
+      if (call.canceled) throw new RequestError('Canceled')
+    })
     if (checking === undefined) this.#proposeChecked(request, call, finish, span)
     else {
       checking
+        .catch((error: unknown) => (error instanceof RequestError ? error : Promise.reject(error)))
         .then((error) => {
           if (error === undefined && !call.canceled) this.#proposeChecked(request, call, finish, span)
           else finish(error ?? new RequestError('Canceled'), undefined)

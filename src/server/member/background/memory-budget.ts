@@ -158,9 +158,14 @@ export class MemoryBudget {
   }
 }
 
-/** The lowest memory limit, as a multiple of 64 MiB, that holds all budgets at once whatever the size of the heap. */
-export function minimumMemoryBytes(valueCacheBytes: number, maxRequestBytes: number): number {
-  for (let processBytes = runtimeBytes; ; processBytes += 64 * MiB) {
+/** The lowest memory limit above `aboveBytes`, as a multiple of 64 MiB, that holds all budgets at once whatever the size of the heap. */
+export function minimumMemoryBytes(
+  valueCacheBytes: number,
+  maxRequestBytes: number,
+  aboveBytes = runtimeBytes,
+): number {
+  const stepBytes = 64 * MiB
+  for (let processBytes = (Math.floor(aboveBytes / stepBytes) + 1) * stepBytes; ; processBytes += stepBytes) {
     if (new MemoryBudget({ ...noMemoryLimits, processBytes }, valueCacheBytes).fits(maxRequestBytes))
       return processBytes
   }

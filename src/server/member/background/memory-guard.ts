@@ -105,8 +105,13 @@ export class MemoryGuard {
   /**
    * Checks a command that may have to hold many values at once. Returns undefined if it certainly fits.
    * @param isSentWhole true if the response cannot be read while it is sent
+   * @param turn awaited between the steps of a scan, which it can end by rejecting
    */
-  checkValues(request: CommandRequest, isSentWhole: boolean): Promise<RequestError | undefined> | undefined {
+  checkValues(
+    request: CommandRequest,
+    isSentWhole: boolean,
+    turn: () => Promise<void>,
+  ): Promise<RequestError | undefined> | undefined {
     let op: RequestOp
     if (request.case === 'txn') op = { request: { case: 'requestTxn', value: request.value } }
     else if (request.case === 'deleteRange') op = { request: { case: 'requestDeleteRange', value: request.value } }
@@ -117,7 +122,7 @@ export class MemoryGuard {
     const freeBytes = this.budget.freeBytes(this.footprint)
     if (atMost <= freeBytes) return undefined
     const steps = measureWriteMemory(state, [op], isSentWhole)
-    return runSteps(state, steps, new LoadedRows(), { turn: state.waitForTurn }).then((bytes) =>
+    return runSteps(state, steps, new LoadedRows(), { turn }).then((bytes) =>
       bytes > freeBytes ? new RequestError('RangeTooLargeForMemory') : undefined,
     )
   }

@@ -5,7 +5,7 @@
  * and only a short window of them is between admission and apply (`WriteWindow`). A client without a backlog is
  * admitted first.
  *
- * The writes of one connection keep their order. The member's own commands, such as lease expiries, bypass admission.
+ * The writes of one connection are admitted in order. The member's own commands, such as lease expiries, bypass admission.
  */
 
 import { assertQueue } from '../../../base/bookkeeping.ts'
