@@ -22,6 +22,8 @@ export const memoryUses = ['requests', 'uploads', 'responses', 'large-reads'] as
 export type MemoryUse = (typeof memoryUses)[number]
 
 const KiB = 1024
+/** A response of this size takes less memory than its call frees by finishing. */
+const tinyBytes = KiB
 /** A request or response of this size takes about as much memory as an idle connection. */
 export const smallBytes = 16 * KiB
 const lightClientBytes = 256 * KiB
@@ -148,8 +150,7 @@ export class MemoryPool {
 
   /** True if the client may reserve `bytes` now. */
   hasRoom(client: Client, bytes: number): boolean {
-    // A tiny response takes less memory than its call frees by finishing.
-    if (bytes <= KiB) return true
+    if (bytes <= tinyBytes) return true
     if (bytes <= smallBytes) return this.usedBytes < this.#limitBytes || this.isLight(client)
     return this.#fits(client, bytes, undefined)
   }

@@ -32,7 +32,7 @@ export const limits = {
     memoryFraction: 5 / 32,
     unit: 'bytes',
     whenFull: 'wait',
-    why: 'requests and responses in the `MemoryPool`, which also gets half of the memory that the data leaves free',
+    why: 'requests and responses in the `MemoryPool`, which also gets a quarter of the memory that the data leaves free',
   },
   watchRounds: {
     bound: 16 * MiB,

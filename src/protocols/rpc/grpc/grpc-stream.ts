@@ -302,7 +302,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     if (isWaiting || (grantedBytes > 0 && 2 * this.receiveWindow > partial.bytes)) return true
     this.#upload.extend(missingBytes, (bytes) => {
       this.connection.grantWindow(this, bytes)
-      partial.allocate(this.receiveWindow)
+      partial.expect(this.receiveWindow)
       // The window may have been narrowed, so that this step does not open it.
       if (this.receiveWindow <= 0) this.requestWindow()
     })

@@ -7,11 +7,14 @@ import { readUint32 } from '../http2/frames.ts'
 
 export const prefixBytes = 5
 const initialBufferBytes = 1_024
+/** Half of a stream's first window, for which no memory is reserved in advance. */
+const doublingBytesMax = 32 * 1_024
 
 export class PartialMessage {
   #buffer: Buffer = Buffer.allocUnsafe(initialBufferBytes)
   /** Bytes received so far, including the prefix. */
   bytes = 0
+  #expectedBytes = 0
 
   /** True once the length is known. */
   get hasLength(): boolean {
@@ -42,9 +45,9 @@ export class PartialMessage {
     return from + taken
   }
 
-  /** Allocates room for up to this many further bytes, once memory is reserved for them. */
-  allocate(bytes: number): void {
-    this.#grow(Math.min(prefixBytes + this.length, this.bytes + bytes), 0)
+  /** Notes that the client may send this many further bytes, so that the buffer need not grow in small steps. */
+  expect(bytes: number): void {
+    this.#expectedBytes = this.bytes + bytes
   }
 
   /**
@@ -53,7 +56,9 @@ export class PartialMessage {
    */
   #grow(needed: number, announced: number): void {
     if (needed <= this.#buffer.length) return
-    const larger = Buffer.allocUnsafe(Math.max(needed, Math.min(announced, this.#buffer.length * 2)))
+    const isExpected = needed > doublingBytesMax && needed <= this.#expectedBytes
+    const wanted = isExpected ? this.#expectedBytes : this.#buffer.length * 2
+    const larger = Buffer.allocUnsafe(Math.max(needed, Math.min(announced, wanted)))
     this.#buffer.copy(larger, 0, 0, this.bytes)
     this.#buffer = larger
   }

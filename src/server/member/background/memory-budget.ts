@@ -89,8 +89,8 @@ export class MemoryBudget {
 
   /** The size of the `MemoryPool`, which borrows memory that the data and the watchers leave free. */
   poolBytes(footprint: Footprint, watcherBytes: number): number {
-    // Half, because a transfer leaves garbage and may be copied once more.
-    const lentBytes = this.requestHeapBytes(footprint, watcherBytes) / 2
+    // A quarter, because a transfer leaves garbage and may be copied once more.
+    const lentBytes = this.requestHeapBytes(footprint, watcherBytes) / 4
     const spareBytes = this.#spareBytes(footprint.heapBytes + footprint.offHeapBytes + watcherBytes)
     const bytes = Math.min(this.boundOf('transfers') + lentBytes, spareBytes, limits.transfers.bound)
     return Math.max(Math.floor(bytes), scaleBound(limits.transfers, 0))
