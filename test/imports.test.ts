@@ -44,8 +44,9 @@ const member = 'server/member'
  * it, and the modules of a group are listed together.
  */
 const allowed: Readonly<Record<string, readonly string[]>> = {
-  base: [],
   generated: [],
+  // The table of RPCs is checked against the types of the generated services.
+  base: [],
   resources: [],
   [io]: [],
   [tls]: [io],
