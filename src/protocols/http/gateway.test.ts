@@ -8,6 +8,7 @@ import fc from 'fast-check'
 import { FakeTimers, fakeMemberPort, noopObserver, type Overrides, silentLog } from '../../../test/support/fakes/api.ts'
 import { RequestError } from '../../base/errors.ts'
 import { RangeResponse } from '../../generated/etcdserverpb/kv.ts'
+import { placeholderKv } from '../../state/mvcc/key-value.ts'
 import type { RangeResult } from '../../state/mvcc/requests.ts'
 import type { WatchMessage } from '../../state/mvcc/watch-stream.ts'
 import type { CommandRequest } from '../api/member-port.ts'
@@ -302,8 +303,13 @@ function deferredRange(kvs: readonly (typeof kv)[], onRead: (at: number) => void
     const buffer = RangeResponse.encode({ kvs: kvs.slice(at, ++at) })
     return { buffer, sizes: [buffer.length] }
   }
-  const deferred = { keyCount: kvs.length, encodedBytes: 0, blocksCompaction: false, next, close: () => undefined }
-  return { revision: 7, kvs: [], more: false, count: kvs.length, deferred }
+  const deferred = {
+    lists: [{ keyCount: kvs.length, encodedBytes: 0 }],
+    blocksCompaction: false,
+    next,
+    close: () => undefined,
+  }
+  return { revision: 7, kvs: [placeholderKv], more: false, count: kvs.length, deferred }
 }
 
 test('a response beyond the maximum string length arrives complete and is not buffered for a slow client', async (t) => {

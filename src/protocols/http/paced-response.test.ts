@@ -9,12 +9,12 @@ test('a response is aborted only if its client stops reading while it blocks oth
   const response = { bytes: 1, blocks: undefined as Blocked | undefined, next: () => 'chunk', close: () => undefined }
   const aborts: Error[] = []
   const paced = paceResponse(response, timers, (error) => aborts.push(error))
-  paced.next()
+  paced.next?.()
   timers.pass(600_000)
   response.blocks = 'compaction'
   for (let i = 0; i < 5; i++) {
     await paced.prepare?.()
-    paced.next()
+    paced.next?.()
     timers.pass(50_000)
   }
   assert.equal(aborts.length, 0)

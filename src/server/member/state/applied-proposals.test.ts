@@ -22,9 +22,9 @@ function put({
   epoch = 10,
   sequence = 0,
   low = 0,
-  prevKv = false,
+  ignoreValue = false,
 } = {}): Data & { readonly term: number } {
-  const request = Command.encode({ request: { case: 'put', value: { key: 'k', prevKv } } })
+  const request = Command.encode({ request: { case: 'put', value: { key: 'k', ignoreValue } } })
   const data = Buffer.concat([buildCommandPrefix(origin, epoch), request])
   writeSequence(data, sequence, low)
   return { type: 'normal', data, term: 1 }
@@ -127,7 +127,7 @@ test('a command that waits for a value from the engine is not recorded until it 
   const again = await reopen()
   const saved = (): unknown[] => [again.appliedIndex, again.appliedProposals.encode()]
   const before = saved()
-  const command = put({ ...run, sequence: 1, prevKv: true })
+  const command = put({ ...run, sequence: 1, ignoreValue: true })
   const applying = applyAndFlush(again, [command, command])
   assert.deepEqual(saved(), before)
   await applying

@@ -8,12 +8,12 @@ import { defined } from '../../base/assert.ts'
 import { RequestError } from '../../base/errors.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { type Codec, eagerLists } from '../../generated/runtime/codec.ts'
-import { Model } from '../../state/mvcc/model.fixture.ts'
-import { deleteRequest, putRequest, rangeRequest, txnRequest } from '../../state/mvcc/requests.fixture.ts'
-import type { Outcome, RequestOp, TxnRequest } from '../../state/mvcc/requests.ts'
-import { kvHandlers } from './kv.ts'
-import type { MemberPort } from './member-port.ts'
-import type { ChunkedResponse } from './service.ts'
+import { Model } from './model.fixture.ts'
+import { deleteRequest, putRequest, rangeRequest, txnRequest } from './requests.fixture.ts'
+import type { Outcome, RequestOp, TxnRequest } from './requests.ts'
+import { kvHandlers } from '../../protocols/api/kv.ts'
+import type { CommandRequest, MemberPort } from '../../protocols/api/member-port.ts'
+import type { ChunkedResponse } from '../../protocols/api/service.ts'
 
 type Method = 'put' | 'deleteRange' | 'txn'
 
@@ -44,7 +44,7 @@ async function scene(method: Method, valueCacheBytes = 0) {
   await fixture.flush()
   const apply = ({ put: 'applyPut', deleteRange: 'applyDeleteRange', txn: 'applyTxn' } as const)[method]
   const backend = fakeMemberPort({
-    propose: async ({ value }, _call, done) => {
+    propose: async ({ value }: CommandRequest, _call, done) => {
       const { ok, failed } = await fixture.apply(store[apply](value as never) as Outcome<never>)
       store.applyDeleteRange({ ...deleteAll, prevKv: false })
       store.applyCompaction(store.revision)
@@ -65,7 +65,7 @@ function modelBackend(method: Method): MemberPort {
   const model = new Model()
   for (const put of puts) model.put(put)
   return fakeMemberPort({
-    propose: ({ value }, _call, done) => {
+    propose: ({ value }: CommandRequest, _call, done) => {
       const result = model[method](value as never)
       if ('failed' in result) done(new RequestError(result.failed), undefined)
       else done(undefined, result as never)
