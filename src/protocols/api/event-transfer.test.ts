@@ -10,7 +10,7 @@ import {
   WatchResponse,
   type WatchResponseInit,
 } from '../../generated/etcdserverpb/watch.ts'
-import { hubOf, settle } from '../../state/mvcc/watch.fixture.ts'
+import { WatchHub } from '../../state/mvcc/watch-hub.ts'
 import { type PartWriter, stallTimeoutsMs, type TransferStatus } from './service.ts'
 import { watchHandlers } from './watch.ts'
 
@@ -51,6 +51,10 @@ class PartStream extends WholeStream {
 
 const stalled = (): PartStream => Object.assign(new PartStream(), { isStalled: true })
 
+async function settle(turns = 60): Promise<void> {
+  for (let i = 0; i < turns; i++) await yieldToLoop()
+}
+
 async function until(isDone: () => boolean): Promise<void> {
   for (let turns = 0; !isDone(); turns++) {
     assert.ok(turns < 20_000, `never true: ${isDone}`)
@@ -64,7 +68,7 @@ async function scene({ count = 300, valueBytes = 10_000, valueCacheBytes = 0 } =
   const keys = Array.from({ length: count }, (_, i) => `k${10_000 + i}`)
   for (const key of keys) store.applyPut(putOf(key, key.padEnd(valueBytes)))
   await fixture.flush()
-  const hub = hubOf(fixture, fragmentBytes)
+  const hub = new WatchHub(store, { fragmentBytes, onFailure: assert.ifError })
   const backend = fakeMemberPort({ openWatch: (sink) => hub.open(sink) })
   const { memory } = backend.resources
   memory.limitBytes = 64 * MiB

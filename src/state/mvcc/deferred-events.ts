@@ -2,6 +2,7 @@
  * Reads the events of a large watch message from the store while the message is sent, so that a stream holds only their
  * positions. Watchers of the same events share the plan, and those that read at a similar pace share the encoded chunks.
  */
+import { defined } from '../../base/assert.ts'
 import { assertQueue } from '../../base/bookkeeping.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { Change } from './change.ts'
@@ -11,6 +12,9 @@ import type { StoreState } from './state.ts'
 import type { Watcher } from './watcher.ts'
 
 const cachedBytesMax = 4 * 1024 * 1024
+/** All streams together read this far ahead into the cache, so that a few fast clients do not wait for the disk. */
+const aheadBytesMax = cachedBytesMax / 4
+const aheadChunksMax = 4
 
 export interface DeferredEventsListener {
   /** Called once, when a compaction starts to wait for `close`. */
@@ -24,7 +28,7 @@ export interface DeferredEvents {
   readonly messages: Promise<readonly MessagePlan[]>
   /** Returns a part of the `events` field, which is shared and must not be modified. */
   read(chunk: EventChunk): Promise<Buffer>
-  /** Lets compaction delete the rows. No read may be in flight. Further calls have no effect. */
+  /** Lets compaction delete the rows. Further calls have no effect. */
   close(): void
 }
 
@@ -67,7 +71,7 @@ export class DeferredEventReader {
     this.#listeners.add(listener)
     return {
       messages,
-      read: (chunk) => this.#read(chunk),
+      read: (chunk) => this.#readWithFollowing(chunk),
       close: () => {
         if (!this.#listeners.delete(listener)) return
         unpin()
@@ -81,13 +85,25 @@ export class DeferredEventReader {
     for (const listener of this.#listeners) listener.onStoreClosed()
   }
 
+  #readWithFollowing(chunk: EventChunk): Promise<Buffer> {
+    const encoded = this.#read(chunk)
+    let leftBytes = aheadBytesMax / this.#listeners.size
+    for (let i = 0, { next } = chunk; i < aheadChunksMax && next !== undefined; i++, next = next.next) {
+      leftBytes -= next.bytes
+      if (leftBytes >= 0) void this.#read(next)
+    }
+    return encoded
+  }
+
   #read(chunk: EventChunk): Promise<Buffer> {
     const name = JSON.stringify(chunk.runs)
     const known = this.#cached.get(name)
     if (known !== undefined) return known.encoded
-    const encoded = encodeChunk(this.#state, chunk).catch((error: unknown) => {
+    // The stream may close before the read completes.
+    const unpin = this.#state.pins.pin(defined(chunk.runs[0], 'a chunk has events').main - 1)
+    const encoded = encodeChunk(this.#state, chunk).finally(unpin)
+    encoded.catch((error: unknown) => {
       if (!this.#isClosed && !(error instanceof RequestError)) this.#onFailure(error as Error)
-      throw error
     })
     this.#evictTo(cachedBytesMax - chunk.bytes)
     this.#cached.set(name, { bytes: chunk.bytes, encoded })

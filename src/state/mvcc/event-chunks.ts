@@ -37,6 +37,8 @@ interface RowRun extends RowRef {
 
 export class EventChunk {
   readonly runs: RowRun[] = []
+  /** The following chunk of the same message. */
+  next: EventChunk | undefined = undefined
   bytes = 0
   eventCount = 0
 
@@ -59,7 +61,9 @@ export class MessagePlan {
   add(change: Change, hasPrevious: boolean, bytes: number): void {
     let chunk = this.chunks.at(-1)
     if (chunk === undefined || chunk.bytes + bytes > chunkBytesMax || chunk.eventCount === chunkEventsMax) {
-      chunk = new EventChunk()
+      const next = new EventChunk()
+      if (chunk !== undefined) chunk.next = next
+      chunk = next
       this.chunks.push(chunk)
     }
     chunk.add(change, hasPrevious, bytes)
