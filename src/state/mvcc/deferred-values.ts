@@ -36,10 +36,11 @@ export interface Batching {
   readonly batchesAhead: number
 }
 
+const aheadBatchBytes = 384 << 10
 /** One batch for each of the engine's reading threads, and one ready to send. */
-const readingAhead: Batching = { batchBytes: 384 << 10, batchesAhead: 3 }
+const readingAhead: Batching = { batchBytes: aheadBatchBytes, batchesAhead: 3 }
 /** A client that does not read holds one chunk. */
-const onDemand: Batching = { batchBytes: 96 << 10, batchesAhead: 0 }
+const onDemand: Batching = { batchBytes: aheadBatchBytes / 4, batchesAhead: 0 }
 /** A batch's buffer is rounded up to this size, so that it usually fits a later batch too. */
 const bufferStepBytes = 32 << 10
 

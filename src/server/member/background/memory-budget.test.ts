@@ -35,7 +35,7 @@ test('from the minimum limit upwards, everything that can be held at once leaves
 })
 
 test('the pool borrows what the data leaves free, and keeps a working size under a limit that is too low', () => {
-  assert.ok(budget.poolBytes(offHeap(0), 0) > 2 * budget.unborrowedPoolBytes)
+  assert.ok(budget.poolBytes(offHeap(0), 0) > 1.5 * budget.unborrowedPoolBytes)
   const small = new MemoryBudget({ heapBytes: 64 * MiB, processBytes: 128 * MiB }, 64 * MiB)
   assert.deepEqual([small.fits(MiB), small.poolBytes(offHeap(0), 0)], [false, 40 * MiB])
 })

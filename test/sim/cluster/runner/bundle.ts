@@ -13,9 +13,10 @@ import { type Patch, patchedSources, root } from '../../../support/patch.ts'
  * index checkpoints and reach tasks that normally run every five minutes.
  */
 const smallSizes = {
-  'protocols/api/client-read.ts': { tinyBytes: 300, smallResponseBytes: 600, inlineResponseBytesMax: 1_000 },
+  'protocols/api/client-read.ts': { responseChunkBytes: 500, inlineResponseBytesMax: 1_000 },
+  'resources/memory-pool.ts': { tinyBytes: 300, smallBytes: 600, lightClientBytes: 1_200 },
+  'protocols/api/watch.ts': { resumeBytes: 1_000 },
   'resources/work-scheduler.ts': { KiB: 16 },
-  'protocols/api/chunked-range.ts': { responseChunkBytes: 500 },
   'state/lease/expiry.ts': { checkpointLeftMs: 500 },
   'state/mvcc/change.ts': {
     changesPerYield: 3,
@@ -26,8 +27,7 @@ const smallSizes = {
   },
   'state/mvcc/event-chunks.ts': { chunkEventsMax: 5 },
   'state/mvcc/change-reader.ts': { loadRows: 4 },
-  'state/mvcc/client-reads.ts': { deferredBytesMin: 2_000 },
-  'state/mvcc/deferred-values.ts': { batchBytes: 1_000 },
+  'state/mvcc/deferred-values.ts': { aheadBatchBytes: 1_000 },
   'state/mvcc/watch-hub.ts': { directWatchersMax: 1 },
   'state/mvcc/compaction.ts': { sliceKeys: 8, sliceRows: 8 },
   'state/mvcc/index-checkpointer.ts': { rowsMin: 50, retryRows: 10 },
@@ -43,7 +43,7 @@ const smallSizes = {
   'server/member/leases/lessor.ts': { inheritBatchSize: 3, checkpointMs: 1_500 },
   'server/member/loop/group-commit.ts': { groupCommitBytes: 2_000 },
   'server/member/loop/write-admission.ts': { KiB: 8 },
-  'server/member/loop/write-window.ts': { KiB: 8 },
+  'server/member/loop/write-window.ts': { bytesMin: 4_096 },
   'server/member/state/state-machine.ts': { sliceEntries: 8 },
   'server/member/background/auto-compactor.ts': { revisionCheckMs: 4_000 },
   'storage/engine/checkpoint-file.ts': { readBytes: 2_048 },
