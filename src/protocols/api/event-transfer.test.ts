@@ -227,7 +227,7 @@ test('a host that needs whole messages fails a stream whose message exceeds the 
 
 test('an unread whole message gives up its memory after a timeout if another one waits', async () => {
   const { memory, timers, all, watch, deleteAll } = await scene()
-  memory.limitBytes = 16 * MiB
+  memory.limitBytes = 8 * MiB
   const [unread, waiting] = [watch(new WholeStream()), watch(new WholeStream())]
   unread.roomFor = 2
   await deleteAll()

@@ -8,6 +8,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { startNativeHost } from '../../../test/support/rpc/native-server.ts'
 import { frame, messageFrame, settingsFrame } from '../../../test/support/rpc/raw-connection.ts'
 import { findBacklog } from '../../platform/io/response-backlog.ts'
+import { Resources } from '../../resources/resources.ts'
 import { Flag, FrameType, preface } from './http2/frames.ts'
 import { HpackEncoder } from './http2/hpack-encoder.ts'
 
@@ -82,8 +83,8 @@ test('an early response ends only after the request body is complete', async (t)
   assert.deepEqual([events, stream.rstCode], [['sent', 'answered'], 0])
 })
 
-function openSession(t: TestContext, listener: RequestListener): ClientHttp2Session {
-  const host = startNativeHost([])
+function openSession(t: TestContext, listener: RequestListener, resources?: Resources): ClientHttp2Session {
+  const host = startNativeHost([], { resources })
   host.setHttpHandler(listener)
   const [ours, theirs] = duplexPair()
   host.accept(Object.assign(theirs, { encrypted: true }))
@@ -125,20 +126,26 @@ for (const [name, listener] of Object.entries(holders)) {
   })
 }
 
-test('incomplete request bodies share the upload budget, and all complete in the end', async (t) => {
+test('incomplete request bodies share the memory pool, and all complete in the end', async (t) => {
+  const resources = new Resources(setImmediate)
+  resources.memory.limitBytes = 64 * mebibyte
   let receivedBytes = 0
-  const session = openSession(t, (request, response) => {
-    request.on('data', (chunk: Buffer) => {
-      receivedBytes += chunk.length
-    })
-    request.on('end', () => response.end())
-  })
+  const session = openSession(
+    t,
+    (request, response) => {
+      request.on('data', (chunk: Buffer) => {
+        receivedBytes += chunk.length
+      })
+      request.on('end', () => response.end())
+    },
+    resources,
+  )
   const streams = Array.from({ length: 24 }, () =>
     session.request({ ':method': 'PUT', 'content-length': large.length }),
   )
   for (const stream of streams) stream.write(large.subarray(1))
   const held = await settle(() => receivedBytes)
-  assert.ok(held > 44 * mebibyte && held < 52 * mebibyte, `${held} bytes were received`)
+  assert.ok(held > 44 * mebibyte && held < 56 * mebibyte, `${held} bytes were received`)
   await Promise.all(streams.map((stream) => once(stream.end('x').resume(), 'close')))
   assert.equal(receivedBytes, streams.length * large.length)
 })
