@@ -1,9 +1,10 @@
 /** The StatefulSet of `keelson.yaml` on its own control plane, under continuous client load. */
 import assert from 'node:assert/strict'
 import { after, before } from 'node:test'
+import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { eventually } from '../support/eventually.ts'
-import { ControlPlane, type Pod } from '../support/kubernetes/control-plane.ts'
+import { ControlPlane, kubectlPollMs, type Pod } from '../support/kubernetes/control-plane.ts'
 import { SeededEntropy } from '../support/simulated/entropy.ts'
 import { Journal } from '../support/workloads/journal.ts'
 import { Load } from '../support/workloads/load.ts'
@@ -119,6 +120,7 @@ export class LoadedSet implements AsyncDisposable {
       async () => {
         const ready = (await this.plane.pods('keelson')).filter((pod) => pod.ready && !pod.terminating)
         if (ready.length > 0) this.#endpoints = ready.map(({ ip }) => `${ip}:2379`)
+        await pause(kubectlPollMs)
         return this.#stopped ? true : undefined
       },
       Number.POSITIVE_INFINITY,

@@ -103,3 +103,9 @@ test('a bounded log keeps its newest lines', async () => {
   assert.ok(verbose.lines.length <= 10 && verbose.stdout.length <= 10)
   assert.equal(verbose.lines.at(-1)?.msg, '1000')
 })
+
+test('a poll without a limit waits for each attempt', async () => {
+  let attempts = 0
+  const ask = () => (++attempts === 1 ? new Promise((resolve) => setTimeout(resolve, 5, 'first')) : 'later')
+  assert.equal(await eventually('a result', ask, Number.POSITIVE_INFINITY), 'first')
+})

@@ -4,6 +4,8 @@
 export const defaultLimitMs = 180_000
 /** For a whole program run. Below the test runner's limit for a file, which prints no logs. */
 export const longLimitMs = 600_000
+/** Node.js fires a longer timer after one millisecond. */
+const timerMsMax = 2 ** 31 - 1
 
 export interface LogSource {
   /** Names the process, and gives its state and the end of its log. */
@@ -39,7 +41,10 @@ export class DeadlineError extends Error {
 /** Settles like `work`, or rejects with a `DeadlineError`. It does not cancel `work`, and does not keep Node.js running. */
 export function withDeadline<T>(what: string, work: PromiseLike<T>, options: DeadlineOptions = {}): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new DeadlineError(what, options)), options.limitMs ?? defaultLimitMs)
+    const timer = setTimeout(
+      () => reject(new DeadlineError(what, options)),
+      Math.min(options.limitMs ?? defaultLimitMs, timerMsMax),
+    )
     timer.unref()
     void work.then(resolve, reject).then(() => clearTimeout(timer))
   })

@@ -33,7 +33,8 @@ test('a replica keeps the guarantees under several random faults', async () => {
   for (let seed = 1; seed <= 10; seed++) await pass(generatePlan(seed))
 })
 
-for (const mutant of Object.keys(mutants)) {
+// One mutant shows that the checks can fail. The nightly stage `mutants` runs all of them.
+for (const mutant of Object.keys(mutants).slice(0, 1)) {
   test(`the mutant ${mutant} is detected`, async () => {
     assert.notEqual(await findKillingRun(simulator, mutant), undefined)
   })

@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs'
 import { mkdtemp, readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { eventually } from '../eventually.ts'
@@ -16,6 +17,8 @@ const run = promisify(execFile)
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const images = fileURLToPath(new URL('../../k8s/images.json', import.meta.url))
 const upLimitMs = 180_000
+/** Each poll starts kubectl, and polls without a pause take a whole processor from the pods. */
+export const kubectlPollMs = 400
 
 /** The path of one of the control plane's scripts. */
 export function script(name: 'build' | 'up' | 'down' | 'fault' | 'smoke'): string {
@@ -163,6 +166,7 @@ export class ControlPlane implements AsyncDisposable {
           membershipSummary.endsWith(', synced')
         )
           return true
+        await pause(kubectlPollMs)
         throw new Error(membershipSummary)
       },
       limitMs,
