@@ -1,8 +1,10 @@
 /** `npm run bench -- compare`: searches for ordinary situations in which this build is worse than etcd or the last release. */
 import { randomInt } from 'node:crypto'
+import { tmpdir } from 'node:os'
 import { parseArgs } from 'node:util'
 import { errorMessage } from '../../../src/base/error-message.ts'
 import { quoteShellWord } from '../../../src/base/shell-word.ts'
+import { errorCode } from '../../../src/platform/io/files.ts'
 import { optionsOrExit, wholeNumber } from '../../support/command-line.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
 import { buildGenerators } from '../../support/load-generators.ts'
@@ -151,6 +153,7 @@ try {
   process.exitCode = await compare()
 } catch (error) {
   const { aborted } = interruption.signal
-  console.error(aborted ? 'interrupted' : errorMessage(error))
+  const advice = errorCode(error) === 'ENOSPC' ? `: free some space in ${tmpdir()}, or set TMPDIR` : ''
+  console.error(aborted ? 'interrupted' : errorMessage(error) + advice)
   process.exitCode = aborted ? 130 : 2
 }
