@@ -8,6 +8,7 @@
 
 import { assert } from '../../base/assert.ts'
 import type { CheckpointStorage } from './checkpoint-file.ts'
+import type { DamageLatch } from './damage.ts'
 import type { StorageError } from './storage-error.ts'
 
 /** One write. An undefined `value` deletes the key. Deleting a missing key is not an error. */
@@ -100,6 +101,8 @@ export type LastStop = { readonly appliedIndex: number } | { readonly unproven: 
 export interface Engine extends AsyncDisposable {
   readonly kind: 'rocksdb' | 'memory'
   readonly directory: string
+  /** Damage does not fail the engine: rows that pass verification can still be read. */
+  readonly damage: DamageLatch
 
   /**
    * The first failed write or sync, including background writes. After it the disk contents are unknown, and a later

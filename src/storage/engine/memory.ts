@@ -23,6 +23,7 @@ import { readDump, writeDump } from './memory-dump.ts'
 import { getPackedKey, getPackedValue } from './row-envelope.ts'
 import { getFromSnapshot, iterateSnapshot, type RowsSnapshot, type SortedRows } from './sorted-rows.ts'
 import { StorageError, writeFailedError } from './storage-error.ts'
+import { DamageLatch } from './damage.ts'
 
 const maxChunkEntries = 1000
 /** The size limit of a chunk. Values are copied into it, and a thousand of them could be gigabytes. */
@@ -41,6 +42,7 @@ export async function openMemory(directory: string, files: Files): Promise<Engin
 }
 
 class MemoryEngine implements Engine {
+  readonly damage = new DamageLatch()
   readonly kind = 'memory'
   readonly directory: string
   readonly #files: Files

@@ -49,6 +49,7 @@ import { readStats } from './rocksdb-stats.ts'
 import { type VerifyOptions, verifyDatabaseFiles } from './rocksdb-verify.ts'
 import { getPackedKey, getRowNote, RowSealer, unsealValue } from './row-envelope.ts'
 import { StorageError, writeFailedError } from './storage-error.ts'
+import { DamageLatch } from './damage.ts'
 
 const MiB = 1 << 20
 const failureCheckMs = 500
@@ -171,6 +172,7 @@ function openOptions(tuning: RocksDbTuning): OpenOptions {
 }
 
 class RocksDbEngine implements Engine {
+  readonly damage = new DamageLatch()
   readonly kind = 'rocksdb'
   readonly directory: string
   readonly checkpointStorage: CheckpointStorage
@@ -199,7 +201,7 @@ class RocksDbEngine implements Engine {
     this.#cleanStop = cleanStop
     this.lastStop = cleanStop?.lastStop ?? { unproven: 'the database is a copy' }
     this.directory = directory
-    this.#readErrors = new ReadErrors(directory, ({ message }) => this.requireRowCount(message))
+    this.#readErrors = new ReadErrors(directory, (error) => this.requireRowCount(this.damage.report(error).message))
     this.checkpointStorage = new CheckpointFile(realFiles, directory, {
       owner: name,
       onSyncFailed: (error) => this.#fail(writeFailedError(directory, error.message, error)),

@@ -25,6 +25,7 @@ import { type StorageError, writeFailedError } from '../../../../src/storage/eng
 import { SimulatedDisk } from '../../../support/simulated/disk.ts'
 import { EngineJournal, writeNewFile } from './engine-journal.ts'
 import { runningProcess } from './scheduler.ts'
+import { DamageLatch } from '../../../../src/storage/engine/damage.ts'
 
 /** The engines of one run. */
 export class Engines implements AsyncDisposable {
@@ -74,6 +75,7 @@ interface Parts {
 }
 
 class JournaledEngine implements Engine {
+  readonly damage = new DamageLatch()
   readonly kind = 'rocksdb'
   readonly directory: string
   readonly checkpointStorage: CheckpointFile
