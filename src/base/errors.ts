@@ -184,6 +184,8 @@ export const errorTable = {
     code: Code.Unavailable,
     text: 'keelson: the disk of this member is not responding: try another member',
   },
+  /** The request needs data that is damaged on this member. */
+  StateDamaged: { code: Code.Unavailable, text: 'keelson: the state of this member is damaged: try another member' },
   MembersChanged: {
     code: Code.FailedPrecondition,
     text: 'keelson: the membership has changed since this change was planned: list the members again',

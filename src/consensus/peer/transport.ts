@@ -265,6 +265,11 @@ export class PeerTransport<M> {
     this.#client.reloadTls()
   }
 
+  /** The peers whose URLs are known, from the member list or because they have connected. */
+  peerIds(): bigint[] {
+    return [...this.#peers.keys()]
+  }
+
   /** Returns the counters of every peer seen so far. */
   peers(): readonly PeerStats[] {
     for (const stats of this.#statsTable.all()) {

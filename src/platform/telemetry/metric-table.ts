@@ -453,6 +453,15 @@ const keelson = {
   raftElections: counter('keelson_raft_elections_total', 'Elections started by this member, excluding pre-votes.'),
   raftFirstIndex: gauge('keelson_raft_log_first_index', 'Index of the first Raft log entry held in memory.'),
   raftLastIndex: gauge('keelson_raft_log_last_index', 'Index of the last Raft log entry, committed or not.'),
+  stateDamaged: gauge(
+    'keelson_state_damaged',
+    '1 from when this member finds damage in its state until it is repaired.',
+  ),
+  repairInProgress: gauge(
+    'keelson_repair_in_progress',
+    "1 while this member replaces its damaged state with a peer's.",
+  ),
+  repairs: counter('keelson_repairs_total', 'Completed repairs of this data directory. A restart does not reset it.'),
   diskSilence: gauge(
     'keelson_disk_silence_seconds',
     'Time since the disk last completed an operation, while operations are pending.',

@@ -258,6 +258,8 @@ export interface MemberPort {
   }
   /** Set while a snapshot replaces the member's state; settles when the new state is served. */
   readonly installing?: Promise<void> | undefined
+  /** True if this member's state is damaged, and a peer is known whose state is not. */
+  readonly hasHealthierPeer?: boolean
   /** True after a failed disk write: every write is rejected. */
   isReadOnly(): boolean
   hasLeader(): boolean

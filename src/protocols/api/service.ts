@@ -11,7 +11,7 @@ import { errorStack } from '../../base/error-message.ts'
 import { Code, RequestError } from '../../base/errors.ts'
 import type { MethodDefinition, RequestOf, ResponseInitOf, ServiceDefinition } from '../../generated/runtime/service.ts'
 import { traceIds } from '../../platform/telemetry/trace-ids.ts'
-import { isStoreClosed } from '../../state/mvcc/store-closed.ts'
+import { toUnavailableError } from '../../state/mvcc/store-closed.ts'
 import type { ClientSocket } from './call-record.ts'
 import type { Call } from './member-port.ts'
 
@@ -233,7 +233,8 @@ export function toFailure(error: unknown, log: Log, span?: Call['span']): Failur
   if (error instanceof RequestError) return error
   if (error instanceof BrokenInvariant) throw error
   if (isFailure(error)) return error
-  if (isStoreClosed(error)) return new RequestError('Stopped')
+  const unavailable = toUnavailableError(error)
+  if (unavailable !== undefined) return unavailable
   log.error('request failed with an unexpected error', { error: errorStack(error), ...traceIds(span) })
   return { code: Code.Unknown, message: error instanceof Error ? error.message : 'unknown error' }
 }
@@ -241,7 +242,7 @@ export function toFailure(error: unknown, log: Log, span?: Call['span']): Failur
 /** Like `toFailure`, for code that only observes a failure. It neither logs nor throws. */
 export function statusOf(error: unknown): Failure {
   if (error instanceof RequestError || isFailure(error)) return error
-  return isStoreClosed(error) ? new RequestError('Stopped') : failure(Code.Unknown, '')
+  return toUnavailableError(error) ?? failure(Code.Unknown, '')
 }
 
 function isFailure(error: unknown): error is Failure {

@@ -207,7 +207,7 @@ function runRoute(log: Log, route: Route, request: IncomingMessage, response: Se
     .catch(throwToProcess)
 }
 
-async function serveMetrics(
+export async function serveMetrics(
   metricsText: HttpHandlerOptions['metricsText'],
   request: IncomingMessage,
   response: ServerResponse,

@@ -48,6 +48,7 @@ async function unhealthyReason(
     const name = AlarmTypeName[alarm] ?? 'UNKNOWN'
     if (!excludedAlarms.has(name)) return `ALARM ${name}`
   }
+  if (port.hasHealthierPeer()) return 'STATE DAMAGED'
   if (port.isReadOnly()) return 'DISK NOT WRITABLE'
   if (!serializable && !port.hasLeader()) return 'RAFT NO LEADER'
   const failed = await getReadError(() => (serializable ? port.serializableRead() : port.linearizableRead()))
@@ -62,7 +63,7 @@ const serializableRead: HealthCheck = (port) => getReadError(() => port.serializ
 const checksByProbe: Readonly<Record<'livez' | 'readyz', ReadonlyMap<string, HealthCheck>>> = {
   livez: new Map([['serializable_read', serializableRead]]),
   readyz: new Map<string, HealthCheck>([
-    ['data_corruption', async (port) => (isCorrupt(port) ? 'alarm activated: CORRUPT' : undefined)],
+    ['data_corruption', async (port) => describeCorruption(port)],
     ['serializable_read', serializableRead],
     ['linearizable_read', (port) => getReadError(() => port.linearizableRead())],
     [writableCheck, async (port) => (port.isReadOnly() ? errorTable.DiskFailed.text : undefined)],
@@ -70,8 +71,9 @@ const checksByProbe: Readonly<Record<'livez' | 'readyz', ReadonlyMap<string, Hea
   ]),
 }
 
-function isCorrupt(port: HealthPort): boolean {
-  return port.alarms().some(({ alarm }) => alarm === AlarmType.CORRUPT)
+function describeCorruption(port: HealthPort): string | undefined {
+  if (port.alarms().some(({ alarm }) => alarm === AlarmType.CORRUPT)) return 'alarm activated: CORRUPT'
+  return port.hasHealthierPeer() ? errorTable.StateDamaged.text : undefined
 }
 
 /**

@@ -1,11 +1,12 @@
 /** A member's client and metrics listeners. */
-import type { RequestListener } from 'node:http'
+import type { RequestListener, ServerResponse } from 'node:http'
 import { isSecureScheme } from '../../base/address.ts'
 import { defined } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { connectionLimits } from '../../platform/io/connection-limit.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Services } from '../../protocols/api/services.ts'
+import { serveMetrics } from '../../protocols/http/handler.ts'
 import { ClientPort, canReusePort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
 import type { Url } from '../config/urls.ts'
 import type { ClientTls } from '../tls-policy/client-tls.ts'
@@ -22,6 +23,8 @@ export class Listeners {
   readonly #logFields: { readonly 'local-member-id': string }
   readonly #metrics: ClientPort
   readonly #clients: readonly { readonly port: ClientPort; readonly urls: readonly Url[]; readonly traffic: string }[]
+  /** A repair can stop a member that is still starting, and the next one needs the same ports. */
+  #binding: Promise<ListenAddress[]> | undefined
 
   constructor(context: ProcessContext, handlers: Handlers, memberId: bigint) {
     const { services, grpc, metrics, client, plain } = handlers
@@ -57,7 +60,12 @@ export class Listeners {
   }
 
   /** @returns the bound addresses, those of `--listen-client-urls` first */
-  async serveClients(): Promise<ListenAddress[]> {
+  serveClients(): Promise<ListenAddress[]> {
+    this.#binding ??= this.#bindClients()
+    return this.#binding
+  }
+
+  async #bindClients(): Promise<ListenAddress[]> {
     const { tls, logger } = this.#context
     const bound: ListenAddress[] = []
     this.#services.setServing(true)
@@ -79,6 +87,8 @@ export class Listeners {
   }
 
   async stopClients(): Promise<void> {
+    this.#binding ??= Promise.resolve([])
+    await Promise.allSettled([this.#binding])
     // Requests that arrive while the ports drain are still served, because a client cannot safely retry a rejected
     // write.
     const drained = Promise.all(this.#clients.map(({ port }) => port.drain(drainMs)))
@@ -90,24 +100,52 @@ export class Listeners {
   }
 }
 
-/** Serves health probes on the metrics URLs until the returned function is first called. */
-export async function serveEarlyProbes({ config, tls, logger }: ProcessContext): Promise<() => Promise<void>> {
-  const port = new ClientPort({ grpc: undefined, http: respondNotReady, log: logger.child('server/app/run-server.ts') })
-  for (const url of config.listenMetricsUrls) await listen(port, url, tls.metrics, 'metrics', logger, {})
-  let isOpen = true
-  return async () => {
-    if (!isOpen) return
-    isOpen = false
-    await port.drain(0)
+/** Serves health probes and metrics on the metrics URLs while no member runs. */
+export class EarlyProbes {
+  readonly #context: ProcessContext
+  readonly #port: ClientPort
+  #opening: Promise<void> | undefined
+  #closing: Promise<void> | undefined
+
+  /** @param reason why the process is not ready */
+  constructor(context: ProcessContext, reason: () => string) {
+    const log = context.logger.child('server/app/run-server.ts')
+    const http: RequestListener = (request, response) => {
+      const [path = ''] = (request.url ?? '').split('?', 1)
+      // A pod that awaits admission exports nothing, or it would count as a member without a leader.
+      if (path !== '/metrics' || context.metrics.stateDamaged.value === 0)
+        return respondNotReady(path, response, reason())
+      serveMetrics((format) => context.metrics.render(format), request, response).catch((error: unknown) => {
+        log.warn('failed to serve the metrics', { error })
+        response.destroy()
+      })
+    }
+    this.#context = context
+    this.#port = new ClientPort({ grpc: undefined, http, log })
+  }
+
+  /** Does nothing if the probes have already been opened or closed. */
+  open(): Promise<void> {
+    this.#opening ??= this.#closing ?? this.#listen()
+    return this.#opening
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= Promise.allSettled([this.#opening]).then(() => this.#port.drain(0))
+    return this.#closing
+  }
+
+  async #listen(): Promise<void> {
+    const { config, tls, logger } = this.#context
+    for (const url of config.listenMetricsUrls) await listen(this.#port, url, tls.metrics, 'metrics', logger, {})
   }
 }
 
-/** A process that is not a member yet is live, but not ready. */
-const respondNotReady: RequestListener = (request, response) => {
-  const [path = ''] = (request.url ?? '').split('?', 1)
+/** A process without a member is live, but not ready. */
+function respondNotReady(path: string, response: ServerResponse, reason: string): void {
   const live = path === '/livez' || path.startsWith('/livez/')
   const known = live || path === '/health' || path === '/readyz' || path.startsWith('/readyz/')
-  const text = live ? 'ok\n' : known ? 'waiting to be admitted to the cluster\n' : '404 page not found\n'
+  const text = live ? 'ok\n' : known ? `${reason}\n` : '404 page not found\n'
   response.writeHead(live ? 200 : known ? 503 : 404, { 'content-type': 'text/plain; charset=utf-8' }).end(text)
 }
 

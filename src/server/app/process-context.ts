@@ -97,6 +97,7 @@ export function hostOptions(
     onReplaced: () => services()?.onSnapshotInstall(),
     onReadOnly: () => services()?.onReadOnly(),
     onDiskRecovered: () => shutdown.add({ kind: 'diskRecovered' }),
+    onRepairNeeded: () => shutdown.add({ kind: 'repair' }),
     onFatal,
     bootstrapProblem: () => checkBootstrapConfig(config),
     discover:
@@ -110,7 +111,7 @@ export function hostOptions(
 
 type Observers = Pick<
   HostOptions,
-  'onFsync' | 'onWalWrite' | 'onBackendCommit' | 'observe' | 'onApplied' | 'observePeers'
+  'onFsync' | 'onWalWrite' | 'onBackendCommit' | 'observe' | 'onApplied' | 'observePeers' | 'onRepairStatus'
 >
 
 function observers({ config, logger, metrics }: ProcessContext): Observers {
@@ -128,6 +129,11 @@ function observers({ config, logger, metrics }: ProcessContext): Observers {
     },
     observe: memberObserver(metrics, realClock),
     onApplied: applyObserver(metrics, logger.child('state/state-machine.ts'), config.warningApplyMs),
+    onRepairStatus: ({ phase, repairs }) => {
+      metrics.stateDamaged.value = Number(phase !== 'healthy')
+      metrics.repairInProgress.value = Number(phase === 'repairing')
+      metrics.repairs.value = repairs
+    },
     observePeers: {
       onRoundTrip: (id, seconds) => metrics.peerRoundTrip.with(hexId(id)).observe(seconds),
       onSnapshotSent: (to, seconds) => metrics.snapshotSendDuration.with(hexId(to)).observe(seconds),

@@ -17,7 +17,7 @@ import type { RunningComponent } from './process-context.ts'
 import { type ShutdownReason, ShutdownSignals } from './shutdown-signals.ts'
 import { stopOrKill } from './slow-stop.ts'
 import { clientListeners, start } from './start.ts'
-import { logFailedStart, logStart, warnOfLowMemory } from './startup-log.ts'
+import { adviseOnLostData, logFailedStart, logStart, warnOfLowMemory } from './startup-log.ts'
 
 /** Runs the server until shutdown and returns the exit code. All errors have already been logged. */
 export async function runServer(config: Config, logger: Logger): Promise<number> {
@@ -66,7 +66,8 @@ async function runOnce(
   }
   let reason = await shutdownSignals.take()
   // If the member was removed but its pod is not terminating, the process starts over as if its volume were empty.
-  const restartsInProcess = (config.managed && reason.kind === 'removed') || reason.kind === 'diskRecovered'
+  const restartsInProcess =
+    (config.managed && reason.kind === 'removed') || reason.kind === 'diskRecovered' || reason.kind === 'repair'
   if (reason.kind === 'signal') {
     logger.info('received signal; shutting down', { signal: reason.signal })
     if (pod !== undefined && served) reason = await drainBeforeExit(pod, started, shutdownSignals, logger)
@@ -76,6 +77,8 @@ async function runOnce(
     if (!config.managed) logger.warn('data-dir used by this member must be removed', { 'data-dir': config.dataDir })
   } else if (reason.kind === 'diskRecovered') {
     logger.warn('the disk accepts writes again; reopening the data directory')
+  } else if (reason.kind === 'repair') {
+    logger.warn('closing this member to repair its state')
   } else if (reason.kind === 'restart') {
     logger.warn('exiting in order to be restarted', { why: reason.why })
   } else if (reason.kind === 'fatal') {
@@ -86,10 +89,12 @@ async function runOnce(
       return { quarantine: { phase: SlotPhase.FOREIGN_DATA, reason: errorMessage(reason.error) } }
     }
     await pod?.recordFailure(reason.error)
-    const hasOwnExitCode = exitCodeForError(reason.error) !== 1
+    const advice = adviseOnLostData(config, reason.error)
+    const isExpected = advice !== undefined || exitCodeForError(reason.error) !== 1
     logger.fatal('stopping this member after a fatal error', {
       error: reason.error,
-      stack: reason.error instanceof Error && !hasOwnExitCode ? reason.error.stack : undefined,
+      advice,
+      stack: reason.error instanceof Error && !isExpected ? reason.error.stack : undefined,
     })
     // In-memory state can no longer be trusted, so nothing is flushed. The next start recovers from the WAL.
     return { code: exitCodeForError(reason.error) }

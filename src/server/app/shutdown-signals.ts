@@ -5,6 +5,7 @@ export type ShutdownReason =
   | { readonly kind: 'fatal'; readonly error: unknown }
   | { readonly kind: 'removed' }
   | { readonly kind: 'diskRecovered' }
+  | { readonly kind: 'repair' }
   | { readonly kind: 'restart'; readonly why: string }
 
 /** Delivers this process's shutdown requests one at a time. */

@@ -12,7 +12,7 @@ import { Activity, openAuditOutput } from './activity.ts'
 import { consoleCalls } from './console-mount.ts'
 import { type Handlers, openHandlers } from './handlers.ts'
 import { warnOfOtherMembers } from './initial-cluster-warning.ts'
-import { Listeners, serveEarlyProbes } from './listeners.ts'
+import { EarlyProbes, Listeners } from './listeners.ts'
 import { connectMetrics } from './metrics/connect-metrics.ts'
 import { hostOptions, openProcessContext, type ProcessContext, type RunningComponent } from './process-context.ts'
 import { checkFollowFlag, removeDownloads } from './replica.ts'
@@ -62,12 +62,11 @@ export async function start(startOptions: StartOptions): Promise<void> {
     consoleCalls: { ...consoleCalls(() => handlers?.console), ...clientsPeerCalls(() => activity?.memberClients) },
   }
   await rejectEtcdVolume(options.files, { ...config, advertisePeerUrls: urlStrings(config.advertisePeerUrls) })
-  const host = config.managed ? await awaitAdmission(startOptions, context, options) : await Host.open(options)
-  started.push({ name: 'the member', stop: () => host.stop() })
+  const host = await openHost(startOptions, context, options)
   checkFollowFlag(host, config, logger)
   warnOfOtherMembers(config, host.member.machine.membership.members(), logger)
   await removeDownloads(options.files, config)
-  await defragmentAtStart(host, config, logger)
+  await defragmentAtStart(host, config, logger).catch((error: unknown) => rethrowUnlessDamaged(host, error))
   logger.info('starting etcd server', {
     'local-member-id': hexId(host.memberId),
     'local-server-version': serverVersion,
@@ -84,19 +83,51 @@ export async function start(startOptions: StartOptions): Promise<void> {
   const [peerAddress] = await host.start()
   if (peerAddress !== undefined) embedding?.onPeerPort(host, peerAddress.port)
   await host.published
-  if (config.featureGates.InitialCorruptCheck) await runInitialCorruptCheck(host, logger)
+  if (config.featureGates.InitialCorruptCheck)
+    await runInitialCorruptCheck(host, logger).catch((error: unknown) => rethrowUnlessDamaged(host, error))
   const [clientAddress] = await listeners.serveClients()
   if (clientAddress !== undefined && 'port' in clientAddress) embedding?.onClientPort(clientAddress.port)
 }
 
-/** Under a controller, waits until this pod is admitted as a member. */
-async function awaitAdmission(
-  startOptions: StartOptions,
-  context: ProcessContext,
-  options: HostOptions,
-): Promise<Host> {
-  const { config, started, shutdown, quarantine, onAdmitted } = startOptions
+/** A wait for admission or for a repair can be long, so probes must report live but not ready in the meantime. */
+async function openHost(startOptions: StartOptions, context: ProcessContext, options: HostOptions): Promise<Host> {
+  const { config, started } = startOptions
   const stop = new AbortController()
+  let isDamaged = false
+  const probes = new EarlyProbes(context, () =>
+    isDamaged ? 'repairing the state from a peer' : 'waiting to be admitted to the cluster',
+  )
+  started.push({ name: 'the early probes', stop: () => probes.close() })
+  if (config.managed) await probes.open()
+  const observed: HostOptions = {
+    ...options,
+    signal: stop.signal,
+    onRepairStatus: (status) => {
+      options.onRepairStatus?.(status)
+      isDamaged = status.phase === 'waiting' || status.phase === 'repairing'
+      if (isDamaged) probes.open().catch(options.onFatal)
+    },
+  }
+  let host: Host | undefined
+  const opening = config.managed ? awaitAdmission(startOptions, observed, stop.signal) : Host.open(observed)
+  started.push({
+    name: 'the member',
+    stop: async () => {
+      stop.abort()
+      // An interrupted repair must release the data directory, because this process may open it again.
+      if (isDamaged) await Promise.allSettled([opening])
+      await host?.stop()
+    },
+  })
+  host = await opening
+  await probes.close()
+  stop.signal.throwIfAborted()
+  return host
+}
+
+/** Under a controller, waits until this pod is admitted as a member. */
+async function awaitAdmission(startOptions: StartOptions, options: HostOptions, signal: AbortSignal): Promise<Host> {
+  const { config, started, shutdown, quarantine, onAdmitted } = startOptions
   const managed = new ManagedPod({
     slot: config.name,
     controllerUrls: config.controllerUrls,
@@ -106,19 +137,19 @@ async function awaitAdmission(
     peers: urlStrings(config.join),
     backup: config.restoreFrom === '' ? options.backup : () => loadBackup(config),
     host: options,
-    signal: stop.signal,
+    signal,
     onRestart: (why) => shutdown.add({ kind: 'restart', why }),
     onMissedShutdownSignal: () => process.kill(process.pid, 'SIGTERM'),
   })
   started.push({ name: 'the managed pod', stop: async () => managed.close() })
-  started.push({ name: 'the wait for admission', stop: async () => stop.abort() })
-  // The wait can be long, so probes must report live but not ready in the meantime.
-  const stopProbes = await serveEarlyProbes(context)
-  started.push({ name: 'the early probes', stop: stopProbes })
   const host = await managed.openMember(quarantine)
-  await stopProbes()
   onAdmitted?.(managed)
   return host
+}
+
+/** The running member logs and repairs damage, so damage must not fail its start. */
+function rethrowUnlessDamaged(host: Host, error: unknown): void {
+  if (host.running?.machine.engine.damage.first === undefined) throw error
 }
 
 /** Imports the backup reader lazily, because few members need it. */

@@ -5,8 +5,11 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import { errorText } from '../../platform/telemetry/log-format.ts'
 import type { Config } from '../config/config.ts'
 import { failedStartMessage } from '../config/config-error.ts'
+import { urlStrings } from '../config/urls.ts'
 import { keelsonVersion } from '../config/version.ts'
 import { MemoryBudget, type MemoryLimits, minimumMemoryBytes } from '../member/background/memory-budget.ts'
+import { adviceFor, RepairImpossible, replacementAdvice } from '../member/repair/status.ts'
+import { isDataLost } from '../member/start/startup-error.ts'
 
 /** Logs all settings. The text format shows only the main ones, and the full set at debug level. */
 export function logStart({ log: { format }, effective }: Config, logger: Logger): void {
@@ -43,12 +46,21 @@ export class DiscoveryError extends Error {
 }
 
 /** Logs one line. The stack trace is included only for bugs, not for expected errors such as a port in use. */
-export function logFailedStart({ log: { format } }: Config, logger: Logger, error: unknown): void {
+export function logFailedStart(config: Config, logger: Logger, error: unknown): void {
+  const { format } = config.log
+  const advice = adviseOnLostData(config, error)
   const isDiscovery = error instanceof DiscoveryError
   const [msg, cause] = isDiscovery ? [error.message, error.cause] : [failedStartMessage, error]
   if (!(cause instanceof Error) || isProgrammingError(cause)) logger.fatal(msg, { error: cause })
-  else if (format !== 'text') logger.fatal(msg, { error: errorText(cause) })
-  else logger.fatal(`cannot start: ${isDiscovery ? `${msg}: ` : ''}${errorText(cause)}`)
+  else if (format !== 'text') logger.fatal(msg, { error: errorText(cause), advice })
+  else logger.fatal(`cannot start: ${isDiscovery ? `${msg}: ` : ''}${errorText(cause)}`, { advice })
+}
+
+/** The commands for a member that exits because its data is unusable, or undefined for any other error. */
+export function adviseOnLostData({ name, advertisePeerUrls }: Config, error: unknown): string | undefined {
+  const peerUrls = urlStrings(advertisePeerUrls)
+  if (error instanceof RepairImpossible) return adviceFor(error.obstacle, name, peerUrls)
+  return isDataLost(error) ? replacementAdvice(name, peerUrls) : undefined
 }
 
 function isProgrammingError(error: Error): boolean {

@@ -42,6 +42,7 @@ export interface Config {
   /** Never 0, which the flag uses to select the default. A negative value disables the quota. */
   readonly quotaBackendBytes: number
   readonly autoDisarmNoSpace: boolean
+  readonly autoRepair: boolean
   readonly maxTxnOps: number
   readonly maxRequestBytes: number
   readonly maxConcurrentStreams: number
@@ -294,6 +295,7 @@ function limitSettings(values: Values) {
       intervalMs: values['grpc-keepalive-interval'],
       timeoutMs: values['grpc-keepalive-timeout'],
     },
+    autoRepair: values['auto-repair'],
     autoDisarmNoSpace: values['auto-disarm-nospace'],
     compactionBatchLimit: values['compaction-batch-limit'] || 1000,
     compactionSleepMs: values['compaction-sleep-interval'] || (values['compaction-batch-limit'] > 0 ? 10 : 0),

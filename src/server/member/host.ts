@@ -28,6 +28,7 @@ import type {
 import { Resources } from '../../resources/resources.ts'
 import { encodeConfState } from '../../state/cluster/conf-state-record.ts'
 import { supportedLevel } from '../../state/cluster/protocol-level.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { BulkJobs } from './bulk/bulk-jobs.ts'
 import type { StartJob } from './bulk/jobs.ts'
@@ -36,15 +37,21 @@ import { removeLeftoverCopies, StateCopies } from './bulk/state-copies.ts'
 import { waitForWritableDisk } from './disk-recovery.ts'
 import type { Member } from './member.ts'
 import { type OpenMemberOptions, openMember, openStateEngine } from './open-member.ts'
-import type { PeerLink } from './peers/peer-link.ts'
 import { type PeerObserver, Peers, type PeersOptions } from './peers/peers.ts'
+import { DamageMonitor } from './repair/damage-monitor.ts'
+import { StateFetch } from './repair/fetch-state.ts'
+import { openOrRepair } from './repair/open-or-repair.ts'
+import type { DamageMarker } from './repair/records.ts'
+import { isRepairSnapshot } from './repair/sources.ts'
+import type { RepairStatus } from './repair/status.ts'
+import { RepairTracker } from './repair/tracker.ts'
 import type { MemberIdentity } from './start/bootstrap.ts'
 import { type DataDirectory, lockDataDirectory } from './start/data-directory.ts'
 import { prepareStart, type StartConfig, type StartSources } from './start/prepare-start.ts'
 import { checkSameCluster } from './start/same-cluster.ts'
 import { countChunks, startSnapshotInstallSpan } from './tracing/snapshot-spans.ts'
 import type { TracedMessage } from './tracing/traced-message.ts'
-import { chooseFormat } from './transfer/file-offer.ts'
+import { chooseFormat, type SnapshotFormat } from './transfer/file-offer.ts'
 import { stateDirectories, swapInNextState } from './transfer/incoming-state.ts'
 import { receiveStateSnapshot } from './transfer/snapshot-transfer.ts'
 
@@ -53,12 +60,13 @@ export interface HostConfig extends StartConfig {
   /** If empty, the WAL is inside the data directory. */
   readonly walDir: string
   readonly listenPeerUrls: readonly string[]
+  readonly autoRepair: boolean
 }
 
 export interface HostOptions
   extends Omit<
       OpenMemberOptions,
-      'directory' | 'peers' | 'config' | 'onReadOnly' | 'resources' | 'copies' | 'bulkJobs'
+      'directory' | 'peers' | 'config' | 'onReadOnly' | 'onHalted' | 'resources' | 'copies' | 'bulkJobs'
     >,
     StartSources {
   readonly config: OpenMemberOptions['config'] & HostConfig
@@ -75,10 +83,20 @@ export interface HostOptions
   readonly onReadOnly?: () => void
   /** Called when the disk accepts writes again. The owner must stop this host and open a new one. */
   readonly onDiskRecovered: () => void
+  /** The state is damaged. The owner must send its clients away, stop this host and open a new one, which repairs it. */
+  readonly onRepairNeeded: () => void
+  /** Also called while `open` is pending. */
+  readonly onRepairStatus?: ((status: RepairStatus) => void) | undefined
+  /** Interrupts a repair, which makes `open` reject. */
+  readonly signal?: AbortSignal | undefined
 }
 
 /** How often a learner that used `--join` requests promotion. */
 const promotionRetryMs = 1_000
+
+function snapshotLogFields({ snapshot, from }: Message) {
+  return { 'snapshot-index': snapshot?.index, 'from-peer': hexId(from) }
+}
 
 export class Host implements MemberPort {
   readonly resources = new Resources(setImmediate)
@@ -90,6 +108,11 @@ export class Host implements MemberPort {
   /** While a snapshot is installed: the member that it replaces, which still supplies response headers and limits. */
   #replaced: Member | undefined
   #peers: Peers | undefined
+  #bound: readonly BoundAddress[] | undefined
+  readonly #repairs: RepairTracker
+  /** Set while the host is opening, when a snapshot can only be for a repair. */
+  #fetch: StateFetch | undefined
+  #monitor: DamageMonitor | undefined
   #receiving = false
   /** The most recent member replacement. Any failure has been reported to `onFatal`. */
   #replacing: Promise<void> | undefined
@@ -106,13 +129,17 @@ export class Host implements MemberPort {
   private constructor(options: HostOptions, directory: DataDirectory) {
     this.#options = options
     this.#directory = directory
+    this.#repairs = new RepairTracker(options, directory.member)
     const { files, clock, logger, startBulkJob: start = startThread } = options
     this.#copies = new StateCopies({ files, directory: directory.member, clock, logger })
     this.#bulkJobs = new BulkJobs({ copies: this.#copies, start, memory: this.resources.memory, logger })
     this.resources.clients.findUser = (call) => this.#member?.auth.findUser(call)
   }
 
-  /** Locks the data directory and opens a member on it. Call `start` to run the member. */
+  /**
+   * Locks the data directory and opens a member on it. Call `start` to run the member. A damaged state is repaired
+   * first, which may wait for a healthy peer indefinitely.
+   */
   static async open(options: HostOptions): Promise<Host> {
     const { config, files, logger } = options
     const directory = await lockDataDirectory(files, config.dataDir, config.walDir)
@@ -124,15 +151,53 @@ export class Host implements MemberPort {
     const host = new Host(options, directory)
     try {
       await removeLeftoverCopies(files, directory.member)
-      const { bootstrapped } = await prepareStart({ ...options, directory, resources: host.resources })
-      host.#bootstrapping = bootstrapped
-      host.#member = await host.#openMember()
+      await host.#openOrRepair()
       return host
     } catch (error) {
       await host.#peers?.close()
       await directory.release()
       throw error
     }
+  }
+
+  async #openOrRepair(): Promise<void> {
+    const options = { ...this.#options, directory: this.#directory, resources: this.resources, tracker: this.#repairs }
+    const { config, signal, onFatal } = options
+    this.#fetch = new StateFetch({
+      ...options,
+      listen: async (identity) => {
+        const peers = this.#getPeerLink(identity)
+        await this.#listen()
+        return peers
+      },
+      receive: (message, chunks) => this.#receive(message, chunks),
+    })
+    const abortTransfer = (): void => void Promise.all([this.#bulkJobs.close(), this.#peers?.close()]).catch(onFatal)
+    signal?.addEventListener('abort', abortTransfer)
+    try {
+      await openOrRepair({
+        ...options,
+        fetch: this.#fetch,
+        keepsState: config.forceNewCluster !== false,
+        prepare: async () => {
+          this.#bootstrapping = (await prepareStart(options)).bootstrapped
+        },
+        open: async (marker) => {
+          this.#member = await this.#openMember(marker)
+        },
+      })
+    } finally {
+      signal?.removeEventListener('abort', abortTransfer)
+      this.#fetch = undefined
+    }
+  }
+
+  get repairStatus(): RepairStatus {
+    return this.#repairs.status
+  }
+
+  get hasHealthierPeer(): boolean {
+    return this.#monitor?.hasHealthierPeer ?? false
   }
 
   /**
@@ -172,16 +237,23 @@ export class Host implements MemberPort {
 
   /** Starts the member. Resolves with its peer addresses once peers can reach it. */
   async start(): Promise<readonly BoundAddress[]> {
-    const bound = (await this.#peers?.transport.listen(this.#options.config.listenPeerUrls)) ?? []
-    for (const { url, host, port } of bound) {
-      this.#options.logger.info('now serving peer', { address: url, bound: `${host}:${port}` })
-    }
+    const bound = await this.#listen()
     const { member } = this
     this.#peers?.setMembers(member.machine.membership.members())
     this.#prepareAndRun(member).catch(this.#options.onFatal)
     this.#checkSameCluster()
     if (this.#options.config.join.length > 0) this.#promoteSelf()
     return bound
+  }
+
+  /** Opens the peer port, unless a repair has already done so. */
+  async #listen(): Promise<readonly BoundAddress[]> {
+    if (this.#bound !== undefined) return this.#bound
+    this.#bound = (await this.#peers?.transport.listen(this.#options.config.listenPeerUrls)) ?? []
+    for (const { url, host, port } of this.#bound) {
+      this.#options.logger.info('now serving peer', { address: url, bound: `${host}:${port}` })
+    }
+    return this.#bound
   }
 
   async #prepareAndRun(member: Member): Promise<void> {
@@ -207,6 +279,7 @@ export class Host implements MemberPort {
 
   #run(member: Member): void {
     void member.published.then(this.#onPublished) // never rejects
+    this.#monitor?.start()
     member.start()
   }
 
@@ -214,6 +287,7 @@ export class Host implements MemberPort {
     this.#stopping = true
     if (this.#member === undefined) await Promise.allSettled([this.#replacing])
     await Promise.all([this.#member?.stop(), this.#bulkJobs.close()])
+    await this.#monitor?.stop()
     await this.#peers?.close()
     await this.#copies.close()
     await this.#directory.release()
@@ -222,16 +296,31 @@ export class Host implements MemberPort {
     }
   }
 
-  #openMember(): Promise<Member> {
-    return openMember({
+  async #openMember(marker?: DamageMarker): Promise<Member> {
+    const { onFatal, onRepairNeeded } = this.#options
+    const member: Member = await openMember({
       ...this.#options,
       directory: this.#directory,
       resources: this.resources,
       copies: this.#copies,
       bulkJobs: this.#bulkJobs,
       peers: (identity) => this.#getPeerLink(identity),
-      onReadOnly: () => void this.#recoverDisk().catch(this.#options.onFatal),
+      onReadOnly: () => void this.#recoverDisk().catch(onFatal),
+      onHalted: (damage) => this.#monitor?.onHalted(damage),
+      onFatal: (error) => (isStateDamage(error) ? member.consensus.onDiskFailure(error) : onFatal(error)),
     })
+    this.#monitor = new DamageMonitor({
+      ...this.#options,
+      member,
+      marker,
+      directory: this.#directory.member,
+      tracker: this.#repairs,
+      peers: this.#getPeerLink({ memberId: member.memberId, clusterId: member.clusterId }),
+      onRepairNeeded: () => {
+        if (!this.#stopping) onRepairNeeded()
+      },
+    })
+    return member
   }
 
   async #recoverDisk(): Promise<void> {
@@ -243,7 +332,7 @@ export class Host implements MemberPort {
   }
 
   /** Returns the peer transport, which is created once the identity is known and shared by all later members. */
-  #getPeerLink(identity: MemberIdentity): PeerLink {
+  #getPeerLink(identity: MemberIdentity): Peers {
     const { memberId } = this.#identity ?? identity
     assert(
       memberId === identity.memberId,
@@ -279,8 +368,11 @@ export class Host implements MemberPort {
         chooseFormat(
           { files, directory: this.#directory.member, engineKind: config.storageEngine, isReceiving: this.#receiving },
           offer,
-        ),
-      onSnapshot: (message, chunks) => this.#onSnapshot(message, chunks),
+        ).catch((error: unknown) => {
+          this.#fetch?.onOfferRejected(error)
+          throw error
+        }),
+      onSnapshot: (message, chunks) => this.#fetch?.onSnapshot(message, chunks) ?? this.#onSnapshot(message, chunks),
       observe: observePeers,
       tracer: this.#options.tracer,
       extraCalls: { ...this.#options.consoleCalls, ...this.#options.lifecycle },
@@ -310,7 +402,7 @@ export class Host implements MemberPort {
   /** Receives a snapshot from the leader next to the current state, then installs it. */
   async #onSnapshot(message: TracedMessage, chunks: AsyncIterable<Buffer>): Promise<void> {
     if (this.#receiving) throw new RequestError('SnapshotBusy')
-    if (!this.#needsSnapshot(message)) throw new RequestError('SnapshotStale')
+    if (isRepairSnapshot(message) || !this.#needsSnapshot(message)) throw new RequestError('SnapshotStale')
     this.#receiving = true
     const span = startSnapshotInstallSpan(message, this.#options.tracer)
     try {
@@ -324,9 +416,10 @@ export class Host implements MemberPort {
     }
   }
 
-  async #install(message: TracedMessage, chunks: AsyncIterable<Buffer>): Promise<void> {
+  /** Stores a snapshot as `state.next`. */
+  async #receive(message: TracedMessage, chunks: AsyncIterable<Buffer>): Promise<SnapshotFormat> {
     const { config, logger, clock, observe } = this.#options
-    const logFields = { 'snapshot-index': message.snapshot?.index, 'from-peer': hexId(message.from) }
+    const logFields = snapshotLogFields(message)
     logger.info('receiving database snapshot', logFields)
     const beganMs = clock.monotonicMs()
     let incoming: Engine | undefined
@@ -350,6 +443,11 @@ export class Host implements MemberPort {
       throw error
     })
     observe?.onWork('stateSave', (clock.monotonicMs() - beganMs) / 1000)
+    return format
+  }
+
+  async #install(message: TracedMessage, chunks: AsyncIterable<Buffer>): Promise<void> {
+    const format = await this.#receive(message, chunks)
     // During the transfer, the entries may have arrived another way, or the term may have changed.
     if (!this.#needsSnapshot(message)) {
       await this.#options.files.remove(stateDirectories(this.#directory.member).next)
@@ -357,7 +455,7 @@ export class Host implements MemberPort {
     }
     this.#replacing = this.#replace(message)
     await this.#replacing
-    logger.info('applied database snapshot', { ...logFields, format })
+    this.#options.logger.info('applied database snapshot', { ...snapshotLogFields(message), format })
   }
 
   #needsSnapshot(message: TracedMessage): boolean {
@@ -386,6 +484,7 @@ export class Host implements MemberPort {
           mustSync: true,
         })
       })
+      await this.#monitor?.stop()
       await swapInNextState(this.#options.files, this.#directory.member)
       // This member never applies the entries that the snapshot covers, and they may have invalidated any token.
       this.#options.access.tokens.invalidateAll()
@@ -402,7 +501,8 @@ export class Host implements MemberPort {
       this.#run(this.#member)
     } catch (error) {
       // A half-installed snapshot cannot be served. The next start completes the install.
-      this.#options.onFatal(error)
+      if (isStateDamage(error)) this.#options.onRepairNeeded()
+      else this.#options.onFatal(error)
       throw error
     }
   }

@@ -46,8 +46,10 @@ export class Maintenance implements MaintenancePort {
       // Protobuf's text format, which omits zero-valued fields.
       errors.push(memberId === 0n ? `alarm:${name}` : `memberID:${memberId} alarm:${name}`)
     }
-    if (consensus.failure !== undefined) errors.push(new RequestError('DiskFailed').message)
-    else if (consensus.disk.isStalled) errors.push(new RequestError('DiskStalled').message)
+    if (machine.engine.damage.first !== undefined) errors.push(new RequestError('StateDamaged').message)
+    if (consensus.failure !== undefined && !consensus.isHalted) errors.push(new RequestError('DiskFailed').message)
+    else if (consensus.failure === undefined && consensus.disk.isStalled)
+      errors.push(new RequestError('DiskStalled').message)
     if (this.#isDiverged) errors.push(new RequestError('ReplicaDiverged').message)
     this.#background.refreshSizes()
     const { sizes } = this.#background

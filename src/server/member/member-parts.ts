@@ -50,6 +50,8 @@ export interface MemberParts {
   readonly onRemoved: () => void
   /** A disk write has failed, and the member stays up to serve reads. */
   readonly onReadOnly?: () => void
+  /** Damage to the state keeps the member from applying its log. */
+  readonly onHalted?: (damage: Error) => void
   /** Called on a fatal error, such as a disk failure when the cluster can continue without this member. */
   readonly onFatal: (error: unknown) => void
 }

@@ -17,6 +17,8 @@ import {
 import type { Resources } from '../../resources/resources.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
 import { acceptsWrites, isCopying, isSendingToTarget } from '../../state/cluster/replica-state.ts'
+import { toUnavailableError } from '../../state/mvcc/store-closed.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Access } from './access/access.ts'
 import type { KeyReads } from './access/key-reads.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
@@ -70,6 +72,13 @@ export interface MemberServices
   readonly stalled: DiskStallHandler
   /** If undefined, the member cannot follow or feed another cluster. */
   readonly openReplica?: ((member: Member) => ReplicaPort) | undefined
+}
+
+/** Rethrows any error that is not an expected failure of a request. */
+function toRequestError(error: unknown): RequestError {
+  const expected = error instanceof RequestError ? error : toUnavailableError(error)
+  if (expected === undefined) throw error
+  return expected
 }
 
 /** One running member. It routes requests to its components, and runs their timers. */
@@ -187,6 +196,11 @@ export class Member implements MemberPort {
     this.#publish()
   }
 
+  /** Transfers leadership to a member that has all committed entries. Resolves even if that fails. */
+  stepDown(): Promise<void> {
+    return this.#parts.regions?.stepDown() ?? this.leadership.stepDown({ minIndex: this.consensus.status().commit })
+  }
+
   /** Stops gracefully: transfers leadership, finishes in-flight work, and flushes everything to the engine. */
   async stop(): Promise<void> {
     if (this.#stopping) return
@@ -194,6 +208,8 @@ export class Member implements MemberPort {
     await this.leadership.stepDown()
     await this.#stopWork()
     const { machine, truncator } = this.#parts
+    // A damaged member keeps its whole log, so that a peer that is behind can still repair it.
+    if (machine.engine.damage.first !== undefined) return this.#close({ willReopen: false })
     if (this.consensus.failure === undefined) {
       await machine.drain()
       await truncator.truncate(0)
@@ -227,7 +243,12 @@ export class Member implements MemberPort {
 
   async #close(next: { readonly willReopen: boolean }): Promise<void> {
     await this.background.close()
-    await this.machine.close(next)
+    await this.machine.close(next).catch((error: unknown) => {
+      const { engine } = this.machine
+      if (engine.damage.first === undefined) throw error
+      this.#logger.warn('failed to flush the damaged state', { error })
+      return engine.close()
+    })
     await this.#parts.log.close()
   }
 
@@ -295,6 +316,12 @@ export class Member implements MemberPort {
    * election.
    */
   onDiskFailure(cause: Error): void {
+    if (isStateDamage(cause)) {
+      this.machine.engine.damage.report(cause)
+      this.#logger.error('cannot apply the log to the damaged state: this member rejects all writes', { error: cause })
+      this.#parts.onHalted?.(cause)
+      return
+    }
     const hasOtherVoters = this.machine.confState.voters.length > 1
     this.#logger.error('a disk write failed: this member rejects all writes', {
       error: cause,
@@ -391,7 +418,7 @@ export class Member implements MemberPort {
     if (checking === undefined) this.#proposeChecked(request, call, finish, span)
     else {
       checking
-        .catch((error: unknown) => (error instanceof RequestError ? error : Promise.reject(error)))
+        .catch(toRequestError)
         .then((error) => {
           if (error === undefined && !call.canceled) this.#proposeChecked(request, call, finish, span)
           else finish(error ?? new RequestError('Canceled'), undefined)
@@ -436,10 +463,7 @@ export class Member implements MemberPort {
   }
 
   #finishWith(work: Promise<unknown>, finish: Finish): void {
-    const fail = (error: unknown): void => {
-      if (!(error instanceof RequestError)) throw error
-      finish(error, undefined)
-    }
+    const fail = (error: unknown): void => finish(toRequestError(error), undefined)
     work.then((result) => finish(undefined, result), fail).catch(this.#parts.onFatal)
   }
 
@@ -470,6 +494,11 @@ export class Member implements MemberPort {
     return this.#parts.truncator.firstIndex
   }
 
+  /** The lowest index of a state that the WAL can continue from. */
+  get logMarkedIndex(): number {
+    return this.#parts.truncator.markedIndex
+  }
+
   get logSegments(): number {
     return this.#parts.log.segmentCount ?? 0
   }
@@ -479,7 +508,7 @@ export class Member implements MemberPort {
     return this.#services.catchUp.receivers
   }
 
-  /** Sends a snapshot of the current state to the recipient of `message`. */
+  /** Sends a snapshot of the current state to the recipient of `message`, unless it is known to be damaged. */
   sendState(message: TracedMessage, send: SendSnapshot): Promise<void> {
     const { machine } = this.#parts
     const source = {
@@ -490,7 +519,9 @@ export class Member implements MemberPort {
       drain: () => machine.drain(),
       pinLog: (index: number) => this.#services.catchUp.pin(message.to, index),
     }
-    return sendStateSnapshot(source, message, send).catch(async (error: unknown) => {
+    const damage = machine.engine.damage.first
+    const sending = damage === undefined ? sendStateSnapshot(source, message, send) : Promise.reject(damage)
+    return sending.catch(async (error: unknown) => {
       await this.#services.onSnapshotFailed(error)
       throw error
     })

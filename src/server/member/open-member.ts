@@ -15,6 +15,7 @@ import type { Attributes } from '../../platform/telemetry/tracing.ts'
 import type { Resources } from '../../resources/resources.ts'
 import { encodeVersion, ProtocolLevel, supportedLevel } from '../../state/cluster/protocol-level.ts'
 import { minTtlSeconds } from '../../state/lease/leases.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { openEngine } from '../../storage/engine/open.ts'
 import { type OpenedWal, Wal, type WalOptions } from '../../storage/wal/wal.ts'
@@ -98,6 +99,7 @@ export interface OpenMemberOptions
       | 'tracer'
       | 'onRemoved'
       | 'onReadOnly'
+      | 'onHalted'
       | 'resources'
       | 'bulkJobs'
     >,
@@ -293,7 +295,11 @@ async function openMachine(
     onUsersReplaced: (outdatedUsers) => running().auth.onUsersReplaced(outdatedUsers),
     onReplicaState: () => running().onReplicaState(),
     onCopied: () => running().replica?.onCopied(),
-    onDiskFailure: (error) => running().consensus.onDiskFailure(error),
+    onDiskFailure: (error) => {
+      // Damage that only a watch or a compaction has met does not keep the member from applying its log.
+      if (isStateDamage(error) && engine.failure === undefined) engine.damage.report(error)
+      else running().consensus.onDiskFailure(error)
+    },
     onCheckpointFailed: (error) =>
       logger.warn('failed to write an index checkpoint: the next start will read more rows', { error }),
     onStopNotRecorded: (reason) =>
@@ -443,9 +449,15 @@ function createLoop(
     soon: setImmediate,
     setTimer: (ms, run) => clock.setTimer(ms, run),
     apply: (entries) => {
-      const pending = machine.apply(entries)
-      truncator.onApplied()
-      return pending
+      try {
+        const pending = machine.apply(entries)
+        truncator.onApplied()
+        return pending
+      } catch (error) {
+        // An exception would interrupt the loop, which must go on to transfer leadership.
+        if (isStateDamage(error)) return Promise.reject(error)
+        throw error
+      }
     },
     applyProgress: () => machine.progress,
     send: (messages) => peers.send(messages),
@@ -510,7 +522,7 @@ function createServices(parts: MemberParts, { options, running }: Assembly): Mem
     onSnapshotFailed: stepDownIfDamaged({
       clock,
       logger,
-      stepDown: () => parts.regions?.stepDown() ?? leadership.stepDown({ minIndex: consensus.status().commit }),
+      stepDown: () => running().stepDown(),
     }),
     firstElection: new FirstElection({
       clock,

@@ -72,6 +72,11 @@ export class LogTruncator {
     return this.#options.keepEntries
   }
 
+  /** The index of the WAL's last snapshot marker, after which a restart finds the log. */
+  get markedIndex(): number {
+    return this.#markedIndex
+  }
+
   get firstIndex(): number {
     return this.#options.storage.firstIndex()
   }

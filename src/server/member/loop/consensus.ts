@@ -15,7 +15,7 @@
  * a failed fsync is unknown. Reads continue. Any other error in the loop is a bug and is fatal.
  */
 
-import { RequestError } from '../../../base/errors.ts'
+import { type Reason, RequestError } from '../../../base/errors.ts'
 import type { ConfChange } from '../../../consensus/raft/conf-state.ts'
 import { appendThread, applyThread, totalDataBytes } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
@@ -24,6 +24,7 @@ import type { ProposeResult, Role } from '../../../consensus/raft/ready.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
+import { isStateDamage } from '../../../storage/engine/damage.ts'
 import type { EntrySpans, LogPosition } from '../tracing/entry-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
 import { CatchUpAppends } from './catch-up-appends.ts'
@@ -110,6 +111,11 @@ export class Consensus {
     return this.#spans?.tracedCount ?? 0
   }
 
+  /** True if damage to the state keeps this member from applying its log. */
+  get isHalted(): boolean {
+    return this.#failure !== undefined && isStateDamage(this.#failure)
+  }
+
   get failure(): Error | undefined {
     return this.#failure
   }
@@ -158,7 +164,7 @@ export class Consensus {
 
   /** Calls `finish` once the local state includes everything committed at the time of the call. */
   linearize(finish: Finish, options?: ReadOptions): void {
-    const reason = this.#stopped ? 'Stopped' : this.isBlockedByDisk ? 'DiskStalled' : undefined
+    const reason = this.#checkReadable()
     if (reason !== undefined) {
       this.#options.soon(() => finish(new RequestError(reason), undefined))
       return
@@ -360,9 +366,19 @@ export class Consensus {
     await this.#work.settled()
   }
 
+  #checkReadable(): Reason | undefined {
+    if (this.#stopped) return 'Stopped'
+    if (this.isHalted) return 'StateDamaged'
+    return this.isBlockedByDisk ? 'DiskStalled' : undefined
+  }
+
+  #failureError(): RequestError {
+    return new RequestError(this.isHalted ? 'StateDamaged' : 'DiskFailed', { cause: this.#failure })
+  }
+
   #checkWritable(): RequestError | undefined {
     if (this.#stopped) return new RequestError('Stopped')
-    if (this.#failure !== undefined) return new RequestError('DiskFailed', { cause: this.#failure })
+    if (this.#failure !== undefined) return this.#failureError()
     if (this.isBlockedByDisk) return new RequestError('DiskStalled')
     return undefined
   }
@@ -478,13 +494,14 @@ export class Consensus {
     if (toPeers !== undefined) this.#outbox.send(this.#spans === undefined ? toPeers : this.#spans.onSend(toPeers))
   }
 
-  /** Rejects all writes from now on. Also called when the engine's disk fails. */
+  /** Rejects all writes from now on. Also called when the engine's disk fails, or damage halts the member. */
   onDiskFailure(cause: unknown): void {
     if (this.#failure !== undefined) return
     const error = cause instanceof Error ? cause : new Error('the disk failed', { cause })
     this.#failure = error
     this.#work.fail()
-    this.proposer.failAll(() => new RequestError('DiskFailed', { cause: error }))
+    this.proposer.failAll(() => this.#failureError())
+    if (this.isHalted) this.#options.reads.failAll('StateDamaged')
     this.#options.onDiskFailure(error)
   }
 }

@@ -1,6 +1,7 @@
 import { assertCount } from '../../../base/bookkeeping.ts'
 import { type Entry, isConfChange } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
+import { isStateDamage } from '../../../storage/engine/damage.ts'
 import type { EntrySpans } from '../tracing/entry-spans.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 import type { DiskStallDetector } from './disk-stall-detector.ts'
@@ -141,6 +142,8 @@ export class StorageWork {
           this.#onWorkDone()
         },
         (error: unknown) => {
+          // The batch is partly applied, so `#applying` stays set and blocks the later ones.
+          if (isStateDamage(error)) return this.#loop.onDiskFailure(error)
           this.#applying = false
           this.#options.onFatal(error)
           this.#onWorkDone()

@@ -45,6 +45,9 @@ export type PeerCall =
   | 'hashKv'
   /** An offer of a snapshot's files -> the chosen format, see `file-offer.ts`. Release 0.2 does not serve it. */
   | 'snapshotOffer'
+  /** The calls of a damaged member, see `repair/sources.ts`. Release 0.3 does not serve them. */
+  | 'repairStatus'
+  | 'repairSend'
   /** ReplicaLeaderRequest -> ReplicaLeaderResponse; to the leader. */
   | 'replica'
 

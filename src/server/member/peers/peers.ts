@@ -23,6 +23,7 @@ import type { Member as MemberRow } from '../../../state/cluster/membership.ts'
 import { encodeVersion, ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import { peerLimits } from '../limits.ts'
 import type { Member } from '../member.ts'
+import { isRepairSnapshot, repairHandlers } from '../repair/sources.ts'
 import type { MemberIdentity } from '../start/bootstrap.ts'
 import { countChunks, startSnapshotSendSpan } from '../tracing/snapshot-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
@@ -46,6 +47,7 @@ const idempotentCalls: ReadonlySet<PeerCall> = new Set([
   'hashKv',
   'memberList',
   'snapshotOffer',
+  'repairStatus',
 ])
 
 export interface PeersOptions {
@@ -229,8 +231,10 @@ export class Peers implements PeerLink {
       .sendState(traced, (snapshot, chunks) => {
         hasStarted = true
         span?.set('keelson.raft.snapshot.index', snapshot.snapshot?.index ?? 0)
+        // A repair needs a term that is at least as recent as the state, which has only now been chosen.
+        const term = isRepairSnapshot(message) ? member.raftTerm : message.term
         return this.transport.sendSnapshot(snapshot.to, {
-          meta: peerCodec.encode(snapshot),
+          meta: peerCodec.encode({ ...snapshot, term }),
           chunks: span === undefined ? chunks : countChunks(chunks, span),
         })
       })
@@ -276,6 +280,7 @@ export class Peers implements PeerLink {
         },
       },
       ...memberChangeHandlers(member),
+      ...repairHandlers(member, (message) => this.#sendSnapshot(message)),
       memberList: {
         from: 'anyone',
         handle: async (_from, body) => {

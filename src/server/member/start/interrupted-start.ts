@@ -12,6 +12,7 @@ import { listSegments, readLog } from '../../../storage/wal/reader.ts'
 import { hasWalMarkerKey, stateDirectories } from '../transfer/incoming-state.ts'
 import { bootstrapIndex } from './bootstrap.ts'
 import type { DataDirectory } from './data-directory.ts'
+import { StartupError } from './startup-error.ts'
 
 /** A WAL with only its first write and the zeros after it is smaller than this. */
 const maxInitialWalBytes = 1 << 20
@@ -53,7 +54,8 @@ export async function rejectMissingWal(
   // While a snapshot is being installed, `state` briefly does not exist.
   const lost = state ?? (received !== undefined && received.index > bootstrapIndex ? received : undefined)
   if (lost === undefined || isInitialState(lost)) return
-  throw new Error(
+  throw new StartupError(
+    'dataLost',
     `${lost.path} holds state up to log index ${lost.index}, but the log is missing: there is none in ${wal}. ` +
       `Check whether --wal-dir was changed or its directory removed, and restore the WAL files if you have them. ${rebuildAdvice(member)}`,
   )

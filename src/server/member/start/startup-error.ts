@@ -7,6 +7,8 @@ import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { LogRolledBack } from '../../../consensus/raft/follower.ts'
 import { encodeVersion, supportedLevel } from '../../../state/cluster/protocol-level.ts'
 import { isCompatibleWithCluster } from '../../../state/cluster/versions.ts'
+import { isStateDamage } from '../../../storage/engine/damage.ts'
+import { WalCorruptError, WalFormatError } from '../../../storage/wal/errors.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 
 export const startupExitCodes = {
@@ -52,6 +54,12 @@ export function rejectMissingProposalTable({ lacksProposalTable: lacksProposals,
     `an earlier release has rewritten the state in ${engine.directory} after the cluster was upgraded, and it may lack writes. ` +
     'Remove this member and add it again with an empty data directory; if it is the only one, start it with --force-new-cluster'
   throw new StartupError('dataLost', text)
+}
+
+/** True if a member that stops with this error has to be replaced. */
+export function isDataLost(error: unknown): boolean {
+  if (error instanceof WalCorruptError) return !(error instanceof WalFormatError)
+  return isStateDamage(error) || exitCodeForError(error) === startupExitCodes.dataLost
 }
 
 export function exitCodeForError(error: unknown): number {

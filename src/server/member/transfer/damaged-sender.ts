@@ -1,7 +1,7 @@
 /** Only the leader sends snapshots, so a leader that cannot read its own state would keep a follower behind forever. */
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import { StorageError } from '../../../storage/engine/storage-error.ts'
+import { isStateDamage } from '../../../storage/engine/damage.ts'
 
 /** The next leader may be damaged too, and the two must not keep the cluster busy with elections. */
 const stepDownIntervalMs = 60_000
@@ -21,8 +21,7 @@ export function stepDownIfDamaged({
 }: DamagedSenderOptions): (error: unknown) => Promise<void> {
   let lastMs = Number.NEGATIVE_INFINITY
   return async (error) => {
-    const isDamaged = error instanceof StorageError && error.failure === 'Damaged'
-    if (!isDamaged || clock.monotonicMs() - lastMs < stepDownIntervalMs) return
+    if (!isStateDamage(error) || clock.monotonicMs() - lastMs < stepDownIntervalMs) return
     lastMs = clock.monotonicMs()
     logger.error('cannot send a snapshot of a damaged state: transferring leadership', { error })
     await stepDown()

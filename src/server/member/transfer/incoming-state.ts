@@ -33,6 +33,11 @@ export function stateDirectories(directory: string): StateDirectories {
   }
 }
 
+/** The file that marks a state as damaged. It is inside the state, so that whatever replaces the state removes it. */
+export function damageMarkerPath(directory: string): string {
+  return join(stateDirectories(directory).current, 'DAMAGED')
+}
+
 /**
  * The key of a marker row that `buildNextState` always writes. If a state has this row but no WAL, the WAL existed and
  * was lost.
@@ -123,17 +128,18 @@ export async function recoverStateSwap(options: {
     return 'nothing'
   }
   const indexIn = async (path: string): Promise<number> => {
-    const engine = await open(path)
-    const applied = await readApplied(engine)
-    await engine.close()
-    return applied?.index ?? 0
+    await using engine = await open(path)
+    return (await readApplied(engine))?.index ?? 0
   }
   // The swap was committed if the WAL's marker has a higher index than the old state. Only step 3 writes such a marker:
   // log truncation marks an index that the state already has. `state.next` must also reach the marker's index, because
   // a snapshot that was received but not needed can be older and must not be swapped in.
-  const wasCommitted =
-    !(await exists(current)) ||
-    (logMark !== undefined && (await indexIn(current)) < logMark && (await indexIn(next)) >= logMark)
+  const isLogAhead = async (mark: number): Promise<boolean> => {
+    // A damaged state may not open, or may be behind the log for another reason.
+    if (await exists(damageMarkerPath(directory))) return (await indexIn(next)) === mark
+    return (await indexIn(current)) < mark && (await indexIn(next)) >= mark
+  }
+  const wasCommitted = !(await exists(current)) || (logMark !== undefined && (await isLogAhead(logMark)))
   if (wasCommitted) {
     await swapInNextState(files, directory)
     return 'finished'

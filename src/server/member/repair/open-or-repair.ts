@@ -1,0 +1,50 @@
+import type { Files } from '../../../platform/io/files.ts'
+import { isStateDamage } from '../../../storage/engine/damage.ts'
+import { Wal } from '../../../storage/wal/wal.ts'
+import type { DataDirectory } from '../start/data-directory.ts'
+import type { StateFetch } from './fetch-state.ts'
+import { type DamageMarker, readMarker } from './records.ts'
+import { RepairImpossible } from './status.ts'
+import type { RepairTracker } from './tracker.ts'
+
+export interface OpenSteps {
+  readonly files: Files
+  readonly directory: DataDirectory
+  readonly tracker: RepairTracker
+  readonly fetch: Pick<StateFetch, 'run'>
+  /** True with `--force-new-cluster`, where the operator has declared this member's state to be the one that counts. */
+  readonly keepsState: boolean
+  readonly prepare: () => Promise<void>
+  readonly open: (marker: DamageMarker | undefined) => Promise<void>
+}
+
+/**
+ * Opens a member, after repairing its state if that is marked as damaged or turns out to be.
+ * @throws RepairImpossible, or any error of the steps other than damage
+ */
+export async function openOrRepair(steps: OpenSteps): Promise<void> {
+  const { files, directory, tracker, keepsState, prepare, open } = steps
+  await tracker.load()
+  // The daily limit of repairs bounds this loop.
+  for (;;) {
+    try {
+      await prepare()
+      const marker = await readMarker(files, directory.member)
+      const isRepaired = marker !== undefined && !keepsState && (await repair(steps, marker.damage, !marker.halted))
+      return await open(isRepaired ? undefined : marker)
+    } catch (error) {
+      if (!isStateDamage(error) || keepsState || !(await Wal.exists(files, directory.wal))) throw error
+      await repair(steps, error.message, false)
+    }
+  }
+}
+
+/** Returns false if the member should run on its damaged state. */
+async function repair({ tracker, fetch }: OpenSteps, damage: string, canServe: boolean): Promise<boolean> {
+  tracker.onDamage(damage)
+  const outcome = await fetch.run({ canServe })
+  if (outcome === 'repaired' || outcome === 'noSource') return outcome === 'repaired'
+  tracker.onObstacle(outcome)
+  if (canServe) return false
+  throw new RepairImpossible(outcome, damage)
+}
