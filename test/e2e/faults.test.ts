@@ -232,6 +232,7 @@ test('corruption in the middle of the WAL fails startup, with the file and offse
   assert.equal(refused.code, 1)
   assert.match(refused.text, new RegExp(segment))
   assert.match(refused.text, /damaged at byte \d+/)
+  assert.match(refused.text, /keelsonctl member remove ID.*keelsonctl member add default --peer-urls=http/)
   assert.equal((await stat(join(folder, segment))).size, before, 'nothing was cut')
 })
 
@@ -244,7 +245,7 @@ test('a missing WAL fails startup instead of starting a new log over existing st
     await server.stop()
   }
   const refused = await runFailingStart([`--wal-dir=${join(data.path, 'elsewhere')}`], data.path)
-  assert.equal(refused.code, 1)
+  assert.equal(refused.code, 7)
   assert.match(refused.text, /the log is missing/)
 })
 

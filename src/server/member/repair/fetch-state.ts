@@ -101,9 +101,12 @@ export class StateFetch {
   async #fetch(peers: Peers, log: OwnLog, canServe: boolean): Promise<ReceivedState | FetchOutcome> {
     const { clock, logger, tracker, signal } = this.#options
     const discoveredMs = clock.monotonicMs() + discoveryMs
+    const members = possibleMembers(log)
     for (let round = 0, failures = 0; failures < failedTransfersMax; round++) {
       signal?.throwIfAborted()
-      const ids = peers.transport.peerIds()
+      const isDiscovered = clock.monotonicMs() >= discoveredMs
+      // A peer that the log does not mention is the last resort: it may have been added later, or removed long ago.
+      const ids = peers.transport.peerIds().filter((id) => isDiscovered || members.has(id))
       const { sources, hasOldPeers } = await surveyPeers({ peers, ids, minIndex: this.#minIndex, logger })
       const source = sources[failures % sources.length]
       if (source !== undefined) {
@@ -116,7 +119,7 @@ export class StateFetch {
           logger.warn("failed to fetch a peer's state", { 'from-peer': hexId(source), error })
           await sleep(clock, maxRetryMs * failures++, signal)
         }
-      } else if (clock.monotonicMs() >= discoveredMs) {
+      } else if (isDiscovered) {
         if (hasOldPeers) return 'oldPeers'
         tracker.onNoSource()
         if (canServe) return 'noSource'
@@ -138,8 +141,12 @@ export class StateFetch {
       await receiving
     }
     this.#expected = { accept, fail }
-    requestState(peers, source).catch(fail)
+    // A source ignores the request while it is still busy with an earlier snapshot for this member.
+    const request = (): void => void requestState(peers, source).catch(fail)
+    const repeat = clock.every(maxRetryMs, request)
+    request()
     await sleep(clock, transferStartMs, signal ? AbortSignal.any([signal, decided.signal]) : decided.signal)
+    repeat.cancel()
     this.#expected = undefined
     if (receiving !== undefined) return receiving
     throw decided.signal.reason ?? new Error(`the transfer did not start within ${transferStartMs} ms`)

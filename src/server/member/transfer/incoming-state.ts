@@ -134,12 +134,14 @@ export async function recoverStateSwap(options: {
   // The swap was committed if the WAL's marker has a higher index than the old state. Only step 3 writes such a marker:
   // log truncation marks an index that the state already has. `state.next` must also reach the marker's index, because
   // a snapshot that was received but not needed can be older and must not be swapped in.
+  const hasState = await exists(current)
   const isLogAhead = async (mark: number): Promise<boolean> => {
-    // A damaged state may not open, or may be behind the log for another reason.
-    if (await exists(damageMarkerPath(directory))) return (await indexIn(next)) === mark
+    // A damaged state may be missing, fail to open, or be behind the log for another reason.
+    if (!hasState || (await exists(damageMarkerPath(directory)))) return (await indexIn(next)) === mark
     return (await indexIn(current)) < mark && (await indexIn(next)) >= mark
   }
-  const wasCommitted = !(await exists(current)) || (logMark !== undefined && (await isLogAhead(logMark)))
+  const wasMovedAside = !hasState && (logMark === undefined || (await exists(old)))
+  const wasCommitted = wasMovedAside || (logMark !== undefined && (await isLogAhead(logMark)))
   if (wasCommitted) {
     await swapInNextState(files, directory)
     return 'finished'
