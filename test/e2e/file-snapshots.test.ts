@@ -1,13 +1,12 @@
 /** Snapshots of files between real processes. `test/chaos/file-snapshot-crash.test.ts` covers crashes. */
 import assert from 'node:assert/strict'
-import { open, readdir, stat } from 'node:fs/promises'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import { type ClusterMember, startCluster } from '../support/cluster.ts'
 import {
   addLearner,
   assertCaughtUp,
   assertNoLeftovers,
+  damageTables,
   fillStore,
   installedFormat,
   shortLogArgs,
@@ -53,14 +52,7 @@ test('a damaged table file does not spread, and another leader sends the snapsho
   await fillStore(leader)
   await truncateLog(healthy)
   await truncateLog(leader)
-  const state = join(leader.dataDir, 'member/state')
-  for (const name of (await readdir(state)).filter((file) => file.endsWith('.sst'))) {
-    const { size } = await stat(join(state, name))
-    if (size < 1 << 20) continue
-    const file = await open(join(state, name), 'r+')
-    await file.write(Buffer.alloc(64), 0, 64, (size >> 1) + 100_000)
-    await file.close()
-  }
+  await damageTables(leader)
   receiver.spawn()
   await waitForError(receiver, /\.sst is damaged: the block at offset \d+ fails its checksum/)
   await leader.running.waitForLine(({ msg }) => msg.startsWith('cannot send a snapshot of a damaged state'))

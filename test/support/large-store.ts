@@ -1,7 +1,7 @@
 /** Steps for tests with a store that is large enough to be sent as files. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { readdir } from 'node:fs/promises'
+import { open, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { methods } from './client.ts'
@@ -15,6 +15,18 @@ export const shortLogArgs = ['--snapshot-count=10', '--snapshot-catchup-entries=
 export async function fillStore({ client }: ClusterMember): Promise<void> {
   for (let i = 0; i < 20; i++) await client.put(`large/${i}`, randomBytes(1 << 19))
   await client.call(methods.defragment, {})
+}
+
+/** Overwrites part of a value in each table file that `fillStore` has filled. */
+export async function damageTables({ dataDir }: ClusterMember): Promise<void> {
+  const state = join(dataDir, 'member/state')
+  for (const name of (await readdir(state)).filter((file) => file.endsWith('.sst'))) {
+    const { size } = await stat(join(state, name))
+    if (size < 1 << 20) continue
+    const file = await open(join(state, name), 'r+')
+    await file.write(Buffer.alloc(64), 0, 64, (size >> 1) + 100_000)
+    await file.close()
+  }
 }
 
 /** Writes until the log no longer has any of its present entries. */
