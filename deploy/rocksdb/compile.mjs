@@ -14,6 +14,7 @@ import {
 import { availableParallelism, totalmem } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
+import { enableChecksumsInSource } from './iterator-checksums.mjs'
 import { scratchProject } from './scratch-project.mjs'
 
 /**
@@ -48,6 +49,7 @@ export async function compileRocksDb(version, destination, { env = process.env, 
   // Ctrl-C also stops the compiler, which is in the same process group. Exiting normally removes the scratch project.
   process.once('SIGINT', () => process.exit(130))
   const build = join(work, 'node_modules/rocksdb/build')
+  enableChecksumsInSource(dirname(build))
   editSources?.(dirname(build))
   await nodeGyp(work, env, ['configure', ...localHeaders()])
   await nodeGyp(work, env, ['build', `--jobs=${jobCount()}`], progressReporter(countObjects(build)))

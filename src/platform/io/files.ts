@@ -64,6 +64,11 @@ export interface Files {
   /** The space that is available on the file system of `path`. Absent if there is no limit. */
   freeBytes?(path: string): Promise<number>
   /**
+   * Returns a value that changes when another file or directory takes the place of `path`, or undefined if the path does
+   * not exist. Absent if the files exist only inside this thread.
+   */
+  identify?(path: string): Promise<string | undefined>
+  /**
    * Locks a file, creating it if necessary. The file must not be moved or deleted. Returns undefined if the lock is
    * held by a process in any container on this machine or, on a network file system, on any machine.
    * @throws FileLocksUnsupported
@@ -75,4 +80,9 @@ export interface Files {
 export function errorCode(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error)) return undefined
   return typeof error.code === 'string' ? error.code : undefined
+}
+
+/** True if a read failed because the data is gone: the file is missing, or the disk cannot read a sector. */
+export function isDataLoss(error: unknown): boolean {
+  return ['ENOENT', 'EIO'].includes(errorCode(error) ?? '')
 }

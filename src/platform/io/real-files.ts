@@ -41,6 +41,16 @@ export const realFiles: Files = {
     }
   },
 
+  async identify(path) {
+    try {
+      const { dev, ino } = await fs.promises.stat(path, { bigint: true })
+      return `${dev}:${ino}`
+    } catch (error) {
+      if (errorCode(error) === 'ENOENT' || errorCode(error) === 'ENOTDIR') return undefined
+      throw error
+    }
+  },
+
   async makeDirectory(path) {
     const first = await mkdir(path, { recursive: true, mode: 0o700 })
     if (first === undefined) return

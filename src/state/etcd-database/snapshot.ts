@@ -7,6 +7,7 @@ import type { Engine, EngineView, Row } from '../../storage/engine/engine.ts'
 import { spaceRange } from '../../storage/engine/keyspace.ts'
 import { BoltWriter, type BucketSize, boltFileBytes } from '../../storage/etcd-files/bolt/writer.ts'
 import { sharedBuckets, smallBuckets } from './buckets.ts'
+import { damageError } from '../../storage/engine/damage.ts'
 
 export interface EtcdSnapshot {
   /** The total size of all chunks. */
@@ -38,7 +39,7 @@ export async function openEtcdSnapshot(
     const shape = writeSmallBuckets(new BoltWriter(), small, size).finish()
     return {
       bytes: boltFileBytes(shape),
-      chunks: databaseChunks(writeSmallBuckets(new BoltWriter(shape), small, size), view),
+      chunks: databaseChunks(writeSmallBuckets(new BoltWriter(shape), small, size), view, engine, size.rows),
       close: () => view.close(),
     }
   } catch (error) {
@@ -69,12 +70,16 @@ export function writeSmallBuckets(
   return writer
 }
 
-async function* databaseChunks(writer: BoltWriter, view: EngineView): AsyncGenerator<Buffer> {
+async function* databaseChunks(writer: BoltWriter, view: EngineView, engine: Engine, expectedRows: number): AsyncGenerator<Buffer> {
   try {
+ let found = 0
     for await (const rows of view.scan(spaceRange(sharedBuckets.key))) {
       for (const { key, value } of rows) writer.add(key.subarray(1), value)
+      found += rows.length
       yield* writer.takePages()
     }
+    if (found < expectedRows)
+      throw engine.damage.report(damageError(engine.directory, `a backup found ${found} of ${expectedRows} revisions`))
     writer.finish()
     yield* writer.takePages()
   } finally {

@@ -5,7 +5,7 @@
  * end. Values stay on disk and are read on demand.
  */
 import { defined } from '../../base/assert.ts'
-import type { RowCounter } from '../../storage/engine/applied.ts'
+import { RowCounter, readApplied } from '../../storage/engine/applied.ts'
 import type { CheckpointStorage } from '../../storage/engine/checkpoint-file.ts'
 import type { Engine, KeyRange, Row } from '../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange, spaceRange } from '../../storage/engine/keyspace.ts'
@@ -15,6 +15,7 @@ import { countRevisionRows, withReadAhead } from './read-ahead.ts'
 import { RowReader } from './row.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from './row-log.ts'
 import type { StoreState } from './state.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
 
 /** Keys to compact without yielding: a few milliseconds of work. */
 const compactionKeysPerYield = 16_384
@@ -89,6 +90,19 @@ export async function restoreIndex(
 }
 
 /**
+ * A damaged block cannot be counted, so the applied record's count is used. The engine has reported the damage, and only
+ * the reads of that block fail. A member without a healthy peer can therefore still start and serve its other rows.
+ */
+async function countReadableRows(engine: Engine): Promise<number> {
+  try {
+    return await countRevisionRows(engine)
+  } catch (error) {
+    if (!isStateDamage(error)) throw error
+    return new RowCounter((await readApplied(engine))?.rows).of('revisions')
+  }
+}
+
+/**
  * Fills an empty index from a checkpoint and the newer rows. Nothing may have been written since the engine was opened.
  * @returns undefined if there is no checkpoint; if it is unusable, the reason, and the index must then be discarded
  */
@@ -111,7 +125,7 @@ async function restoreFromCheckpoint(
     if (scheduled !== finished) return 'a compaction was interrupted'
     if (finished > reader.revision || finished < reader.compactRevision) return 'it is older than the last compaction'
     // Count rows on the thread pool while this thread fills the index.
-    counting ??= countRevisionRows(engine)
+    counting ??= countReadableRows(engine)
     counting.catch(() => undefined) // rethrown below if the checkpoint is intact
     return undefined
   })

@@ -15,6 +15,7 @@ import type { RowLog } from './row-log.ts'
 import { defaultStepSizes, type StepBudget, type StepSizes } from './steps.ts'
 import { UsageTracker } from './usage-tracker.ts'
 import { ValueCache } from './value-cache.ts'
+import { damageError } from '../../storage/engine/damage.ts'
 
 /** The lease operations that the store needs, provided by the lease module. Ids are never 0n here. */
 export interface LeaseAttachments {
@@ -216,11 +217,10 @@ export class StoreState {
     return rows as Buffer[]
   }
 
-  /** Makes the next start count the rows, and returns the error for the read that missed one. */
+  /** Reports the damage, and returns the error for the read that missed a row. */
   reportLostRow({ main, sub }: RowRef): Error {
     const text = `revision ${main}/${sub} is in the key index but missing from the storage engine`
-    this.engine.requireRowCount?.(text)
-    return new Error(text)
+    return this.engine.damage.report(damageError(this.engine.directory, text))
   }
 
   #cacheIfNewest(ref: RowRef, kv: KeyValue): void {

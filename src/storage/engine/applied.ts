@@ -11,7 +11,7 @@
 import { assert, defined } from '../../base/assert.ts'
 import type { Engine, EngineView } from './engine.ts'
 import { countedSpaces, keyspace, type SpaceName, spaceKey, spaceNames, spaceRange } from './keyspace.ts'
-import { rebuildAdvice, StorageError } from './storage-error.ts'
+import { StorageError } from './storage-error.ts'
 
 /** The row count of each counted key space, in the order of `countedSpaces`. */
 export type RowCounts = readonly number[]
@@ -190,7 +190,7 @@ async function readNewestApplied(
 
 /**
  * Compares the row counts in the applied record with those found by the startup scans.
- * @throws StorageError `RowsLost`, with the key spaces, the counts and the remedy
+ * @throws StorageError `RowsLost`, with the key spaces and the counts
  */
 export function verifyRowCounts(expected: RowCounts, found: RowCounter, directory: string): void {
   const mismatches = countedSpaces
@@ -198,7 +198,7 @@ export function verifyRowCounts(expected: RowCounts, found: RowCounter, director
     .filter((row) => row.expected !== row.found)
     .map((row) => `${row.space}: ${row.expected} rows written, ${row.found} found`)
   if (mismatches.length === 0) return
-  const text = `the state in ${directory} is incomplete (${mismatches.join('; ')}). ${rebuildAdvice(directory)}`
+  const text = `the state in ${directory} is incomplete (${mismatches.join('; ')})`
   throw new StorageError('RowsLost', directory, text)
 }
 
@@ -226,6 +226,6 @@ export function stateTooOldError(at: {
   const { appliedIndex, firstLogIndex, directory } = at
   const text =
     `the state in ${directory} ends at entry ${appliedIndex}, but the log begins at entry ${firstLogIndex}: the entries in ` +
-    `between cannot be replayed. State files were lost, or an older copy was restored. ${rebuildAdvice(directory)}`
+    `between cannot be replayed. State files were lost, or an older copy was restored`
   return new StorageError('TooOld', directory, text)
 }

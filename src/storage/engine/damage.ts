@@ -6,6 +6,8 @@
  * to the Raft log is a `WalCorruptError`, because no other member can restate that log.
  */
 import { StorageError, type StorageFailure } from './storage-error.ts'
+import { errorCode, isDataLoss } from '../../platform/io/files.ts'
+import { errorMessage } from '../../base/error-message.ts'
 
 const damageFailures = ['Damaged', 'RowsLost', 'TooOld'] as const satisfies readonly StorageFailure[]
 
@@ -18,6 +20,21 @@ export function isStateDamage(error: unknown): error is StateDamage {
 /** @param what names the file, if it is known. The member adds the remedy, which depends on its peers. */
 export function damageError(directory: string, what: string, cause?: unknown): StorageError {
   return new StorageError('Damaged', directory, `the state in ${directory} is damaged: ${what}`, cause)
+}
+
+/**
+ * Runs a check that throws if a file is malformed.
+ * @returns what is wrong with the file, or undefined
+ * @throws the file system's error if it says nothing about the file, such as EACCES or EMFILE
+ */
+export async function findFault(check: () => Promise<unknown>): Promise<string | undefined> {
+  try {
+    await check()
+    return undefined
+  } catch (error) {
+    if (errorCode(error) !== undefined && !isDataLoss(error)) throw error
+    return errorMessage(error)
+  }
 }
 
 /** Holds the first damage found in an open engine. Code that finds damage reports it here before it fails. */

@@ -53,7 +53,7 @@ export interface ViewScan extends KeyRange {
 export interface ScanOptions extends ViewScan {
   /** Scan in descending key order. */
   readonly reverse?: boolean
-  /** Return rows without values. The engine then cannot verify the keys: see `docs/internals/storage.md`. */
+  /** Return rows without values. The rows' own checksums are then not verified. */
   readonly keysOnly?: boolean
   /**
    * The approximate size of each disk fetch. A value below the default is slower, but blocks the event loop for shorter
@@ -93,6 +93,19 @@ export interface EngineStats {
  * Otherwise `unproven` gives the reason.
  */
 export type LastStop = { readonly appliedIndex: number } | { readonly unproven: string }
+
+/** Checks the files of an open engine. Damage goes to `Engine.damage`. Only errors that are not damage are thrown. */
+export interface LiveFiles {
+  /** The size of each table file that is in use now, by name. */
+  tables(): ReadonlyMap<string, number>
+  /** Fails the engine if its directory was deleted or replaced. Takes two calls to the file system. */
+  checkDirectory(): Promise<void>
+  /**
+   * Verifies the files other than the tables.
+   * @returns the damage in the engine's own log, if any, which has been repaired from memory
+   */
+  verifyMetadata(): Promise<string | undefined>
+}
 
 /**
  * Keys must not be empty, but values may be. Buffers passed in must not be modified until the promise resolves.
@@ -171,6 +184,9 @@ export interface Engine extends AsyncDisposable {
   /** Synchronously reads statistics for a metrics scrape. Only the on-disk engine has any. */
   stats?(): EngineStats
 
+  /** Provided by engines that read their files while they are open. */
+  readonly liveFiles?: LiveFiles
+
   /** A checkpoint file stored next to the rows. Provided by engines whose rows are slow to read at startup. */
   readonly checkpointStorage?: CheckpointStorage
 
@@ -192,9 +208,6 @@ export interface Engine extends AsyncDisposable {
    * @returns the reason why nothing was recorded, or undefined
    */
   recordStopAndClose?(appliedIndex: number): Promise<string | undefined>
-
-  /** Reports that rows may be lost, so that `recordStopAndClose` records nothing. A failed read has the same effect. */
-  requireRowCount?(reason: string): void
 
   /** Closes scans and views and waits for calls in flight. Idempotent. Does not imply `sync`. */
   close(): Promise<void>

@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { crc32c } from '../../base/crc32c.ts'
 import type { Files, OpenFile } from '../../platform/io/files.ts'
 import { iterateSnapshot, type RowsSnapshot, SortedRows } from './sorted-rows.ts'
-import { rebuildAdvice, StorageError } from './storage-error.ts'
+import { StorageError } from './storage-error.ts'
 
 const fileHeader = Buffer.from('keelson state dump 1\n')
 const lengthsBytes = 8
@@ -90,7 +90,7 @@ export async function readDump(files: Files, directory: string): Promise<SortedR
   const file = await files.open(path, { mode: 'read' })
   try {
     return await readRows(file, (offset, what) => {
-      const text = `${path} is damaged at offset ${offset}: ${what}. ${rebuildAdvice(directory)}`
+      const text = `${path} is damaged at offset ${offset}: ${what}`
       return new StorageError('Damaged', directory, text)
     })
   } finally {

@@ -51,7 +51,7 @@ test('a dump that is corrupt or truncated anywhere fails to open, reporting file
   const refused = {
     name: 'StorageError',
     failure: 'Damaged',
-    message: /state\.dump is damaged at offset \d+: .*To repair/,
+    message: /state\.dump is damaged at offset \d+: /,
   }
   for (let at = 0; at < whole.length; at++) {
     const flipped = Buffer.from(whole)

@@ -19,7 +19,7 @@ import { stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32c } from '../../base/crc32c.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { errorCode } from '../../platform/io/files.ts'
+import { errorCode, isDataLoss } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import type { LastStop } from './engine.ts'
 import { findHole } from './rocksdb-log.ts'
@@ -60,7 +60,7 @@ export class CleanStop {
   /** Compares the files with the record, and removes the record. Call it before anything changes the directory. */
   static async check(directory: string): Promise<CleanStop> {
     const path = join(directory, cleanStopFileName)
-    const record = (await realFiles.stat(path)) === undefined ? undefined : await realFiles.readFile(path)
+    const record = (await realFiles.stat(path)) === undefined ? undefined : await readRecord(path)
     const files = await inspectFiles(directory, { checksums: record !== undefined })
     if (record === undefined) return new CleanStop(directory, files, { unproven: 'no clean stop was recorded' })
     await realFiles.remove(path)
@@ -114,9 +114,17 @@ export class CleanStop {
       const isChanged = identity === undefined ? file.modifiedNs > lastEditNs : file.identity !== identity
       if (isChanged) return `${name} has changed`
     }
-    const hole = await findHole(this.#directory)
+    const hole = await findHole(this.#directory, edits)
     return hole === undefined ? undefined : `${hole.file} is damaged`
   }
+}
+
+/** An unreadable record counts as a damaged one. */
+function readRecord(path: string): Promise<Buffer> {
+  return realFiles.readFile(path).catch((error: unknown) => {
+    if (!isDataLoss(error)) throw error
+    return Buffer.alloc(0)
+  })
 }
 
 function compare(bytes: Buffer, files: DatabaseFiles): LastStop {

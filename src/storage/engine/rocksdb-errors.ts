@@ -2,18 +2,25 @@
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../platform/io/files.ts'
-import { rebuildAdvice, StorageError, writeFailedError } from './storage-error.ts'
+import { StorageError, writeFailedError } from './storage-error.ts'
+import { damageError } from './damage.ts'
 
 const corruptionPattern = /^Corruption|No such file or directory/
+/** Only on a read does this error mean that data is lost. */
+const badSectorPattern = /While p?read.*(Input\/output|I\/O) error/i
 const lockedPattern = /While lock file|lock hold by current process/
 const notWritablePattern =
   /Permission denied|Read-only file system|Not a directory|Operation not permitted|No space left/
+
+function isCorruption(message: string): boolean {
+  return corruptionPattern.test(message) || badSectorPattern.test(message)
+}
 
 export function translateOpenError(error: Error, directory: string): StorageError {
   const { message } = error
   if (lockedPattern.test(message)) return lockedBy(findLockHolder(join(directory, 'LOCK')), directory, error)
   if (notWritablePattern.test(message)) return notWritableError(directory, error)
-  if (corruptionPattern.test(message)) return corruptionError(directory, message, error)
+  if (isCorruption(message)) return damageError(directory, message, error)
   return new StorageError('ReadFailed', directory, `cannot open the state in ${directory}: ${message}`, error)
 }
 
@@ -35,7 +42,7 @@ export class ReadErrors {
   }
 
   corruption(what: string): StorageError {
-    const error = corruptionError(this.#directory, what)
+    const error = damageError(this.#directory, what)
     this.#onFailure(error)
     return error
   }
@@ -43,12 +50,13 @@ export class ReadErrors {
 
 function translateReadError(error: unknown, directory: string): unknown {
   if (!(error instanceof Error) || error.name !== 'Error') return error
-  if (corruptionPattern.test(error.message)) return corruptionError(directory, error.message, error)
+  if (isCorruption(error.message)) return damageError(directory, error.message, error)
   return new StorageError('ReadFailed', directory, `cannot read from ${directory}: ${error.message}`, error)
 }
 
 export function translateWriteError(error: unknown, directory: string): unknown {
   if (!(error instanceof Error) || error.name !== 'Error') return error
+  if (isCorruption(error.message)) return damageError(directory, error.message, error)
   return writeFailedError(directory, error.message, error)
 }
 
@@ -57,15 +65,6 @@ export function notWritableError(directory: string, cause: Error): StorageError 
     `cannot write to ${directory} (${cause.message}): ` +
     `it must be owned by the user running this process (uid ${process.getuid?.() ?? 'unknown'}) and have free space`
   return new StorageError('NotWritable', directory, text, cause)
-}
-
-export function corruptionError(directory: string, what: string, cause?: unknown): StorageError {
-  return new StorageError(
-    'Damaged',
-    directory,
-    `the state in ${directory} is damaged: ${what}. ${rebuildAdvice(directory)}`,
-    cause,
-  )
 }
 
 function lockedBy(pid: number | undefined, directory: string, cause: Error): StorageError {

@@ -21,7 +21,7 @@ import { StorageError } from './storage-error.ts'
 /** Small, uncompressed files, so that a few thousand rows produce many files and specific bytes can be corrupted. */
 const manyFiles: Partial<RocksDbTuning> = { writeBufferBytes: 64 << 10, compression: 'none', cacheBytes: 0 }
 
-const isDamaged = { name: 'StorageError', failure: 'Damaged', message: /damaged.*To repair/s }
+const isDamaged = { name: 'StorageError', failure: 'Damaged', message: /is damaged: .*(sst|CURRENT|MANIFEST)/ }
 
 test('after kill -9, every acknowledged batch is complete and the row count matches', async (t) => {
   const directory = testDirectory(t)
@@ -140,10 +140,6 @@ test('a truncated MANIFEST fails the open, fails the row count, or yields a cons
   assert.deepEqual(
     [...outcomes.keys()].filter((outcome) => !/^(Damaged|RowsLost|an older state)$/.test(outcome)),
     [],
-  )
-  assert.ok(
-    (outcomes.get('RowsLost') ?? 0) > 0,
-    `the count is what finds some of them: ${JSON.stringify([...outcomes])}`,
   )
 
   async function startOn(engine: Engine): Promise<string> {

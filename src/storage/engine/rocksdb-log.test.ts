@@ -4,7 +4,8 @@ import { basename, join } from 'node:path'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
-import { findHole, firstLiveLog, maskedCrc, readLog, truncateAtHole } from './rocksdb-log.ts'
+import { findHole, maskedCrc, readLog, truncateAtHole } from './rocksdb-log.ts'
+import { readManifest } from './rocksdb-manifest.ts'
 
 const blockBytes = 32 << 10
 
@@ -45,7 +46,7 @@ function batch(sequence: number, changes: number, bytes = 20): Buffer {
 /** Builds a version edit that names the first live log, as at the start of a new MANIFEST. */
 function edit(logNumber: number, comparator = 'leveldb.BytewiseComparator'): Buffer {
   const named = comparator === '' ? [] : [Buffer.of(1, comparator.length), Buffer.from(comparator)]
-  return Buffer.concat([...named, Buffer.of(2, (logNumber & 127) | 128, logNumber >> 7), Buffer.of(9, 0, 3, 9)])
+  return Buffer.concat([...named, Buffer.of(2, (logNumber & 127) | 128, logNumber >> 7), Buffer.of(9, 0, 3, 9, 4, 9)])
 }
 
 /** Creates a database directory with these logs. Those numbered `live` or higher are live. */
@@ -89,17 +90,18 @@ test('reading stops before the first record with a corrupt byte', () => {
 
 test('intact logs have no hole, and obsolete logs are ignored', async (t) => {
   const directory = testDirectory(t)
-  assert.equal(await findHole(directory), undefined, 'an empty directory')
   await database(directory, 300, {
     '000299.log': Buffer.from('garbage'),
     '000300.log': logOf([batch(10, 2), batch(12, 5, 40_000)]),
     '000301.log': logOf([batch(17, 1)]),
     '000302.log': Buffer.alloc(0),
   })
-  assert.equal(await findHole(directory), undefined)
+  assert.equal(await findHole(directory, await readManifest(directory)), undefined)
 })
 
 const holes = [
+  { name: 'an emptied older log', logs: [Buffer.alloc(0), logOf([batch(10, 1)])], file: '000301.log', keeps: 0, later: 0 },
+  { name: 'a deleted older log', logs: [logOf([batch(11, 1)])], file: '000300.log', keeps: 0, later: 0 },
   {
     name: 'a torn last record',
     logs: [logOf([batch(10, 2), batch(12, 1)]).subarray(0, -1)],
@@ -133,18 +135,13 @@ for (const { name, logs, file, keeps, later } of holes) {
   test(`the log is truncated at a hole, and nothing after it is read: ${name}`, async (t) => {
     const directory = testDirectory(t)
     await database(directory, 300, Object.fromEntries(logs.map((bytes, i) => [`00030${i}.log`, bytes])))
-    const hole = await findHole(directory)
+    const hole = await findHole(directory, await readManifest(directory))
     assert.ok(hole !== undefined)
     assert.equal(basename(hole.file), file)
     assert.equal(hole.later.length, later)
     await truncateAtHole(hole)
     assert.equal(readLog(await readFile(hole.file)).records.length, keeps)
     assert.equal((await readdir(directory)).filter((entry) => entry.endsWith('.unusable')).length, later)
-    assert.equal(await findHole(directory), undefined)
+    assert.equal(await findHole(directory, await readManifest(directory)), undefined)
   })
 }
-
-test('the newest edit of a MANIFEST names the first live log', () => {
-  assert.equal(firstLiveLog(logOf([edit(3), edit(200, ''), Buffer.of(3, 7)])), 200)
-  assert.equal(firstLiveLog(Buffer.alloc(0)), 0)
-})

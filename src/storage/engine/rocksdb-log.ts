@@ -79,15 +79,17 @@ export function maskedCrc(bytes: Buffer, start: number, end: number): number {
  * Finds the end of the last batch with a contiguous sequence number. `expected` is the sequence number of the first
  * batch.
  */
-function findContiguousEnd(bytes: Buffer, expected: bigint | undefined): { end: number; next: bigint | undefined } {
+function findContiguousEnd(bytes: Buffer, expected: bigint | undefined): { end: number; first: bigint | undefined; next: bigint | undefined } {
   const { records, end } = readLog(bytes)
   let next = expected
+  let first: bigint | undefined
   for (const { offset, data } of records) {
     const sequence = data.length >= 12 ? data.readBigUInt64LE(0) : undefined
-    if (sequence === undefined || (next !== undefined && sequence !== next)) return { end: offset, next }
+    if (sequence === undefined || (next !== undefined && sequence !== next)) return { end: offset, first, next }
+    first ??= sequence
     next = sequence + BigInt(data.readUInt32LE(8))
   }
-  return { end, next }
+  return { end, first, next }
 }
 
 export interface LogHole {
@@ -98,29 +100,23 @@ export interface LogHole {
   readonly later: readonly string[]
 }
 
-/** Finds the first corruption in a database's live logs. Undefined if they are intact or there is no database. */
-export async function findHole(directory: string): Promise<LogHole | undefined> {
-  const names = await realFiles.list(directory)
-  if (!names.includes('CURRENT')) return undefined
-  const manifest = (await realFiles.readFile(join(directory, 'CURRENT'))).toString('latin1').trim()
-  if (!names.includes(manifest)) return undefined
-  return findHoleInLogs(directory, names, firstLiveLog(await realFiles.readFile(join(directory, manifest))))
-}
-
-/** Like `findHole`, given the directory's file names and the number of the first live log. */
-export async function findHoleInLogs(
+/**
+ * Finds the first corruption or gap in a database's live logs. Undefined if they are intact.
+ * @param manifest the live logs must continue from its `lastSequence` at the latest
+ */
+export async function findHole(
   directory: string,
-  names: readonly string[],
-  live: number,
+  manifest: { readonly firstLiveLog: number; readonly lastSequence: number },
 ): Promise<LogHole | undefined> {
-  const logs = liveLogs(names, live)
+  const logs = liveLogs(await realFiles.list(directory), manifest.firstLiveLog).map((name) => join(directory, name))
   let next: bigint | undefined
-  for (const [i, name] of logs.entries()) {
-    const file = join(directory, name)
+  for (const [i, file] of logs.entries()) {
     const bytes = await realFiles.readFile(file)
     const found = findContiguousEnd(bytes, next)
-    if (found.end < bytes.length)
-      return { file, offset: found.end, later: logs.slice(i + 1).map((log) => join(directory, log)) }
+    // RocksDB starts another log only after it has written to the current one, so the oldest write is in the oldest log.
+    const lacksStart = next === undefined && found.first !== undefined && (i > 0 || found.first > manifest.lastSequence + 1)
+    const offset = lacksStart ? 0 : found.end
+    if (offset < bytes.length) return { file, offset, later: logs.slice(i + 1) }
     next = found.next
   }
   return undefined
@@ -140,40 +136,9 @@ export async function findFirstWrite(
 }
 
 /** Oldest first. */
-function liveLogs(names: readonly string[], live: number): string[] {
+export function liveLogs(names: readonly string[], live: number): string[] {
   const logs = names.filter((name) => (parseLogNumber(name) ?? -1) >= live)
   return logs.sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
-}
-
-/** The version edit tags up to and including the log number (RocksDB's `db/version_edit.cc`). */
-const tags = { comparator: 1, logNumber: 2 }
-
-/**
- * Returns the number of the first live log. Older logs are already flushed to table files, so corruption in them is
- * harmless.
- */
-export function firstLiveLog(manifest: Buffer): number {
-  let live = 0
-  for (const { data } of readLog(manifest).records) {
-    let at = 0
-    const varint = (): number => {
-      let value = 0
-      for (let shift = 1; at < data.length; shift *= 128) {
-        const byte = data.readUInt8(at++)
-        value += (byte & 127) * shift
-        if (byte < 128) break
-      }
-      return value
-    }
-    let tag = varint()
-    if (tag === tags.comparator) {
-      const length = varint()
-      at += length
-      tag = varint()
-    }
-    if (tag === tags.logNumber) live = Math.max(live, varint())
-  }
-  return live
 }
 
 /**

@@ -31,6 +31,13 @@ export async function readManifestName(directory: string): Promise<string> {
   return text.slice(0, -1)
 }
 
+/** Reads the current MANIFEST up to its first incomplete or corrupt edit. */
+export async function readManifest(directory: string): Promise<Manifest> {
+  const manifest = new Manifest(directory, await readManifestName(directory))
+  await manifest.readNewEdits()
+  return manifest
+}
+
 export class Manifest {
   readonly name: string
   /** The size of each live table file, by name. */
@@ -39,6 +46,10 @@ export class Manifest {
   firstLiveLog = 0
   /** No write in those flushed logs has a higher sequence number. */
   flushedSequenceMax = 0
+  /** The highest sequence number that any edit has recorded. */
+  lastSequence = 0
+  /** The highest number of any table file that was ever listed. */
+  tableNumberMax = 0
   /** The offset after the last edit that has been read. */
   bytes = 0
   readonly #directory: string
@@ -88,6 +99,7 @@ export class Manifest {
         case tags.lastSequence: {
           // This field follows the log number.
           const sequence = edit.varint()
+          this.lastSequence = Math.max(this.lastSequence, sequence)
           if (isFlush) this.flushedSequenceMax = sequence
           break
         }
@@ -113,7 +125,9 @@ export class Manifest {
 
   #addTable(edit: FieldReader): void {
     edit.varint() // the level
-    this.tables.set(tableName(edit.varint()), edit.varint())
+    const number = edit.varint()
+    this.tableNumberMax = Math.max(this.tableNumberMax, number)
+    this.tables.set(tableName(number), edit.varint())
     edit.lengthPrefixed() // the smallest key
     edit.lengthPrefixed() // the largest key
     edit.varint() // the smallest sequence number

@@ -1,8 +1,8 @@
 /**
  * Verifies the block checksums of a RocksDB table file, without RocksDB.
  *
- * A scan is no substitute. The iterators of the `rocksdb` package skip checksums and can abort the process on a corrupt
- * block, and they never read a filter block, whose corruption would break later point reads.
+ * A scan is no substitute. RocksDB can abort the process on a damaged file, and a scan never reads a filter block, whose
+ * corruption would break later point reads.
  *
  *   file    | data blocks | filter, index and properties blocks | meta index block | footer |
  *   block   | contents | compression u8 | crc32c of contents and compression, masked, u32le |
@@ -30,8 +30,11 @@ interface Handle {
   readonly size: number
 }
 
-/** @throws Error that describes the first damage */
-export async function verifyTable(path: string, bytes: number): Promise<void> {
+/**
+ * @param pace awaited before each read of about a megabyte
+ * @throws Error that describes the first damage
+ */
+export async function verifyTable(path: string, bytes: number, pace?: (bytes: number) => Promise<void>): Promise<void> {
   const file = await realFiles.open(path, { mode: 'read' })
   try {
     const footerAt = bytes - footerBytes
@@ -48,7 +51,10 @@ export async function verifyTable(path: string, bytes: number): Promise<void> {
     let end = 0
     for (const handle of handles.sort((a, b) => a.offset - b.offset)) {
       if (handle.offset !== end) break
-      if (!blocks.isLoaded(handle)) await blocks.load(handle)
+      if (!blocks.isLoaded(handle)) {
+ await pace?.(Math.min(bytes - end, Math.max(readBytes, handle.size)))
+ await blocks.load(handle)
+}
       blocks.verify(handle)
       end += handle.size + trailerBytes
     }

@@ -3,13 +3,13 @@
  * accepts a truncated MANIFEST, a missing table file and a hole in its log.
  */
 import { basename, join } from 'node:path'
-import { errorMessage } from '../../base/error-message.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { checkpointFileName } from './checkpoint-file.ts'
 import { parseLogNumber } from './rocksdb-files.ts'
-import { findFirstWrite, findHoleInLogs } from './rocksdb-log.ts'
+import { findFirstWrite, findHole } from './rocksdb-log.ts'
 import { Manifest, readManifestName } from './rocksdb-manifest.ts'
 import { verifyTable } from './rocksdb-table.ts'
+import { findFault } from './damage.ts'
 
 export interface VerifyOptions {
   /** Also verify every block of every table file, which reads the whole database. */
@@ -19,14 +19,9 @@ export interface VerifyOptions {
 
 /** @throws Error that names the first damaged, missing or extra file */
 export async function verifyDatabaseFiles(directory: string, { verifyTables, signal }: VerifyOptions): Promise<void> {
-  const sizeOf = async (name: string): Promise<number> => {
-    const found = await realFiles.stat(join(directory, name))
-    if (found === undefined) throw new Error(`${name} is missing`)
-    return found.bytes
-  }
-  await sizeOf('CURRENT')
+  await sizeOf(directory, 'CURRENT')
   const manifest = new Manifest(directory, await readManifestName(directory))
-  const manifestBytes = await sizeOf(manifest.name)
+  const manifestBytes = await sizeOf(directory, manifest.name)
   await manifest.readNewEdits()
   if (manifest.bytes !== manifestBytes) throw new Error(`${manifest.name} is damaged at offset ${manifest.bytes}`)
 
@@ -36,7 +31,8 @@ export async function verifyDatabaseFiles(directory: string, { verifyTables, sig
     if (!isListed && !['CURRENT', manifest.name, checkpointFileName].includes(name))
       throw new Error(`${name} is not part of the database`)
   }
-  const hole = await findHoleInLogs(directory, names, manifest.firstLiveLog)
+  // The start of the logs is checked below, with a tighter bound.
+  const hole = await findHole(directory, { firstLiveLog: manifest.firstLiveLog, lastSequence: Number.POSITIVE_INFINITY })
   if (hole !== undefined) throw new Error(`${basename(hole.file)} is damaged at offset ${hole.offset}`)
   // A copy taken during a flush has two logs. The applied record is in the newer one, and the row counts would not reveal
   // the loss of an older one that only overwrites rows.
@@ -46,11 +42,20 @@ export async function verifyDatabaseFiles(directory: string, { verifyTables, sig
 
   for (const [name, bytes] of manifest.tables) {
     signal.throwIfAborted()
-    const found = await sizeOf(name)
-    if (found !== bytes) throw new Error(`${name} has ${found} bytes instead of ${bytes}`)
-    if (!verifyTables) continue
-    await verifyTable(join(directory, name), bytes).catch((error: unknown) => {
-      throw new Error(`${name} is damaged: ${errorMessage(error)}`)
-    })
+    await checkTable(directory, name, bytes, { verifyBlocks: verifyTables })
   }
+}
+
+/** @throws Error that names the table file if it is missing or damaged, or the file system's error */
+export async function checkTable(directory: string, name: string, bytes: number, { verifyBlocks }: { readonly verifyBlocks: boolean }): Promise<void> {
+  const found = await sizeOf(directory, name)
+  if (found !== bytes) throw new Error(`${name} has ${found} bytes instead of ${bytes}`)
+  const fault = verifyBlocks ? await findFault(() => verifyTable(join(directory, name), bytes)) : undefined
+  if (fault !== undefined) throw new Error(`${name} is damaged: ${fault}`)
+}
+
+export async function sizeOf(directory: string, name: string): Promise<number> {
+  const found = await realFiles.stat(join(directory, name))
+  if (found === undefined) throw new Error(`${name} is missing`)
+  return found.bytes
 }

@@ -34,7 +34,6 @@ import type { OpenOptions } from './rocksdb-binding.ts'
 import { CleanStop } from './rocksdb-clean-stop.ts'
 import { copyDatabase } from './rocksdb-copy.ts'
 import {
-  corruptionError,
   notWritableError,
   ReadErrors,
   translateOpenError,
@@ -43,13 +42,16 @@ import {
 import { findDatabaseFile } from './rocksdb-files.ts'
 import { type Cursor, RocksDbHandle } from './rocksdb-handle.ts'
 import { loadRocksDb } from './rocksdb-loader.ts'
-import { findHole, truncateAtHole } from './rocksdb-log.ts'
+import { forgetUncleanStarts, recoverDatabase } from './rocksdb-recovery.ts'
+import { RocksDbLiveFiles } from './rocksdb-live-files.ts'
+import { BackgroundErrors } from './rocksdb-background-errors.ts'
+import { isDataLoss } from '../../platform/io/files.ts'
 import { chunkBytes, countAll, RocksDbView, scanAll, viewChunkBytes } from './rocksdb-scan.ts'
 import { readStats } from './rocksdb-stats.ts'
 import { type VerifyOptions, verifyDatabaseFiles } from './rocksdb-verify.ts'
 import { getPackedKey, getRowNote, RowSealer, unsealValue } from './row-envelope.ts'
 import { StorageError, writeFailedError } from './storage-error.ts'
-import { DamageLatch } from './damage.ts'
+import { DamageLatch, damageError, isStateDamage } from './damage.ts'
 
 const MiB = 1 << 20
 const failureCheckMs = 500
@@ -95,7 +97,7 @@ const syncMarkerKey = spaceKey('engine', 'sync')
  */
 export async function openRocksDb(directory: string, tuning: Partial<RocksDbTuning> = {}): Promise<Engine> {
   const binding = loadRocksDb()
-  await prepareDirectory(directory)
+  const { isNew } = await prepareDirectory(directory)
   const options = openOptions({ ...defaultTuning, ...tuning })
   const open = (how: OpenOptions): Promise<RocksDbHandle> => {
     return RocksDbHandle.open(binding, directory, how).catch((error: Error) => {
@@ -103,22 +105,23 @@ export async function openRocksDb(directory: string, tuning: Partial<RocksDbTuni
     })
   }
   const cleanStop = await CleanStop.check(directory).catch((error: Error) => {
-    throw notWritableError(directory, error)
+    throw isDataLoss(error) ? damageError(directory, error.message, error) : notWritableError(directory, error)
   })
-  const hole = await findHole(directory)
-  if (hole !== undefined) {
-    // A hole is a corrupt record in RocksDB's log. A record that another process is still writing looks the same, and
-    // must not be truncated. This trial open always fails, but it fails with `Locked` if such a process exists.
+  if (!isNew) {
+    // Files that another process is writing look damaged, and must not be truncated. This trial open always fails, but
+    // it fails with `Locked` if such a process exists.
     await open({ ...options, errorIfExists: true }).catch((error: StorageError) => {
       if (error.failure === 'Locked') throw error
     })
-    await truncateAtHole(hole)
+    await recoverDatabase(directory).catch((error: Error) => {
+      throw isStateDamage(error) ? error : notWritableError(directory, error)
+    })
   }
   const handle = await open(options)
   try {
     // RocksDB assigns each database a unique id on creation.
     const name = await realFiles.readFile(join(directory, 'IDENTITY'))
-    return new RocksDbEngine(handle, directory, name, cleanStop)
+    return new RocksDbEngine(handle, directory, name, cleanStop, await realFiles.identify?.(directory))
   } catch (error) {
     await handle.close()
     throw translateOpenError(toError(error), directory)
@@ -139,12 +142,13 @@ export async function openRocksDbCopy(directory: string, verify: VerifyOptions):
   return new RocksDbEngine(await RocksDbHandle.open(loadRocksDb(), directory, options), directory, Buffer.alloc(0))
 }
 
-async function prepareDirectory(directory: string): Promise<void> {
+async function prepareDirectory(directory: string): Promise<{ readonly isNew: boolean }> {
   const names = await makeAndList(directory)
   // RocksDB treats a directory without CURRENT as new, and would create an empty database among the old files.
   const old = findDatabaseFile(names)
   if (old !== undefined && !names.includes('CURRENT'))
-    throw corruptionError(directory, `${old} exists, but CURRENT is missing`)
+    throw damageError(directory, `${old} exists, but CURRENT is missing`)
+  return { isNew: old === undefined }
 }
 
 async function makeAndList(directory: string): Promise<readonly string[]> {
@@ -177,9 +181,11 @@ class RocksDbEngine implements Engine {
   readonly directory: string
   readonly checkpointStorage: CheckpointStorage
   readonly lastStop: LastStop
+  readonly liveFiles: RocksDbLiveFiles
+  readonly #backgroundErrors: BackgroundErrors
   /** Undefined for a read-only copy. */
   readonly #cleanStop: CleanStop | undefined
-  /** The first sign that rows may be lost. */
+  /** The first failed read. */
   #reasonToCount: string | undefined
   readonly #readErrors: ReadErrors
   readonly #handle: RocksDbHandle
@@ -196,12 +202,24 @@ class RocksDbEngine implements Engine {
   /** The key immediately after the last packed row written. No row ever has this key. */
   #keyAfterLastRow: Buffer | undefined
 
-  constructor(handle: RocksDbHandle, directory: string, name: Buffer, cleanStop?: CleanStop) {
+  constructor(handle: RocksDbHandle, directory: string, name: Buffer, cleanStop?: CleanStop, identity?: string) {
     this.#handle = handle
     this.#cleanStop = cleanStop
     this.lastStop = cleanStop?.lastStop ?? { unproven: 'the database is a copy' }
     this.directory = directory
-    this.#readErrors = new ReadErrors(directory, (error) => this.requireRowCount(this.damage.report(error).message))
+    this.#readErrors = new ReadErrors(directory, (error) => {
+ this.#reasonToCount ??= error.message
+ this.damage.report(error)
+})
+    const fail = (failure: StorageError): void => this.#fail(failure)
+    this.liveFiles = new RocksDbLiveFiles({
+      directory, identity, handle, fail,
+      damage: this.damage,
+      pauseWrites: (work) => this.#runBetweenWrites(work),
+      flush: () => this.#flush(),
+    })
+    const findDamagedTable = () => this.liveFiles.findDamagedTable()
+    this.#backgroundErrors = new BackgroundErrors({ directory, handle, findDamagedTable, fail })
     this.checkpointStorage = new CheckpointFile(realFiles, directory, {
       owner: name,
       onSyncFailed: (error) => this.#fail(writeFailedError(directory, error.message, error)),
@@ -218,8 +236,15 @@ class RocksDbEngine implements Engine {
   }
 
   #checkBackgroundErrors(): void {
-    if (this.#failure !== undefined || !this.#handle.isOpen || this.#handle.property('background-errors') === 0) return
-    this.#fail(writeFailedError(this.directory, 'a RocksDB background flush or compaction failed'))
+    if (this.#failure === undefined) this.#backgroundErrors.poll()
+  }
+
+  /** Waits until the cause of a background error is known, if there is one. */
+  async #throwIfFailed(): Promise<void> {
+    const { failure } = this
+    const { diagnosis } = this.#backgroundErrors
+    if (failure === undefined && diagnosis !== undefined) await diagnosis
+    if (this.#failure !== undefined) throw this.#failure
   }
 
   write(ops: readonly EngineWrite[], options: { readonly sync?: boolean } = {}): Promise<void> {
@@ -300,9 +325,17 @@ class RocksDbEngine implements Engine {
 
   async compact({ from, to }: KeyRange = allKeys): Promise<void> {
     this.#mustBeOpen()
+    const errorsBefore = this.#backgroundErrors.count
     await this.#raceWithFailure(() => this.#handle.compactRange(from, to))
     // The package does not report whether the compaction succeeded.
-    if (this.failure !== undefined) throw this.failure
+    await this.#throwIfFailed()
+    if (this.#backgroundErrors.count > errorsBefore) throw await this.#backgroundErrors.diagnosis
+  }
+
+  /** The package has no call for this, but RocksDB flushes before it compacts a range that a memtable overlaps. */
+  async #flush(): Promise<void> {
+    await this.write([{ key: syncMarkerKey, value: Buffer.alloc(0) }])
+    await this.compact({ from: syncMarkerKey, to: syncMarkerKey })
   }
 
   async copyFiles<T>(directory: string, readState: () => Promise<T>): Promise<T> {
@@ -311,7 +344,7 @@ class RocksDbEngine implements Engine {
     // After a close, another database may have taken over this directory and its file names.
     this.#mustBeOpen()
     // After a failed write, RocksDB's log may not hold the state that reads return.
-    if (this.failure !== undefined) throw this.failure
+    await this.#throwIfFailed()
     return state
   }
 
@@ -332,10 +365,6 @@ class RocksDbEngine implements Engine {
     )
   }
 
-  requireRowCount(reason: string): void {
-    this.#reasonToCount ??= reason
-  }
-
   async recordStopAndClose(appliedIndex: number): Promise<string | undefined> {
     this.#mustBeOpen()
     const cleanStop = defined(this.#cleanStop, 'a member does not run on a read-only copy')
@@ -343,15 +372,22 @@ class RocksDbEngine implements Engine {
     // An unfinished flush leaves two live logs, and the loss of the older one would not change the applied index.
     const isFlushing = (): boolean => this.#handle.property('num-immutable-mem-table') > 0
     for (let i = 0; i < flushChecksMax && this.failure === undefined && isFlushing(); i++) await pause(flushCheckMs)
+    this.#checkBackgroundErrors()
+    await this.#backgroundErrors.diagnosis
     const obstacle =
-      this.failure?.message ?? this.#reasonToCount ?? (isFlushing() ? 'a flush was not finished in time' : undefined)
+      (this.#failure ?? this.damage.first)?.message ?? this.#reasonToCount ?? (isFlushing() ? 'a flush was not finished in time' : undefined)
     const reason = obstacle ?? (await cleanStop.record(appliedIndex, () => this.close()))
     await this.close()
     return reason
   }
 
   close(): Promise<void> {
-    this.#closed ??= this.#lastWrite.then(() => this.#handle.close({ failed: this.failure !== undefined }))
+    this.#closed ??= this.#lastWrite.then(async () => {
+      const failed = this.failure !== undefined || (this.#backgroundErrors.count > 0 && this.damage.first === undefined)
+      await this.#handle.close({ failed })
+      // A file that remains, as on a disk that has become read-only, costs a verification at most.
+      if (this.#cleanStop !== undefined) await Promise.allSettled([forgetUncleanStarts(this.directory)])
+    })
     return this.#closed
   }
 
@@ -399,10 +435,10 @@ class RocksDbEngine implements Engine {
       await this.#raceWithFailure(write)
     } catch (error) {
       const translated = translateWriteError(error, this.directory)
-      if (translated instanceof StorageError && translated.failure === 'WriteFailed') this.#fail(translated)
+      if (translated instanceof StorageError && translated.failure !== 'Closed') this.#fail(translated)
       throw translated
     }
-    if (this.failure !== undefined) throw this.failure
+    await this.#throwIfFailed()
   }
 
   /**
@@ -424,6 +460,7 @@ class RocksDbEngine implements Engine {
   #fail(failure: StorageError): void {
     if (this.#failure !== undefined) return
     this.#failure = failure
+    this.damage.report(failure)
     for (const reject of this.#waiting) reject(failure)
     // Process exit waits for the thread pool, so a blocked thread would hang the process forever.
     process.once('exit', () => {

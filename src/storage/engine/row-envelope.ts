@@ -3,7 +3,7 @@
  *
  *   | value | key | key length u16le | crc32c u32le of all preceding bytes |
  *
- * RocksDB's own checksums are not enough, because the `rocksdb` package's iterators do not verify them and silently
+ * RocksDB's own checksums are not enough, because the iterators of the prebuilt macOS binary do not verify them and
  * return corrupt values. The row includes its key for two reasons. First, the checksum then detects a value stored
  * under the wrong key. Second, a scan can fetch only values: each Buffer from the native module costs about a
  * microsecond, and one Buffer per row instead of two made scans 1.4 to 1.6 times faster (test/bench/storage.ts).

@@ -12,10 +12,13 @@
  * A torn last flush was never acknowledged, so it is skipped and reported for truncation. Any other inconsistency
  * throws `WalCorruptError`. flush-marker.ts and docs/internals/log-format.md explain how the two cases are
  * distinguished.
+ *
+ * Damage in old segments does not matter if the later ones form a complete log, as they would after a truncation.
  */
 import { join } from 'node:path'
-import { assert } from '../../base/assert.ts'
-import type { Files } from '../../platform/io/files.ts'
+import { assert, defined } from '../../base/assert.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { type Files, isDataLoss } from '../../platform/io/files.ts'
 import type { LogEntry, LogSlot } from './entry.ts'
 import { WalCorruptError, WalFormatError } from './errors.ts'
 import {
@@ -28,7 +31,7 @@ import {
   tryReadFlushMarker,
 } from './flush-marker.ts'
 import { isZero, type RawRecord, tryParseRecord, tryReadRecord } from './record.ts'
-import { type LogState, Replay } from './replay.ts'
+import { committedIndex, type LogState, Replay } from './replay.ts'
 import {
   fastPathVersion,
   formatVersion,
@@ -51,6 +54,8 @@ export interface RecoveredSegment {
   readonly sequence: number
   /** The highest index among its entries and slots, including overwritten ones, or 0 if there are none. */
   readonly highestIndex: number
+  /** The end of its last flush. */
+  readonly bytes: number
 }
 
 export interface RecoveredLog {
@@ -67,6 +72,8 @@ export interface RecoveredLog {
   readonly lastBytes: Buffer
   readonly chain: number
   readonly tornTail: TornTail | undefined
+  /** The segments before `segments`, oldest first, if they were skipped because one is damaged and none is needed. */
+  readonly skipped?: { readonly paths: readonly string[]; readonly damage: WalCorruptError }
 }
 
 /** The segment being read. */
@@ -95,9 +102,41 @@ export async function listSegments(files: Files, directory: string): Promise<str
   return (await files.list(directory)).filter((name) => parseSegmentName(name) !== undefined)
 }
 
-/** @throws WalCorruptError */
+/** @throws WalCorruptError if the needed part of the log is damaged */
 export async function readLog(files: Files, directory: string): Promise<RecoveredLog> {
   const names = await listSegments(files, directory)
+  const paths = names.map((name) => join(directory, name))
+  const headers = new Map<string, SegmentHeader>()
+  let damage: WalCorruptError | undefined
+  for (let first = 0; damage === undefined || first < names.length; ) {
+    try {
+      const log = await readSegments(files, directory, names.slice(first), headers)
+      if (damage === undefined) return log
+      if (!isCompleteAlone(log, headers)) break
+      return { ...log, skipped: { paths: paths.slice(0, first), damage } }
+    } catch (error) {
+      if (!(error instanceof WalCorruptError)) throw error
+      damage ??= error
+      first = Math.max(first + 1, paths.indexOf(error.file))
+    }
+  }
+  throw damage
+}
+
+/**
+ * True if the segments before `log` are older parts of the same log, and hold no slot that still counts as a vote.
+ * `readSegments` has already checked that they hold no entry after the snapshot marker.
+ */
+function isCompleteAlone({ segments, metadata, state }: RecoveredLog, headers: ReadonlyMap<string, SegmentHeader>): boolean {
+  const isOlderPart = (header: SegmentHeader): boolean =>
+    header.metadata.equals(metadata) && header.hardState.term <= state.hardState.term && header.snapshot.index <= state.snapshot.index
+  const first = defined(headers.get(segments[0]?.path ?? ''), 'the header of each recovered segment was read')
+  const slotsEnd = first.fastPath ? (first.earlierSlotsEnd ?? Number.POSITIVE_INFINITY) : 0
+  return [...headers.values()].every(isOlderPart) && slotsEnd <= committedIndex(state) + 1
+}
+
+/** @param headers receives each intact header by path, even if the call fails */
+async function readSegments(files: Files, directory: string, names: readonly string[], headers: Map<string, SegmentHeader>): Promise<RecoveredLog> {
   const segments: RecoveredSegment[] = []
   let replay: Replay | undefined
   let metadata: Buffer = Buffer.alloc(0)
@@ -108,8 +147,11 @@ export async function readLog(files: Files, directory: string): Promise<Recovere
 
   for (const name of names) {
     const path = join(directory, name)
-    const bytes = await files.readFile(path)
+    const bytes = await files.readFile(path).catch((error: unknown) => {
+      throw isDataLoss(error) ? new WalCorruptError({ file: path, offset: 0, what: errorMessage(error) }) : error
+    })
     const { header, end } = readHeader(path, name, bytes)
+    headers.set(path, header)
     if (replay === undefined) {
       replay = new Replay(header)
       metadata = header.metadata
@@ -124,7 +166,7 @@ export async function readLog(files: Files, directory: string): Promise<Recovere
     fastPath.lastHeader = header.fastPath
     fastPath.anywhere ||= header.fastPath || replay.sawFastPath
     lastBytes = read.segment.bytes.subarray(0, position.offset)
-    segments.push({ path, sequence: header.sequence, highestIndex: replay.takeHighestIndex() })
+    segments.push({ path, sequence: header.sequence, highestIndex: replay.takeHighestIndex(), bytes: position.offset })
   }
 
   const first = segments[0]
@@ -266,7 +308,7 @@ function padWithZeros(segment: Segment, end: number): Segment {
 }
 
 /** Returns the valid records of a flush, and the offset at which invalid data starts, if any. */
-function readRecords(
+export function readRecords(
   bytes: Buffer,
   mark: FlushMarker,
   chain: number,

@@ -40,6 +40,8 @@ export interface SegmentHeader {
   readonly snapshot: SnapshotMarker
   readonly metadata: Buffer
   readonly fastPath: boolean
+  /** No earlier segment has a slot at or above this index. Stored only with `fastPath`, and never by release 0.3. */
+  readonly earlierSlotsEnd?: number | undefined
 }
 
 export function segmentName({ sequence, firstIndex }: { sequence: number; firstIndex: number }): string {
@@ -72,6 +74,8 @@ export function encodeHeader(header: SegmentHeader): Buffer {
   record.writeUInt32LE(end - magicBytes - recordHeadBytes, 0)
   record.writeUInt32LE(recordKinds.segment, 8)
   record.writeUInt8(Number(header.fastPath), 9)
+  const slotReach = Math.max(0, (header.earlierSlotsEnd ?? Number.POSITIVE_INFINITY) - header.firstIndex) + 1
+  if (header.fastPath && slotReach <= 0xffff) record.writeUInt16LE(slotReach, 10)
   record.writeUInt32LE(header.chain, 12)
   putSafeInteger(record, header.sequence, 16)
   putSafeInteger(record, header.firstIndex, 24)
@@ -119,6 +123,7 @@ export function parseHeader(bytes: Buffer): ParsedHeader {
   if (snapshotIndex === undefined || dataBytes === undefined || metadataBytes === undefined) return { fault: 'header' }
   if (fixedBytes + dataBytes + metadataBytes !== record.length) return { fault: 'header' }
   const data = Buffer.from(record.subarray(fixedBytes, fixedBytes + dataBytes))
+  const slotReach = record.readUInt16LE(10)
   const header: SegmentHeader = {
     sequence,
     firstIndex,
@@ -128,6 +133,7 @@ export function parseHeader(bytes: Buffer): ParsedHeader {
     snapshot: { term: snapshotTerm, index: snapshotIndex, data },
     metadata: Buffer.from(record.subarray(fixedBytes + dataBytes)),
     fastPath,
+    ...(slotReach > 0 && { earlierSlotsEnd: firstIndex + slotReach - 1 }),
   }
   return { header, end }
 }

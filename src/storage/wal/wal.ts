@@ -11,7 +11,7 @@
 import { join } from 'node:path'
 import { assert, BrokenInvariant, defined } from '../../base/assert.ts'
 import type { Clock } from '../../platform/io/clock.ts'
-import type { Files, OpenFile } from '../../platform/io/files.ts'
+import { errorCode, type Files, type OpenFile } from '../../platform/io/files.ts'
 import { RecordBatch } from './batch.ts'
 import {
   emptyHardState,
@@ -36,6 +36,7 @@ import {
   validateReceivedSnapshot,
 } from './replay.ts'
 import { encodeHeader, isTemporaryName, type SegmentHeader, segmentName, temporaryName } from './segment.ts'
+import { type WrittenSegment } from './verify-segment.ts'
 
 const MiB = 1024 * 1024
 
@@ -89,6 +90,8 @@ export interface OpenedWal {
   readonly needsFastPath: boolean
   /** The torn last flush that was truncated, if any. */
   readonly tornTail: TornTail | undefined
+  /** The unneeded segments that were deleted because one of them was damaged. */
+  readonly skipped: RecoveredLog['skipped']
 }
 
 /** `pendingBytes`, `segments` and `lastIndex` are gauges. The other fields are counters. */
@@ -142,7 +145,9 @@ export class Wal {
   readonly #preallocationZeros: Buffer
   readonly #metadata: Buffer
   /** Oldest first. The last one is `#current`. */
-  readonly #segments: { path: string; sequence: number; highestIndex: number }[]
+  readonly #segments: { path: string; sequence: number; highestIndex: number; bytes: number }[]
+  /** The segments up to this sequence number are deleted as soon as a snapshot marker covers them. */
+  #retiredSequence = -1
   #current: OpenSegment
   /** The state that would survive a power failure. */
   #durable: { state: LogState; chain: number }
@@ -174,7 +179,7 @@ export class Wal {
     const state: LogState = { hardState: emptyHardState, snapshot: noSnapshot, lastIndex: 0 }
     const header = buildSegmentHeader({ sequence: 0, previousBytes: 0, state, chain: 0, metadata })
     const current = await createSegment(options, header)
-    const segments = [{ path: current.path, sequence: 0, highestIndex: 0 }]
+    const segments = [{ path: current.path, sequence: 0, highestIndex: 0, bytes: current.end }]
     return new Wal(options, { metadata: Buffer.from(metadata), state, chain: 0, segments, current })
   }
 
@@ -189,8 +194,10 @@ export class Wal {
     await removeUnfinished(files, directory)
     const current = await continueSegment(options, found)
     const wal = new Wal(options, { ...found, current })
-    const { metadata, state, entries, slots, tornTail } = found
+    const { metadata, state, entries, slots, tornTail, skipped } = found
     try {
+      // Only now is the snapshot marker that covers these segments known to be durable.
+      for (const path of skipped?.paths ?? []) await wal.#deleteFile(path)
       const needsFastPath = await wal.#convertFastPathFormat(found)
       return {
         wal,
@@ -201,6 +208,7 @@ export class Wal {
         slots,
         needsFastPath,
         tornTail,
+        skipped,
       }
     } catch (error) {
       await wal.#current.file.close()
@@ -232,6 +240,19 @@ export class Wal {
 
   get segmentCount(): number {
     return this.#segments.length
+  }
+
+  /** Oldest first, without the retired ones. */
+  get segments(): readonly WrittenSegment[] {
+    return this.#segments
+      .filter(({ sequence }) => sequence > this.#retiredSequence)
+      .map(({ path, sequence, bytes }) => ({ path, sequence, bytes, isClosed: sequence < this.#current.sequence }))
+  }
+
+  /** The index that a snapshot marker must reach for `release` to delete the retired segments, if there are any. */
+  get retiredIndex(): number | undefined {
+    if ((this.#segments[0]?.sequence ?? 0) > this.#retiredSequence || this.#current.sequence <= this.#retiredSequence) return undefined
+    return highestIndexOf(this.#segments.filter(({ sequence }) => sequence <= this.#retiredSequence))
   }
 
   /** The most recently completed flush. When an append resolves, this is the flush that made it durable. */
@@ -276,7 +297,7 @@ export class Wal {
 
   /**
    * Deletes the oldest segments whose entries are all at or below both `index` and the last durable snapshot marker.
-   * The current segment is never deleted.
+   * Retired segments need only the marker. The current segment is never deleted.
    * @returns the number of segments deleted
    */
   release(index: number): Promise<number> {
@@ -286,6 +307,19 @@ export class Wal {
     // The caller receives any error. The next release only needs to run after this one.
     this.#releasing = released.catch(() => undefined)
     return released
+  }
+
+  /**
+   * Stops using a damaged segment and all older ones. Resolves once a later segment holds the term and the vote. The
+   * entries and slots are safe again when a snapshot marker reaches `retiredIndex`.
+   */
+  async retire(sequence: number): Promise<void> {
+    const rejection = this.#unavailableError()
+    if (rejection !== undefined) throw rejection
+    this.#retiredSequence = Math.max(this.#retiredSequence, sequence)
+    // The write loop switches segments after it resolves a flush, so only the second flush proves the switch.
+    await this.#flushed()
+    if (this.#current.sequence <= sequence) await this.append({ entries: [], mustSync: true })
   }
 
   /** Flushes pending writes and closes the log. Later appends are rejected. A second call waits for the first. */
@@ -320,13 +354,18 @@ export class Wal {
   }
 
   async #deleteOldest(): Promise<void> {
-    const { files, directory, unsafeNoFsync } = this.#options
-    const { path, sequence } = defined(this.#segments[0], 'a log has a segment')
+    const { path, sequence } = defined(this.#segments.shift(), 'a log has a segment')
     this.history.discard(sequence)
-    await files.unlink(path)
+    await this.#deleteFile(path)
+  }
+
+  async #deleteFile(path: string): Promise<void> {
+    const { files, directory, unsafeNoFsync } = this.#options
+    await files.unlink(path).catch((error: unknown) => {
+      if (errorCode(error) !== 'ENOENT') throw error
+    })
     // Sync before deleting the next segment, or a crash could restore this one without its successor.
     if (!unsafeNoFsync) await files.syncDirectory(directory)
-    this.#segments.shift()
   }
 
   #unavailableError(): Error | undefined {
@@ -349,7 +388,8 @@ export class Wal {
         if (!batch.isEmpty) await this.#flush(batch)
         batch.resolve()
         // Resolve the waiters first, because switching segments takes a few milliseconds.
-        if (this.#current.end >= this.#segmentBytes) await this.#switchSegment()
+        const { end, sequence } = this.#current
+ if (end >= this.#segmentBytes || sequence <= this.#retiredSequence) await this.#switchSegment()
       }
     } catch (error) {
       const failure = this.#fail(error)
@@ -396,6 +436,7 @@ export class Wal {
     const writtenEnd = preallocates ? end + this.#preallocationZeros.length : end
     segment.preallocatedEnd = Math.max(segment.preallocatedEnd, writtenEnd)
     const written = defined(this.#segments.at(-1), 'a log has a segment')
+    written.bytes = end
     written.highestIndex = Math.max(written.highestIndex, batch.highestIndex)
     this.#durable = { state, chain }
     this.#spare = batch.takeBuffer()
@@ -412,15 +453,15 @@ export class Wal {
     const { state, chain } = this.#durable
     const sequence = before.sequence + 1
     const header = buildSegmentHeader({ sequence, previousBytes: before.end, state, chain, metadata: this.#metadata })
-    const next = await createSegment(this.#options, header)
+    const next = await createSegment(this.#options, { ...header, earlierSlotsEnd: highestIndexOf(this.#segments) + 1 })
     this.#current = next
-    this.#segments.push({ path: next.path, sequence, highestIndex: 0 })
+    this.#segments.push({ path: next.path, sequence, highestIndex: 0, bytes: next.end })
     await before.file.close()
   }
 
   async #release(index: number): Promise<number> {
     if (this.#failure !== undefined) throw this.#failure
-    const bound = Math.min(index, this.#durable.state.snapshot.index)
+    const bound = Math.min(Math.max(index, this.retiredIndex ?? 0), this.#durable.state.snapshot.index)
     let released = 0
     try {
       for (;;) {
@@ -449,6 +490,10 @@ export class Wal {
     this.#failure ??= error instanceof BrokenInvariant ? error : new WalWriteError(this.#current.path, error)
     return this.#failure
   }
+}
+
+function highestIndexOf(segments: readonly RecoveredSegment[]): number {
+  return segments.reduce((highest, { highestIndex }) => Math.max(highest, highestIndex), 0)
 }
 
 /** Validates the whole write before any part of it is buffered, which keeps writes atomic. */

@@ -8,6 +8,8 @@
  * A leader also drops entries from memory as soon as the engine and all other members have them. That lets most
  * entries die before the garbage collector promotes them. The WAL keeps them until the next marker.
  *
+ * A damaged segment brings the next marker forward, so that a restart no longer needs that segment.
+ *
  * A leader with a large store keeps more on disk for members that are behind (`LogRetention`).
  *
  * A member that is receiving a snapshot pins the log. Unless the disk retains those entries, the log then grows in memory
@@ -90,15 +92,19 @@ export class LogTruncator {
 
   /** Called after each applied batch, and periodically. */
   onApplied(): void {
-    const { machine, snapshotCount, appliedBytesMax, retention } = this.#options
+    const { machine, log, snapshotCount, appliedBytesMax, retention } = this.#options
     if (this.#running !== undefined || this.#failed) return
     this.#dropReplicatedEntries()
     const entries = machine.appliedIndex - this.#markedIndex
     const bytesMax = Math.min(limits.logInMemory.bound, appliedBytesMax?.() ?? Number.POSITIVE_INFINITY)
+    const { retiredIndex } = log
     const retained = this.#retainedIndex
     if (entries >= snapshotCount || machine.appliedBytes >= bytesMax) {
       // Keep fewer entries when they are large, because memory use depends on their size.
       this.#run(this.truncate(Math.min(this.#options.keepEntries, entries >> 1)))
+    } else if (retiredIndex !== undefined && retiredIndex <= machine.appliedIndex) {
+      const isCovered = retiredIndex <= this.#markedIndex
+      this.#run(isCovered ? log.release(retiredIndex).then(() => undefined) : this.truncate(this.#options.keepEntries))
     } else if (retained !== undefined && retention?.isNeeded(retained) === false) this.#run(this.#release(retained))
   }
 

@@ -6,7 +6,7 @@ import { memberItself } from '../../../resources/clients.ts'
 import type { MemoryPool } from '../../../resources/memory-pool.ts'
 import { type Applied, encodeApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
-import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
+import { StorageError } from '../../../storage/engine/storage-error.ts'
 import type { BulkJob, BulkTask, RunningJob, StartJob } from './jobs.ts'
 import type { StateCopies, StateCopy } from './state-copies.ts'
 
@@ -49,9 +49,7 @@ export class BulkJobs {
       await job.output[Symbol.asyncIterator]().next()
     } catch (error) {
       if (this.#isClosed) throw new RequestError('Stopped')
-      // The repair advice applies to a member's own state, not to received files.
-      const damage = errorMessage(error).replace(` ${rebuildAdvice(directory)}`, '')
-      throw new Error(`its files failed verification: ${damage}`)
+      throw new Error(`its files failed verification: ${errorMessage(error)}`)
     } finally {
       await job.stop()
     }
@@ -112,8 +110,9 @@ export class BulkJobs {
       if (this.#isClosed) throw new RequestError('Stopped')
       // The copy shares its table files with the state, and is gone by the time that an operator reads the message.
       const text = errorMessage(error).replaceAll(copy.directory, engine.directory)
-      // An error from another thread keeps its name, but not its class.
-      if (error instanceof Error && error.name === 'StorageError') engine.requireRowCount?.(text)
+      // An error from another thread keeps its properties, but not its class.
+      if (error instanceof Error && 'failure' in error && error.failure === 'Damaged')
+        throw engine.damage.report(new StorageError('Damaged', engine.directory, text, error))
       throw new Error(text, { cause: error })
     }
   }

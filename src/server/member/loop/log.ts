@@ -16,6 +16,8 @@ export interface LogFlush {
 export interface Log {
   /** The current number of segment files. Optional for test implementations. */
   readonly segmentCount?: number
+  /** Set while damaged segments remain. `release` deletes them once a snapshot marker has reached this index. */
+  readonly retiredIndex?: number | undefined
   /**
    * The most recently completed write. When an append resolves, this is the write that made it durable. Undefined
    * before the first write, and optional for test implementations.

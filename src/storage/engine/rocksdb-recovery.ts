@@ -1,0 +1,50 @@
+/**
+ * Checks a member's own database before RocksDB opens it, and cuts RocksDB's log back to its intact part.
+ *
+ * RocksDB can abort the process on a damaged table file, which leaves no error to report. Each open therefore appends a
+ * byte to a file that a close removes. After a few opens without a close, every block is verified first. Only the file's
+ * size and time are read, so damage to it costs a verification at most.
+ */
+import { appendFile, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { realFiles } from '../../platform/io/real-files.ts'
+import { damageError, findFault } from './damage.ts'
+import { findHole, type LogHole, truncateAtHole } from './rocksdb-log.ts'
+import { readManifest } from './rocksdb-manifest.ts'
+import { checkTable } from './rocksdb-verify.ts'
+
+const uncleanStartsName = 'unclean.starts'
+const uncleanStartsMax = 3
+/** Starts that are further apart are no crash loop. Kubernetes waits at most five minutes between two. */
+const crashLoopMs = 15 * 60_000
+
+/**
+ * The database must exist, and no process may have it open.
+ * @throws StorageError `Damaged`, which names the file; or the file system's error
+ */
+export async function recoverDatabase(directory: string): Promise<void> {
+  const path = join(directory, uncleanStartsName)
+  const starts = await countUncleanStarts(path)
+  const verifyBlocks = starts >= uncleanStartsMax
+  let hole: LogHole | undefined
+  const fault = await findFault(async () => {
+    const manifest = await readManifest(directory)
+    if (manifest.bytes === 0) throw new Error(`${manifest.name} is damaged at offset 0`)
+    for (const [name, bytes] of manifest.tables) await checkTable(directory, name, bytes, { verifyBlocks })
+    hole = await findHole(directory, manifest)
+  })
+  if (fault !== undefined) throw damageError(directory, fault)
+  if (hole !== undefined) await truncateAtHole(hole)
+  if (verifyBlocks || starts === 0) await forgetUncleanStarts(directory)
+  await appendFile(path, '.', { mode: 0o600 })
+}
+
+export function forgetUncleanStarts(directory: string): Promise<void> {
+  return realFiles.remove(join(directory, uncleanStartsName))
+}
+
+async function countUncleanStarts(path: string): Promise<number> {
+  if ((await realFiles.stat(path)) === undefined) return 0
+  const { size, mtimeMs } = await stat(path)
+  return Date.now() - mtimeMs < crashLoopMs ? size : 0
+}
