@@ -13,6 +13,7 @@ import { services } from '../../src/generated/services.ts'
 import { generate, generatedFolder, lint } from './generate.ts'
 import { camelCase, pascalCase } from './names.ts'
 import { registry } from './testing.ts'
+import { ScrubberService } from '../../src/generated/keelson/scrub.ts'
 
 test('src/generated matches the output of npm run generate -- proto', () => {
   const made = generate()
@@ -34,7 +35,7 @@ const all: readonly ServiceDefinition[] = Object.values(services)
 const methods: readonly MethodDefinition[] = all.flatMap((service) => Object.values(service.methods))
 
 test('the service tables match the descriptors', () => {
-  const seen = [...all, RegionsService, ReplicaService].map(({ name, methods: table }) => [
+  const seen = [...all, RegionsService, ReplicaService, ScrubberService].map(({ name, methods: table }) => [
     name,
     Object.values(table).map((m) => [
       m.name,

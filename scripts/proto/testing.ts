@@ -30,6 +30,7 @@ import * as raft from '../../src/generated/keelson/raft.ts'
 import * as regionAdmin from '../../src/generated/keelson/region_admin.ts'
 import * as regions from '../../src/generated/keelson/regions.ts'
 import * as replica from '../../src/generated/keelson/replica.ts'
+import * as scrub from '../../src/generated/keelson/scrub.ts'
 import * as mvccpb from '../../src/generated/mvccpb/kv.ts'
 import type { Codec } from '../../src/generated/runtime/codec.ts'
 import * as election from '../../src/generated/v3electionpb/v3election.ts'
@@ -57,6 +58,7 @@ const modules = [
   quota,
   regionAdmin,
   replica,
+  scrub,
   regions,
   mvccpb,
   election,

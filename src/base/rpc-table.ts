@@ -16,6 +16,7 @@ import type { ExplorerService } from '../generated/keelson/explorer.ts'
 import type { QuotasService } from '../generated/keelson/quota.ts'
 import type { RegionsService } from '../generated/keelson/region_admin.ts'
 import type { ReplicaService } from '../generated/keelson/replica.ts'
+import type { ScrubberService } from '../generated/keelson/scrub.ts'
 import type { ElectionService } from '../generated/v3electionpb/v3election.ts'
 import type { LockService } from '../generated/v3lockpb/v3lock.ts'
 
@@ -73,6 +74,7 @@ type Service =
   | typeof QuotasService
   | typeof RegionsService
   | typeof ReplicaService
+  | typeof ScrubberService
   | typeof ElectionService
   | typeof LockService
 
@@ -157,6 +159,8 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
   '/keelson.admin.Regions/RegionAdd':     { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/keelson.admin.Regions/RegionPromote': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/keelson.admin.Regions/RegionRemove':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },
+
+  '/keelson.scrub.Scrubber/Scrub': { kind: 'admin', isReadOnly: false, recovery: 'wait', onLearner: 'always' },
 
   '/keelson.replica.Replica/Status':  { kind: 'read',  isReadOnly: true,  recovery: 'wait' },
   '/keelson.replica.Replica/Promote': { kind: 'admin', isReadOnly: false, recovery: 'wait' },

@@ -20,6 +20,7 @@ import { ConsoleApiClient } from '../support/console-api-client.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from './auth-setup.ts'
+import { ScrubberService } from '../../src/generated/keelson/scrub.ts'
 
 const page = readFileSync(new URL('../../docs/guides/security.md', import.meta.url), 'utf8')
 
@@ -112,7 +113,7 @@ test('gRPC: the table is correct and lists every method', async () => {
   await root.auth.deleteUser('gone')
 
   const table = tableBelow('gRPC methods')
-  const all = [...new Set([...Object.values(services), ReplicaService])].flatMap((service) =>
+  const all = [...new Set([...Object.values(services), ReplicaService, ScrubberService])].flatMap((service) =>
     Object.values<MethodDefinition>(service.methods),
   )
   for (const method of all) {

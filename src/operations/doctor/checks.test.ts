@@ -24,6 +24,10 @@ keelson_recent_event_loop_utilization_ratio ${utilization}
 `
 const release = (version: string) => `keelson_member_info{name="m",version="${version}"} 1\n`
 
+const scrubbed = (daysAgo: number) => `process_start_time_seconds 1
+keelson_scrub_last_completed_timestamp_seconds ${(nowMs - daysAgo * dayMs) / 1000}
+`
+
 const peerConnections = (open: number) => `keelson_connections_open_count{kind="client"} 30
 keelson_connections_open_count{kind="peer"} ${open}
 keelson_connections_limit_count{kind="client"} 88
@@ -51,6 +55,21 @@ const hash = (memberId: bigint, value: number, compactRevision = 5) => {
 /** `says` lists the findings that are not `ok`, as `severity check member`. */
 const rows: readonly { name: string; evidence: Evidence; says: readonly string[] }[] = [
   { name: 'three healthy members produce no findings', evidence: evidenceOf(three), says: [] },
+  {
+    name: 'one member is damaged, one is repairing itself, and one has done so',
+    evidence: evidenceOf([
+      { ...a, metrics: `${scrubbed(0)}keelson_state_damaged 1\n` },
+      { ...b, metrics: `${scrubbed(0)}keelson_state_damaged 1\nkeelson_repair_in_progress 1\n` },
+      { ...c, metrics: `${scrubbed(0)}keelson_repairs_total 1\n` },
+    ]),
+    says: ['critical damage a', 'warning damage b', 'note damage c'],
+  },
+  {
+    name: 'a scrub is overdue',
+    evidence: evidenceOf([{ ...a, metrics: scrubbed(4) }, { ...b, metrics: scrubbed(2) }, c]),
+    says: ['warning damage a'],
+  },
+  { name: 'a requested scrub has no result', evidence: evidenceOf([a], { scrubs: new Map() }), says: ['note size', 'warning scrub a'] },
   {
     name: 'one member has the fast path disabled',
     evidence: evidenceOf([withFastPath(a), withFastPath(b), c]),

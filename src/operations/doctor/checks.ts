@@ -14,6 +14,7 @@ import { clusterFinding, type Finding, memberFinding, type Severity } from './fi
 import { checkedMetrics, hoursUp, readRelease } from './member-metrics.ts'
 import { regionQuorum, votingRegions } from './region-quorum.ts'
 import { assessReplica } from './replica.ts'
+import { damage, scrub } from './damage.ts'
 
 type DoctorCheck = (evidence: Evidence) => readonly Finding[]
 
@@ -33,6 +34,8 @@ export const checks: readonly DoctorCheck[] = [
   overload,
   defrag,
   disk,
+  damage,
+  scrub,
   cpu,
   versions,
   fastPath,

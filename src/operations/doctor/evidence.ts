@@ -2,6 +2,7 @@
 import { hexId } from '../../base/bytes.ts'
 import type { ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { ClusterView } from './cluster-view.ts'
+import { type ScrubStatus } from '../../generated/keelson/scrub.ts'
 
 export interface CertificateEvidence {
   /** The address that presented the certificate, such as `10.0.0.1:2379`, or the path of the client certificate. */
@@ -31,6 +32,8 @@ export interface Evidence {
   readonly certificates: readonly CertificateEvidence[]
   /** The hashes of the reachable members, or undefined if hashes were not requested. */
   readonly hashes: readonly MemberHash[] | undefined
+  /** The results of `--scrub`, by member ID. */
+  readonly scrubs?: ReadonlyMap<bigint, ScrubStatus> | undefined
   readonly replica?: ReplicaEvidence
   /** The local time, in Unix milliseconds. */
   readonly nowMs: number

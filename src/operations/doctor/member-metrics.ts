@@ -15,6 +15,11 @@ export const checkedMetrics = {
   openFilesMax: 'process_max_fds',
   connections: 'keelson_connections_open_count',
   connectionsLimit: 'keelson_connections_limit_count',
+  stateDamaged: 'keelson_state_damaged',
+  repairing: 'keelson_repair_in_progress',
+  repairs: 'keelson_repairs_total',
+  logRepairs: 'keelson_log_repairs_total',
+  scrubCompleted: 'keelson_scrub_last_completed_timestamp_seconds',
 } as const
 
 export function hoursUp({ metrics, http }: MemberView): number | undefined {

@@ -83,6 +83,7 @@ class WatchCall {
       client: this.#client,
       send: (message) => this.#send(message),
       sendDeferred: (head, open) => this.#sendDeferred(head, open),
+      fail: (error) => stream.end(error),
       mustWait: () => this.#mustWaitForMemory(),
     })
   }

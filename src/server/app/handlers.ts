@@ -38,6 +38,8 @@ import { refreshMemoryMetrics } from './metrics/memory-metrics.ts'
 import { refreshQueueMetrics } from './metrics/queue-metrics.ts'
 import { refreshQuotaMetrics } from './metrics/quota-metrics.ts'
 import type { ProcessContext } from './process-context.ts'
+import { ScrubberService } from '../../generated/keelson/scrub.ts'
+import { scrubHandlers } from '../member/scrub/service.ts'
 
 const timers: Timers = {
   nowMs: () => realClock.monotonicMs(),
@@ -68,6 +70,7 @@ export async function openHandlers(context: ProcessContext, host: Host, activity
     observer,
     extraServices: (interceptor) => [
       hostService(ClientsService, clientsHandlers(host, activity.memberClients), interceptor),
+      hostService(ScrubberService, scrubHandlers(host), interceptor),
       hostService(ReplicaService, replicaHandlers(host, regions !== undefined), interceptor),
       ...(regions === undefined ? [] : [regions.service(host, interceptor)]),
     ],

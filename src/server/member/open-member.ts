@@ -62,6 +62,7 @@ import { CatchUpPins } from './transfer/catch-up.ts'
 import { stepDownIfDamaged } from './transfer/damaged-sender.ts'
 import { FileSender } from './transfer/file-sender.ts'
 import { stateDirectories } from './transfer/incoming-state.ts'
+import { Scrubber } from './scrub/scrubber.ts'
 
 /**
  * How long a small batch of applied rows waits for more before it is written to the engine. Until then the rows are
@@ -180,6 +181,10 @@ async function readDisk(engine: Engine, log: OpenedWal, options: OpenMemberOptio
   if (log.tornTail !== undefined) {
     const { file, offset, bytes } = log.tornTail
     logger.warn('truncated a torn WAL record', { file, offset, bytes })
+  }
+  if (log.skipped !== undefined) {
+    const { file, offset, what: reason } = log.skipped.damage
+    logger.warn('deleted damaged WAL segments that are no longer needed', { file, offset, reason, deleted: log.skipped.paths })
   }
   if (log.needsFastPath && !walOptions(options).fastPath) {
     logger.info('the WAL still contains undecided fast-path writes', {
@@ -468,12 +473,13 @@ function createLoop(
   })
 }
 
-function createServices(parts: MemberParts, { options, running }: Assembly): MemberServices {
+function createServices(parts: MemberParts, { options, disk, running }: Assembly): MemberServices {
   const { config, clock, logger, machine, consensus, memberId, peers } = parts
   const requestSpans = new RequestSpans(config.traceKeys)
   const leadership = createLeadership(parts)
   const auth = createAccess(parts, running)
-  const background = new BackgroundTasks(parts, () => leadership.isLeader)
+  const scrubber = new Scrubber({ ...options, engine: disk.engine, wal: disk.log.wal })
+  const background = new BackgroundTasks(parts, () => leadership.isLeader, scrubber)
   const versions = new VersionMonitor({
     clock,
     logger,

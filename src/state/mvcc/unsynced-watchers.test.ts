@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { putOf, TestStore, yieldToLoop } from '../../../test/support/fixtures/store.ts'
 import { Client, hubOf, settle, watchOf } from './watch.fixture.ts'
 import type { WatchMessage } from './watch-stream.ts'
+import { damageError } from '../../storage/engine/damage.ts'
 
 const large = 'v'.repeat(100_000)
 const eventCounts = (messages: readonly WatchMessage[]): number[] => messages.map(({ events }) => events.length)
@@ -147,4 +148,18 @@ test('a compaction cancels only the waiting watchers below its revision, and cat
     ],
   )
   assert.equal(test.store.state.pins.size, 0)
+})
+
+test('damage fails the stream that needs the damaged revisions, and other watchers catch up', async (t) => {
+  const test = await largePuts(['a', 'b'])
+  const damage = damageError('test', 'a block fails its checksum')
+  t.mock.method(test.engine, 'scan', () => { throw damage }, { times: 1 })
+  const hub = hubOf(test)
+  const failures: Error[] = []
+  hub.open({ send: () => true, fail: (error) => failures.push(error) }).create(watchOf({ startRevision: 2 }))
+  const other = new Client(hub)
+  other.stream.create(watchOf({ startRevision: 3 }))
+  await settle()
+  assert.deepEqual(failures, [damage])
+  assert.deepEqual(eventCounts(other.take()), [0, 1])
 })

@@ -18,6 +18,7 @@ import { ChangeSliceCache } from './change-slice-cache.ts'
 import type { StoreState } from './state.ts'
 import type { Watcher } from './watcher.ts'
 import { EventLists, WatcherGroups } from './watcher-group.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
 
 export interface UnsyncedWatchersOptions {
   /** Called when reading the store fails. Watchers that are behind then receive no more events. */
@@ -89,7 +90,7 @@ export class UnsyncedWatchers {
         if (this.#credit <= 0) await this.#waitForTurn(chosen)
         if (chosen.status !== 'behind' || this.#closed) continue
         if (chosen.next < this.#state.compactRevision) this.#cancelCompacted()
-        else await this.#catchUpFrom(chosen.next)
+        else await this.#catchUp(chosen)
       }
       this.#lastChosen.clear()
     } catch (error) {
@@ -129,6 +130,16 @@ export class UnsyncedWatchers {
       watcher.stream.cancelAsCompacted(watcher)
       this.#credit -= workCost.message
       if (this.#credit <= 0) return
+    }
+  }
+
+  /** Damage fails the watcher's stream, so that its client resumes elsewhere. Watchers of intact revisions go on. */
+  async #catchUp(watcher: Watcher): Promise<void> {
+    try {
+      await this.#catchUpFrom(watcher.next)
+    } catch (error) {
+      if (!isStateDamage(error)) throw error
+      if (!this.#closed) watcher.stream.fail(error)
     }
   }
 

@@ -42,6 +42,8 @@ export interface WatchSink {
    * this method gets all events through `send`, and must not request the previous values of a large revision.
    */
   sendDeferred?(head: WatchMessage, open: (listener: DeferredEventsListener) => DeferredEvents): void
+  /** Called after the stream has closed because its events cannot be read. */
+  fail?(error: Error): void
 }
 
 export interface WatchStream {
@@ -214,6 +216,11 @@ export class HubStream implements WatchStream {
     watcher.status = 'compacted'
     const compactRevision = this.#host.compactRevision
     this.#send({ ...blank, watchId: watcher.id, canceled: true, compactRevision })
+  }
+
+  fail(error: Error): void {
+    this.close()
+    this.#sink.fail?.(error)
   }
 
   /**

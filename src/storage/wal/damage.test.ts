@@ -290,3 +290,43 @@ test('wal: the error identifies a file that is not a segment or has a newer vers
   for (const { change, want } of rows)
     assert.match((await start(changed(log, log.last, change))).refused?.message ?? '', want)
 })
+
+/** Writes entries 1 to 5 into a segment each, and a snapshot marker at 3. */
+async function partlyCovered({ slotIndex = 0, metadata = 'test' } = {}): Promise<[string, Buffer][]> {
+  const disk = new SimulatedDisk(1)
+  const files = disk.start()
+  const settings = { files, clock: new SimulatedClock(), directory, segmentBytes: 1, preparedBytes: 0 }
+  const wal = await Wal.create({ ...settings, fastPath: slotIndex > 0, metadata: Buffer.from(metadata) })
+  const data = Buffer.from('data')
+  for (let index = 1; index <= 5; index++) {
+    const slots = index === 1 && slotIndex > 0 ? [{ term: 1, index: slotIndex, decided: false, data }] : []
+    await wal.append({ entries: flush(index, data), slots, mustSync: true })
+  }
+  await wal.markSnapshot({ index: 3, term: 1, data })
+  await wal.close()
+  return (await files.list(directory)).map((name) => [name, disk.peek(join(directory, name))])
+}
+
+test('wal: a damaged or missing segment stops the start only if the snapshot marker does not cover it', async () => {
+  const segments = await partlyCovered()
+  for (const [i, [name, bytes]] of segments.slice(0, 5).entries()) {
+    for (const left of [undefined, bytes.subarray(0, 128), Buffer.from(bytes).fill(7, 170, 171), Buffer.alloc(9)]) {
+      const { opened } = await start(new Map(left === undefined ? segments.toSpliced(i, 1) : segments.with(i, [name, left])))
+      assert.deepEqual(opened?.entries.map(({ index }) => index), i < 3 ? [4, 5] : undefined, name)
+    }
+  }
+})
+
+test('wal: a damaged segment is needed while it may hold an uncommitted slot', async () => {
+  for (const slotIndex of [3, 4, 100_000]) {
+    const segments = await partlyCovered({ slotIndex })
+    segments[0]?.[1].fill(0)
+    assert.equal((await start(new Map(segments))).opened !== undefined, slotIndex === 3, `slot ${slotIndex}`)
+  }
+})
+
+test('wal: later segments from another log do not replace the earlier ones', async () => {
+  const [own, foreign] = [await partlyCovered(), await partlyCovered({ metadata: 'else' })]
+  const { refused } = await start(new Map([...own.slice(0, 2), ...foreign.slice(2)]))
+  assert.match(refused?.message ?? '', /belongs to another log/)
+})

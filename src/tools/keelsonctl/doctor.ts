@@ -10,6 +10,7 @@ import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'
 import { readGlobalTls } from './shared/global-flags.ts'
 import { omitZeroValues } from './shared/json.ts'
+import { scrubMembers } from './doctor/scrub.ts'
 
 const exitCodes: { readonly [severity in Severity]: number } = { ok: 0, note: 0, warning: 1, critical: 2 }
 
@@ -25,11 +26,13 @@ export const doctor = command({
   usage: 'doctor [options]',
   summary: 'Checks the cluster for problems and recommends fixes',
   description: `Queries all members and checks quorum and fault tolerance, cluster size, leader, alarms, replication lag, quota usage,
-disk latency, CPU load, versions, clocks, certificate expiry, open files and the state of a replica. With --hash it also checks
-that all members, and a cluster that they follow or feed, hold the same data, which reads the whole database.
+disk latency, damaged files, CPU load, versions, clocks, certificate expiry, open files and the state of a replica. With --hash
+it also checks that all members, and a cluster that they follow or feed, hold the same data, which reads the whole database.
+With --scrub, one member after another verifies the checksums in all of its files.
 
-Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. Changes nothing.`,
-  flags: { hash: bool('compare the data of all members (reads the whole database)') },
+Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. Changes nothing, but a member repairs
+the damage that a scrub finds.`,
+  flags: { hash: bool('compare the data of all members (reads the whole database)'), scrub: bool('verify the files of all members now, and show progress') },
   async run({ session, flags, args }) {
     session.rejectFormats('fields', 'protobuf')
     if (args.length > 0) throw badArguments('doctor accepts no arguments')
@@ -37,9 +40,15 @@ Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. C
     const timeoutMs = globals['command-timeout']
     const tls = readGlobalTls(globals)
     const client = await session.client()
-    const view = await new ClusterObserver(client, await session.endpoints(), { tls, timeoutMs }).observe()
+    const observer = new ClusterObserver(client, await session.endpoints(), { tls, timeoutMs })
+    const onProgress = (line: string): void => session.printStderr(escapeForTerminal(line))
+    const before = await observer.observe()
+    const scrubs = flags.scrub ? await scrubMembers(client, before, { timeoutMs, onProgress }) : undefined
+    // A member that has found damage may be closed for its repair, and may be the only endpoint.
+    const view = scrubs !== undefined && [...scrubs.values()].every(({ complete, damage }) => complete && damage.length === 0) ? await observer.observe() : before
     const evidence = {
       view,
+      scrubs,
       certificates: await gatherCertificates(view, { path: globals.cert, tls }, timeoutMs),
       hashes: flags.hash ? await gatherHashes(client, view, timeoutMs) : undefined,
       replica: await gatherReplica(client, view, { verify: flags.hash, timeoutMs }),

@@ -1,9 +1,13 @@
-/** Copies RocksDB's statistics into the metrics. Called on each scrape. */
+/** Copies the statistics of RocksDB and the scrubber into the metrics. Called on each scrape. */
 
 import type { Metrics } from '../../../platform/telemetry/metrics.ts'
 import type { Member } from '../../member/member.ts'
 
 export function refreshEngineMetrics(metrics: Metrics, member: Member): void {
+  const { completedMs, counters } = member.background.scrubber
+  metrics.scrubCompleted.value = completedMs / 1000
+  metrics.scrubVerified.value = counters.verifiedBytes
+  metrics.logRepairs.value = counters.logRepairs
   const stats = member.machine.engine.stats?.()
   if (stats === undefined) return
   // Reset first, because a level may have lost its last file.

@@ -10,6 +10,7 @@ import { FullScanOperations } from './full-scan-operations.ts'
 import { MemoryGuard } from './memory-guard.ts'
 import { SpaceQuota } from './space-quota.ts'
 import { SpaceReclaimer } from './space-reclaimer.ts'
+import { type Scrubber } from '../scrub/scrubber.ts'
 
 /** The memory limit and the write load are checked at this interval. */
 const slowCheckSeconds = 2
@@ -39,13 +40,15 @@ export class BackgroundTasks {
   readonly space: SpaceQuota
   readonly memory: MemoryGuard
   readonly corruption: CorruptionCheck
+  readonly scrubber: Scrubber
   readonly #reclaimer: SpaceReclaimer
   readonly #compactor: AutoCompactor
   readonly #parts: BackgroundParts
   #engineSizes: EngineSizes
   #ticks = 0
 
-  constructor(parts: BackgroundParts, isLeader: () => boolean) {
+  constructor(parts: BackgroundParts, isLeader: () => boolean, scrubber: Scrubber) {
+    this.scrubber = scrubber
     this.#parts = parts
     this.#engineSizes = parts.machine.engine.sizes()
     this.fullScans = new FullScanOperations(parts)
@@ -59,6 +62,7 @@ export class BackgroundTasks {
   start(): void {
     this.#compactor.start()
     this.corruption.start()
+    this.scrubber.start()
     this.space.logQuota()
   }
 
@@ -69,8 +73,8 @@ export class BackgroundTasks {
   }
 
   /** Resolves once no background task uses the engine. */
-  close(): Promise<void> {
-    return this.#reclaimer.stop()
+  async close(): Promise<void> {
+    await Promise.all([this.#reclaimer.stop(), this.scrubber.close()])
   }
 
   onLeader(isLeader: boolean): void {

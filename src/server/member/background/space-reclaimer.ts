@@ -10,6 +10,7 @@
 
 import { revisionRange } from '../../../storage/engine/keyspace.ts'
 import type { MemberParts } from '../member-parts.ts'
+import { isStateDamage } from '../../../storage/engine/damage.ts'
 
 const MiB = 1 << 20
 /** Reclaiming less than this is not worth rewriting files. */
@@ -44,7 +45,8 @@ export class SpaceReclaimer {
       },
       (error: Error) => {
         this.#running = undefined
-        if (!this.#stopped) consensus.onDiskFailure(error)
+        // The engine has reported any damage, and still accepts writes.
+        if (!this.#stopped && !isStateDamage(error)) consensus.onDiskFailure(error)
       },
     )
   }

@@ -1,0 +1,42 @@
+/**
+ * Notices that a running member's files were deleted or replaced. Writes to the open files would still succeed, but a
+ * restart would not find them.
+ */
+import type { Files } from '../../../platform/io/files.ts'
+import type { WrittenSegment } from '../../../storage/wal/verify-segment.ts'
+
+/** Compares each path with what it was at the first check. */
+export class DirectoryCheck {
+  readonly #files: Files
+  readonly #directories: Map<string, string | undefined>
+  #segment: { readonly path: string; readonly identity: string | undefined } | undefined
+
+  constructor(files: Files, directories: readonly string[]) {
+    this.#files = files
+    this.#directories = new Map(directories.map((path) => [path, undefined]))
+  }
+
+  /** Returns the error with which the member must stop, if a directory is gone. */
+  async findLostDirectory(): Promise<Error | undefined> {
+    for (const [path, known] of this.#directories) {
+      const identity = await this.#files.identify?.(path)
+      if (identity === undefined || identity !== (known ?? identity)) {
+        return new Error(
+          `${path} was deleted or replaced while this member was running, so its writes are no longer stored. ` +
+            'If the directory was moved, move it back. Otherwise, remove this member from the cluster and add it again ' +
+            'with an empty data directory, or restore a single-member cluster from a snapshot',
+        )
+      }
+      this.#directories.set(path, identity)
+    }
+    return undefined
+  }
+
+  /** Returns what is wrong with the file of the segment that is being written. */
+  async findSegmentFault({ path, bytes }: WrittenSegment): Promise<string | undefined> {
+    const identity = await this.#files.identify?.(path)
+    if (this.#segment?.path !== path) this.#segment = { path, identity }
+    if (identity === undefined || identity !== this.#segment.identity) return 'it was deleted or replaced'
+    return ((await this.#files.stat(path))?.bytes ?? 0) < bytes ? 'it was truncated' : undefined
+  }
+}

@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { cp, rename, rm, truncate } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { eventually } from '../../../../test/support/eventually.ts'
+import { flipBit } from '../../../../test/support/flip-bit.ts'
+import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
+import { testDirectory } from '../../../../test/support/temporary-directory.ts'
+import { realFiles as files } from '../../../platform/io/real-files.ts'
+import { createLoggerTo } from '../../../platform/telemetry/log.ts'
+import { revisionKey } from '../../../storage/engine/keyspace.ts'
+import { openRocksDb } from '../../../storage/engine/rocksdb.ts'
+import { Wal } from '../../../storage/wal/wal.ts'
+import { writeScrubRecord } from './scrub-record.ts'
+import { Scrubber } from './scrubber.ts'
+
+const hourMs = 3_600_000
+
+async function openFiles(t: TestContext) {
+  const member = join(testDirectory(t), 'member')
+  const directory = { member, wal: join(member, 'wal') }
+  const clock = new SimulatedClock()
+  const engine = await openRocksDb(join(member, 'state'))
+  await engine.write([{ key: revisionKey(1, 0), value: randomBytes(9000) }])
+  await engine.compact()
+  const wal = await Wal.create({ files, clock, directory: directory.wal, metadata: Buffer.from('test') })
+  // The second flush is larger than the scrubber's buffer.
+  for (const [i, bytes] of [10, 1_100_000, 10].entries())
+    await wal.append({ entries: [{ term: 1, index: i + 1, type: 'normal', data: randomBytes(bytes) }], mustSync: true })
+  const logger = createLoggerTo({ write: () => undefined, close: () => undefined }, { level: 'warn', format: 'json' })
+  const fatal: unknown[] = []
+  const [table = assert.fail()] = engine.liveFiles?.tables().keys() ?? []
+  let scrubber: Scrubber | undefined
+  const waitForCheck = () => eventually('the check has finished', () => clock.nextTimerMs ?? fatal[0])
+  return {
+    member, engine, wal, fatal, table,
+    async restart(): Promise<Scrubber> {
+      await scrubber?.close()
+      scrubber = new Scrubber({ files, clock, logger, directory, engine, wal, onFatal: (error) => fatal.push(error) })
+      scrubber.start()
+      await waitForCheck()
+      return scrubber
+    },
+    /** Returns the status of the latest scrub, once that has finished. */
+    async advance(ms: number) {
+      clock.advance(ms)
+      await waitForCheck()
+      return (scrubber ?? assert.fail()).waitForStatus(hourMs)
+    },
+    async [Symbol.asyncDispose](): Promise<void> {
+      await scrubber?.close()
+      await wal.close()
+      await engine.close()
+    },
+  }
+}
+
+test('a member that restarts every ten hours is scrubbed once a day, and the scrub names a damaged table', async (t) => {
+  await using disk = await openFiles(t)
+  const scrubbed: boolean[] = []
+  for (let i = 0; i < 4; i++) {
+    await disk.restart()
+    scrubbed.push((await disk.advance(10 * hourMs)).complete)
+  }
+  assert.deepEqual(scrubbed, [true, false, false, true])
+  assert.deepEqual([disk.engine.damage.first, disk.wal.retiredIndex], [undefined, undefined])
+  await flipBit(join(disk.engine.directory, disk.table))
+  const { damage } = await disk.advance(24 * hourMs)
+  assert.deepEqual(damage, [disk.engine.damage.first?.message])
+  assert.match(damage.join(), /\.sst: the block at offset 0 fails its checksum/)
+})
+
+test('an interrupted scrub continues after the last table that it verified', async (t) => {
+  await using disk = await openFiles(t)
+  await writeScrubRecord(files, disk.engine.directory, { completedMs: 0, lastTable: Number.parseInt(disk.table, 10) })
+  await disk.restart()
+  assert.equal((await disk.advance(hourMs)).verifiedBytes, disk.wal.segments[0]?.bytes)
+})
+
+test('a deleted or truncated open segment is replaced, and released only once a marker covers it', async (t) => {
+  for (const damage of [rm, truncate]) {
+    await using disk = await openFiles(t)
+    await disk.restart()
+    await damage(disk.wal.segments[0]?.path ?? '')
+    await disk.advance(2_000)
+    assert.equal(disk.wal.retiredIndex, 3)
+    for (const index of [2, 3]) {
+      await disk.wal.markSnapshot({ index, term: 1, data: Buffer.alloc(0) })
+      assert.equal(await disk.wal.release(0), index - 2)
+    }
+  }
+})
+
+test('a data directory that is replaced by a copy stops the member', async (t) => {
+  await using disk = await openFiles(t)
+  await disk.restart()
+  await rename(disk.member, `${disk.member}.old`)
+  await cp(`${disk.member}.old`, disk.member, { recursive: true })
+  await disk.advance(2_000)
+  assert.match(disk.fatal.join(), /member was deleted or replaced/)
+})

@@ -1,0 +1,236 @@
+/**
+ * Finds damage before a client or a restart does. It checks the directories every few seconds, and all files once a day.
+ *
+ * Damage to the state goes to `Engine.damage`. Damage to a log is repaired here, because the member's memory still holds
+ * everything that the log protects. Files are deleted all the time, so a fault counts only if its file is still in use.
+ */
+import { basename, join } from 'node:path'
+import { errorMessage } from '../../../base/error-message.ts'
+import type { ScrubStatus } from '../../../generated/keelson/scrub.ts'
+import { type Clock, sleep } from '../../../platform/io/clock.ts'
+import type { Files } from '../../../platform/io/files.ts'
+import type { Logger } from '../../../platform/telemetry/log.ts'
+import { damageError } from '../../../storage/engine/damage.ts'
+import type { Engine } from '../../../storage/engine/engine.ts'
+import type { WrittenSegment } from '../../../storage/wal/verify-segment.ts'
+import type { Wal } from '../../../storage/wal/wal.ts'
+import { DirectoryCheck } from './directory-check.ts'
+import { noScrubRecord, readScrubRecord, type ScrubRecord, writeScrubRecord } from './scrub-record.ts'
+import { type ScrubbedFile, verifyFiles } from './verify-files.ts'
+
+const MiB = 1024 * 1024
+const checkIntervalMs = 2_000
+const scrubIntervalMs = 24 * 3_600_000
+/** A member that has just started is busy catching up and filling its caches. */
+const startDelayMs = 5 * 60_000
+const retryMs = 3_600_000
+const backgroundBytesPerSecond = 4 * MiB
+const requestedBytesPerSecond = 128 * MiB
+/** A damaged segment is deleted once its entries are committed, which needs a quorum. */
+const logRepairWaitMs = 30_000
+const logRepairPollMs = 50
+
+export interface ScrubberOptions {
+  readonly files: Files
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly directory: { readonly member: string; readonly wal: string }
+  readonly engine: Engine
+  readonly wal: Pick<Wal, 'segments' | 'retire' | 'retiredIndex'>
+  readonly onFatal: (error: unknown) => void
+}
+
+type Status = { -readonly [field in keyof ScrubStatus]: ScrubStatus[field] }
+
+interface Plan {
+  readonly bytesPerSecond: number
+  /** The table files up to this number are skipped. */
+  readonly lastTable: number
+}
+
+const idle: ScrubStatus = { running: false, complete: false, verifiedBytes: 0, totalBytes: 0, damage: [], repaired: [], error: '' }
+
+export class Scrubber {
+  /** Since the member opened its state. */
+  readonly counters = { verifiedBytes: 0, logRepairs: 0 }
+  readonly #options: ScrubberOptions
+  readonly #directories: DirectoryCheck
+  readonly #stopped = new AbortController()
+  #record = noScrubRecord
+  #watching: Promise<void> | undefined
+  #scrub: { readonly status: Status; readonly canceled: AbortController; readonly done: Promise<void> } | undefined
+
+  constructor(options: ScrubberOptions) {
+    this.#options = options
+    this.#directories = new DirectoryCheck(options.files, [options.directory.member, options.directory.wal])
+  }
+
+  /** When the last complete scrub of this state finished, in Unix milliseconds, or 0. */
+  get completedMs(): number {
+    return this.#record.completedMs
+  }
+
+  get #isOnDisk(): boolean {
+    return this.#options.files.identify !== undefined
+  }
+
+  start(): void {
+    if (this.#isOnDisk) this.#watching = this.#watch()
+  }
+
+  /** Resolves once the scrubber no longer uses the engine or the log. */
+  async close(): Promise<void> {
+    this.#stopped.abort()
+    this.#scrub?.canceled.abort()
+    await Promise.all([this.#watching, this.#scrub?.done])
+  }
+
+  /** Starts a scrub of all files. It replaces a running one, which may have passed a file before that was damaged. */
+  scrubNow({ background }: { readonly background: boolean }): void {
+    this.#begin({ bytesPerSecond: background ? backgroundBytesPerSecond : requestedBytesPerSecond, lastTable: 0 })
+  }
+
+  /** Returns the status of the latest scrub once that has finished, or after `waitMs`. */
+  async waitForStatus(waitMs: number): Promise<ScrubStatus> {
+    const waited = new AbortController()
+    await Promise.race([this.#scrub?.done, sleep(this.#options.clock, waitMs, waited.signal)])
+    waited.abort()
+    return { ...(this.#scrub?.status ?? idle) }
+  }
+
+  async #watch(): Promise<void> {
+    const { files, clock, logger, engine } = this.#options
+    const { signal } = this.#stopped
+    let earliestMs = clock.monotonicMs() + startDelayMs
+    this.#record = await readScrubRecord(files, engine.directory).catch((error: unknown) => {
+      logger.warn('cannot read the time of the last scrub', { error })
+      return noScrubRecord
+    })
+    for (; !signal.aborted; await sleep(clock, checkIntervalMs, signal)) {
+      await this.#checkDirectories().catch((error: unknown) => logger.debug('cannot check the data directory', { error }))
+      // The wall clock may have been set back.
+      const isDue = Math.abs(clock.wallMs() - this.completedMs) >= scrubIntervalMs
+      if (!isDue || clock.monotonicMs() < earliestMs || this.#scrub?.status.running) continue
+      earliestMs = clock.monotonicMs() + retryMs
+      this.#begin({ bytesPerSecond: backgroundBytesPerSecond, lastTable: this.#record.lastTable })
+    }
+  }
+
+  async #checkDirectories(): Promise<void> {
+    const { engine, wal, onFatal } = this.#options
+    const lost = await this.#directories.findLostDirectory()
+    if (this.#stopped.signal.aborted) return
+    if (lost !== undefined) {
+      this.#stopped.abort()
+      return onFatal(lost)
+    }
+    await engine.liveFiles?.checkDirectory()
+    const current = wal.segments.at(-1)
+    if (current === undefined) return
+    const fault = await this.#directories.findSegmentFault(current)
+    if (fault !== undefined) await this.#retire(current, fault)
+  }
+
+  #begin(plan: Plan): void {
+    if (this.#stopped.signal.aborted) return
+    const previous = this.#scrub
+    previous?.canceled.abort()
+    const canceled = new AbortController()
+    const status: Status = { ...idle, running: true }
+    const done = Promise.resolve(previous?.done)
+      .then(() => this.#run(plan, status, canceled.signal))
+      .catch((error: unknown) => {
+        status.error = canceled.signal.aborted ? 'the member closed its state' : errorMessage(error)
+        if (!canceled.signal.aborted) this.#options.logger.warn('cannot finish the scrub', { error })
+      })
+      .finally(() => {
+        status.running = false
+      })
+    this.#scrub = { status, canceled, done }
+  }
+
+  async #run({ bytesPerSecond, lastTable }: Plan, status: Status, signal: AbortSignal): Promise<void> {
+    const { clock, logger, engine } = this.#options
+    signal.throwIfAborted()
+    if (!this.#isOnDisk) throw new Error('this member keeps its files in memory')
+    await this.#checkDirectories()
+    await this.#verifyMetadata(status)
+    const files = this.#listFiles(lastTable)
+    status.totalBytes = files.reduce((sum, { bytes }) => sum + bytes, 0)
+    const segmentDamage: string[] = []
+    for await (const { file, fault } of verifyFiles({ files, bytesPerSecond }, signal)) {
+      status.verifiedBytes += file.bytes
+      this.counters.verifiedBytes += file.bytes
+      const damage = `${file.path} is damaged: ${fault}`
+      if (file.kind === 'segment') {
+        if (fault !== undefined && (await this.#retire(file, fault))) segmentDamage.push(damage)
+        continue
+      }
+      const name = basename(file.path)
+      if (fault !== undefined && engine.liveFiles?.tables().has(name)) {
+        const { message } = engine.damage.report(damageError(engine.directory, `${name}: ${fault}`))
+        status.damage = [...status.damage, message]
+      }
+      await this.#save({ ...this.#record, lastTable: tableNumber(name) })
+    }
+    if (await this.#waitForLogRepair(signal)) status.repaired = [...status.repaired, ...segmentDamage]
+    else status.damage = [...status.damage, ...segmentDamage, 'the Raft log is damaged until its entries are committed']
+    await this.#save({ completedMs: clock.wallMs(), lastTable: 0 })
+    status.complete = true
+    logger.info('finished a scrub', { files: files.length, bytes: status.totalBytes, damage: status.damage })
+  }
+
+  async #verifyMetadata(status: Status): Promise<void> {
+    const { engine, logger } = this.#options
+    const repaired = await engine.liveFiles?.verifyMetadata()
+    if (engine.damage.first !== undefined) status.damage = [engine.damage.first.message]
+    if (repaired === undefined) return
+    this.counters.logRepairs++
+    status.repaired = [repaired]
+    logger.warn("replaced RocksDB's damaged log", { reason: repaired, advice: 'check the disk' })
+  }
+
+  #listFiles(lastTable: number): ScrubbedFile[] {
+    const { engine, wal } = this.#options
+    const tables = [...(engine.liveFiles?.tables() ?? [])]
+      .filter(([name]) => tableNumber(name) > lastTable)
+      .sort(([a], [b]) => tableNumber(a) - tableNumber(b))
+    return [
+      ...wal.segments.map((segment): ScrubbedFile => ({ kind: 'segment', ...segment })),
+      ...tables.map(([name, bytes]): ScrubbedFile => ({ kind: 'table', path: join(engine.directory, name), bytes })),
+    ]
+  }
+
+  /** Returns false if the segment is no longer in use. `LogTruncator` deletes a retired segment. */
+  async #retire({ path, sequence }: WrittenSegment, reason: string): Promise<boolean> {
+    const { wal, logger } = this.#options
+    if (!wal.segments.some((segment) => segment.path === path)) return false
+    this.counters.logRepairs++
+    logger.warn('replacing a damaged WAL segment', { file: path, reason, advice: 'check the disk' })
+    await wal.retire(sequence)
+    return true
+  }
+
+  /** Returns true once no damaged segment is left. */
+  async #waitForLogRepair(signal: AbortSignal): Promise<boolean> {
+    const { wal, clock } = this.#options
+    const endMs = clock.monotonicMs() + logRepairWaitMs
+    while (wal.retiredIndex !== undefined && clock.monotonicMs() < endMs) {
+      await sleep(clock, logRepairPollMs, signal)
+      signal.throwIfAborted()
+    }
+    return wal.retiredIndex === undefined
+  }
+
+  async #save(record: ScrubRecord): Promise<void> {
+    const { files, engine, logger } = this.#options
+    this.#record = record
+    await writeScrubRecord(files, engine.directory, record).catch((error: unknown) =>
+      logger.debug('cannot save the progress of the scrub', { error }),
+    )
+  }
+}
+
+function tableNumber(name: string): number {
+  return Number.parseInt(name, 10)
+}

@@ -1,0 +1,26 @@
+/** The script of the worker thread that `verify-files.ts` starts. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { parentPort, workerData } from 'node:worker_threads'
+import { defined } from '../../../base/assert.ts'
+import { enableHardwareCrc } from '../../../platform/io/hardware-crc.ts'
+import { realFiles } from '../../../platform/io/real-files.ts'
+import { findFault } from '../../../storage/engine/damage.ts'
+import { verifyTable } from '../../../storage/engine/rocksdb-table.ts'
+import { verifySegment } from '../../../storage/wal/verify-segment.ts'
+import type { ScrubJob, VerifiedFile } from './verify-files.ts'
+
+const port = defined(parentPort ?? undefined, 'this script runs in a worker thread')
+const { files, bytesPerSecond } = workerData as ScrubJob
+const stopped = new AbortController()
+const pace = (bytes: number): Promise<void> => pause((1000 * bytes) / bytesPerSecond, undefined, { signal: stopped.signal })
+
+port.on('message', () => stopped.abort())
+// The main thread has already logged it if there are no hardware checksums.
+enableHardwareCrc({ info: () => undefined })
+for (const file of files) {
+  const fault = await findFault(() =>
+    file.kind === 'table' ? verifyTable(file.path, file.bytes, pace) : verifySegment(realFiles, file, pace),
+  )
+  port.postMessage({ file, fault } satisfies VerifiedFile)
+}
+port.unref()
