@@ -27,7 +27,9 @@ function replaceOnce(bytes, from, to, encoding) {
   const pattern = Buffer.from(from, encoding)
   const at = bytes.indexOf(pattern)
   if (at < 0 || at !== bytes.lastIndexOf(pattern)) {
-    throw new Error(`the rocksdb package does not contain "${from}" exactly once: update iterator-checksums.mjs for this version`)
+    throw new Error(
+      `the rocksdb package does not contain "${from}" exactly once: update iterator-checksums.mjs for this version`,
+    )
   }
   return Buffer.concat([bytes.subarray(0, at), Buffer.from(to, encoding), bytes.subarray(at + pattern.length)])
 }

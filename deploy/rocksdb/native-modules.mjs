@@ -35,7 +35,10 @@ export function copyPrebuiltModules(project) {
   // A module compiled from another version must not be loaded.
   if (existsSync(versionFile) && readFileSync(versionFile, 'utf8') !== version) rmSync(directory, { recursive: true })
   mkdirSync(directory, { recursive: true })
-  store('linux-x64.node', markSymbolic(enableChecksumsInBinary(read('prebuilds/linux-x64/node.napi.glibc.node'), 'glibc')))
+  store(
+    'linux-x64.node',
+    markSymbolic(enableChecksumsInBinary(read('prebuilds/linux-x64/node.napi.glibc.node'), 'glibc')),
+  )
   store('linux-x64-musl.node', enableChecksumsInBinary(read('prebuilds/linux-x64/node.napi.musl.node'), 'musl'))
   store('darwin.node', read('prebuilds/darwin-x64+arm64/node.napi.node'))
   if (existsSync(crossCompiled)) store('linux-arm64.node', readFileSync(crossCompiled))

@@ -8,12 +8,12 @@ import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 import { fileDescriptors } from '../../src/generated/descriptors.ts'
 import { RegionsService } from '../../src/generated/keelson/region_admin.ts'
 import { ReplicaService } from '../../src/generated/keelson/replica.ts'
+import { ScrubberService } from '../../src/generated/keelson/scrub.ts'
 import type { MethodDefinition, ServiceDefinition } from '../../src/generated/runtime/service.ts'
 import { services } from '../../src/generated/services.ts'
 import { generate, generatedFolder, lint } from './generate.ts'
 import { camelCase, pascalCase } from './names.ts'
 import { registry } from './testing.ts'
-import { ScrubberService } from '../../src/generated/keelson/scrub.ts'
 
 test('src/generated matches the output of npm run generate -- proto', () => {
   const made = generate()

@@ -16,6 +16,7 @@ import { RowCounter } from '../../src/storage/engine/applied.ts'
 import type { Engine, Row } from '../../src/storage/engine/engine.ts'
 import { revisionKey } from '../../src/storage/engine/keyspace.ts'
 import { WriteBehind } from '../../src/storage/engine/write-behind.ts'
+import { DamageLatch } from '../../src/storage/engine/damage.ts'
 
 const keys = Number(process.argv[2] ?? 1_000_000)
 const batchEntries = 200
@@ -37,6 +38,7 @@ function nullEngine(rows = 0): Engine {
     kind: 'memory',
     directory: '',
     failure: undefined,
+    damage: new DamageLatch(),
     write: async () => undefined,
     get: async () => undefined,
     getMany: async (wanted: readonly Buffer[]) => wanted.map(() => undefined),

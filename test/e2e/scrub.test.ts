@@ -30,7 +30,7 @@ test('doctor --scrub repairs the log of a single member and names a damaged tabl
 
   await damageOldest('state', '.sst')
   assert.match((await run('doctor', '--scrub')).stdout, /CRITICAL +scrub .* found damage: .*\.sst/)
-  assert.notEqual((await run('snapshot', 'save', `${member.dataDir}.db`)).code, 0)
+  assert.match((await run('snapshot', 'save', `${member.dataDir}.db`)).stderr, /damaged/)
 
   const { running } = member
   await rm(join(member.dataDir, 'member/wal'), { recursive: true, maxRetries: 3 })

@@ -9,6 +9,7 @@ import { test } from 'node:test'
 import * as grpc from '@grpc/grpc-js'
 import { Client } from '../../src/client/index.ts'
 import { ReplicaService } from '../../src/generated/keelson/replica.ts'
+import { ScrubberService } from '../../src/generated/keelson/scrub.ts'
 import type { MethodDefinition } from '../../src/generated/runtime/service.ts'
 import { services } from '../../src/generated/services.ts'
 import { routes as consoleRoutes } from '../../src/protocols/console/messages.ts'
@@ -20,7 +21,6 @@ import { ConsoleApiClient } from '../support/console-api-client.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from './auth-setup.ts'
-import { ScrubberService } from '../../src/generated/keelson/scrub.ts'
 
 const page = readFileSync(new URL('../../docs/guides/security.md', import.meta.url), 'utf8')
 

@@ -69,7 +69,11 @@ const rows: readonly { name: string; evidence: Evidence; says: readonly string[]
     evidence: evidenceOf([{ ...a, metrics: scrubbed(4) }, { ...b, metrics: scrubbed(2) }, c]),
     says: ['warning damage a'],
   },
-  { name: 'a requested scrub has no result', evidence: evidenceOf([a], { scrubs: new Map() }), says: ['note size', 'warning scrub a'] },
+  {
+    name: 'a requested scrub has no result',
+    evidence: evidenceOf([a], { scrubs: new Map() }),
+    says: ['note size', 'warning scrub a'],
+  },
   {
     name: 'one member has the fast path disabled',
     evidence: evidenceOf([withFastPath(a), withFastPath(b), c]),

@@ -8,13 +8,13 @@ import { quoteShellWord } from '../../base/shell-word.ts'
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import { findReportedLeader, getMemberDisplayName, type MemberView } from './cluster-view.ts'
+import { damage, scrub } from './damage.ts'
 import { disk } from './disk.ts'
 import { type Evidence, groupMembersByHash } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding, type Severity } from './finding.ts'
 import { checkedMetrics, hoursUp, readRelease } from './member-metrics.ts'
 import { regionQuorum, votingRegions } from './region-quorum.ts'
 import { assessReplica } from './replica.ts'
-import { damage, scrub } from './damage.ts'
 
 type DoctorCheck = (evidence: Evidence) => readonly Finding[]
 

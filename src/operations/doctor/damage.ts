@@ -7,7 +7,8 @@ import { checkedMetrics, hoursUp } from './member-metrics.ts'
 
 /** A member scrubs once a day. */
 const overdueHours = 72
-const repairAdvice = 'a member repairs itself as soon as it reaches a healthy peer; if it cannot, its log says why and what to do'
+const repairAdvice =
+  'a member repairs itself as soon as it reaches a healthy peer; if it cannot, its log says why and what to do'
 const diskAdvice = 'check its disk, and replace the disk if damage recurs'
 
 /** Reports nothing for etcd and for releases before 0.4. */
@@ -17,7 +18,9 @@ export function damage({ view, scrubs, nowMs }: Evidence): readonly Finding[] {
   // After a scrub, that check says whether all is well.
   if (members.length === 0 || findings.length > 0 || scrubs !== undefined) return findings
   const hours = Math.max(...members.map((member) => hoursSinceScrub(member, nowMs)))
-  const scrubbed = Number.isFinite(hours) ? `the oldest scrub finished ${Math.floor(hours)} h ago` : 'a first scrub is still to finish'
+  const scrubbed = Number.isFinite(hours)
+    ? `the oldest scrub finished ${Math.floor(hours)} h ago`
+    : 'a first scrub is still to finish'
   return [clusterFinding('damage', 'ok', `no member reports damaged files; ${scrubbed}`)]
 }
 
@@ -36,7 +39,13 @@ function assessMember(view: MemberView, nowMs: number): Finding | undefined {
   }
   const repairs = read('repairs') + read('logRepairs')
   if (repairs === 0) return undefined
-  return memberFinding(check, 'note', member, `has repaired damaged files ${repairs === 1 ? 'once' : `${repairs} times`}`, diskAdvice)
+  return memberFinding(
+    check,
+    'note',
+    member,
+    `has repaired damaged files ${repairs === 1 ? 'once' : `${repairs} times`}`,
+    diskAdvice,
+  )
 }
 
 /** Infinite if the member's state has never been scrubbed. */

@@ -1,8 +1,8 @@
 /** The input to the `doctor` checks. It is gathered up front, so that the checks are pure functions. */
 import { hexId } from '../../base/bytes.ts'
 import type { ReplicaStatus } from '../../generated/keelson/replica.ts'
+import type { ScrubStatus } from '../../generated/keelson/scrub.ts'
 import type { ClusterView } from './cluster-view.ts'
-import { type ScrubStatus } from '../../generated/keelson/scrub.ts'
 
 export interface CertificateEvidence {
   /** The address that presented the certificate, such as `10.0.0.1:2379`, or the path of the client certificate. */

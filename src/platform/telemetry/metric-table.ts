@@ -576,9 +576,18 @@ const keelson = {
     'Immutable RocksDB memtables waiting to be flushed.',
   ),
   rocksdbBlockCache: gauge('keelson_rocksdb_block_cache_bytes', 'Size of the RocksDB block cache, in bytes.'),
-  scrubCompleted: gauge('keelson_scrub_last_completed_timestamp_seconds', 'Unix time at which the last complete scrub of the current state finished; 0 if there was none.'),
-  scrubVerified: counter('keelson_scrub_verified_bytes_total', 'Size of the files that scrubs have verified, in bytes.'),
-  logRepairs: counter('keelson_log_repairs_total', "Damaged files of the Raft log or of RocksDB's log that the running member has replaced."),
+  scrubCompleted: gauge(
+    'keelson_scrub_last_completed_timestamp_seconds',
+    'Unix time at which the last complete scrub of the current state finished; 0 if there was none.',
+  ),
+  scrubVerified: counter(
+    'keelson_scrub_verified_bytes_total',
+    'Size of the files that scrubs have verified, in bytes.',
+  ),
+  logRepairs: counter(
+    'keelson_log_repairs_total',
+    "Damaged files of the Raft log or of RocksDB's log that the running member has replaced.",
+  ),
   eventLoopActive: counter(
     'keelson_event_loop_active_seconds_total',
     'Time for which the event loop was busy; the rate of this counter is the utilization.',

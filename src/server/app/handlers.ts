@@ -3,6 +3,7 @@
 import type { RequestListener } from 'node:http'
 import { ClientsService } from '../../generated/keelson/clients.ts'
 import { ReplicaService } from '../../generated/keelson/replica.ts'
+import { ScrubberService } from '../../generated/keelson/scrub.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import { clientsHandlers } from '../../protocols/activity/clients-service.ts'
@@ -27,6 +28,7 @@ import type { ServicePorts } from '../../protocols/stores/http/request-context.t
 import type { Config } from '../config/config.ts'
 import { serverVersion } from '../config/version.ts'
 import type { Host } from '../member/host.ts'
+import { scrubHandlers } from '../member/scrub/service.ts'
 import { replicaHandlers } from '../replica/service.ts'
 import type { Activity } from './activity.ts'
 import { ConsoleMount } from './console-mount.ts'
@@ -38,8 +40,6 @@ import { refreshMemoryMetrics } from './metrics/memory-metrics.ts'
 import { refreshQueueMetrics } from './metrics/queue-metrics.ts'
 import { refreshQuotaMetrics } from './metrics/quota-metrics.ts'
 import type { ProcessContext } from './process-context.ts'
-import { ScrubberService } from '../../generated/keelson/scrub.ts'
-import { scrubHandlers } from '../member/scrub/service.ts'
 
 const timers: Timers = {
   nowMs: () => realClock.monotonicMs(),

@@ -48,6 +48,7 @@ import type { PeerLink } from './peers/peer-link.ts'
 import { MemberQuotas } from './quotas/member-quotas.ts'
 import { type RegionsPort, rejectRegionMember } from './regions-port.ts'
 import type { ReplicaPort } from './replica-port.ts'
+import { Scrubber } from './scrub/scrubber.ts'
 import { decodeIdentity, loadStorage, type MemberIdentity } from './start/bootstrap.ts'
 import type { DataDirectory } from './start/data-directory.ts'
 import { FirstElection } from './start/first-election.ts'
@@ -62,7 +63,6 @@ import { CatchUpPins } from './transfer/catch-up.ts'
 import { stepDownIfDamaged } from './transfer/damaged-sender.ts'
 import { FileSender } from './transfer/file-sender.ts'
 import { stateDirectories } from './transfer/incoming-state.ts'
-import { Scrubber } from './scrub/scrubber.ts'
 
 /**
  * How long a small batch of applied rows waits for more before it is written to the engine. Until then the rows are
@@ -184,7 +184,12 @@ async function readDisk(engine: Engine, log: OpenedWal, options: OpenMemberOptio
   }
   if (log.skipped !== undefined) {
     const { file, offset, what: reason } = log.skipped.damage
-    logger.warn('deleted damaged WAL segments that are no longer needed', { file, offset, reason, deleted: log.skipped.paths })
+    logger.warn('deleted damaged WAL segments that are no longer needed', {
+      file,
+      offset,
+      reason,
+      deleted: log.skipped.paths,
+    })
   }
   if (log.needsFastPath && !walOptions(options).fastPath) {
     logger.info('the WAL still contains undecided fast-path writes', {

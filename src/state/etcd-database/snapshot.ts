@@ -3,11 +3,11 @@
  * can read it and etcd can start from it, so users can migrate back to etcd.
  */
 import { openStateView, RowCounter } from '../../storage/engine/applied.ts'
+import { damageError } from '../../storage/engine/damage.ts'
 import type { Engine, EngineView, Row } from '../../storage/engine/engine.ts'
 import { spaceRange } from '../../storage/engine/keyspace.ts'
 import { BoltWriter, type BucketSize, boltFileBytes } from '../../storage/etcd-files/bolt/writer.ts'
 import { sharedBuckets, smallBuckets } from './buckets.ts'
-import { damageError } from '../../storage/engine/damage.ts'
 
 export interface EtcdSnapshot {
   /** The total size of all chunks. */
@@ -70,9 +70,14 @@ export function writeSmallBuckets(
   return writer
 }
 
-async function* databaseChunks(writer: BoltWriter, view: EngineView, engine: Engine, expectedRows: number): AsyncGenerator<Buffer> {
+async function* databaseChunks(
+  writer: BoltWriter,
+  view: EngineView,
+  engine: Engine,
+  expectedRows: number,
+): AsyncGenerator<Buffer> {
   try {
- let found = 0
+    let found = 0
     for await (const rows of view.scan(spaceRange(sharedBuckets.key))) {
       for (const { key, value } of rows) writer.add(key.subarray(1), value)
       found += rows.length

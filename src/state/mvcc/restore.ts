@@ -7,6 +7,7 @@
 import { defined } from '../../base/assert.ts'
 import { RowCounter, readApplied } from '../../storage/engine/applied.ts'
 import type { CheckpointStorage } from '../../storage/engine/checkpoint-file.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Engine, KeyRange, Row } from '../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange, spaceRange } from '../../storage/engine/keyspace.ts'
 import { IndexCheckpointReader } from './index-checkpoint.ts'
@@ -15,7 +16,6 @@ import { countRevisionRows, withReadAhead } from './read-ahead.ts'
 import { RowReader } from './row.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from './row-log.ts'
 import type { StoreState } from './state.ts'
-import { isStateDamage } from '../../storage/engine/damage.ts'
 
 /** Keys to compact without yielding: a few milliseconds of work. */
 const compactionKeysPerYield = 16_384

@@ -3,6 +3,7 @@
 import { defined } from '../../base/assert.ts'
 import { memberItself } from '../../resources/clients.ts'
 import { WorkScheduler } from '../../resources/work-scheduler.ts'
+import { damageError } from '../../storage/engine/damage.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
 import { type KeyIndex, newestRecord } from './key-index.ts'
@@ -15,7 +16,6 @@ import type { RowLog } from './row-log.ts'
 import { defaultStepSizes, type StepBudget, type StepSizes } from './steps.ts'
 import { UsageTracker } from './usage-tracker.ts'
 import { ValueCache } from './value-cache.ts'
-import { damageError } from '../../storage/engine/damage.ts'
 
 /** The lease operations that the store needs, provided by the lease module. Ids are never 0n here. */
 export interface LeaseAttachments {

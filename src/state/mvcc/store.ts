@@ -15,6 +15,7 @@ import { type Reason, RequestError } from '../../base/errors.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import type { WorkScheduler } from '../../resources/work-scheduler.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Engine, EngineWrite } from '../../storage/engine/engine.ts'
 import { readRange, runSteps } from './client-reads.ts'
 import { type CompactionPace, Compactor } from './compaction.ts'
@@ -48,7 +49,6 @@ import { storeClosedBefore } from './store-closed.ts'
 import { TxnExecution } from './txn.ts'
 import type { UsageCounter } from './usage-tracker.ts'
 import { type ChangeListener, Writer } from './writer.ts'
-import { isStateDamage } from '../../storage/engine/damage.ts'
 
 export interface StoreOptions {
   readonly engine: Engine
@@ -422,11 +422,13 @@ export class Store {
       if (this.#closing.signal.aborted) throw storeClosedBefore('a compaction was hashed')
       await waitForTurn()
     }
-    const hash = await hashRows({ index, engine, yieldToLoop: untilClosed }, revision, compactRevision, true).catch((error: unknown) => {
-      // The engine has reported the damage. The compaction must go on without its hash, or the store would fill up.
-      if (!isStateDamage(error)) throw error
-      return undefined
-    })
+    const hash = await hashRows({ index, engine, yieldToLoop: untilClosed }, revision, compactRevision, true).catch(
+      (error: unknown) => {
+        // The engine has reported the damage. The compaction must go on without its hash, or the store would fill up.
+        if (!isStateDamage(error)) throw error
+        return undefined
+      },
+    )
     if (hash === undefined) return
     const hashed = { hash, compactRevision, hashRevision: revision, revision: current }
     this.#compactionHashes = [...this.#compactionHashes, hashed].slice(-compactionHashesKept)

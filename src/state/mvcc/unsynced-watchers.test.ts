@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { putOf, TestStore, yieldToLoop } from '../../../test/support/fixtures/store.ts'
+import { damageError } from '../../storage/engine/damage.ts'
 import { Client, hubOf, settle, watchOf } from './watch.fixture.ts'
 import type { WatchMessage } from './watch-stream.ts'
-import { damageError } from '../../storage/engine/damage.ts'
 
 const large = 'v'.repeat(100_000)
 const eventCounts = (messages: readonly WatchMessage[]): number[] => messages.map(({ events }) => events.length)
@@ -153,7 +153,14 @@ test('a compaction cancels only the waiting watchers below its revision, and cat
 test('damage fails the stream that needs the damaged revisions, and other watchers catch up', async (t) => {
   const test = await largePuts(['a', 'b'])
   const damage = damageError('test', 'a block fails its checksum')
-  t.mock.method(test.engine, 'scan', () => { throw damage }, { times: 1 })
+  t.mock.method(
+    test.engine,
+    'scan',
+    () => {
+      throw damage
+    },
+    { times: 1 },
+  )
   const hub = hubOf(test)
   const failures: Error[] = []
   hub.open({ send: () => true, fail: (error) => failures.push(error) }).create(watchOf({ startRevision: 2 }))

@@ -12,13 +12,13 @@
  * needs, and history is immutable.
  */
 import { workCost } from '../../resources/work-scheduler.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
 import { areLarge, type Change, changesPerYield } from './change.ts'
 import { type ChangeSlice, loadPrevious } from './change-reader.ts'
 import { ChangeSliceCache } from './change-slice-cache.ts'
 import type { StoreState } from './state.ts'
 import type { Watcher } from './watcher.ts'
 import { EventLists, WatcherGroups } from './watcher-group.ts'
-import { isStateDamage } from '../../storage/engine/damage.ts'
 
 export interface UnsyncedWatchersOptions {
   /** Called when reading the store fails. Watchers that are behind then receive no more events. */

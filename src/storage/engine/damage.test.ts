@@ -48,8 +48,10 @@ test('lost data is damage, but a permission error, a full disk or a lack of desc
   }
 })
 
-test("a flipped bit in a row's sequence number fails a scan", { skip: process.platform === 'darwin' && 'the macOS binary does not verify blocks in scans' }, async (t) => {
-  await using engine = await openRocksDb(testDirectory(t), { compression: 'none' })
+test("a flipped bit in a row's sequence number fails a scan", {
+  skip: process.platform === 'darwin' && 'the macOS binary does not verify blocks in scans',
+}, async (t) => {
+  await using engine = await openRocksDb(testDirectory(t), { compression: 'none', cacheBytes: 0 })
   await engine.write([{ key: revisionKey(1, 0), value: Buffer.from('victim') }])
   await engine.compact()
   const table = await fileOf(engine, /sst$/)

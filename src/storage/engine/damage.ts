@@ -5,9 +5,10 @@
  * permission error or a lack of file descriptors is not damage, because a new state would meet the same problem. Damage
  * to the Raft log is a `WalCorruptError`, because no other member can restate that log.
  */
-import { StorageError, type StorageFailure } from './storage-error.ts'
-import { errorCode, isDataLoss } from '../../platform/io/files.ts'
+
 import { errorMessage } from '../../base/error-message.ts'
+import { errorCode, isDataLoss } from '../../platform/io/files.ts'
+import { StorageError, type StorageFailure } from './storage-error.ts'
 
 const damageFailures = ['Damaged', 'RowsLost', 'TooOld'] as const satisfies readonly StorageFailure[]
 

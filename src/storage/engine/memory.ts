@@ -8,6 +8,7 @@
 import { assert } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import type { Files } from '../../platform/io/files.ts'
+import { DamageLatch } from './damage.ts'
 import {
   assertValidKey,
   type Engine,
@@ -23,7 +24,6 @@ import { readDump, writeDump } from './memory-dump.ts'
 import { getPackedKey, getPackedValue } from './row-envelope.ts'
 import { getFromSnapshot, iterateSnapshot, type RowsSnapshot, type SortedRows } from './sorted-rows.ts'
 import { StorageError, writeFailedError } from './storage-error.ts'
-import { DamageLatch } from './damage.ts'
 
 const maxChunkEntries = 1000
 /** The size limit of a chunk. Values are copied into it, and a thousand of them could be gigabytes. */

@@ -2,8 +2,8 @@
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../platform/io/files.ts'
-import { StorageError, writeFailedError } from './storage-error.ts'
 import { damageError } from './damage.ts'
+import { StorageError, writeFailedError } from './storage-error.ts'
 
 const corruptionPattern = /^Corruption|No such file or directory/
 /** Only on a read does this error mean that data is lost. */

@@ -44,7 +44,8 @@ export class RocksDbLiveFiles implements LiveFiles {
   async checkDirectory(): Promise<void> {
     const { directory, identity, damage, fail } = this.#database
     const names = (await realFiles.identify?.(directory)) === identity ? await realFiles.list(directory) : []
-    if (findDatabaseFile(names) === undefined) fail(damageError(directory, 'the directory was deleted, emptied or replaced'))
+    if (findDatabaseFile(names) === undefined)
+      fail(damageError(directory, 'the directory was deleted, emptied or replaced'))
     else if (!names.includes('CURRENT')) damage.report(damageError(directory, 'CURRENT is missing'))
   }
 

@@ -100,7 +100,13 @@ test('intact logs have no hole, and obsolete logs are ignored', async (t) => {
 })
 
 const holes = [
-  { name: 'an emptied older log', logs: [Buffer.alloc(0), logOf([batch(10, 1)])], file: '000301.log', keeps: 0, later: 0 },
+  {
+    name: 'an emptied older log',
+    logs: [Buffer.alloc(0), logOf([batch(10, 1)])],
+    file: '000301.log',
+    keeps: 0,
+    later: 0,
+  },
   { name: 'a deleted older log', logs: [logOf([batch(11, 1)])], file: '000300.log', keeps: 0, later: 0 },
   {
     name: 'a torn last record',

@@ -79,7 +79,10 @@ export function maskedCrc(bytes: Buffer, start: number, end: number): number {
  * Finds the end of the last batch with a contiguous sequence number. `expected` is the sequence number of the first
  * batch.
  */
-function findContiguousEnd(bytes: Buffer, expected: bigint | undefined): { end: number; first: bigint | undefined; next: bigint | undefined } {
+function findContiguousEnd(
+  bytes: Buffer,
+  expected: bigint | undefined,
+): { end: number; first: bigint | undefined; next: bigint | undefined } {
   const { records, end } = readLog(bytes)
   let next = expected
   let first: bigint | undefined
@@ -114,7 +117,8 @@ export async function findHole(
     const bytes = await realFiles.readFile(file)
     const found = findContiguousEnd(bytes, next)
     // RocksDB starts another log only after it has written to the current one, so the oldest write is in the oldest log.
-    const lacksStart = next === undefined && found.first !== undefined && (i > 0 || found.first > manifest.lastSequence + 1)
+    const lacksStart =
+      next === undefined && found.first !== undefined && (i > 0 || found.first > manifest.lastSequence + 1)
     const offset = lacksStart ? 0 : found.end
     if (offset < bytes.length) return { file, offset, later: logs.slice(i + 1) }
     next = found.next

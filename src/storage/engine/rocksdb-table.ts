@@ -52,9 +52,9 @@ export async function verifyTable(path: string, bytes: number, pace?: (bytes: nu
     for (const handle of handles.sort((a, b) => a.offset - b.offset)) {
       if (handle.offset !== end) break
       if (!blocks.isLoaded(handle)) {
- await pace?.(Math.min(bytes - end, Math.max(readBytes, handle.size)))
- await blocks.load(handle)
-}
+        await pace?.(Math.min(bytes - end, Math.max(readBytes, handle.size)))
+        await blocks.load(handle)
+      }
       blocks.verify(handle)
       end += handle.size + trailerBytes
     }

@@ -5,11 +5,11 @@
 import { basename, join } from 'node:path'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { checkpointFileName } from './checkpoint-file.ts'
+import { findFault } from './damage.ts'
 import { parseLogNumber } from './rocksdb-files.ts'
 import { findFirstWrite, findHole } from './rocksdb-log.ts'
 import { Manifest, readManifestName } from './rocksdb-manifest.ts'
 import { verifyTable } from './rocksdb-table.ts'
-import { findFault } from './damage.ts'
 
 export interface VerifyOptions {
   /** Also verify every block of every table file, which reads the whole database. */
@@ -32,7 +32,10 @@ export async function verifyDatabaseFiles(directory: string, { verifyTables, sig
       throw new Error(`${name} is not part of the database`)
   }
   // The start of the logs is checked below, with a tighter bound.
-  const hole = await findHole(directory, { firstLiveLog: manifest.firstLiveLog, lastSequence: Number.POSITIVE_INFINITY })
+  const hole = await findHole(directory, {
+    firstLiveLog: manifest.firstLiveLog,
+    lastSequence: Number.POSITIVE_INFINITY,
+  })
   if (hole !== undefined) throw new Error(`${basename(hole.file)} is damaged at offset ${hole.offset}`)
   // A copy taken during a flush has two logs. The applied record is in the newer one, and the row counts would not reveal
   // the loss of an older one that only overwrites rows.
@@ -47,7 +50,12 @@ export async function verifyDatabaseFiles(directory: string, { verifyTables, sig
 }
 
 /** @throws Error that names the table file if it is missing or damaged, or the file system's error */
-export async function checkTable(directory: string, name: string, bytes: number, { verifyBlocks }: { readonly verifyBlocks: boolean }): Promise<void> {
+export async function checkTable(
+  directory: string,
+  name: string,
+  bytes: number,
+  { verifyBlocks }: { readonly verifyBlocks: boolean },
+): Promise<void> {
   const found = await sizeOf(directory, name)
   if (found !== bytes) throw new Error(`${name} has ${found} bytes instead of ${bytes}`)
   const fault = verifyBlocks ? await findFault(() => verifyTable(join(directory, name), bytes)) : undefined

@@ -14,8 +14,10 @@ import { defined } from '../../base/assert.ts'
 import { noteBufferGarbage } from '../../base/buffer-garbage.ts'
 import { toError } from '../../base/error-message.ts'
 import { openFileBudget } from '../../platform/io/file-limit.ts'
+import { isDataLoss } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { CheckpointFile, type CheckpointStorage } from './checkpoint-file.ts'
+import { DamageLatch, damageError, isStateDamage } from './damage.ts'
 import {
   assertValidKey,
   type Engine,
@@ -30,28 +32,21 @@ import {
 } from './engine.ts'
 import { allKeys, spaceKey } from './keyspace.ts'
 import { ReadBatcher } from './read-batcher.ts'
+import { BackgroundErrors } from './rocksdb-background-errors.ts'
 import type { OpenOptions } from './rocksdb-binding.ts'
 import { CleanStop } from './rocksdb-clean-stop.ts'
 import { copyDatabase } from './rocksdb-copy.ts'
-import {
-  notWritableError,
-  ReadErrors,
-  translateOpenError,
-  translateWriteError,
-} from './rocksdb-errors.ts'
+import { notWritableError, ReadErrors, translateOpenError, translateWriteError } from './rocksdb-errors.ts'
 import { findDatabaseFile } from './rocksdb-files.ts'
 import { type Cursor, RocksDbHandle } from './rocksdb-handle.ts'
+import { RocksDbLiveFiles } from './rocksdb-live-files.ts'
 import { loadRocksDb } from './rocksdb-loader.ts'
 import { forgetUncleanStarts, recoverDatabase } from './rocksdb-recovery.ts'
-import { RocksDbLiveFiles } from './rocksdb-live-files.ts'
-import { BackgroundErrors } from './rocksdb-background-errors.ts'
-import { isDataLoss } from '../../platform/io/files.ts'
 import { chunkBytes, countAll, RocksDbView, scanAll, viewChunkBytes } from './rocksdb-scan.ts'
 import { readStats } from './rocksdb-stats.ts'
 import { type VerifyOptions, verifyDatabaseFiles } from './rocksdb-verify.ts'
 import { getPackedKey, getRowNote, RowSealer, unsealValue } from './row-envelope.ts'
 import { StorageError, writeFailedError } from './storage-error.ts'
-import { DamageLatch, damageError, isStateDamage } from './damage.ts'
 
 const MiB = 1 << 20
 const failureCheckMs = 500
@@ -208,12 +203,15 @@ class RocksDbEngine implements Engine {
     this.lastStop = cleanStop?.lastStop ?? { unproven: 'the database is a copy' }
     this.directory = directory
     this.#readErrors = new ReadErrors(directory, (error) => {
- this.#reasonToCount ??= error.message
- this.damage.report(error)
-})
+      this.#reasonToCount ??= error.message
+      this.damage.report(error)
+    })
     const fail = (failure: StorageError): void => this.#fail(failure)
     this.liveFiles = new RocksDbLiveFiles({
-      directory, identity, handle, fail,
+      directory,
+      identity,
+      handle,
+      fail,
       damage: this.damage,
       pauseWrites: (work) => this.#runBetweenWrites(work),
       flush: () => this.#flush(),
@@ -375,7 +373,9 @@ class RocksDbEngine implements Engine {
     this.#checkBackgroundErrors()
     await this.#backgroundErrors.diagnosis
     const obstacle =
-      (this.#failure ?? this.damage.first)?.message ?? this.#reasonToCount ?? (isFlushing() ? 'a flush was not finished in time' : undefined)
+      (this.#failure ?? this.damage.first)?.message ??
+      this.#reasonToCount ??
+      (isFlushing() ? 'a flush was not finished in time' : undefined)
     const reason = obstacle ?? (await cleanStop.record(appliedIndex, () => this.close()))
     await this.close()
     return reason

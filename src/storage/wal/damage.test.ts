@@ -311,8 +311,14 @@ test('wal: a damaged or missing segment stops the start only if the snapshot mar
   const segments = await partlyCovered()
   for (const [i, [name, bytes]] of segments.slice(0, 5).entries()) {
     for (const left of [undefined, bytes.subarray(0, 128), Buffer.from(bytes).fill(7, 170, 171), Buffer.alloc(9)]) {
-      const { opened } = await start(new Map(left === undefined ? segments.toSpliced(i, 1) : segments.with(i, [name, left])))
-      assert.deepEqual(opened?.entries.map(({ index }) => index), i < 3 ? [4, 5] : undefined, name)
+      const { opened } = await start(
+        new Map(left === undefined ? segments.toSpliced(i, 1) : segments.with(i, [name, left])),
+      )
+      assert.deepEqual(
+        opened?.entries.map(({ index }) => index),
+        i < 3 ? [4, 5] : undefined,
+        name,
+      )
     }
   }
 })

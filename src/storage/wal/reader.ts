@@ -127,16 +127,26 @@ export async function readLog(files: Files, directory: string): Promise<Recovere
  * True if the segments before `log` are older parts of the same log, and hold no slot that still counts as a vote.
  * `readSegments` has already checked that they hold no entry after the snapshot marker.
  */
-function isCompleteAlone({ segments, metadata, state }: RecoveredLog, headers: ReadonlyMap<string, SegmentHeader>): boolean {
+function isCompleteAlone(
+  { segments, metadata, state }: RecoveredLog,
+  headers: ReadonlyMap<string, SegmentHeader>,
+): boolean {
   const isOlderPart = (header: SegmentHeader): boolean =>
-    header.metadata.equals(metadata) && header.hardState.term <= state.hardState.term && header.snapshot.index <= state.snapshot.index
+    header.metadata.equals(metadata) &&
+    header.hardState.term <= state.hardState.term &&
+    header.snapshot.index <= state.snapshot.index
   const first = defined(headers.get(segments[0]?.path ?? ''), 'the header of each recovered segment was read')
   const slotsEnd = first.fastPath ? (first.earlierSlotsEnd ?? Number.POSITIVE_INFINITY) : 0
   return [...headers.values()].every(isOlderPart) && slotsEnd <= committedIndex(state) + 1
 }
 
 /** @param headers receives each intact header by path, even if the call fails */
-async function readSegments(files: Files, directory: string, names: readonly string[], headers: Map<string, SegmentHeader>): Promise<RecoveredLog> {
+async function readSegments(
+  files: Files,
+  directory: string,
+  names: readonly string[],
+  headers: Map<string, SegmentHeader>,
+): Promise<RecoveredLog> {
   const segments: RecoveredSegment[] = []
   let replay: Replay | undefined
   let metadata: Buffer = Buffer.alloc(0)

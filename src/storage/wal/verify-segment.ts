@@ -19,7 +19,11 @@ export interface WrittenSegment {
  * @param pace awaited before each read
  * @throws Error that describes the first damage, or the file system's error
  */
-export async function verifySegment(files: Files, { path, sequence, bytes, isClosed }: WrittenSegment, pace?: (bytes: number) => Promise<void>): Promise<void> {
+export async function verifySegment(
+  files: Files,
+  { path, sequence, bytes, isClosed }: WrittenSegment,
+  pace?: (bytes: number) => Promise<void>,
+): Promise<void> {
   const file = await files.open(path, { mode: 'read' })
   let buffer = Buffer.allocUnsafeSlow(readBytes)
   const read = async (offset: number, bytesMin = 0): Promise<Buffer> => {

@@ -36,7 +36,7 @@ import {
   validateReceivedSnapshot,
 } from './replay.ts'
 import { encodeHeader, isTemporaryName, type SegmentHeader, segmentName, temporaryName } from './segment.ts'
-import { type WrittenSegment } from './verify-segment.ts'
+import type { WrittenSegment } from './verify-segment.ts'
 
 const MiB = 1024 * 1024
 
@@ -251,7 +251,8 @@ export class Wal {
 
   /** The index that a snapshot marker must reach for `release` to delete the retired segments, if there are any. */
   get retiredIndex(): number | undefined {
-    if ((this.#segments[0]?.sequence ?? 0) > this.#retiredSequence || this.#current.sequence <= this.#retiredSequence) return undefined
+    if ((this.#segments[0]?.sequence ?? 0) > this.#retiredSequence || this.#current.sequence <= this.#retiredSequence)
+      return undefined
     return highestIndexOf(this.#segments.filter(({ sequence }) => sequence <= this.#retiredSequence))
   }
 
@@ -389,7 +390,7 @@ export class Wal {
         batch.resolve()
         // Resolve the waiters first, because switching segments takes a few milliseconds.
         const { end, sequence } = this.#current
- if (end >= this.#segmentBytes || sequence <= this.#retiredSequence) await this.#switchSegment()
+        if (end >= this.#segmentBytes || sequence <= this.#retiredSequence) await this.#switchSegment()
       }
     } catch (error) {
       const failure = this.#fail(error)

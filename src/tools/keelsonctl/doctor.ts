@@ -6,11 +6,11 @@ import { badArguments, Failure } from '../../platform/command-line/failure.ts'
 import { bool } from '../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { gatherCertificates, gatherHashes, gatherReplica } from './doctor/gather.ts'
+import { scrubMembers } from './doctor/scrub.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'
 import { readGlobalTls } from './shared/global-flags.ts'
 import { omitZeroValues } from './shared/json.ts'
-import { scrubMembers } from './doctor/scrub.ts'
 
 const exitCodes: { readonly [severity in Severity]: number } = { ok: 0, note: 0, warning: 1, critical: 2 }
 
@@ -32,7 +32,10 @@ With --scrub, one member after another verifies the checksums in all of its file
 
 Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. Changes nothing, but a member repairs
 the damage that a scrub finds.`,
-  flags: { hash: bool('compare the data of all members (reads the whole database)'), scrub: bool('verify the files of all members now, and show progress') },
+  flags: {
+    hash: bool('compare the data of all members (reads the whole database)'),
+    scrub: bool('verify the files of all members now, and show progress'),
+  },
   async run({ session, flags, args }) {
     session.rejectFormats('fields', 'protobuf')
     if (args.length > 0) throw badArguments('doctor accepts no arguments')
@@ -45,7 +48,10 @@ the damage that a scrub finds.`,
     const before = await observer.observe()
     const scrubs = flags.scrub ? await scrubMembers(client, before, { timeoutMs, onProgress }) : undefined
     // A member that has found damage may be closed for its repair, and may be the only endpoint.
-    const view = scrubs !== undefined && [...scrubs.values()].every(({ complete, damage }) => complete && damage.length === 0) ? await observer.observe() : before
+    const view =
+      scrubs !== undefined && [...scrubs.values()].every(({ complete, damage }) => complete && damage.length === 0)
+        ? await observer.observe()
+        : before
     const evidence = {
       view,
       scrubs,

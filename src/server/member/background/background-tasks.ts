@@ -3,6 +3,7 @@ import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import type { EngineSizes } from '../../../storage/engine/engine.ts'
 import { memberRequestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
+import type { Scrubber } from '../scrub/scrubber.ts'
 import { AutoCompactor } from './auto-compactor.ts'
 import { getCompactionLimit } from './compaction-hold.ts'
 import { CorruptionCheck } from './corruption-check.ts'
@@ -10,7 +11,6 @@ import { FullScanOperations } from './full-scan-operations.ts'
 import { MemoryGuard } from './memory-guard.ts'
 import { SpaceQuota } from './space-quota.ts'
 import { SpaceReclaimer } from './space-reclaimer.ts'
-import { type Scrubber } from '../scrub/scrubber.ts'
 
 /** The memory limit and the write load are checked at this interval. */
 const slowCheckSeconds = 2

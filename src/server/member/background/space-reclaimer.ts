@@ -8,9 +8,9 @@
  * few times the bytes reclaimed.
  */
 
+import { isStateDamage } from '../../../storage/engine/damage.ts'
 import { revisionRange } from '../../../storage/engine/keyspace.ts'
 import type { MemberParts } from '../member-parts.ts'
-import { isStateDamage } from '../../../storage/engine/damage.ts'
 
 const MiB = 1 << 20
 /** Reclaiming less than this is not worth rewriting files. */

@@ -34,7 +34,11 @@ async function openFiles(t: TestContext) {
   let scrubber: Scrubber | undefined
   const waitForCheck = () => eventually('the check has finished', () => clock.nextTimerMs ?? fatal[0])
   return {
-    member, engine, wal, fatal, table,
+    member,
+    engine,
+    wal,
+    fatal,
+    table,
     async restart(): Promise<Scrubber> {
       await scrubber?.close()
       scrubber = new Scrubber({ files, clock, logger, directory, engine, wal, onFatal: (error) => fatal.push(error) })

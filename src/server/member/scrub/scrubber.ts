@@ -48,7 +48,15 @@ interface Plan {
   readonly lastTable: number
 }
 
-const idle: ScrubStatus = { running: false, complete: false, verifiedBytes: 0, totalBytes: 0, damage: [], repaired: [], error: '' }
+const idle: ScrubStatus = {
+  running: false,
+  complete: false,
+  verifiedBytes: 0,
+  totalBytes: 0,
+  damage: [],
+  repaired: [],
+  error: '',
+}
 
 export class Scrubber {
   /** Since the member opened its state. */
@@ -107,7 +115,9 @@ export class Scrubber {
       return noScrubRecord
     })
     for (; !signal.aborted; await sleep(clock, checkIntervalMs, signal)) {
-      await this.#checkDirectories().catch((error: unknown) => logger.debug('cannot check the data directory', { error }))
+      await this.#checkDirectories().catch((error: unknown) =>
+        logger.debug('cannot check the data directory', { error }),
+      )
       // The wall clock may have been set back.
       const isDue = Math.abs(clock.wallMs() - this.completedMs) >= scrubIntervalMs
       if (!isDue || clock.monotonicMs() < earliestMs || this.#scrub?.status.running) continue

@@ -12,7 +12,8 @@ import type { ScrubJob, VerifiedFile } from './verify-files.ts'
 const port = defined(parentPort ?? undefined, 'this script runs in a worker thread')
 const { files, bytesPerSecond } = workerData as ScrubJob
 const stopped = new AbortController()
-const pace = (bytes: number): Promise<void> => pause((1000 * bytes) / bytesPerSecond, undefined, { signal: stopped.signal })
+const pace = (bytes: number): Promise<void> =>
+  pause((1000 * bytes) / bytesPerSecond, undefined, { signal: stopped.signal })
 
 port.on('message', () => stopped.abort())
 // The main thread has already logged it if there are no hardware checksums.

@@ -17,7 +17,11 @@ interface ScrubOptions {
 }
 
 /** Scrubs one member at a time, so that the disks of a quorum stay free for writes. */
-export async function scrubMembers(client: Client, view: ClusterView, options: ScrubOptions): Promise<ReadonlyMap<bigint, ScrubStatus>> {
+export async function scrubMembers(
+  client: Client,
+  view: ClusterView,
+  options: ScrubOptions,
+): Promise<ReadonlyMap<bigint, ScrubStatus>> {
   const results = new Map<bigint, ScrubStatus>()
   for (const each of view.members) {
     if (each.status !== undefined) results.set(each.member.id, await scrubMember(client, each, options))
@@ -25,7 +29,11 @@ export async function scrubMembers(client: Client, view: ClusterView, options: S
   return results
 }
 
-async function scrubMember(client: Client, { member, endpoint }: MemberView, { timeoutMs, onProgress }: ScrubOptions): Promise<ScrubStatus> {
+async function scrubMember(
+  client: Client,
+  { member, endpoint }: MemberView,
+  { timeoutMs, onProgress }: ScrubOptions,
+): Promise<ScrubStatus> {
   const options = { endpoint, timeoutMs: timeoutMs && timeoutMs + statusWaitMs }
   let status = ScrubStatus.create({})
   try {
@@ -43,6 +51,9 @@ async function scrubMember(client: Client, { member, endpoint }: MemberView, { t
   } catch (error) {
     const code = codeOf(error)
     if (code === undefined) throw error
-    return { ...status, error: code === Code.Unimplemented ? 'it is etcd, a proxy or a release before 0.4' : causeMessage(error) }
+    return {
+      ...status,
+      error: code === Code.Unimplemented ? 'it is etcd, a proxy or a release before 0.4' : causeMessage(error),
+    }
   }
 }

@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Files } from '../../../../src/platform/io/files.ts'
 import { CheckpointFile, checkpointFileName } from '../../../../src/storage/engine/checkpoint-file.ts'
+import { DamageLatch } from '../../../../src/storage/engine/damage.ts'
 import type {
   Engine,
   EngineSizes,
@@ -25,7 +26,6 @@ import { type StorageError, writeFailedError } from '../../../../src/storage/eng
 import { SimulatedDisk } from '../../../support/simulated/disk.ts'
 import { EngineJournal, writeNewFile } from './engine-journal.ts'
 import { runningProcess } from './scheduler.ts'
-import { DamageLatch } from '../../../../src/storage/engine/damage.ts'
 
 /** The engines of one run. */
 export class Engines implements AsyncDisposable {
