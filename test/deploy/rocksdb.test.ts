@@ -48,10 +48,10 @@ done
 case $out in *.node) cp '${prebuilt}' "$out" ;; *) : >"$out" ;; esac
 `
 
-test('the patch of the prebuilt binary changes one byte, to DT_SYMBOLIC', async () => {
+test('the prebuilt binary differs in two bytes: verify_checksums and DT_SYMBOLIC', async () => {
   const original = await readFile(join(projectRoot, 'node_modules/rocksdb/prebuilds/linux-x64/node.napi.glibc.node'))
   const patched = await readFile(prebuilt)
-  assert.deepEqual([...patched.filter((byte, at) => byte !== original[at])], [16])
+  assert.deepEqual([...patched.filter((byte, at) => byte !== original[at])], [1, 16])
 })
 
 test('without a prebuilt binary RocksDB is compiled once, with progress, and then loads', { skip }, async (t) => {

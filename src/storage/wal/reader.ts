@@ -116,7 +116,8 @@ export async function readLog(files: Files, directory: string): Promise<Recovere
       return { ...log, skipped: { paths: paths.slice(0, first), damage } }
     } catch (error) {
       if (!(error instanceof WalCorruptError)) throw error
-      damage ??= error
+      // A newer release may be able to read the whole log.
+      if (damage === undefined || error instanceof WalFormatError) damage = error
       first = Math.max(first + 1, paths.indexOf(error.file))
     }
   }

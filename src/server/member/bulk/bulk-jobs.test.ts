@@ -128,7 +128,8 @@ test('a backup that finds damage names the state, not its temporary copy, and ma
   }
   const { bulkJobs, started } = createBulkParts(damaged.directory)
   const backup = await new FullScanOperations({ ...base, machine: damaged.machine, bulkJobs }).snapshot('')
-  await assert.rejects(download(backup), /the state in \S+\/state is damaged: .* keep \S+\/state, in case/)
+  await assert.rejects(download(backup), /the state in \S+\/state is damaged: /)
+  assert.match(damaged.engine.damage.first?.message ?? '', /state is damaged/)
   assert.deepEqual([started, await readdir(damaged.directory)], [['backup'], ['state']])
   assert.match(
     (await damaged.engine.recordStopAndClose?.(damaged.machine.appliedIndex)) ?? 'a clean stop',

@@ -210,7 +210,7 @@ for (const [name, tamper, message] of rejected) {
 }
 
 for (const [name, key, message] of [
-  ['that its applied record does not count', idKey('leases', 7n), /\(leases: 0 rows written, 1 found\)\.$/],
+  ['that its applied record does not count', idKey('leases', 7n), /\(leases: 0 rows written, 1 found\)$/],
   ['of an unknown key space', Buffer.from('?'), /the row with key 3f is in no known key space/],
 ] as const) {
   test(`intact files with a row ${name} are rejected`, async (t) => {
