@@ -37,7 +37,9 @@ test('a leader that cannot apply a write repairs itself while the third member i
   const [down = assert.fail(), healthy = assert.fail()] = await cluster.followers()
   await down.kill()
   await fillAndDamage(leader)
-  const compare = [{ ...largeKeys, result: 3, target: 3, targetUnion: { case: 'value', value: Buffer.from('x') } }] as const
+  const compare = [
+    { ...largeKeys, result: 3, target: 3, targetUnion: { case: 'value', value: Buffer.from('x') } },
+  ] as const
   const success = [{ request: { case: 'requestPut', value: { key: 'compared' } } }] as const
   await assert.rejects(leader.client.call(methods.txn, { compare, success }), /the state of this member is damaged/)
   await logged(leader, 'cannot apply the log to the damaged state: this member rejects all writes')

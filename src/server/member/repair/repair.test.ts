@@ -66,7 +66,10 @@ test('damaged members serve and send no snapshot until a healthy peer returns, w
   for (const name of ['a', 'b']) members.report(name)
   await eventually('a write succeeds', () => put(host('a'), 'later', 'v').then(() => true))
   const snapshot = newMessage({ type: 'MsgSnap', to: host('b').memberId })
-  await assert.rejects(host('a').member.sendState(snapshot, async () => assert.fail('sent')), damage)
+  await assert.rejects(
+    host('a').member.sendState(snapshot, async () => assert.fail('sent')),
+    damage,
+  )
   assert.ok(host('a').maintenance.status().errors.includes(errorTable.StateDamaged.text))
   assert.deepEqual([host('a').repairStatus.phase, host('a').hasHealthierPeer, leaving.size], ['waiting', false, 0])
 
