@@ -138,6 +138,13 @@ const healthRows: readonly {
 `,
   },
   {
+    name: 'readyz of a damaged member that has a healthy peer',
+    path: '/readyz/data_corruption',
+    backend: { hasHealthierPeer: true },
+    status: 503,
+    body: '[-]data_corruption failed: keelson: the state of this member is damaged: try another member\n\n',
+  },
+  {
     name: 'readyz with two checks excluded',
     path: '/readyz?exclude=linearizable_read&exclude=non_learner&exclude=nonsense',
     backend: { ...alone, isLearner: true },
