@@ -343,6 +343,35 @@ test('an empty volume record is rewritten, and the member keeps its ID', async (
   assert.equal((await lifecycle.status(peerUrl(2))).memberId, memberId)
 })
 
+async function loseState(slot: number): Promise<void> {
+  await running(slot).kill()
+  await rm(join(dataDir(slot), 'member', 'state'), { recursive: true })
+}
+
+test('a pod with a damaged state waits while repair is turned off, and then repairs it under the same ID', async () => {
+  const { memberId } = await lifecycle.status(peerUrl(2))
+  await loseState(2)
+  start(2, '--auto-repair=false')
+  assert.match((await inPhase(2, SlotPhase.DAMAGED)).reason, /--auto-repair is false/)
+  for (let slot = 0; slot < slots; slot++) await running(slot).kill()
+  start(2)
+  assert.match((await inPhase(2, SlotPhase.STARTING)).damage, /no state/)
+  assert.deepEqual([await probe(2, '/livez'), await probe(2, '/readyz')], [200, 503])
+  for (const each of [start(0), start(1), running(2)])
+    await each.waitForLine(({ msg }) => msg === 'ready to serve client requests')
+  const status = await lifecycle.status(peerUrl(2))
+  assert.deepEqual([status.memberId, status.damage], [memberId, ''])
+  assert.match(status.repairedDamage, /no state/)
+})
+
+test('a pod stops waiting for a repair if its member was removed while it was down', async () => {
+  const { memberId } = await lifecycle.status(peerUrl(2))
+  await loseState(2)
+  await change(MemberChangeKind.REMOVE, { memberId })
+  start(2)
+  await admit(2)
+})
+
 test('a member with a damaged log is replaced, even if its volume record is empty too', async () => {
   const { memberId } = await lifecycle.status(peerUrl(2))
   await running(2).kill()

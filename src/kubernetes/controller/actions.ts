@@ -105,6 +105,8 @@ export const noticeReasons = [
   'LearnerStuck',
   'MemberAway',
   'MemberDiverged',
+  'MemberDamaged',
+  'MemberRepaired',
   'WakeBlocked',
   'Hibernated',
   'EvenMemberCount',

@@ -15,7 +15,7 @@ export function computeConditions(
   const { set, cluster, bootstrapRecord } = observed
   const findMessage = (reason: string): string | undefined =>
     notices.find((notice) => notice.reason === reason)?.message
-  const podProblem = notices.find(({ reason }) => reason === 'PodFailing' || reason === 'PodMissing')
+  const podProblem = notices.find(({ reason }) => ['PodFailing', 'PodMissing', 'MemberDamaged'].includes(reason))
   const hibernated = set?.replicas === 0
   const conditions: Condition[] = []
   const add = (type: ConditionType, isTrue: boolean, reason: string, message = ''): void => {

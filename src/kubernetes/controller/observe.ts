@@ -222,10 +222,10 @@ export class Observer {
   }
 
   #toStatus(response: LifecycleStatusResponse): ObservedStatus {
-    const { reason, volumeId, clusterId, memberId, lastTerm, lastIndex, members } = response
+    const { reason, damage, repairedDamage, volumeId, clusterId, memberId, lastTerm, lastIndex, members } = response
     const phase = phases[response.phase] ?? 'starting'
     const list = members.map((row) => this.#toMember(row))
-    return { phase, reason, volumeId, clusterId, memberId, lastTerm, lastIndex, members: list }
+    return { phase, reason, damage, repairedDamage, volumeId, clusterId, memberId, lastTerm, lastIndex, members: list }
   }
 }
 
@@ -238,6 +238,7 @@ const phases: Readonly<Record<number, Phase>> = {
   [SlotPhase.FOREIGN_DATA]: 'foreignData',
   [SlotPhase.CORRUPT]: 'corrupt',
   [SlotPhase.DIVERGED]: 'diverged',
+  [SlotPhase.DAMAGED]: 'damaged',
 }
 
 export function toObservedSet(name: string, set: KubeSet): ObservedSet {

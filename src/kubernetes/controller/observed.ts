@@ -120,11 +120,16 @@ export type Phase =
   | 'foreignData'
   | 'corrupt'
   | 'diverged'
+  | 'damaged'
 
 export interface ObservedStatus {
   readonly phase: Phase
   /** A human-readable explanation of the phase. */
   readonly reason: string
+  /** What is damaged in the member's state, or '' if nothing is known to be. */
+  readonly damage: string
+  /** What was damaged before a recent repair, or ''. */
+  readonly repairedDamage: string
   readonly volumeId: string
   /** 0n if the pod has none. */
   readonly clusterId: bigint
@@ -166,6 +171,11 @@ export function isDesiredOrdinal(
   ordinal: number,
 ): boolean {
   return ordinal >= start && ordinal < start + replicas
+}
+
+/** True if the pod reports damaged data, whether or not it can repair that data. */
+export function isDamaged({ status }: ObservedReplica): boolean {
+  return status !== undefined && (status.damage !== '' || status.phase === 'damaged' || status.phase === 'corrupt')
 }
 
 /** Returns the desired ordinals in ascending order. */

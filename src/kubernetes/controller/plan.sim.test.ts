@@ -1,7 +1,7 @@
 /**
- * Simulates the planner under faults: random scaling, terminated and vanished pods, lost volumes, unresponsive nodes,
- * and two controllers that may each act on stale observations. The invariants of docs/internals/controller.md must hold
- * after every step, and the membership must converge once the faults stop.
+ * Simulates the planner under faults: random scaling, terminated and vanished pods, lost or damaged volumes,
+ * unresponsive nodes, and two controllers that may each act on stale observations. The invariants of
+ * docs/internals/controller.md must hold after every step, and the membership must converge once the faults stop.
  */
 
 import assert from 'node:assert/strict'
@@ -33,6 +33,8 @@ interface Volume {
   id: string
   clusterId: bigint
   memberId: bigint
+  /** Set while the state is damaged: the time from which an intact peer repairs it. The member keeps voting. */
+  repairAt?: number | undefined
 }
 interface Pod {
   readonly uid: string
@@ -95,6 +97,13 @@ class World {
     return this.members.filter(({ isLearner }) => !isLearner)
   }
 
+  get intactVoters(): readonly Member[] {
+    return this.voters.filter(({ id, slot }) => {
+      const volume = this.volumes.get(slot)
+      return volume?.memberId === id && volume.repairAt === undefined
+    })
+  }
+
   get hasQuorum(): boolean {
     return this.voters.length > 0 && this.voters.filter((m) => this.runs(m)).length >= majoritySize(this.voters.length)
   }
@@ -148,6 +157,8 @@ class World {
   #process(slot: number, member: Member | undefined): void {
     const volume = this.volumes.get(slot)
     assert.ok(volume !== undefined)
+    if (volume.repairAt !== undefined && volume.repairAt <= this.now && this.intactVoters.some((m) => this.runs(m)))
+      volume.repairAt = undefined
     if (volume.memberId !== 0n && this.removed.has(volume.memberId)) {
       if (!this.hasQuorum) return
       // I6: data is set aside only when a quorum of the same cluster confirms the removal.
@@ -240,7 +251,19 @@ class World {
     const { id: volumeId, clusterId, memberId } = volume
     const members = memberId === 0n ? [] : this.#listed()
     const phase = memberId === 0n ? 'awaitingAdmission' : this.removed.has(memberId) ? 'removed' : 'running'
-    return { phase, reason: '', volumeId, clusterId, memberId, lastTerm: 1, lastIndex: 1, members }
+    const damage = volume.repairAt === undefined ? '' : 'a table fails its checksum'
+    return {
+      phase,
+      reason: '',
+      damage,
+      repairedDamage: '',
+      volumeId,
+      clusterId,
+      memberId,
+      lastTerm: 1,
+      lastIndex: 1,
+      members,
+    }
   }
 
   #listed(): ObservedMember[] {
@@ -435,6 +458,24 @@ test('under random faults the invariants hold and the membership converges', () 
       assert.equal(world.clusters.size, 1)
     }),
     { numRuns: 300, includeErrorInReport: true },
+  )
+})
+
+test('damaged members keep their IDs, and scaling never removes the last intact voter', () => {
+  const damaged = fc.uniqueArray(fc.tuple(fc.nat(4), fc.nat(100)), { maxLength: 4, selector: ([slot]) => slot })
+  fc.assert(
+    fc.property(damaged, fc.integer({ min: 1, max: 7 }), (repairs, replicas) => {
+      const world = new World()
+      world.replicas = 5
+      assert.ok(settle(world, 200, () => asWanted(world)))
+      for (const [slot, seconds] of repairs) {
+        const volume = world.volumes.get(slot) ?? assert.fail('every voter has a volume')
+        volume.repairAt = world.now + seconds
+      }
+      world.replicas = replicas
+      assert.ok(settle(world, 300, () => asWanted(world) && world.intactVoters.length === replicas))
+    }),
+    { numRuns: 100, includeErrorInReport: true },
   )
 })
 

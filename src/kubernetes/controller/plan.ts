@@ -36,6 +36,7 @@ import {
 } from './actions.ts'
 import { bootstrap, observedClusterIds } from './bootstrap.ts'
 import { computeConditions } from './conditions.ts'
+import { checkIntactVoterRemains, damageNotices } from './damage.ts'
 import type { ObservedState } from './observed.ts'
 import { podNotices } from './pod-notices.ts'
 import { classifyPods, type PodState, type PodView, podGoneAfterMs, volumeLostAfterMs } from './pod-state.ts'
@@ -59,7 +60,8 @@ export function plan(observed: ObservedState): Plan {
   const voters = cluster === undefined ? undefined : getVoterActivity(cluster)
   const summary = summarize(observed, pods, voters, splitBrain)
   const notices = [...(decision.notices ?? []), ...statusNotices(observed, pods, summary)]
-  if (set?.deleting === false) notices.push(...podNotices(set, pods), ...volumeNotices(observed, pods))
+  if (set?.deleting === false)
+    notices.push(...podNotices(set, pods), ...damageNotices(set, pods), ...volumeNotices(observed, pods))
   if (splitBrain) notices.push(splitBrainNotice(ids))
   const result = { step: decision.step, held: decision.held, pods, notices, summary }
   return { ...result, conditions: computeConditions(observed, result) }
@@ -253,11 +255,13 @@ function promote({ cluster, voters }: PlanContext, { ordinal }: PodView, memberI
   return { step: { kind: 'promote', slot: ordinal, memberId, expected: cluster.digest } }
 }
 
-function remove(context: PlanContext, { ordinal, member }: PodView, cause: RemovalCause): Decision | undefined {
-  const { cluster, voters } = context
+function remove(context: PlanContext, view: PodView, cause: RemovalCause): Decision | undefined {
+  const { cluster, pods, voters } = context
+  const { ordinal, member } = view
   if (member === undefined) return undefined
   const text =
     checkVoterRemoval(voters, member.id) ??
+    checkIntactVoterRemains(pods, view) ??
     (cause === 'scaleDown' ? checkVoterStillNeeded(context, member.id) : undefined)
   if (text === undefined) {
     return { step: { kind: 'remove', slot: ordinal, memberId: member.id, cause, expected: cluster.digest } }

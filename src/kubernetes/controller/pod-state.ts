@@ -4,6 +4,7 @@
  * result as the previous controller.
  */
 import {
+  isDamaged,
   isDesiredOrdinal,
   type ObservedCluster,
   type ObservedMember,
@@ -95,7 +96,8 @@ function classifyDesired(
   if (status.phase === 'diverged') return 'away'
   if (status.phase === 'corrupt' && (status.memberId === 0n || status.memberId === member.id)) return 'corrupt'
   if (status.memberId === member.id) {
-    if (cluster?.corrupt.has(member.id) === true) return 'corrupt'
+    // A member that knows of its damage repairs it, and reports the phase `corrupt` if it cannot.
+    if (cluster?.corrupt.has(member.id) === true && !isDamaged(seen)) return 'corrupt'
     return member.isLearner ? 'catchingUp' : 'voter'
   }
   // The data belongs to an earlier member at this ordinal. The pod itself confirms the removal and moves the data

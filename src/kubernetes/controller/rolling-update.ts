@@ -35,7 +35,10 @@ export function planRollingUpdate({ observed, set, cluster, pods, voters }: Plan
   if (!observed.policy.managedUpdates) return undefined
   const outdated = pods.filter((view) => isOutdated(set, view))
   if (outdated.length === 0) return undefined
-  const missing = pods.find((view) => view.wanted && !isReadyVoter(view, voters))
+  const [missing, ...alsoMissing] = pods.filter((view) => view.wanted && !isReadyVoter(view, voters))
+  // With repair turned off, a damaged pod never becomes ready, and the new template may be what turns repair on.
+  if (missing?.seen.status?.phase === 'damaged' && outdated.includes(missing) && alsoMissing.length === 0)
+    return { step: restart(missing) }
   if (missing !== undefined) {
     const text = `${outdated.length} pods are waiting for the new template: pod ${missing.ordinal} has not rejoined yet`
     return { held: { reason: 'catchUp', slot: missing.ordinal, text } }

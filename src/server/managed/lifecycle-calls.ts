@@ -33,6 +33,8 @@ export interface LocalPodStatus {
   readonly phase: SlotPhase
   readonly reason: string
   readonly version: string
+  readonly damage?: string
+  readonly repairedDamage?: string
 }
 
 export interface LifecycleOptions {

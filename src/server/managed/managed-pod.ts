@@ -5,6 +5,7 @@
  *   volume                    action
  *   has a member's WAL        start at once: after a power loss on all nodes, no leader exists to grant permission
  *   marked as removed         wait for a quorum to confirm the removal, move the data aside, continue as if empty
+ *   damaged state             let `Host.open` repair it; if it cannot, `replacement.ts` decides
  *   corrupt or rolled back    report the problem and do not vote; replace the data once the member is removed
  *   marked as diverged        the same, but only an operator removes the member
  *   empty                     write a volume ID and wait for admission
@@ -22,13 +23,14 @@ import { MemberChangeKind, SlotPhase } from '../../generated/keelson/lifecycle.t
 import { sleep } from '../../platform/io/clock.ts'
 import { Wal } from '../../storage/wal/wal.ts'
 import { Host, type HostOptions } from '../member/host.ts'
+import { describeObstacle, type RepairStatus } from '../member/repair/status.ts'
 import { type DataDirectory, lockDataDirectory } from '../member/start/data-directory.ts'
 import { markDiverged, readDivergence } from './diverged-marker.ts'
 import { findPeers } from './find-peers.ts'
 import { fetchIntent, type IntentResponse } from './intent.ts'
 import { type LocalPodStatus, lifecycleHandlers } from './lifecycle-calls.ts'
-import { type Admission, waitInQuarantine } from './quarantine.ts'
-import { isBadSector, needsReplacement } from './replacement.ts'
+import { type Admission, pollForAdmission, type QuarantineOptions, waitInQuarantine } from './quarantine.ts'
+import { isBadSector, phaseAfterFailedOpen, phaseWhileRunning } from './replacement.ts'
 import { RestartPermits } from './restart-permits.ts'
 import { waitUntilSafeToStop } from './safe-stop.ts'
 import {
@@ -75,6 +77,8 @@ const rpcTimeoutMs = 2_000
 const regressionTimeoutMs = 1_000
 const cleanupIntervalMs = 10_000
 const intentPollMs = 5_000
+/** How long the status mentions a completed repair, so that the controller sees it. */
+const repairReportMs = 60_000
 /** Starts the name of a directory that holds a removed member's data. */
 const removedPrefix = 'removed-'
 
@@ -89,6 +93,8 @@ export class ManagedPod {
   /** The reason that shutdown is delayed, or undefined before the termination signal. */
   #shutdownDelayReason: string | undefined
   #removed = false
+  #repair: RepairStatus = { phase: 'healthy', damage: '', repairs: 0 }
+  #lastRepair: { readonly damage: string; readonly atMs: number } | undefined
 
   constructor(options: ManagedOptions) {
     const { clock, tls } = options.host
@@ -116,8 +122,9 @@ export class ManagedPod {
         await host.stop()
         quarantine = { phase: SlotPhase.CORRUPT, reason }
       } catch (error) {
-        if (isNewMember || !needsReplacement(error)) throw error
-        quarantine = { phase: SlotPhase.CORRUPT, reason: errorMessage(error) }
+        const phase = phaseAfterFailedOpen(error)
+        if (isNewMember || phase === undefined) throw error
+        quarantine = { phase, reason: errorMessage(error) }
         this.#options.host.logger.error('member data is unusable; staying outside the cluster', { error })
       }
     }
@@ -188,18 +195,23 @@ export class ManagedPod {
     return { phase: SlotPhase.AWAITING_ADMISSION, reason: 'the volume is empty' }
   }
 
-  async #waitInQuarantine({ phase, reason }: Quarantine, volume: VolumeRecord): Promise<Admission> {
-    const { host, signal, peers, onRestart } = this.#options
-    const { config, clock, entropy, logger, tls } = host
+  async #waitInQuarantine(quarantine: Quarantine, volume: VolumeRecord): Promise<Admission> {
+    const { host, onRestart } = this.#options
     // A quarantined pod holds no data that the cluster needs, so it may exit once its ordinal is no longer desired.
-    const intentPoll = clock.every(intentPollMs, () => {
+    const intentPoll = host.clock.every(intentPollMs, () => {
       void this.#queryIntent().then((response) => {
         if (response !== undefined && response.intent !== 'restart') {
           onRestart(`this pod is no longer needed: ${response.intent}`)
         }
       }) // never rejects
     })
-    return waitInQuarantine({
+    return waitInQuarantine(this.#quarantineOptions(quarantine, volume)).finally(() => intentPoll.cancel())
+  }
+
+  #quarantineOptions({ phase, reason }: Quarantine, volume: VolumeRecord): QuarantineOptions {
+    const { host, signal, peers } = this.#options
+    const { config, clock, entropy, logger, tls } = host
+    return {
       phase,
       reason,
       volume,
@@ -213,7 +225,7 @@ export class ManagedPod {
       entropy,
       logger,
       signal,
-    }).finally(() => intentPoll.cancel())
+    }
   }
 
   /**
@@ -249,6 +261,7 @@ export class ManagedPod {
     }
     const volume = this.#volume ?? newVolumeRecord(options.entropy, slot)
     if (admission !== undefined) await this.#saveVolume({ ...volume, beginning: true })
+    const opened = new AbortController()
     const host = await Host.open({
       ...options,
       config,
@@ -256,7 +269,8 @@ export class ManagedPod {
       bootstrapProblem: async () => undefined,
       lifecycle: this.#handlers(),
       onRemoved: () => this.#onRemoved(),
-    })
+      onRepairStatus: (status) => this.#onRepairStatus(status, volume, opened.signal),
+    }).finally(() => opened.abort())
     this.#host = host
     const { clock } = options
     this.#restartPermits = new RestartPermits(
@@ -270,6 +284,20 @@ export class ManagedPod {
     }
     this.#scheduleCleanup()
     return host
+  }
+
+  #onRepairStatus(status: RepairStatus, volume: VolumeRecord, opened: AbortSignal): void {
+    const { clock, onRepairStatus, onFatal } = this.#options.host
+    const { damage, repairs } = this.#repair
+    this.#repair = status
+    onRepairStatus?.(status)
+    if (damage !== '' && status.repairs > repairs) this.#lastRepair = { damage, atMs: clock.monotonicMs() }
+    if (damage !== '' || status.damage === '' || opened.aborted) return
+    // A repair waits for the peers to connect, which they never do if they have removed this member.
+    const options = this.#quarantineOptions({ phase: SlotPhase.DAMAGED, reason: status.damage }, volume)
+    pollForAdmission(options, this.#client, opened).then(() => {
+      if (!opened.aborted) this.#onRemoved()
+    }, onFatal)
   }
 
   #handlers() {
@@ -292,9 +320,20 @@ export class ManagedPod {
   #localStatus(): LocalPodStatus {
     const { slot, host } = this.#options
     const { volumeId = '', clusterId = 0n, memberId = 0n } = this.#volume ?? {}
-    const phase = this.#shutdownDelayReason === undefined ? SlotPhase.RUNNING : SlotPhase.LEAVING
-    const reason = this.#shutdownDelayReason ?? ''
-    return { slot, volumeId, clusterId, memberId, phase, reason, version: host.config.serverVersion }
+    const last = this.#lastRepair
+    const repairedDamage =
+      last !== undefined && host.clock.monotonicMs() - last.atMs < repairReportMs ? last.damage : ''
+    const identity = { slot, volumeId, clusterId, memberId, version: host.config.serverVersion }
+    return { ...identity, ...this.#phase(), damage: this.#repair.damage, repairedDamage }
+  }
+
+  #phase(): Pick<LocalPodStatus, 'phase' | 'reason'> {
+    if (this.#shutdownDelayReason !== undefined) return { phase: SlotPhase.LEAVING, reason: this.#shutdownDelayReason }
+    if (this.#host === undefined) return { phase: SlotPhase.STARTING, reason: '' }
+    const { obstacle } = this.#repair
+    // Without a leader no replacement is possible, and the operator may have to recover the quorum from this member.
+    if (obstacle === undefined || !this.#host.hasLeader()) return { phase: SlotPhase.RUNNING, reason: '' }
+    return { phase: phaseWhileRunning(obstacle), reason: `it cannot repair itself: ${describeObstacle(obstacle)}` }
   }
 
   /**

@@ -6,6 +6,7 @@
  *   removed   confirmation from a quorum of its own cluster; the data is then moved aside and the volume gets a new ID
  *   corrupt   confirmation of the removal, as above; until then the process must not vote
  *   diverged  the same, but only an operator removes the member
+ *   damaged   as for diverged
  *   foreign   none: an operator must intervene
  */
 import { defined } from '../../base/assert.ts'
@@ -119,8 +120,8 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
   }
 }
 
-/** Polls all peers every second. Never resolves for foreign data, which needs an operator. */
-async function pollForAdmission(
+/** Polls all peers every second. Never resolves for foreign data, which needs an operator, or once `finished`. */
+export async function pollForAdmission(
   options: QuarantineOptions,
   client: PeerClient,
   finished: AbortSignal,
@@ -196,4 +197,5 @@ const phaseNames: Readonly<Record<SlotPhase, string>> = {
   [SlotPhase.FOREIGN_DATA]: 'ForeignData',
   [SlotPhase.CORRUPT]: 'Corrupt',
   [SlotPhase.DIVERGED]: 'Diverged',
+  [SlotPhase.DAMAGED]: 'Damaged',
 }

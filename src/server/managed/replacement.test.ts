@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BrokenInvariant } from '../../base/assert.ts'
+import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { StorageError } from '../../storage/engine/storage-error.ts'
 import { WalCorruptError, WalFormatError } from '../../storage/wal/errors.ts'
+import { RepairImpossible } from '../member/repair/status.ts'
 import { StartupError } from '../member/start/startup-error.ts'
-import { needsReplacement } from './replacement.ts'
+import { phaseAfterFailedOpen, phaseWhileRunning } from './replacement.ts'
 
 const location = { file: '0.wal', offset: 7, what: 'unreadable' }
 const systemError = (code: string, syscall: string) => Object.assign(new Error(code), { code, syscall })
@@ -16,11 +18,16 @@ test('damaged or lost data needs a replacement', () => {
     new StorageError('Damaged', '', 'wrong checksum'),
     new StorageError('RowsLost', '', 'incomplete'),
     new StorageError('TooOld', '', 'older than the log'),
-    new StorageError('ReadFailed', '', 'While pread: Input/output error'),
+    new RepairImpossible('oldPeers', 'wrong checksum'),
     systemError('EIO', 'read'),
   ]) {
-    assert.equal(needsReplacement(error), true, error.message)
+    assert.equal(phaseAfterFailedOpen(error), SlotPhase.CORRUPT, error.message)
   }
+})
+
+test('failing transfers lead to a replacement only if the member cannot vote', () => {
+  assert.equal(phaseWhileRunning('transfersFail'), SlotPhase.RUNNING)
+  assert.equal(phaseAfterFailedOpen(new RepairImpossible('transfersFail', 'wrong checksum')), SlotPhase.CORRUPT)
 })
 
 test('a newer release, a wrong flag, a problem of the host or a bug needs no replacement', () => {
@@ -37,6 +44,6 @@ test('a newer release, a wrong flag, a problem of the host or a bug needs no rep
     new TypeError('undefined is not a function'),
     new Error('unexpected'),
   ]) {
-    assert.equal(needsReplacement(error), false, error.message)
+    assert.equal(phaseAfterFailedOpen(error), undefined, error.message)
   }
 })

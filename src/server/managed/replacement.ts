@@ -1,23 +1,42 @@
 /**
- * Decides which failures make a pod ask the controller to replace its member.
+ * Decides which failures make a pod ask the controller to replace its member, which it does with the phase CORRUPT.
  *
  * A replacement discards the member's data, so it takes proof of damage. Data from a newer release, a wrong flag or a
  * bug would fail on the new member too, and then on each further pod of a rollout. For those the process exits.
  */
+import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { errorCode } from '../../platform/io/files.ts'
-import { StorageError } from '../../storage/engine/storage-error.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
 import { WalCorruptError, WalFormatError } from '../../storage/wal/errors.ts'
+import { RepairImpossible, type RepairObstacle } from '../member/repair/status.ts'
 import { StartupError, startupExitCodes } from '../member/start/startup-error.ts'
 
-/** True if this error of `Host.open` proves that the volume does not hold what the member wrote. */
-export function needsReplacement(error: unknown): boolean {
+const phaseByObstacle: Readonly<Record<RepairObstacle, SlotPhase>> = {
+  disabled: SlotPhase.DAMAGED,
+  alone: SlotPhase.DAMAGED,
+  tooFrequent: SlotPhase.CORRUPT,
+  oldPeers: SlotPhase.CORRUPT,
+  transfersFail: SlotPhase.CORRUPT,
+}
+
+/** The phase in which a pod waits after this error of `Host.open`, or undefined if the process should exit. */
+export function phaseAfterFailedOpen(error: unknown): SlotPhase | undefined {
+  if (error instanceof RepairImpossible) return phaseByObstacle[error.obstacle]
+  return provesDamage(error) ? SlotPhase.CORRUPT : undefined
+}
+
+/**
+ * The phase of a member that still votes, but cannot repair its state. If its transfers fail, it keeps its vote and
+ * retries, because a new member would need the same transfer to the same disk.
+ */
+export function phaseWhileRunning(obstacle: RepairObstacle): SlotPhase {
+  return obstacle === 'transfersFail' ? SlotPhase.RUNNING : phaseByObstacle[obstacle]
+}
+
+function provesDamage(error: unknown): boolean {
   if (error instanceof WalCorruptError) return !(error instanceof WalFormatError)
   if (error instanceof StartupError) return error.exitCode === startupExitCodes.dataLost
-  if (error instanceof StorageError) {
-    if (error.failure === 'ReadFailed') return error.message.includes('Input/output error')
-    return error.failure === 'Damaged' || error.failure === 'RowsLost' || error.failure === 'TooOld'
-  }
-  return isBadSector(error)
+  return isStateDamage(error) || isBadSector(error)
 }
 
 /** True if the disk failed to read a file's contents. */

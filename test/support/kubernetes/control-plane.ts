@@ -178,6 +178,12 @@ export class ControlPlane implements AsyncDisposable {
     return this.kubectl('scale', 'statefulset', 'keelson', `--replicas=${replicas}`)
   }
 
+  /** Returns the directory that backs a claim. */
+  async volumeOf(claim: string): Promise<string> {
+    const volume = await this.kubectl('get', 'pvc', claim, '-o', 'jsonpath={.spec.volumeName}')
+    return join(this.#work, 'volumes', volume.trim())
+  }
+
   /** Returns a container's log across all its restarts, even after the pod is gone. */
   async logsOf(pod: string, uid: string): Promise<string> {
     const folder = join(this.#work, 'logs', `default_${pod}_${uid}`, 'keelson')
