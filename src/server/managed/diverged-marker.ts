@@ -7,12 +7,12 @@
  */
 import { join } from 'node:path'
 import type { Files } from '../../platform/io/files.ts'
-import { replaceFile } from './volume-record.ts'
+import { replaceFile } from '../../platform/io/replace-file.ts'
 
 const markerPath = (dataDir: string): string => join(dataDir, 'member', 'DIVERGED')
 
 export function markDiverged(files: Files, dataDir: string, reason: string): Promise<void> {
-  return replaceFile(files, markerPath(dataDir), reason)
+  return replaceFile(files, markerPath(dataDir), `${reason}\n`)
 }
 
 /** Returns the recorded reason, or undefined if there is no marker. */

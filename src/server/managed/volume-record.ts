@@ -4,10 +4,11 @@
  * Membership is bound to the volume's random ID: a member can run only on the volume that it was added for, and a pod
  * that starts with an empty volume is recognized as new.
  */
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { hexId } from '../../base/bytes.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Files } from '../../platform/io/files.ts'
+import { replaceFile } from '../../platform/io/replace-file.ts'
 
 export interface VolumeRecord {
   /** 128 random bits in hex. */
@@ -64,20 +65,5 @@ export async function readVolumeRecord(files: Files, directory: string): Promise
 export async function writeVolumeRecord(files: Files, directory: string, record: VolumeRecord): Promise<void> {
   const { clusterId, memberId, ...rest } = record
   const text = JSON.stringify({ ...rest, clusterId: hexId(clusterId), memberId: hexId(memberId) })
-  await replaceFile(files, join(directory, fileName), text)
-}
-
-/** Atomically and durably replaces a file with one line of text. */
-export async function replaceFile(files: Files, path: string, text: string): Promise<void> {
-  const next = `${path}.next`
-  if ((await files.stat(next)) !== undefined) await files.unlink(next)
-  const file = await files.open(next, { mode: 'create' })
-  try {
-    await file.write([Buffer.from(`${text}\n`)], 0)
-    await file.sync()
-  } finally {
-    await file.close()
-  }
-  await files.rename(next, path)
-  await files.syncDirectory(dirname(path))
+  await replaceFile(files, join(directory, fileName), `${text}\n`)
 }
