@@ -66,6 +66,8 @@ export const SlotPhase = {
   CORRUPT: 6,
   /** The member has committed other entries than its leader. An operator decides what happens to its data. */
   DIVERGED: 7,
+  /** The state is damaged, and only an operator can help: repair is turned off, or there is no other member. */
+  DAMAGED: 8,
 } as const
 /** From the wire any int32 may arrive in its place. */
 export type SlotPhase = (typeof SlotPhase)[keyof typeof SlotPhase]
@@ -78,6 +80,7 @@ export const SlotPhaseName: Readonly<Record<number, string>> = {
   5: 'FOREIGN_DATA',
   6: 'CORRUPT',
   7: 'DIVERGED',
+  8: 'DAMAGED',
 }
 
 export const MemberChangeKind = {
@@ -314,6 +317,10 @@ export interface LifecycleStatusResponse {
   readonly corrupt: readonly bigint[]
   /** For example, `3.7.1`. */
   readonly version: string
+  /** What is damaged in the member's state, until it is repaired. */
+  readonly damage: string
+  /** What was damaged before a recent repair. A repair can begin and finish between two status requests. */
+  readonly repairedDamage: string
 }
 
 /** To be encoded: what is missing has its default. */
@@ -334,6 +341,8 @@ export interface LifecycleStatusResponseInit {
   readonly standing?: readonly MemberStandingInit[] | undefined
   readonly corrupt?: readonly bigint[] | undefined
   readonly version?: string | undefined
+  readonly damage?: string | undefined
+  readonly repairedDamage?: string | undefined
 }
 
 export const LifecycleStatusResponse: Codec<LifecycleStatusResponse, LifecycleStatusResponseInit> = {
@@ -423,6 +432,12 @@ export function sizeLifecycleStatusResponse(m: LifecycleStatusResponseInit): num
   if (m.version !== undefined && m.version !== '') {
     bytes += 2 + sizeUtf8(m.version)
   }
+  if (m.damage !== undefined && m.damage !== '') {
+    bytes += 2 + sizeUtf8(m.damage)
+  }
+  if (m.repairedDamage !== undefined && m.repairedDamage !== '') {
+    bytes += 2 + sizeUtf8(m.repairedDamage)
+  }
   return bytes
 }
 
@@ -500,6 +515,16 @@ export function writeLifecycleStatusResponse(m: LifecycleStatusResponseInit, buf
     buffer[at++] = 1
     at = writeUtf8(buffer, at, m.version)
   }
+  if (m.damage !== undefined && m.damage !== '') {
+    buffer[at++] = 138
+    buffer[at++] = 1
+    at = writeUtf8(buffer, at, m.damage)
+  }
+  if (m.repairedDamage !== undefined && m.repairedDamage !== '') {
+    buffer[at++] = 146
+    buffer[at++] = 1
+    at = writeUtf8(buffer, at, m.repairedDamage)
+  }
   return at
 }
 
@@ -520,6 +545,8 @@ const fieldsOfLifecycleStatusResponse: FieldNames = {
   14: 'standing',
   15: 'corrupt',
   16: 'version',
+  17: 'damage',
+  18: 'repaired_damage',
 }
 
 export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse {
@@ -539,6 +566,8 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
   const standing: MemberStanding[] = []
   const corrupt: bigint[] = []
   let version: string = ''
+  let damage: string = ''
+  let repairedDamage: string = ''
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -603,6 +632,12 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
       case 130:
         version = r.utf8()
         break
+      case 138:
+        damage = r.utf8()
+        break
+      case 146:
+        repairedDamage = r.utf8()
+        break
       default:
         r.skip(tag, 'keelson.lifecycle.LifecycleStatusResponse', fieldsOfLifecycleStatusResponse)
     }
@@ -624,6 +659,8 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
     standing,
     corrupt,
     version,
+    damage,
+    repairedDamage,
   }
 }
 
@@ -645,6 +682,8 @@ export function createLifecycleStatusResponse(init?: LifecycleStatusResponseInit
     standing: init?.standing?.map((item) => createMemberStanding(item)) ?? [],
     corrupt: [...(init?.corrupt ?? [])],
     version: init?.version ?? '',
+    damage: init?.damage ?? '',
+    repairedDamage: init?.repairedDamage ?? '',
   }
 }
 
@@ -671,6 +710,8 @@ export function toJsonLifecycleStatusResponse(
     json['standing'] = lists(m.standing, (item) => toJsonMemberStanding(item, lists))
   if (m.corrupt !== undefined && m.corrupt.length > 0) json['corrupt'] = m.corrupt.map((item) => String(item))
   if (m.version !== undefined && m.version !== '') json['version'] = m.version
+  if (m.damage !== undefined && m.damage !== '') json['damage'] = m.damage
+  if (m.repairedDamage !== undefined && m.repairedDamage !== '') json['repaired_damage'] = m.repairedDamage
   return json
 }
 
@@ -717,6 +758,11 @@ export function fromJsonLifecycleStatusResponse(json: unknown, depth = 0): Lifec
       fromUint64,
     ),
     version: fromText(pick(from, 'version', 'version'), 'keelson.lifecycle.LifecycleStatusResponse.version'),
+    damage: fromText(pick(from, 'damage', 'damage'), 'keelson.lifecycle.LifecycleStatusResponse.damage'),
+    repairedDamage: fromText(
+      pick(from, 'repaired_damage', 'repairedDamage'),
+      'keelson.lifecycle.LifecycleStatusResponse.repaired_damage',
+    ),
   }
 }
 
