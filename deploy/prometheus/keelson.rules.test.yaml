@@ -358,6 +358,24 @@ tests:
           - { labels: '{alertname="KeelsonReplicaBehind", job="keelson/slow"}', value: 1 }
           - { labels: '{alertname="KeelsonReplicaBehind", job="keelson/disconnected"}', value: 1 }
 
+  - name: damage that lasts is critical, a repair is a warning, and an earlier repair is neither
+    interval: 1m
+    input_series:
+      - { series: 'keelson_state_damaged{job="keelson",instance="restarted"}', values: 0 0 stale 0x7 }
+      - { series: 'keelson_repairs_total{job="keelson",instance="restarted"}', values: 2 2 stale 2x7 }
+      - { series: 'keelson_state_damaged{job="keelson",instance="waiting"}', values: 0 1x9 }
+      - { series: 'keelson_state_damaged{job="keelson",instance="repairing"}', values: 0x6 1x3 }
+      - { series: 'keelson_state_damaged{job="keelson",instance="repaired"}', values: 0 1 0x8 }
+      - { series: 'keelson_repairs_total{job="keelson",instance="repaired"}', values: 0 0 1x8 }
+      - { series: 'keelson_log_repairs_total{job="keelson",instance="log"}', values: 0 0 1x8 }
+    promql_expr_test:
+      - expr: count by (alertname, severity, instance) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="KeelsonStateDamaged", severity="critical", instance="waiting"}', value: 1 }
+          - { labels: '{alertname="KeelsonDamageRepaired", severity="warning", instance="repaired"}', value: 1 }
+          - { labels: '{alertname="KeelsonDamageRepaired", severity="warning", instance="log"}', value: 1 }
+
   - name: an audit log fails, drops lines or rejects requests
     interval: 1m
     input_series:

@@ -221,6 +221,23 @@ groups:
           summary: One scrape job contains several clusters.
           description: '{{ $labels.job }}: the members report different cluster IDs.'
           runbook_url: docs/runbooks.md#split-brain
+      - alert: KeelsonStateDamaged
+        expr: keelson_state_damaged{job=~".*keelson.*"} == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: A member has damaged data.
+          description: '{{ $labels.job }}: {{ $labels.instance }} found damage over 5 minutes ago, and has not repaired it.'
+          runbook_url: docs/runbooks.md#damaged-files
+      - alert: KeelsonDamageRepaired
+        expr: >-
+          increase(keelson_repairs_total{job=~".*keelson.*"}[1h]) > 0
+          or increase(keelson_log_repairs_total{job=~".*keelson.*"}[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: A member has repaired damaged files.
+          description: '{{ $labels.job }}: {{ $labels.instance }} repaired itself in the last hour. Check its disk.'
+          runbook_url: docs/runbooks.md#damaged-files
       # After this time the member transfers leadership, or its clients move to other members.
       - alert: KeelsonDiskStalled
         expr: keelson_disk_silence_seconds{job=~".*keelson.*"} > 2
