@@ -13,10 +13,10 @@ import { encodeRow } from '../../src/state/mvcc/row.ts'
 import { Store } from '../../src/state/mvcc/store.ts'
 import { WatchHub } from '../../src/state/mvcc/watch-hub.ts'
 import { RowCounter } from '../../src/storage/engine/applied.ts'
+import { DamageLatch } from '../../src/storage/engine/damage.ts'
 import type { Engine, Row } from '../../src/storage/engine/engine.ts'
 import { revisionKey } from '../../src/storage/engine/keyspace.ts'
 import { WriteBehind } from '../../src/storage/engine/write-behind.ts'
-import { DamageLatch } from '../../src/storage/engine/damage.ts'
 
 const keys = Number(process.argv[2] ?? 1_000_000)
 const batchEntries = 200

@@ -3,13 +3,13 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { openEtcdSnapshot } from '../../src/state/etcd-database/snapshot.ts'
+import { checkpointFileName } from '../../src/storage/engine/checkpoint-file.ts'
 import { revisionKey } from '../../src/storage/engine/keyspace.ts'
 import { openRocksDb } from '../../src/storage/engine/rocksdb.ts'
+import { eventually } from '../support/eventually.ts'
 import { openLargeState } from '../support/fixtures/large-state.ts'
 import { openStateMachine } from '../support/fixtures/state-machine.ts'
 import { flipBit } from '../support/flip-bit.ts'
-import { eventually } from '../support/eventually.ts'
-import { checkpointFileName } from '../../src/storage/engine/checkpoint-file.ts'
 
 test('a state with an index checkpoint opens despite a damaged block, and reports the damage', async () => {
   await using state = await openLargeState()
