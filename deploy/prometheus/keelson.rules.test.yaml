@@ -361,11 +361,11 @@ tests:
   - name: damage that lasts is critical, a repair is a warning, and an earlier repair is neither
     interval: 1m
     input_series:
-      - { series: 'keelson_state_damaged{job="keelson",instance="restarted"}', values: 0 0 stale 0x7 }
+      - { series: 'keelson_state_damaged_count{job="keelson",instance="restarted"}', values: 0 0 stale 0x7 }
       - { series: 'keelson_repairs_total{job="keelson",instance="restarted"}', values: 2 2 stale 2x7 }
-      - { series: 'keelson_state_damaged{job="keelson",instance="waiting"}', values: 0 1x9 }
-      - { series: 'keelson_state_damaged{job="keelson",instance="repairing"}', values: 0x6 1x3 }
-      - { series: 'keelson_state_damaged{job="keelson",instance="repaired"}', values: 0 1 0x8 }
+      - { series: 'keelson_state_damaged_count{job="keelson",instance="waiting"}', values: 0 1x9 }
+      - { series: 'keelson_state_damaged_count{job="keelson",instance="repairing"}', values: 0x6 1x3 }
+      - { series: 'keelson_state_damaged_count{job="keelson",instance="repaired"}', values: 0 1 0x8 }
       - { series: 'keelson_repairs_total{job="keelson",instance="repaired"}', values: 0 0 1x8 }
       - { series: 'keelson_log_repairs_total{job="keelson",instance="log"}', values: 0 0 1x8 }
     promql_expr_test:

@@ -222,7 +222,7 @@ groups:
           description: '{{ $labels.job }}: the members report different cluster IDs.'
           runbook_url: docs/runbooks.md#split-brain
       - alert: KeelsonStateDamaged
-        expr: keelson_state_damaged{job=~".*keelson.*"} == 1
+        expr: keelson_state_damaged_count{job=~".*keelson.*"} == 1
         for: 5m
         labels: { severity: critical }
         annotations:

@@ -28,7 +28,7 @@ async function assertRepaired(member: ClusterMember, peer: ClusterMember): Promi
   assert.equal(header?.memberId, member.id)
   await assertCaughtUp(member, peer)
   await assertNoLeftovers(member)
-  assert.match(await metricsAt(member.clientUrl), /^keelson_state_damaged 0$.*^keelson_repairs_total 1$/ms)
+  assert.match(await metricsAt(member.clientUrl), /^keelson_state_damaged_count 0$.*^keelson_repairs_total 1$/ms)
 }
 
 test('a leader that cannot apply a write repairs itself while the third member is down', async () => {
@@ -70,7 +70,7 @@ test("a replica's member without a state stays live and stoppable until a peer c
   member.spawn([`--listen-metrics-urls=${url}`])
   await logged(member, 'no healthy peer can repair this member yet')
   assert.deepEqual([(await fetch(`${url}/livez`)).status, (await fetch(`${url}/readyz`)).status], [200, 503])
-  assert.match(await metricsAt(url), /^keelson_state_damaged 1$/m)
+  assert.match(await metricsAt(url), /^keelson_state_damaged_count 1$/m)
   assert.equal((await member.stop()).code, 0)
 
   member.spawn([`--listen-metrics-urls=${url}`])

@@ -58,8 +58,8 @@ const rows: readonly { name: string; evidence: Evidence; says: readonly string[]
   {
     name: 'one member is damaged, one is repairing itself, and one has done so',
     evidence: evidenceOf([
-      { ...a, metrics: `${scrubbed(0)}keelson_state_damaged 1\n` },
-      { ...b, metrics: `${scrubbed(0)}keelson_state_damaged 1\nkeelson_repair_in_progress 1\n` },
+      { ...a, metrics: `${scrubbed(0)}keelson_state_damaged_count 1\n` },
+      { ...b, metrics: `${scrubbed(0)}keelson_state_damaged_count 1\nkeelson_repair_in_progress_count 1\n` },
       { ...c, metrics: `${scrubbed(0)}keelson_repairs_total 1\n` },
     ]),
     says: ['critical damage a', 'warning damage b', 'note damage c'],

@@ -454,12 +454,12 @@ const keelson = {
   raftFirstIndex: gauge('keelson_raft_log_first_index', 'Index of the first Raft log entry held in memory.'),
   raftLastIndex: gauge('keelson_raft_log_last_index', 'Index of the last Raft log entry, committed or not.'),
   stateDamaged: gauge(
-    'keelson_state_damaged',
-    '1 from when this member finds damage in its state until it is repaired.',
+    'keelson_state_damaged_count',
+    'Whether this member has found damage in its state that is not yet repaired: 1 or 0.',
   ),
   repairInProgress: gauge(
-    'keelson_repair_in_progress',
-    "1 while this member replaces its damaged state with a peer's.",
+    'keelson_repair_in_progress_count',
+    "Whether this member is replacing its damaged state with a peer's: 1 or 0.",
   ),
   repairs: counter('keelson_repairs_total', 'Completed repairs of this data directory. A restart does not reset it.'),
   diskSilence: gauge(
