@@ -1,0 +1,99 @@
+/** Power failures under real members and RocksDB. Unlike `kill -9`, they discard whatever was not synced. */
+import assert from 'node:assert/strict'
+import { watch } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { methods } from '../support/client.ts'
+import { type ClusterMember, TestCluster } from '../support/cluster.ts'
+import { fillStore, truncateLog } from '../support/large-store.ts'
+import { CheckedLoad } from '../support/workloads/checked-load.ts'
+import { VolatileDisk, volatileDiskMissing } from './volatile-disk.ts'
+
+const disks = new Map<ClusterMember, VolatileDisk>()
+let cluster: TestCluster
+let load: CheckedLoad
+
+/** Cuts the power of these members at once, restarts them, and checks the data of all members. */
+async function cutPower(members: readonly ClusterMember[], { mayRepair = false } = {}): Promise<void> {
+  await Promise.all(members.map((member) => member.process && member.kill()))
+  for (const member of members) await disks.get(member)?.losePower()
+  // A repair would hide a state that did not survive.
+  await Promise.all(members.map((member) => member.start([`--auto-repair=${mayRepair}`])))
+  await load.assertIntact(cluster)
+  for (const member of members) assert.deepEqual((await member.status(60_000)).errors, [])
+}
+
+/** Starts a member, and kills it once it has created a file of this name or logged this message. */
+async function runUntil(member: ClusterMember, step: string): Promise<void> {
+  const watcher = watch(join(member.dataDir, 'member'))
+  try {
+    const created = new Promise((resolve) => watcher.on('change', (_, name) => name === step && resolve(name)))
+    await Promise.race([created, member.spawn().waitForLine(({ msg }) => msg === step)])
+    await member.kill()
+  } finally {
+    watcher.close()
+  }
+}
+
+describe('no acknowledged write is lost when the power fails', { skip: volatileDiskMissing }, () => {
+  before(async () => {
+    cluster = await TestCluster.create({ args: ['--snapshot-count=100', '--snapshot-catchup-entries=20'] })
+    load = new CheckedLoad(cluster.endpoints)
+    for (const member of cluster.members) disks.set(member, await VolatileDisk.mount(member.dataDir))
+    await cluster.startAll()
+    await load.start()
+  })
+
+  after(async () => {
+    await load[Symbol.asyncDispose]()
+    for (const [member, disk] of disks) {
+      await member.close()
+      await disk[Symbol.asyncDispose]()
+    }
+    await cluster[Symbol.asyncDispose]()
+  })
+
+  const moments: Readonly<Record<string, (leader: ClusterMember) => Promise<unknown>>> = {
+    'after the first start': () => load.write(10),
+    'after RocksDB has written table files': fillStore,
+    'after the log was truncated': truncateLog,
+    'during a compaction': ({ endpoint }) => load.compact(endpoint),
+    'after a defragmentation': () =>
+      Promise.all(cluster.members.map(({ client }) => client.call(methods.defragment, {}))),
+    'after a clean stop': () => Promise.all(cluster.members.map((member) => member.stop())),
+  }
+  for (const [moment, reach] of Object.entries(moments)) {
+    test(`on all members ${moment}`, async () => {
+      await reach(await cluster.leader())
+      await cutPower(cluster.members)
+    })
+  }
+
+  test('on all members during a burst of writes', async () => {
+    const [first, second] = [load.write(100), load.write(100)]
+    await first
+    await Promise.all([cutPower(cluster.members), second])
+  })
+
+  const swapSteps = ['state.incoming', 'state.next', 'state.old']
+  for (const step of [...swapSteps, 'applied database snapshot']) {
+    test(`on a member that receives a snapshot, at "${step}"`, async () => {
+      const member = cluster.member(0)
+      await member.stop()
+      await truncateLog(await cluster.leader())
+      await runUntil(member, step)
+      await cutPower([member])
+    })
+  }
+
+  for (const [i, step] of [...swapSteps, 'repaired the state from a peer'].entries()) {
+    test(`on a member that repairs its state, at "${step}"`, async () => {
+      const member = cluster.member(i % 3)
+      await member.stop()
+      await rm(join(member.dataDir, 'member/state/CURRENT'))
+      await runUntil(member, step)
+      await cutPower([member], { mayRepair: swapSteps.includes(step) })
+    })
+  }
+})
