@@ -10,6 +10,7 @@ import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
 import { apiServerWrites } from './api-server.ts'
 import { sixGigabytes, twentyGigabytes, twentyGigabytesOnThree } from './large-stores.ts'
 import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from './overload.ts'
+import { repair } from './repair.ts'
 import { requestCost } from './request-cost.ts'
 import { type Figures, type Run, runIsolated, type Server, scaled } from './run.ts'
 import { wholeStore } from './whole-store.ts'
@@ -29,6 +30,8 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   objects    1 GB of objects on one member: create, list twice, get, update, anonymous memory
   keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart after kill -9 and a clean stop
   1gb        1 GB of 7 KB objects on one member: backup, hash, adding a member, compacting all of it
+  repair     1 GB on three members: the CPU time of a background scrub, then, under load, the repair of a damaged
+             follower and adding a member; without etcd
   20gb       20 GB of 5 KB objects on one member: list, update, peak anonymous memory; without etcd
   6gb        6 GB on three members, under load: compaction, snapshot, member replacement, and a follower that is
              stopped for five minutes; without etcd
@@ -74,7 +77,7 @@ interface Plan {
 }
 
 interface Workload {
-  /** Too large for etcd, and slow enough to run only once by default. */
+  /** Too large or impossible for etcd, and slow enough to run only once by default. */
   readonly huge?: true
   readonly run: (name: string, plan: Plan) => Promise<unknown>
 }
@@ -87,6 +90,7 @@ const workloads: Readonly<Record<string, Workload>> = {
   objects: { run: compareObjectSizes },
   keys: { run: compareKeyCounts },
   '1gb': { run: (name, plan) => compare(name, plan, wholeStore) },
+  repair: { huge: true, run: (name, plan) => compare(name, plan, repair) },
   '20gb-3': { huge: true, run: (name, plan) => compare(name, plan, twentyGigabytesOnThree) },
   '20gb': { huge: true, run: (name, plan) => compare(name, plan, twentyGigabytes) },
   '6gb': { huge: true, run: (name, plan) => compare(name, plan, sixGigabytes) },

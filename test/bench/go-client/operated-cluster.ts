@@ -60,21 +60,31 @@ export class OperatedCluster {
     return (await this.leader()).connect()
   }
 
-  /** Returns when the member serves a linearizable read, for which it must have applied all committed entries. */
   async start(member: ClusterMember): Promise<void> {
     this.#signal.throwIfAborted()
+    // `member.start` would time out during the transfer of a large snapshot.
+    member.spawn()
+    await this.waitUntilCaughtUp(member)
+  }
+
+  /** Returns when the member serves a linearizable read, for which it must have applied all committed entries. */
+  async waitUntilCaughtUp(member: ClusterMember): Promise<void> {
     const read = async () => {
       await pause(catchUpPollMs)
       // A new client for each attempt avoids gRPC's reconnection back-off.
       using reader = member.connect()
       return await reader.call(methods.range, { key: 'none' })
     }
-    // `member.start` would time out during the transfer of a large snapshot.
-    await eventuallyWhileRunning([member.spawn()], `${member.name} catches up`, read, stepTimeoutMs)
+    await eventuallyWhileRunning([member.running], `${member.name} catches up`, read, stepTimeoutMs)
   }
 
   /** Removes a follower, and returns when a new, empty member has caught up. */
   async replace(follower: ClusterMember): Promise<void> {
+    await this.start(await this.prepareReplacement(follower))
+  }
+
+  /** Removes a follower, and adds a new member without starting it. */
+  async prepareReplacement(follower: ClusterMember): Promise<ClusterMember> {
     using client = await this.connectToLeader()
     // A cluster rejects membership changes until its members have been connected for a few seconds.
     // A change that timed out may still have been applied, so each attempt lists the members first.
@@ -86,7 +96,7 @@ export class OperatedCluster {
     await this.#cluster.forget(follower)
     const replacement = await this.#cluster.newMember()
     await addMember(client, replacement, { isLearner: false })
-    await this.start(replacement)
+    return replacement
   }
 }
 
