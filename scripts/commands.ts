@@ -79,6 +79,7 @@ const groups: Readonly<Record<string, Group>> = {
     byDefault: 'cluster',
     commands: {
       cluster: ['test/chaos/main.ts', 'inject faults into a real cluster under load'],
+      damage: ['test/chaos/damage/main.ts', "damage one member's files in many ways, on Keelson or etcd"],
       rehearsal: ['test/chaos/rehearsal/main.ts', "operators' tasks and faults on a production-like deployment"],
       regions: ['test/chaos/regions.ts', 'inject faults into three regions under load'],
       standby: ['test/chaos/standby.ts', 'follow etcd over a long link that is cut, then lose etcd and promote'],

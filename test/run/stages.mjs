@@ -27,6 +27,7 @@ export const stages = {
       'src/storage/engine/rocksdb-faults.test.ts',
       'src/tools/keelsonctl/completion.test.ts',
       'test/bench/',
+      'test/chaos/damage/',
       'test/client-failover/',
       'test/e2e/',
       'test/rpc/',
@@ -94,7 +95,7 @@ export const stages = {
     commands: ['suite -- mutants', 'sim -- mutants', 'sim -- replica --mutants'],
   },
   long: {
-    summary: 'chaos, fuzzing, ways to install, and the longest runs against etcd',
+    summary: 'chaos, power loss, fuzzing, ways to install, and the longest runs against etcd',
     nightly: true,
     tests: [
       'test/bench/go-client/go-client.test.ts',
@@ -108,7 +109,18 @@ export const stages = {
       'test/tls/fuzz/',
     ],
     tools: ['etcd', 'older-etcd'],
-    packages: { cc: 'build-essential', curl: 'curl', etcdctl: 'etcd-client', 'systemd-notify': 'systemd' },
+    packages: {
+      cc: 'build-essential',
+      curl: 'curl',
+      etcdctl: 'etcd-client',
+      'mkfs.ext4': 'e2fsprogs',
+      'systemd-notify': 'systemd',
+    },
+  },
+  damage: {
+    summary: 'the damage sweep, with new seeds',
+    nightly: true,
+    commands: ['chaos -- damage', 'chaos -- damage --trials 36 --keys 10000 --jobs 2'],
   },
   'kubernetes-full': {
     summary: 'the full form of the Kubernetes tests',

@@ -1,0 +1,59 @@
+/** `npm run chaos -- damage`: the damage sweep. */
+import { randomInt } from 'node:crypto'
+import { parseArgs } from 'node:util'
+import { optionsOrExit, wholeNumber } from '../../support/command-line.ts'
+import { etcdMissing } from '../../support/etcd-process.ts'
+import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { etcd, prepareKeelson } from './servers.ts'
+import { describeFailure, type SweepResult, summarize, sweep } from './sweep.ts'
+import { type Outcome, outcomes } from './trial.ts'
+
+const usage = `npm run chaos -- damage [flags]
+
+Each trial damages one file of one member of three, under reads and writes.
+
+  --trials N   number of trials (300)
+  --seed N     the first trial's seed (random)
+  --jobs N     clusters that run at once (4)
+  --keys N     keys of 1 KB (200); from 10000 on, snapshots consist of files instead of rows
+  --etcd       count etcd's outcomes instead, none of which fails the run`
+
+const { isEtcd, ...options } = optionsOrExit(usage, (args) => {
+  const { values } = parseArgs({
+    args,
+    options: {
+      trials: { type: 'string', default: '300' },
+      seed: { type: 'string', default: String(randomInt(1, 1e9)) },
+      jobs: { type: 'string', default: '4' },
+      keys: { type: 'string', default: '200' },
+      etcd: { type: 'boolean', default: false },
+    },
+  })
+  const missing = values.etcd ? etcdMissing() : undefined
+  if (missing !== undefined) throw new Error(missing)
+  return {
+    trials: wholeNumber('--trials', values.trials),
+    seed: wholeNumber('--seed', values.seed),
+    jobs: wholeNumber('--jobs', values.jobs),
+    keys: wholeNumber('--keys', values.keys),
+    isEtcd: values.etcd,
+  }
+})
+
+async function main(): Promise<void> {
+  const seen: Outcome[] = []
+  const onResult = (result: SweepResult): void => {
+    seen.push(result.outcome)
+    const failure = isEtcd ? undefined : describeFailure(result)
+    if (failure !== undefined) process.exitCode = 1
+    console.log(failure ?? [summarize(result), ...result.findings].join('\n  '))
+  }
+  await using build = await temporaryDirectory()
+  await sweep({ ...options, server: isEtcd ? etcd : await prepareKeelson(build.path), limitMs: 60_000, onResult })
+  console.log(`\n${seen.length} trials from seed ${options.seed}`)
+  for (const [outcome, title] of Object.entries(outcomes)) {
+    console.log(`${String(seen.filter((each) => each === outcome).length).padStart(5)}  ${title}`)
+  }
+}
+
+await main()
