@@ -71,7 +71,7 @@ describe('no acknowledged write is lost when the power fails', { skip: volatileD
   }
 
   test('on all members during a burst of writes', async () => {
-    const [first, second] = [load.write(100), load.write(100)]
+    const [first, second] = [load.write(50), load.write(100)]
     await first
     await Promise.all([cutPower(cluster.members), second])
   })

@@ -7,6 +7,7 @@
  */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
+import { setTimeout as pause } from 'node:timers/promises'
 import { defined } from '../../../src/base/assert.ts'
 import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
 import type { KeyValue } from '../../../src/generated/mvccpb/kv.ts'
@@ -19,6 +20,8 @@ import { SteadyWrites } from '../steady-writes.ts'
 const range = { key: 'checked/', rangeEnd: 'checked0' }
 const valueBytes = 1000
 const keysPerTransaction = 100
+const writesInFlight = 10
+const reconnectMs = 150
 const patient = { deadlineMs: 20_000 }
 /** etcd does not respond to a write that a leader change has dropped. */
 const hasty = { deadlineMs: 2000 }
@@ -68,7 +71,9 @@ export class CheckedLoad implements AsyncDisposable {
   /** Returns once `count` additional writes have been acknowledged. */
   async write(count: number): Promise<void> {
     const write = () => eventually('a write is acknowledged', () => this.#put([this.#keyAt(this.#nextId)], hasty))
-    await Promise.all(Array.from({ length: count }, write))
+    for (let left = count; left > 0; left -= writesInFlight) {
+      await Promise.all(Array.from({ length: Math.min(left, writesInFlight) }, write))
+    }
   }
 
   async compact(endpoint: string): Promise<void> {
@@ -100,6 +105,8 @@ export class CheckedLoad implements AsyncDisposable {
     try {
       return await use(client)
     } catch (error) {
+      // Retries against a member that is down would otherwise take the CPU from its start.
+      await pause(reconnectMs)
       if (this.#clients.get(endpoint) === client) this.#clients.delete(endpoint)
       client[Symbol.dispose]()
       throw error
