@@ -7,6 +7,7 @@
 import { on } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { noteBufferGarbage } from '../../../base/buffer-garbage.ts'
+import { loadRocksDb } from '../../../storage/engine/rocksdb-loader.ts'
 import type { BulkJob, RunningJob } from './jobs.ts'
 
 /** `more` acknowledges a chunk of output. */
@@ -24,6 +25,8 @@ const script = new URL('../../../../dist/server/member/bulk/thread.js', import.m
 const resourceLimits = { maxYoungGenerationSizeMb: 4 }
 
 export function startThread(job: BulkJob): RunningJob {
+  // The native module registers itself only once. If a worker loaded it first, no thread could load it after that worker.
+  loadRocksDb()
   const thread = new Worker(script, { workerData: job, execArgv: [], resourceLimits })
   const send = (message: ToThread): void => thread.postMessage(message)
   const exited = new Promise<void>((resolve) => thread.once('exit', () => resolve()))
