@@ -5,7 +5,9 @@
 import { join } from 'node:path'
 import type { Files } from '../../../src/platform/io/files.ts'
 import { type BulkJob, type RunningJob, runJob } from '../../../src/server/member/bulk/jobs.ts'
+import { damageError } from '../../../src/storage/engine/damage.ts'
 import { openEngine } from '../../../src/storage/engine/open.ts'
+import { readBadBlock } from './platform/bad-block.ts'
 import type { Process } from './platform/scheduler.ts'
 import type { RunLog } from './run-log.ts'
 
@@ -21,6 +23,8 @@ export function startSimulatedJob(job: BulkJob, { owner, files, runLog }: JobCon
   async function* run(): AsyncGenerator<Buffer> {
     await owner.sleep(entropy.below(entropy.chance(0.1) ? 1_000 : 50))
     if (entropy.chance(0.05)) throw new Error('the simulated thread cannot start')
+    // The real job verifies every block, including those without a live row.
+    if (isVerification && (await readBadBlock(files, job.directory))) throw damageError(job.directory, 'a bad block')
     const isDamaged = isVerification && entropy.chance(0.2)
     if (isDamaged) await damageOneFile(job.directory, files, owner)
     try {

@@ -11,9 +11,11 @@ import type { Stop } from '../../support/simulated/disk.ts'
 import { forceNewCluster } from './clients/disaster.ts'
 import { flood } from './clients/flood.ts'
 import { operations } from './clients/operator.ts'
+import { type DamageScript, damageFaults } from './damage-faults.ts'
 import type { Machine } from './machine.ts'
 import type { MessageInterceptor } from './outbox.ts'
 import type { Link } from './platform/network.ts'
+import { statePath } from './state-damage.ts'
 import type { World } from './world.ts'
 
 export interface FaultContext {
@@ -22,6 +24,7 @@ export interface FaultContext {
   /** The leader in half of the cases. */
   readonly target: Machine
   readonly forMs: number
+  readonly script?: DamageScript | undefined
   readonly note: (what: string) => void
 }
 
@@ -220,7 +223,7 @@ const diskFaults = {
     if (lastFlush !== undefined) flipBit(s, lastFlush.path, lastFlush.position)
   },
   flipBitInState: async (s) => {
-    const path = `/data/member/state/${s.target.storageEngine === 'memory' ? dumpName : checkpointFileName}`
+    const path = `${statePath}/${s.target.storageEngine === 'memory' ? dumpName : checkpointFileName}`
     flipBit(s, path, s.target.drive.disk.sizeOf(path))
   },
 } satisfies Record<string, Fault>
@@ -230,6 +233,7 @@ export const faults = {
   ...dnsFaults,
   ...processFaults,
   ...diskFaults,
+  ...damageFaults,
   ...operations,
   forceNewCluster,
   flood,
@@ -375,13 +379,13 @@ async function crashInTransfer(s: FaultContext): Promise<void> {
 /** Crashes the machine a few file operations after the next rename of `name`. */
 function crashAfterRename(s: FaultContext, machine: Machine, name: string): Undo {
   const { disk } = machine.drive
-  disk.onOperation = (operation, path) => {
+  const stopObserving = machine.drive.observe((operation, path) => {
     if (operation !== 'rename' || !path.endsWith(name)) return
-    disk.onOperation = undefined
+    stopObserving()
     machine.crashAtFileCall(drawStop(s), s.random.between(1, 15))
-  }
+  })
   return () => {
-    disk.onOperation = undefined
+    stopObserving()
     disk.heal()
   }
 }
@@ -418,18 +422,18 @@ async function crashAfterRemoval(s: FaultContext): Promise<void> {
   await down
 }
 
-/** Kills the target and flips a bit in the first `bytes` of a file before it restarts. */
+/** Kills the target and flips a bit in the first `bytes` of a file before it restarts with `--auto-repair=false`. */
 function flipBit({ world, target, random, note }: FaultContext, path: string, bytes: number): void {
   const { disk } = target.drive
-  if (target.repair !== undefined || bytes === 0) return
+  if (target.undoBitFlip !== undefined || target.repairs.isDamaged || bytes === 0) return
   target.crash('kill')
   const bit = random.below(bytes * 8)
   const undo = disk.flipBit(path, bit)
   if (undo === undefined) return
   note(`bit ${bit} of ${path} flips on ${target.name}; it is put right if a start is refused`)
   world.runLog.count('bits flipped on disk')
-  target.repair = () => {
+  target.undoBitFlip = () => {
     undo()
-    target.repair = undefined
+    target.undoBitFlip = undefined
   }
 }

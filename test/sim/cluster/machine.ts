@@ -6,6 +6,7 @@ import type { InitialMember } from '../../../src/server/member/start/bootstrap.t
 import type { EngineKind } from '../../../src/storage/engine/open.ts'
 import type { Random } from '../../support/random.ts'
 import type { Stop } from '../../support/simulated/disk.ts'
+import { RepairChecker } from './checks/repairs.ts'
 import { MemberProcess } from './member-process.ts'
 import { Outbox } from './outbox.ts'
 import { drawSeed } from './plan.ts'
@@ -32,6 +33,7 @@ export class Machine {
   readonly random: Random
   readonly drive: Drive
   readonly outbox: Outbox
+  readonly repairs: RepairChecker
   /** Restarts wait while this is shut. */
   readonly supervisor = new Valve()
   process: MemberProcess | undefined
@@ -44,7 +46,7 @@ export class Machine {
   /** True once a process has opened a member on this machine. */
   hasOpened = false
   /** Undoes file corruption. Called when a start fails because of it. */
-  repair: (() => void) | undefined
+  undoBitFlip: (() => void) | undefined
   readonly #world: World
   #lastExitReason = ''
   #isRefusedAgain = false
@@ -63,6 +65,7 @@ export class Machine {
     this.random = world.newRandom()
     this.drive = new Drive(drawSeed(this.random), world.profile.syncMs)
     this.outbox = new Outbox(world, this)
+    this.repairs = new RepairChecker(world, this)
     this.#startSoon()
   }
 

@@ -22,6 +22,7 @@ import { withUnreliableLogReads } from './log-reads.ts'
 import type { Machine } from './machine.ts'
 import { drawSeed } from './plan.ts'
 import { Process } from './platform/scheduler.ts'
+import { regionOpener } from './regions.ts'
 import { electionTimeoutMs, type World } from './world.ts'
 
 const removedLingerMs = 1_000
@@ -48,6 +49,10 @@ export class MemberProcess extends Process {
   get #queueOwners(): Omit<QueueOwners, 'config'> | undefined {
     const { host } = this
     return host?.running && this.#services && { host, services: this.#services, passwords: this.#passwords() }
+  }
+
+  get isSendingSnapshot(): boolean {
+    return this.host?.peers?.transport.peers().some((peer) => peer.snapshotSendsInFlight > 0) ?? false
   }
 
   /** Returns the depth of each queue in `server/member/limits.ts`. */
@@ -87,8 +92,12 @@ export class MemberProcess extends Process {
     this.host = host
     this.#machine.hasOpened = true
     this.#machine.forcesNewCluster = false
-    this.#machine.repair = undefined
-    this.#world.promises.onStart(this.#machine.name, host.member.consensus.status())
+    this.#machine.undoBitFlip = undefined
+    const { name, repairs } = this.#machine
+    const status = host.member.consensus.status()
+    this.#world.promises.onStart(name, status)
+    if (repairs.isDamaged) this.#world.promises.checkSlots(name, status, this.recoveredSlots)
+    repairs.onOpened(host)
     this.#machine.outbox.attach(this, host)
     this.#services = createServices(host, {
       timers: {
@@ -104,6 +113,7 @@ export class MemberProcess extends Process {
     await host.start()
     await host.published
     if (this.#stopping) return
+    repairs.onServing()
     const methods = this.#services.hosted.flatMap((service) => service.methods)
     this.methods = new Map(methods.map((method) => [method.definition.path, method]))
     this.#world.runLog.note(`${this.#machine.name} serves clients`)
@@ -129,6 +139,7 @@ export class MemberProcess extends Process {
         advertiseClientUrls: [`http://${address}:2379`],
         storageEngine: this.#machine.storageEngine,
         forceNewCluster: this.#machine.forcesNewCluster,
+        autoRepair: this.#machine.undoBitFlip === undefined,
         electionTimeoutMs,
         fastPath: this.#drawFastPath(),
         ...profile.config,
@@ -136,6 +147,7 @@ export class MemberProcess extends Process {
       },
       backup: options.config.initialClusterState === undefined ? (origin ?? site)?.backup : undefined,
       openReplica: openReplica && ((member) => openReplica(member, this, { logger, interruptStreams, onFatal })),
+      openRegions: regionOpener(this.#world, this.#machine),
       clock: this,
       entropy: this.entropy,
       files,
@@ -144,6 +156,7 @@ export class MemberProcess extends Process {
       access: { tokens, passwords: this.#passwords(), clientCertAuth: true },
       onApplied: () => {
         this.#world.replicas.onApplied(this.#machine)
+        this.#machine.repairs.onApplied()
         checkWriteBehind(this.#world, this.#machine)
       },
       onFatal,
@@ -151,6 +164,8 @@ export class MemberProcess extends Process {
         runLog.count('disks recovered')
         this.terminate('reopens its data directory')
       },
+      onRepairNeeded: () => this.terminate('closes for a repair'),
+      onRepairStatus: (status) => this.#machine.repairs.onStatus(status),
       onRemoved: () => void this.setTimer(removedLingerMs, () => this.#onRemoved()),
       onReplaced: () => {
         runLog.note(`${name} installs a state from the leader`)
@@ -203,11 +218,11 @@ export class MemberProcess extends Process {
   }
 
   #hasReasonToEnd(): boolean {
-    const { drive, repair, hasOpened, options } = this.#machine
+    const { drive, undoBitFlip, hasOpened, options } = this.#machine
     if (drive.hasFailed) return true
     if (this.host !== undefined) return false
-    repair?.()
-    return repair !== undefined || (!hasOpened && options.config.initialClusterState === 'existing')
+    undoBitFlip?.()
+    return undoBitFlip !== undefined || (!hasOpened && options.config.initialClusterState === 'existing')
   }
 }
 

@@ -40,6 +40,7 @@ export class Outbox {
         // A member restarts after installing a snapshot.
         member = host.running
         this.#world.promises.onStart(this.#machine.name, member.consensus.status())
+        this.#machine.repairs.onOpened(host)
       }
       if (message.type === 'parcel') return send(to, message, urgent)
       this.#world.runLog.trace(() => this.#describe(message))

@@ -7,6 +7,7 @@
 import type { HostOptions } from '../../../src/server/member/host.ts'
 import { Random } from '../../support/random.ts'
 import { type WorkloadName, workloadNames } from './clients/workloads.ts'
+import type { DamageScript } from './damage-faults.ts'
 import { type FaultName, faults } from './faults.ts'
 
 export interface PlannedFault {
@@ -16,6 +17,7 @@ export interface PlannedFault {
   readonly forMs: number
   /** A separate seed, so that the fault behaves the same when other faults are removed. */
   readonly seed: number
+  readonly script?: DamageScript
 }
 
 export interface Profile {
@@ -33,6 +35,8 @@ export interface Profile {
   readonly workloads: readonly WorkloadName[]
   /** Probability that a member has `--enable-fast-path`, chosen at each start. */
   readonly fastPath: number
+  /** Enables C-Raft with this many regions. Only the repair scenarios set it. */
+  readonly regions?: number
   readonly wal: { readonly segmentBytes: number; readonly preparedBytes: number }
   readonly config: Partial<HostOptions['config']>
 }

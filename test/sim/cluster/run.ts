@@ -8,6 +8,7 @@ import { HistoryViolation } from '../../support/workloads/load.ts'
 import { compareHashes, inspectMembers } from './checks/members.ts'
 import { setLimits } from './checks/queues.ts'
 import { awaitRecovery, checkAtRest, checkRestored } from './checks/recovery.ts'
+import { awaitRepairs } from './checks/repairs.ts'
 import { Client } from './clients/client.ts'
 import { runJanitor } from './clients/janitor.ts'
 import { Watcher } from './clients/watcher.ts'
@@ -83,10 +84,12 @@ async function driveWorld(world: World, pending: PlannedFault[]): Promise<void> 
   world.runLog.note(`the faults are over for the cluster of ${world.machines[0]?.name}`)
   // The last fault to finish may have been a restore.
   const successor = next ?? (world.successor && driveWorld(world.successor, pending))
-  await awaitRecovery(inspector)
+  const isRecoverable = await awaitRepairs(world)
+  if (isRecoverable) await awaitRecovery(inspector)
   world.busy = false
   await working
-  await checkAtRest(inspector, watchers)
+  if (isRecoverable) await checkAtRest(inspector, watchers)
+  else world.history.check(world.journal)
   if (successor === undefined) return
   for (const watcher of watchers) watcher.stop()
   for (const machine of world.machines) machine.scrap()
@@ -111,10 +114,10 @@ async function beginFaults(world: World, pending: PlannedFault[]): Promise<Promi
   return strikes
 }
 
-async function strike(world: World, { number, name, forMs, seed }: PlannedFault): Promise<void> {
+async function strike(world: World, { number, name, forMs, seed, script }: PlannedFault): Promise<void> {
   const random = new Random(seed)
   const anybody = random.pick(world.inService)
   const target = random.chance(0.5) ? (world.leader ?? anybody) : anybody
   world.runLog.count('faults')
-  await faults[name]({ world, random, target, forMs, note: (what) => world.runLog.note(`fault ${number}: ${what}`) })
+  await faults[name]({ world, random, target, forMs, script, note: (what) => world.runLog.note(`fault ${number}: ${what}`) })
 }

@@ -1,5 +1,7 @@
 /** Counts the replica's steps, and injects each planned fault at its step. */
+import { awaitRepairs } from '../cluster/checks/repairs.ts'
 import type { Machine } from '../cluster/machine.ts'
+import { damageState } from '../cluster/state-damage.ts'
 import type { World } from '../cluster/world.ts'
 import type { CallFault } from './connection.ts'
 import { isCallFault, type machineFaultMs, type PlannedFault, type Step } from './plan.ts'
@@ -34,6 +36,7 @@ export class Faults {
     const result = await commands()
     this.#sites.onStep = () => undefined
     await this.#replica.outside.sleep(Math.max(0, this.#healedAtMs - this.#replica.nowMs))
+    await awaitRepairs(this.#replica)
     return result
   }
 
@@ -62,6 +65,9 @@ export class Faults {
         // The leader is running this step, which it finishes first.
         outside.after(0, () => leader?.crash('power'))
         break
+      case 'damage-leader':
+        outside.after(0, () => this.#damage(leader))
+        break
       case 'isolate-leader':
         this.partition(leaders, peers, forMs)
         break
@@ -82,6 +88,13 @@ export class Faults {
         // The call has time to arrive, so it may or may not take effect.
         outside.after(outside.entropy.below(10), () => remote?.crash('kill'))
     }
+  }
+
+  /** Damages one state at a time, so that a healthy quorum remains and every scenario can finish. */
+  #damage(machine: Machine | undefined): void {
+    const world = this.#replica
+    if (machine === undefined || world.machines.some(({ repairs }) => repairs.isDamaged)) return
+    damageState(machine, { world, random: world.newRandom() })
   }
 
   partition(one: readonly Machine[], other: readonly Machine[], forMs: number): void {

@@ -36,6 +36,8 @@ export const callFaultMs = {
 /** Faults of machines and links, with their durations in a sweep. The leader is the replica's. */
 export const machineFaultMs = {
   'crash-leader': 0,
+  /** Its state is damaged, and has to be repaired from a peer. */
+  'damage-leader': 0,
   /** From its peers, but not from the remote cluster or from clients. */
   'isolate-leader': 4_000,
   /** Its messages reach its peers, so an entry can be committed without its knowledge. */

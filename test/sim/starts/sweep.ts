@@ -1,20 +1,8 @@
 /** Kills a process, or cuts its power, at every disk modification, and checks how the next start recovers. */
 
 import type { Files } from '../../../src/platform/io/files.ts'
-import { type OperationName, SimulatedDisk, type Stop } from '../../support/simulated/disk.ts'
+import { changingOperations, SimulatedDisk, type Stop } from '../../support/simulated/disk.ts'
 import { dataDir } from '../../support/starts/member-on-disk.ts'
-
-/** The operations that modify the disk. */
-const changing: ReadonlySet<OperationName> = new Set([
-  'write',
-  'sync',
-  'truncate',
-  'makeDirectory',
-  'rename',
-  'unlink',
-  'remove',
-  'syncDirectory',
-])
 
 export interface CrashSweep {
   /** Fault-free setup. */
@@ -36,7 +24,7 @@ export async function sweepCrashPoints({ before = async () => undefined, cut, af
     const disk = await begin(0)
     const beganAt = disk.operations
     disk.onOperation = (name, path) => {
-      if (changing.has(name)) moments.push({ operation: disk.operations - beganAt, what: `${name} ${path}` })
+      if (changingOperations.has(name)) moments.push({ operation: disk.operations - beganAt, what: `${name} ${path}` })
     }
     const left = await cut(disk.start())
     disk.onOperation = undefined

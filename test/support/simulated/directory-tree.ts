@@ -27,10 +27,10 @@ export class DirectoryTree {
   /** Changes that may not be durable, in order. The updates within one change are atomic. */
   #changes: (readonly EntryUpdate[])[] = []
 
-  find(path: string): Inode | DirectoryNode | undefined {
+  find(path: string, entries: 'seen' | 'kept' = 'seen'): Inode | DirectoryNode | undefined {
     let node: Inode | DirectoryNode | undefined = this.#root
     for (const name of path.split('/').filter((part) => part !== '')) {
-      node = node instanceof DirectoryNode ? node.seen.get(name) : undefined
+      node = node instanceof DirectoryNode ? node[entries].get(name) : undefined
     }
     return node
   }

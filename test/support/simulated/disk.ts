@@ -35,6 +35,18 @@ export type OperationName =
   | 'syncDirectory'
   | 'lock'
 
+/** The operations that modify the disk. */
+export const changingOperations: ReadonlySet<OperationName> = new Set([
+  'write',
+  'sync',
+  'truncate',
+  'makeDirectory',
+  'rename',
+  'unlink',
+  'remove',
+  'syncDirectory',
+])
+
 export type Stop = 'power' | 'kill'
 
 /** The machine or the process crashed during this operation. */
@@ -125,7 +137,7 @@ export class SimulatedDisk {
     this.#names.put(path, new Inode(bytes))
   }
 
-  /** Removes a file durably. */
+  /** Removes a file or a directory durably. */
   drop(path: string): void {
     this.#names.put(path, undefined)
   }
@@ -133,6 +145,11 @@ export class SimulatedDisk {
   /** True if a power failure now would lose none of the file's bytes. */
   isDurable(path: string): boolean {
     return this.#names.inode(path).isDurable
+  }
+
+  /** True if the synced directories list the file that is now at `path` as `name`. The two differ after an unsynced rename. */
+  isDurableName(name: string, path: string): boolean {
+    return this.#names.find(name, 'kept') === this.#names.inode(path)
   }
 
   /** Returns the file system for one process. All its calls fail after the next `stop`. */

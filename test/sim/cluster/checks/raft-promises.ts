@@ -4,6 +4,7 @@
  */
 import type { Message } from '../../../../src/consensus/raft/message.ts'
 import type { BasicStatus } from '../../../../src/consensus/raft/ready.ts'
+import type { LogSlot } from '../../../../src/storage/wal/entry.ts'
 import type { RunLog } from '../run-log.ts'
 
 export class RaftPromises {
@@ -13,6 +14,8 @@ export class RaftPromises {
   /** Each member's last vote and highest acknowledgement. */
   readonly #votes = new Map<string, Message>()
   readonly #acknowledged = new Map<string, Message>()
+  /** The term of each member's last fast vote, by index. */
+  readonly #fastVotes = new Map<string, Map<number, number>>()
 
   constructor(runLog: RunLog) {
     this.#runLog = runLog
@@ -21,7 +24,7 @@ export class RaftPromises {
   onSend(name: string, message: Message): void {
     if (message.reject) return
     if (message.type === 'MsgApp') this.#onLeading(name, message.term)
-    else if (message.type === 'MsgFastVote') this.#runLog.count('fast votes')
+    else if (message.type === 'MsgFastVote') this.#onFastVote(name, message)
     else if (message.type === 'MsgFastOffer') this.#runLog.count('offers')
     else if (message.type === 'MsgVoteResp') this.#onVote(name, message)
     else if (message.type === 'MsgAppResp') {
@@ -39,9 +42,21 @@ export class RaftPromises {
       )
     }
     const acknowledged = this.#acknowledged.get(name)
+    if (acknowledged !== undefined && term < acknowledged.term) {
+      this.#runLog.fail('the term never goes back', `${name} was in term ${acknowledged.term}, and starts in term ${term}`)
+    }
     if (acknowledged !== undefined && term <= acknowledged.term && lastIndex < acknowledged.index) {
       const detail = `${name} acknowledged index ${acknowledged.index} in term ${acknowledged.term}, and starts with a log up to ${lastIndex}`
       this.#runLog.fail('acknowledged entries stay in the log', detail)
+    }
+  }
+
+  /** Checks that a starting member has a slot for each of its fast votes above its commit index. */
+  checkSlots(name: string, { commit }: BasicStatus, slots: readonly LogSlot[]): void {
+    for (const [index, term] of this.#fastVotes.get(name) ?? []) {
+      if (index <= commit) continue
+      if (slots.some((slot) => slot.index === index && slot.term >= term)) this.#runLog.count('slots kept')
+      else this.#runLog.fail('fast votes stay in their slots', `${name} starts without its vote at index ${index}`)
     }
   }
 
@@ -54,6 +69,13 @@ export class RaftPromises {
   /** True if a later term has had a leader, even one that has since crashed. */
   hasLeaderAfter(term: number): boolean {
     return Math.max(...this.#leaders.keys()) > term
+  }
+
+  #onFastVote(name: string, { term, votes }: Message): void {
+    const terms = this.#fastVotes.get(name) ?? new Map<number, number>()
+    for (const { index } of votes) terms.set(index, term)
+    this.#fastVotes.set(name, terms)
+    this.#runLog.count('fast votes')
   }
 
   #onVote(name: string, message: Message): void {

@@ -10,7 +10,7 @@ import { compareHashes } from './members.ts'
 /**
  * Time limit per recovery step. Allows for a slow sync, a dead connection, a restart and some split votes in sequence.
  */
-const stepMs = 25 * electionTimeoutMs
+export const stepMs = 25 * electionTimeoutMs
 
 export async function awaitRecovery(client: Client): Promise<void> {
   const { world } = client
@@ -105,13 +105,13 @@ export async function within(
     if (outcome !== false && !(outcome instanceof CallFailed)) return
     if (world.nowMs > untilMs) {
       const last = outcome === false ? '' : `: ${outcome.message}`
-      world.runLog.fail(rule, [`not within ${limitMs} ms${last}`, ...world.inService.map(describe)].join('\n  '))
+      world.runLog.fail(rule, [`not within ${limitMs} ms${last}`, ...world.inService.map(describeMachine)].join('\n  '))
     }
     await world.outside.sleep(300)
   }
 }
 
-function describe({ name, member, process }: Machine): string {
+export function describeMachine({ name, member, process }: Machine): string {
   if (member === undefined) return `${name}: ${process === undefined ? 'down' : 'no member is open'}`
   const { role, term, lastIndex, commit, applied } = member.consensus.status()
   const members = member.cluster

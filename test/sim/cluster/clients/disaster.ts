@@ -19,12 +19,12 @@ export async function forceNewCluster(strike: FaultContext): Promise<void> {
   await operations.join(strike)
 }
 
-/** Finds a follower with the leader's whole log on disk, so that no acknowledged write may be lost. */
+/** Finds a healthy follower with the leader's whole log on disk, so that no acknowledged write may be lost. */
 function completeFollower(world: World): Machine | undefined {
   const { leader, inService, promises } = world
   if (leader?.member === undefined) return undefined
   const { term, lastIndex, commit } = leader.member.consensus.status()
   // A committed but unapplied removal could be the survivor's own.
   if (leader.member.machine.appliedIndex < commit) return undefined
-  return inService.find((each) => promises.hasNewestLog(each.name, { term, index: lastIndex }) && world.isVoter(each))
+  return inService.find((each) => promises.hasNewestLog(each.name, { term, index: lastIndex }) && world.isVoter(each) && !each.repairs.isDamaged)
 }

@@ -4,10 +4,12 @@
  */
 import { errorCode, type Files, type OpenFile } from '../../../../src/platform/io/files.ts'
 import { failure } from '../../../support/simulated/directory-tree.ts'
-import { SimulatedDisk, Stopped } from '../../../support/simulated/disk.ts'
+import { type OperationName, SimulatedDisk, Stopped } from '../../../support/simulated/disk.ts'
 import { type Process, Valve } from './scheduler.ts'
 
 const cachedCallMs = 0.2
+
+type Observer = (operation: OperationName, path: string) => void
 
 export class Drive {
   readonly disk: SimulatedDisk
@@ -22,10 +24,20 @@ export class Drive {
   /** The last completed durable write. */
   lastFlush: { readonly path: string; readonly position: number } | undefined
   readonly #syncMs: number
+  readonly #observers = new Set<Observer>()
 
   constructor(seed: number, syncMs: number) {
     this.disk = new SimulatedDisk(seed)
     this.#syncMs = syncMs
+    this.disk.onOperation = (operation, path) => {
+      for (const observer of this.#observers) observer(operation, path)
+    }
+  }
+
+  /** Calls `observer` at the start of each operation, until the returned function is called. */
+  observe(observer: Observer): () => void {
+    this.#observers.add(observer)
+    return () => void this.#observers.delete(observer)
   }
 
   /** @param onStopped called when the disk's `stopAt` triggers */

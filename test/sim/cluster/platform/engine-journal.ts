@@ -8,7 +8,7 @@ import type { Files, OpenFile } from '../../../../src/platform/io/files.ts'
 import type { EngineWrite } from '../../../../src/storage/engine/engine.ts'
 
 /** The file by which startup recognizes a RocksDB directory. */
-const name = 'CURRENT'
+export const journalName = 'CURRENT'
 const headerBytes = 8
 
 type Fields = Partial<Record<'key' | 'value' | 'packed' | 'note', Buffer | undefined>>
@@ -24,7 +24,7 @@ export class EngineJournal {
 
   /** Makes the recovered writes durable, as RocksDB does during recovery. */
   static async open(files: Files, directory: string): Promise<{ journal: EngineJournal; found: EngineWrite[] }> {
-    const path = join(directory, name)
+    const path = join(directory, journalName)
     await files.makeDirectory(directory)
     const found = (await files.stat(path)) === undefined ? [] : wholePrefix(await files.readFile(path))
     await files.remove(`${path}.new`)
@@ -46,7 +46,7 @@ export class EngineJournal {
   async copyTo(files: Files, directory: string): Promise<void> {
     const bytes = Buffer.alloc(this.bytes)
     await this.#file.read(bytes, 0)
-    await writeNewFile(files, join(directory, name), bytes)
+    await writeNewFile(files, join(directory, journalName), bytes)
   }
 
   sync(): Promise<void> {

@@ -8,6 +8,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { Timer } from '../../../../src/platform/io/clock.ts'
 import type { Files } from '../../../../src/platform/io/files.ts'
 import { CheckpointFile, checkpointFileName } from '../../../../src/storage/engine/checkpoint-file.ts'
 import { DamageLatch } from '../../../../src/storage/engine/damage.ts'
@@ -24,8 +25,10 @@ import { openMemory } from '../../../../src/storage/engine/memory.ts'
 import { openRocksDb } from '../../../../src/storage/engine/rocksdb.ts'
 import { type StorageError, writeFailedError } from '../../../../src/storage/engine/storage-error.ts'
 import { SimulatedDisk } from '../../../support/simulated/disk.ts'
+import { type BadBlock, badTableName, keysOfBlock, readBadBlock } from './bad-block.ts'
 import { EngineJournal, writeNewFile } from './engine-journal.ts'
 import { runningProcess } from './scheduler.ts'
+import { DamageLatch, damageError } from '../../../../src/storage/engine/damage.ts'
 
 /** The engines of one run. */
 export class Engines implements AsyncDisposable {
@@ -38,9 +41,12 @@ export class Engines implements AsyncDisposable {
 
   async open(directory: string, files: Files): Promise<Engine> {
     const { journal, found } = await EngineJournal.open(files, directory)
+    const badBlock = await readBadBlock(files, directory)
     const rows = await this.#later(() => this.#openEmpty())
     await this.#later(() => rows.write(found))
-    return new JournaledEngine({ directory, files, journal, rows, later: this.#later })
+    const engine = new JournaledEngine({ directory, files, journal, rows, later: this.#later })
+if (badBlock !== undefined) engine.addBadBlock(badBlock)
+return engine
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -74,7 +80,7 @@ interface Parts {
   readonly later: Later
 }
 
-class JournaledEngine implements Engine {
+export class JournaledEngine implements Engine {
   readonly damage = new DamageLatch()
   readonly kind = 'rocksdb'
   readonly directory: string
@@ -84,6 +90,9 @@ class JournaledEngine implements Engine {
   readonly #journal: EngineJournal
   readonly #rows: Engine
   readonly #later: Later
+  readonly #owner = runningProcess()
+  #badKeys: KeyRange | undefined
+  #discovery: Timer | undefined
   #lastWrite: Promise<unknown> = Promise.resolve()
   readonly #reads = new Set<Promise<unknown>>()
 
@@ -99,6 +108,11 @@ class JournaledEngine implements Engine {
       onSyncFailed: (error) => this.#fail(error),
     })
     Object.assign(this, this.#noteOf(rows))
+  }
+
+  addBadBlock(block: BadBlock): void {
+    this.#badKeys = keysOfBlock(block)
+    this.#discovery ??= this.#owner.after(block.latentMs, () => this.#reportBadBlock())
   }
 
   write(ops: readonly EngineWrite[], { sync = false } = {}): Promise<void> {
@@ -119,11 +133,11 @@ class JournaledEngine implements Engine {
   }
 
   get(key: Buffer): Promise<Buffer | undefined> {
-    return this.#read(() => this.#rows.get(key))
+    return this.#read(() => this.#rows.get(key), [key])
   }
 
   getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
-    return this.#read(() => this.#rows.getMany(keys))
+    return this.#read(() => this.#rows.getMany(keys), keys)
   }
 
   count(range: KeyRange): Promise<number> {
@@ -139,7 +153,7 @@ class JournaledEngine implements Engine {
     const close = (): Promise<void> => this.#read(() => view.close())
     return {
       scan: (options) => this.#chunks(view.scan(options)),
-      get: (key) => this.#read(() => view.get(key)),
+      get: (key) => this.#read(() => view.get(key), [key]),
       ...this.#noteOf(view),
       close,
       [Symbol.asyncDispose]: close,
@@ -150,11 +164,12 @@ class JournaledEngine implements Engine {
     return this.#read(() => this.#rows.compact(range))
   }
 
-  /** The files are the journal and the index checkpoint. */
+  /** The files are the journal, the index checkpoint and the table with a bad block. */
   async copyFiles<T>(directory: string, readState: () => Promise<T>): Promise<T> {
-    const checkpoint = join(this.directory, checkpointFileName)
-    if ((await this.#files.stat(checkpoint)) !== undefined) {
-      await writeNewFile(this.#files, join(directory, checkpointFileName), await this.#files.readFile(checkpoint))
+    for (const name of [checkpointFileName, badTableName]) {
+      const path = join(this.directory, name)
+      if ((await this.#files.stat(path)) === undefined) continue
+      await writeNewFile(this.#files, join(directory, name), await this.#files.readFile(path))
     }
     return this.#inOrder(async () => {
       await this.#journal.copyTo(this.#files, directory)
@@ -168,6 +183,7 @@ class JournaledEngine implements Engine {
   }
 
   async close(): Promise<void> {
+    this.#discovery?.cancel()
     await Promise.allSettled([this.#lastWrite, ...this.#reads])
     await this.#later(() => this.#rows.close())
   }
@@ -196,15 +212,24 @@ class JournaledEngine implements Engine {
     return this.failure
   }
 
-  #read<T>(call: () => Promise<T>): Promise<T> {
-    const read = this.#later(call, runningProcess().engineReadMs).finally(() => this.#reads.delete(read))
+  #reportBadBlock(): StorageError {
+    return this.damage.report(damageError(this.directory, `block checksum mismatch in ${badTableName}`))
+  }
+
+  #isBad(key: Buffer): boolean {
+    return this.#badKeys !== undefined && key.compare(this.#badKeys.from) >= 0 && key.compare(this.#badKeys.to) < 0
+  }
+
+  #read<T>(call: () => Promise<T>, keys: readonly Buffer[] = []): Promise<T> {
+    const verified = (): Promise<T> => keys.some((key) => this.#isBad(key)) ? Promise.reject(this.#reportBadBlock()) : call()
+    const read = this.#later(verified, runningProcess().engineReadMs).finally(() => this.#reads.delete(read))
     this.#reads.add(read)
     return read
   }
 
   #noteOf(source: Engine | EngineView): Pick<Engine, 'readRowNote'> {
     const note = source.readRowNote?.bind(source)
-    return note === undefined ? {} : { readRowNote: (key) => this.#read(() => note(key)) }
+    return note === undefined ? {} : { readRowNote: (key) => this.#read(() => note(key), [key]) }
   }
 
   async *#chunks(source: AsyncIterable<readonly Row[]>): AsyncGenerator<readonly Row[]> {
@@ -213,6 +238,7 @@ class JournaledEngine implements Engine {
       for (;;) {
         const next = await this.#read(() => chunks.next())
         if (next.done) return
+        if (next.value.some(({ key }) => this.#isBad(key))) throw this.#reportBadBlock()
         yield next.value
       }
     } finally {

@@ -44,7 +44,11 @@ function install(): void {
   globalThis.queueMicrotask = (run) => void resolved.then(run) // a rejection fails the run
   Math.random = refuse('Math.random')
   performance.now = () => current.scheduler.nowMs
-  Wal.open = (options) => open({ ...options, ...current.wal })
+  Wal.open = async (options) => {
+    const opened = await open({ ...options, ...current.wal })
+    runningProcess().recoveredSlots = opened.slots
+    return opened
+  }
   Wal.create = (options) => create({ ...options, ...current.wal })
   installNetwork()
   installProcessIds()

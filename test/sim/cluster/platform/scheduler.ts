@@ -10,6 +10,7 @@ import { setImmediate as realImmediate } from 'node:timers'
 import { defined } from '../../../../src/base/assert.ts'
 import type { Clock, Timer } from '../../../../src/platform/io/clock.ts'
 import { ExpiryHeap, type ExpiryHeapEntry } from '../../../../src/state/lease/expiry-heap.ts'
+import type { LogSlot } from '../../../../src/storage/wal/entry.ts'
 import { SeededEntropy } from '../../../support/simulated/entropy.ts'
 
 class Task implements ExpiryHeapEntry, Timer {
@@ -109,6 +110,8 @@ export class Process implements Clock {
   wallOffsetMs = 0
   /** Latency added to each engine read. */
   engineReadMs = 0
+  /** The fast path slots in the Raft log when it was last opened. */
+  recoveredSlots: readonly LogSlot[] = []
   /** Tasks that became due during a pause. Undefined while the process runs. */
   deferredTasks: Task[] | undefined
   readonly #startMs: number

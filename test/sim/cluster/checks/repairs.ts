@@ -1,0 +1,143 @@
+/**
+ * Checks the invariants of a repair against what the simulation has really damaged. `raft-promises.ts` checks that the
+ * term, the vote, the entries and the slots survive.
+ */
+import type { Host } from '../../../../src/server/member/host.ts'
+import type { Member } from '../../../../src/server/member/member.ts'
+import type { RepairStatus } from '../../../../src/server/member/repair/status.ts'
+import { decodeIdentity } from '../../../../src/server/member/start/bootstrap.ts'
+import { readLog } from '../../../../src/storage/wal/reader.ts'
+import type { Machine } from '../machine.ts'
+import { badTableName } from '../platform/bad-block.ts'
+import { findStateFile, statePath } from '../state-damage.ts'
+import type { World } from '../world.ts'
+import { describeMachine, stepMs } from './recovery.ts'
+
+/** A file that identifies the damaged state under any directory name. */
+const tagName = 'simulation.tag'
+
+/** Follows one machine across its processes. */
+export class RepairChecker {
+  /** True from the damage until a member opens on an intact state. */
+  isDamaged = false
+  /** True once any process has reported the current damage. */
+  isDamageKnown = false
+  readonly #world: World
+  readonly #machine: Machine
+  #highestApplied = 0
+
+  constructor(world: World, machine: Machine) {
+    this.#world = world
+    this.#machine = machine
+    machine.drive.observe((operation, path) => {
+      if (operation === 'remove' && this.isDamaged && this.#isTagged(path)) this.#onOldStateRemoved(path)
+    })
+  }
+
+  onDamaged(): void {
+    this.isDamaged = true
+    this.#machine.drive.disk.poke(`${statePath}/${tagName}`, Buffer.of(1))
+  }
+
+  /** Without this check, a repair would hide every bug that destroys a state, such as a missing sync. */
+  onStatus({ phase, damage }: RepairStatus): void {
+    if (phase === 'healthy' || this.#machine.undoBitFlip !== undefined) return
+    if (!this.isDamaged) this.#fail('only a fault damages a state', `reports: ${damage}`)
+    this.isDamageKnown = true
+  }
+
+  /** Called for each member that opens, at a start or on a snapshot. */
+  onOpened(host: Host): void {
+    const { name, drive } = this.#machine
+    const { runLog, leader } = this.#world
+    this.#watchSnapshots(host.member)
+    if (!this.isDamaged || drive.disk.sizeOf(`${statePath}/${badTableName}`) > 0) return
+    if (host.repairStatus.phase !== 'healthy') return
+    if (this.#isTagged(statePath)) drive.disk.drop(`${statePath}/${tagName}`)
+    else {
+      const { lastIndex } = host.member.consensus.status()
+      const { appliedIndex } = host.member.machine
+      runLog.note(`${name} is repaired: state at ${appliedIndex}, log up to ${lastIndex}`)
+      runLog.count('repairs')
+      if (lastIndex > appliedIndex) runLog.count('repairs that keep entries')
+      if (leader === undefined) runLog.count('repairs without a leader')
+    }
+    this.isDamaged = false
+    this.isDamageKnown = false
+  }
+
+  onApplied(): void {
+    this.#highestApplied = Math.max(this.#highestApplied, this.#machine.member?.machine.appliedIndex ?? 0)
+  }
+
+  onServing(): void {
+    const applied = this.#machine.member?.machine.appliedIndex
+    if (applied === undefined || applied >= this.#highestApplied) return
+    this.#fail('no client sees a member go back', `serves at index ${applied}, and had applied ${this.#highestApplied}`)
+  }
+
+  #watchSnapshots(member: Member): void {
+    const sendState = member.sendState.bind(member)
+    member.sendState = (message, send) => {
+      const damage = member.machine.engine.damage.first
+      if (damage === undefined) return sendState(message, send)
+      this.#world.runLog.count('snapshots requested from damaged members')
+      return sendState(message, async () => this.#fail('a damaged member sends no snapshot', `knows: ${damage.message}`))
+    }
+  }
+
+  #onOldStateRemoved(path: string): void {
+    const { disk } = this.#machine.drive
+    const complete = [statePath, `${statePath}.next`]
+    const isReplaced = complete.some((directory) => {
+      const file = findStateFile(this.#machine, directory)
+      if (file === undefined || directory === path || !disk.isDurable(file)) return false
+      return complete.some((durable) => disk.isDurableName(file.replace(directory, durable), file))
+    })
+    if (!isReplaced) this.#fail('the old state stays until the new one is durable', `removes ${path}`)
+  }
+
+  #isTagged(directory: string): boolean {
+    return this.#machine.drive.disk.sizeOf(`${directory}/${tagName}`) > 0
+  }
+
+  #fail(rule: string, what: string): void {
+    this.#world.runLog.fail(rule, `${this.#machine.name} ${what}`)
+  }
+}
+
+/**
+ * Checks that every damaged member is repaired, once the faults have stopped.
+ * @returns false if the faults have left no healthy state that reaches the log of any damaged member, so that only an
+ * operator can recover the cluster
+ */
+export async function awaitRepairs(world: World): Promise<boolean> {
+  const isListed = ({ peerUrls }: Machine): boolean =>
+    world.newestMember?.cluster.members().some((each) => each.peerUrls[0] === peerUrls[0]) ?? true
+  const listDamaged = (): Machine[] => world.inService.filter((each) => each.repairs.isDamaged && isListed(each))
+  // One repair can depend on another, so each gets the whole time limit.
+  for (let count = listDamaged().length; count > 0; count = listDamaged().length) {
+    const untilMs = world.nowMs + stepMs
+    while (listDamaged().length === count && world.nowMs < untilMs) await world.outside.sleep(100)
+    if (listDamaged().length !== count) continue
+    for (const machine of listDamaged()) await rejectUnusedSource(world, machine)
+    world.runLog.note('no healthy member can repair the damaged ones')
+    world.runLog.count('clusters beyond repair')
+    return false
+  }
+  return true
+}
+
+async function rejectUnusedSource(world: World, { name, drive }: Machine): Promise<void> {
+  const { state, metadata } = await readLog(drive.disk.start(), '/data/member/wal')
+  const { memberId } = decodeIdentity(metadata)
+  const source = world.inService.find(
+    ({ member, repairs }) =>
+      !repairs.isDamaged &&
+      member?.machine.membership.member(memberId) !== undefined &&
+      member.machine.appliedIndex >= Math.max(1, state.snapshot.index),
+  )
+  if (source === undefined) return
+  const detail = `${name} needs a state at index ${state.snapshot.index}, which ${source.name} has`
+  world.runLog.fail('one healthy peer is enough for a repair', [detail, ...world.inService.map(describeMachine)].join('\n  '))
+}
