@@ -1,0 +1,82 @@
+/** Short runs with one damage fault each. Unlike a random run, each must end with a repaired cluster. */
+import assert from 'node:assert/strict'
+import type { DamageScript, damageFaults } from '../damage-faults.ts'
+import { generatePlan, type Profile } from '../plan.ts'
+import type { Outcome } from '../run.ts'
+import { formatRunLog } from '../runner/report.ts'
+import type { Simulator } from '../runner/simulator.ts'
+import type { RunRequest } from '../runner/worker.ts'
+
+export interface Scenario extends DamageScript {
+  readonly fault: keyof typeof damageFaults
+  readonly profile?: Partial<Profile>
+  /** An event that some seed must reach. */
+  readonly reaches: string
+}
+
+/** The log is soon cut, so only scenarios that leave a healthy quorum can use it. */
+const shortLog = { config: { snapshotCount: 5, snapshotCatchupEntries: 1, valueCacheBytes: 0, retainedLogBytes: 0 } }
+const running = 'bad block while running'
+
+export const scenarios = {
+  'while running': { fault: 'damageOne', kind: running, profile: shortLog, reaches: 'repairs' },
+  'while stopped': { fault: 'damageOne', kind: 'flipped bit', profile: shortLog, reaches: 'repairs' },
+  'together with another': { fault: 'damageAllButOne', kind: 'deleted file', reaches: 'repairs without a leader' },
+  'while the third member is down': { fault: 'damageWithoutQuorum', kind: running, reaches: 'recoveries with one peer' },
+  'after a vote': { fault: 'damageAfterVote', kind: 'deleted directory', reaches: 'repairs without a leader' },
+  'after an acknowledgement': { fault: 'damageAfterAcknowledgement', kind: 'deleted file', reaches: 'repairs that keep entries' },
+  'after a fast vote': { fault: 'damageAfterAcknowledgement', kind: 'deleted file', profile: { members: 4, fastPath: 1 }, reaches: 'slots kept' },
+  'during a membership change': { fault: 'damageInMemberChange', profile: { members: 4 }, reaches: 'repairs' },
+  'while it repairs another': { fault: 'disturbRepairSource', reaches: 'repair sources disturbed' },
+  'in a region of three': { fault: 'damageOne', profile: { ...shortLog, regions: 1 }, reaches: 'repairs' },
+  'alone in its region': { fault: 'damageOne', profile: { ...shortLog, regions: 3 }, reaches: 'repairs' },
+} satisfies Record<string, Scenario>
+
+const crashing = { fault: 'crashInRepair', reaches: 'crashes in a repair' } as const
+
+/** The repairs that `sweepRepair` interrupts. Under writes the peer's state replaces the log, and otherwise the log is kept. */
+export const sweeps = {
+  'a running member': { ...crashing, kind: running, profile: shortLog },
+  'an idle member': { ...crashing, kind: running, profile: { workloads: [] } },
+  'a deleted state': { ...crashing, kind: 'deleted directory', profile: { fastPath: 1 } },
+  'the memory engine': { ...crashing, kind: 'flipped bit', profile: { engine: 'memory' } },
+  'a member of a region': { ...crashing, kind: 'deleted file', profile: { ...shortLog, regions: 1 } },
+} satisfies Record<string, Scenario>
+
+export function planScenario({ fault, profile, reaches: _, ...script }: Scenario, seed: number): RunRequest {
+  const base: Profile = {
+    ...generatePlan(seed).profile,
+    members: 3,
+    engine: 'journaled',
+    thinkMs: 500,
+    stretch: 0.2,
+    smallQueues: false,
+    workloads: ['keys', 'churn'],
+    fastPath: 0,
+    config: { valueCacheBytes: 0, strictReconfigCheck: false },
+  }
+  const faults = [{ number: 1, name: fault, atMs: 5_000, forMs: 1_000, seed, script }]
+  return { seed, plan: { profile: { ...base, ...profile }, faults } }
+}
+
+/** Asserts that the run passes. Returns true if it reached the scenario's event. */
+export async function passScenario(simulator: Simulator, scenario: Scenario, seed: number): Promise<boolean> {
+  const outcome: Outcome = await simulator.run(planScenario(scenario, seed))
+  assert.equal(outcome.violation, undefined, formatRunLog(outcome))
+  assert.equal(outcome.eventCounts['clusters beyond repair'], undefined, formatRunLog(outcome))
+  return scenario.reaches in outcome.eventCounts
+}
+
+/**
+ * Kills the member, and cuts its power, at every `stride`th step of one repair. All runs are equal up to their crash.
+ * @returns the number of runs with a crash
+ */
+export async function sweepRepair(simulator: Simulator, scenario: Scenario, stride: number): Promise<number> {
+  let crashes = 0
+  for (const how of ['kill', 'power'] as const) {
+    let step = how === 'kill' ? stride : Math.ceil(stride / 2)
+    for (; await passScenario(simulator, { ...scenario, crash: { step, how } }, 1); step += stride) crashes++
+  }
+  assert.ok(crashes * stride > 20, `the repair had only ${crashes} crash points`)
+  return crashes
+}
