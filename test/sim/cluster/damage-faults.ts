@@ -35,6 +35,7 @@ export const damageFaults = {
     if (await waitFor(s, () => !s.target.repairs.isDamaged)) s.world.runLog.count('recoveries with one peer')
     for (const restart of restarts) restart()
   },
+  damageNearLaggingPeer,
   damageAfterVote: (s) => {
     s.world.leader?.crash('kill')
     return damageSender(s, 'MsgVoteResp')
@@ -88,6 +89,27 @@ async function damageSender(s: FaultContext, wanted: MessageType): Promise<void>
   await waitFor(s, () => sender !== undefined)
   if (sender !== undefined && damage(s, sender)) await waitFor(s, () => !sender?.repairs.isDamaged)
   for (const { outbox } of machines) outbox.interceptors.delete(intercept)
+}
+
+/** Keeps one peer behind, and then lets the damaged target reach only that peer for a while. */
+async function damageNearLaggingPeer(s: FaultContext): Promise<void> {
+  const { world, target } = s
+  const lagging = othersOf(s).find((machine) => machine !== world.leader)
+  if (lagging === undefined) return
+  const rest = othersOf(s).filter((machine) => machine !== lagging)
+  const cutOff = ({ address }: Machine, senders: readonly Machine[]): (() => void)[] =>
+    senders.map((sender) => world.network.link(sender.address, address).shut())
+  const heals = cutOff(lagging, rest)
+  const laggingId = lagging.member?.memberId
+  const drop: MessageInterceptor = ({ to }) => (to === laggingId ? [] : undefined)
+  target.outbox.interceptors.add(drop)
+  s.note(`${lagging.name} falls behind, and is then the only peer that ${target.name} hears`)
+  await flood(s)
+  await world.outside.sleep(500)
+  heals.push(...cutOff(target, rest))
+  if (damage(s, target)) await waitFor(s, () => !target.repairs.isDamaged)
+  target.outbox.interceptors.delete(drop)
+  for (const heal of heals) heal()
 }
 
 /** Crashes the target at one step of its repair, and cuts its power right after the repair, which must be durable by then. */

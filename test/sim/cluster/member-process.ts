@@ -12,6 +12,7 @@ import { createServices, type Services } from '../../../src/protocols/api/servic
 import { type QueueOwners, queueDepths } from '../../../src/server/app/metrics/queue-metrics.ts'
 import type { Host } from '../../../src/server/member/host.ts'
 import type { Queue } from '../../../src/server/member/limits.ts'
+import { RepairImpossible } from '../../../src/server/member/repair/status.ts'
 import { replicaHandlers } from '../../../src/server/replica/service.ts'
 import { SimpleTokens } from '../../../src/state/auth/simple-tokens.ts'
 import { type HostInTest, openHost } from '../../support/host.ts'
@@ -213,13 +214,15 @@ export class MemberProcess extends Process {
   }
 
   #judge(error: unknown): void {
-    if (!this.alive || (!isBug(error) && this.#hasReasonToEnd())) return
+    if (!this.alive || (!isBug(error) && this.#hasReasonToEnd(error))) return
     this.#world.runLog.failWith('a member ends only for a reason', error, `${this.#machine.name}: `)
   }
 
-  #hasReasonToEnd(): boolean {
+  #hasReasonToEnd(error: unknown): boolean {
     const { drive, undoBitFlip, hasOpened, options } = this.#machine
     if (drive.hasFailed) return true
+    // `awaitRepairs` fails the run if the member keeps giving up although a peer could repair it.
+    if (error instanceof RepairImpossible && this.#machine.repairs.isDamaged) return true
     if (this.host !== undefined) return false
     undoBitFlip?.()
     return undoBitFlip !== undefined || (!hasOpened && options.config.initialClusterState === 'existing')

@@ -119,5 +119,12 @@ async function strike(world: World, { number, name, forMs, seed, script }: Plann
   const anybody = random.pick(world.inService)
   const target = random.chance(0.5) ? (world.leader ?? anybody) : anybody
   world.runLog.count('faults')
-  await faults[name]({ world, random, target, forMs, script, note: (what) => world.runLog.note(`fault ${number}: ${what}`) })
+  await faults[name]({
+    world,
+    random,
+    target,
+    forMs,
+    script,
+    note: (what) => world.runLog.note(`fault ${number}: ${what}`),
+  })
 }

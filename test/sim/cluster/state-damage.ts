@@ -56,7 +56,9 @@ export function findStateFile({ drive }: Machine, directory = statePath): string
 export function damageState(machine: Machine, context: DamageContext, kind = drawKind(machine, context)): boolean {
   const { world } = context
   const { appliesTo, isOffline, inflict }: Damage = damages[kind]
-  const hasHealthyPeer = world.inService.some((peer) => peer !== machine && world.isVoter(peer) && !peer.repairs.isDamaged)
+  const hasHealthyPeer = world.inService.some(
+    (peer) => peer !== machine && world.isVoter(peer) && !peer.repairs.isDamaged,
+  )
   const isUnderOperator = machine.forcesNewCluster || machine.undoBitFlip !== undefined
   if (!hasHealthyPeer || !machine.hasOpened || machine.retired || isUnderOperator) return false
   if (isOffline) machine.crash('power')

@@ -43,7 +43,10 @@ export class RaftPromises {
     }
     const acknowledged = this.#acknowledged.get(name)
     if (acknowledged !== undefined && term < acknowledged.term) {
-      this.#runLog.fail('the term never goes back', `${name} was in term ${acknowledged.term}, and starts in term ${term}`)
+      this.#runLog.fail(
+        'the term never goes back',
+        `${name} was in term ${acknowledged.term}, and starts in term ${term}`,
+      )
     }
     if (acknowledged !== undefined && term <= acknowledged.term && lastIndex < acknowledged.index) {
       const detail = `${name} acknowledged index ${acknowledged.index} in term ${acknowledged.term}, and starts with a log up to ${lastIndex}`

@@ -25,6 +25,8 @@ export class RepairChecker {
   readonly #world: World
   readonly #machine: Machine
   #highestApplied = 0
+  /** The member's own count of its repairs at the first report of the latest damage. */
+  #repairsAtDamage: number | undefined
 
   constructor(world: World, machine: Machine) {
     this.#world = world
@@ -36,13 +38,16 @@ export class RepairChecker {
 
   onDamaged(): void {
     this.isDamaged = true
+    this.#repairsAtDamage = undefined
     this.#machine.drive.disk.poke(`${statePath}/${tagName}`, Buffer.of(1))
   }
 
   /** Without this check, a repair would hide every bug that destroys a state, such as a missing sync. */
-  onStatus({ phase, damage }: RepairStatus): void {
+  onStatus({ phase, damage, repairs }: RepairStatus): void {
     if (phase === 'healthy' || this.#machine.undoBitFlip !== undefined) return
-    if (!this.isDamaged) this.#fail('only a fault damages a state', `reports: ${damage}`)
+    this.#repairsAtDamage ??= repairs
+    if (!this.isDamaged || repairs > this.#repairsAtDamage)
+      this.#fail('only a fault damages a state', `reports: ${damage}`)
     this.isDamageKnown = true
   }
 
@@ -81,8 +86,9 @@ export class RepairChecker {
     member.sendState = (message, send) => {
       const damage = member.machine.engine.damage.first
       if (damage === undefined) return sendState(message, send)
-      this.#world.runLog.count('snapshots requested from damaged members')
-      return sendState(message, async () => this.#fail('a damaged member sends no snapshot', `knows: ${damage.message}`))
+      return sendState(message, async () =>
+        this.#fail('a damaged member sends no snapshot', `knows: ${damage.message}`),
+      )
     }
   }
 
@@ -139,5 +145,8 @@ async function rejectUnusedSource(world: World, { name, drive }: Machine): Promi
   )
   if (source === undefined) return
   const detail = `${name} needs a state at index ${state.snapshot.index}, which ${source.name} has`
-  world.runLog.fail('one healthy peer is enough for a repair', [detail, ...world.inService.map(describeMachine)].join('\n  '))
+  world.runLog.fail(
+    'one healthy peer is enough for a repair',
+    [detail, ...world.inService.map(describeMachine)].join('\n  '),
+  )
 }

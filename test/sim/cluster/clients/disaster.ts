@@ -26,5 +26,8 @@ function completeFollower(world: World): Machine | undefined {
   const { term, lastIndex, commit } = leader.member.consensus.status()
   // A committed but unapplied removal could be the survivor's own.
   if (leader.member.machine.appliedIndex < commit) return undefined
-  return inService.find((each) => promises.hasNewestLog(each.name, { term, index: lastIndex }) && world.isVoter(each) && !each.repairs.isDamaged)
+  return inService.find(
+    (each) =>
+      promises.hasNewestLog(each.name, { term, index: lastIndex }) && world.isVoter(each) && !each.repairs.isDamaged,
+  )
 }

@@ -45,8 +45,8 @@ export class Engines implements AsyncDisposable {
     const rows = await this.#later(() => this.#openEmpty())
     await this.#later(() => rows.write(found))
     const engine = new JournaledEngine({ directory, files, journal, rows, later: this.#later })
-if (badBlock !== undefined) engine.addBadBlock(badBlock)
-return engine
+    if (badBlock !== undefined) engine.addBadBlock(badBlock)
+    return engine
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -221,7 +221,8 @@ export class JournaledEngine implements Engine {
   }
 
   #read<T>(call: () => Promise<T>, keys: readonly Buffer[] = []): Promise<T> {
-    const verified = (): Promise<T> => keys.some((key) => this.#isBad(key)) ? Promise.reject(this.#reportBadBlock()) : call()
+    const verified = (): Promise<T> =>
+      keys.some((key) => this.#isBad(key)) ? Promise.reject(this.#reportBadBlock()) : call()
     const read = this.#later(verified, runningProcess().engineReadMs).finally(() => this.#reads.delete(read))
     this.#reads.add(read)
     return read

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import type { DamageScript, damageFaults } from '../damage-faults.ts'
 import { generatePlan, type Profile } from '../plan.ts'
-import type { Outcome } from '../run.ts'
 import { formatRunLog } from '../runner/report.ts'
 import type { Simulator } from '../runner/simulator.ts'
 import type { RunRequest } from '../runner/worker.ts'
@@ -22,10 +21,35 @@ export const scenarios = {
   'while running': { fault: 'damageOne', kind: running, profile: shortLog, reaches: 'repairs' },
   'while stopped': { fault: 'damageOne', kind: 'flipped bit', profile: shortLog, reaches: 'repairs' },
   'together with another': { fault: 'damageAllButOne', kind: 'deleted file', reaches: 'repairs without a leader' },
-  'while the third member is down': { fault: 'damageWithoutQuorum', kind: running, reaches: 'recoveries with one peer' },
+  'while the third member is down': {
+    fault: 'damageWithoutQuorum',
+    kind: running,
+    reaches: 'recoveries with one peer',
+  },
+  'while another runs with damage': {
+    fault: 'damageAllButOne',
+    kind: running,
+    profile: { members: 4 },
+    reaches: 'repairs',
+  },
+  'while it reaches only a lagging peer': {
+    fault: 'damageNearLaggingPeer',
+    kind: 'deleted file',
+    profile: shortLog,
+    reaches: 'repairs',
+  },
   'after a vote': { fault: 'damageAfterVote', kind: 'deleted directory', reaches: 'repairs without a leader' },
-  'after an acknowledgement': { fault: 'damageAfterAcknowledgement', kind: 'deleted file', reaches: 'repairs that keep entries' },
-  'after a fast vote': { fault: 'damageAfterAcknowledgement', kind: 'deleted file', profile: { members: 4, fastPath: 1 }, reaches: 'slots kept' },
+  'after an acknowledgement': {
+    fault: 'damageAfterAcknowledgement',
+    kind: 'deleted file',
+    reaches: 'repairs that keep entries',
+  },
+  'after a fast vote': {
+    fault: 'damageAfterAcknowledgement',
+    kind: 'deleted file',
+    profile: { members: 4, fastPath: 1 },
+    reaches: 'slots kept',
+  },
   'during a membership change': { fault: 'damageInMemberChange', profile: { members: 4 }, reaches: 'repairs' },
   'while it repairs another': { fault: 'disturbRepairSource', reaches: 'repair sources disturbed' },
   'in a region of three': { fault: 'damageOne', profile: { ...shortLog, regions: 1 }, reaches: 'repairs' },
@@ -61,7 +85,7 @@ export function planScenario({ fault, profile, reaches: _, ...script }: Scenario
 
 /** Asserts that the run passes. Returns true if it reached the scenario's event. */
 export async function passScenario(simulator: Simulator, scenario: Scenario, seed: number): Promise<boolean> {
-  const outcome: Outcome = await simulator.run(planScenario(scenario, seed))
+  const outcome = await simulator.run(planScenario(scenario, seed))
   assert.equal(outcome.violation, undefined, formatRunLog(outcome))
   assert.equal(outcome.eventCounts['clusters beyond repair'], undefined, formatRunLog(outcome))
   return scenario.reaches in outcome.eventCounts

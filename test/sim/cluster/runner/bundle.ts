@@ -44,6 +44,7 @@ const smallSizes = {
   'server/member/loop/group-commit.ts': { groupCommitBytes: 2_000 },
   'server/member/loop/write-admission.ts': { KiB: 8 },
   'server/member/loop/write-window.ts': { bytesMin: 4_096 },
+  'server/member/repair/damage-monitor.ts': { maxRetryMs: 5_000 },
   'server/member/state/state-machine.ts': { sliceEntries: 8 },
   'server/member/background/auto-compactor.ts': { revisionCheckMs: 4_000 },
   'storage/engine/checkpoint-file.ts': { readBytes: 2_048 },
@@ -66,6 +67,12 @@ const seams: readonly Patch[] = [
   // The limit is kept per operating system process, which all simulated members share.
   { file: 'src/consensus/peer/peer-server.ts', find: 'connectionLimits.peer.applyTo(server, log)', put: '' },
   { file: 'src/server/member/state/state-machine.ts', find: 'options.watchFragmentBytes', put: '500' },
+  // One run damages a state more often than a failing disk does in a day.
+  {
+    file: 'src/server/member/repair/status.ts',
+    find: 'const repairsPerDayMax = ',
+    put: 'const repairsPerDayMax = 100 // ',
+  },
   // Lets `checks/queues.ts` make this queue smaller than the largest request.
   { file: 'src/server/member/limits.ts', find: 'maxRequestBytes + entryOverheadBytes', put: '0' },
   {
