@@ -1,5 +1,5 @@
 /** Counts the replica's steps, and injects each planned fault at its step. */
-import { awaitRepairs } from '../cluster/checks/repairs.ts'
+import { awaitRepairs } from '../cluster/checks/recovery.ts'
 import type { Machine } from '../cluster/machine.ts'
 import { damageState } from '../cluster/state-damage.ts'
 import type { World } from '../cluster/world.ts'

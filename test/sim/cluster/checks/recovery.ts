@@ -1,4 +1,6 @@
 /** Liveness checks: what must happen, and how soon, once the faults have stopped. */
+import { decodeIdentity } from '../../../../src/server/member/start/bootstrap.ts'
+import { readLog } from '../../../../src/storage/wal/reader.ts'
 import { allKeys, CallFailed, Client, catchCallFailed, cluster, kv, lease } from '../clients/client.ts'
 import { freeSpaceOnAlarm } from '../clients/janitor.ts'
 import { longestTtlSeconds } from '../clients/leases.ts'
@@ -10,7 +12,46 @@ import { compareHashes } from './members.ts'
 /**
  * Time limit per recovery step. Allows for a slow sync, a dead connection, a restart and some split votes in sequence.
  */
-export const stepMs = 25 * electionTimeoutMs
+const stepMs = 25 * electionTimeoutMs
+
+/**
+ * Checks that every damaged member is repaired, once the faults have stopped.
+ * @returns false if the faults have left no healthy state that reaches the log of any damaged member, so that only an
+ * operator can recover the cluster
+ */
+export async function awaitRepairs(world: World): Promise<boolean> {
+  const isListed = ({ peerUrls }: Machine): boolean =>
+    world.newestMember?.cluster.members().some((each) => each.peerUrls[0] === peerUrls[0]) ?? true
+  const listDamaged = (): Machine[] => world.inService.filter((each) => each.repairs.isDamaged && isListed(each))
+  // One repair can depend on another, so each gets the whole time limit.
+  for (let count = listDamaged().length; count > 0; count = listDamaged().length) {
+    const untilMs = world.nowMs + stepMs
+    while (listDamaged().length === count && world.nowMs < untilMs) await world.outside.sleep(100)
+    if (listDamaged().length !== count) continue
+    for (const machine of listDamaged()) await rejectUnusedSource(world, machine)
+    world.runLog.note('no healthy member can repair the damaged ones')
+    world.runLog.count('clusters beyond repair')
+    return false
+  }
+  return true
+}
+
+async function rejectUnusedSource(world: World, { name, drive }: Machine): Promise<void> {
+  const { state, metadata } = await readLog(drive.disk.start(), '/data/member/wal')
+  const { memberId } = decodeIdentity(metadata)
+  const source = world.inService.find(
+    ({ member, repairs }) =>
+      !repairs.isDamaged &&
+      member?.machine.membership.member(memberId) !== undefined &&
+      member.machine.appliedIndex >= Math.max(1, state.snapshot.index),
+  )
+  if (source === undefined) return
+  const detail = `${name} needs a state at index ${state.snapshot.index}, which ${source.name} has`
+  world.runLog.fail(
+    'one healthy peer is enough for a repair',
+    [detail, ...world.inService.map(describe)].join('\n  '),
+  )
+}
 
 export async function awaitRecovery(client: Client): Promise<void> {
   const { world } = client
@@ -105,13 +146,13 @@ export async function within(
     if (outcome !== false && !(outcome instanceof CallFailed)) return
     if (world.nowMs > untilMs) {
       const last = outcome === false ? '' : `: ${outcome.message}`
-      world.runLog.fail(rule, [`not within ${limitMs} ms${last}`, ...world.inService.map(describeMachine)].join('\n  '))
+      world.runLog.fail(rule, [`not within ${limitMs} ms${last}`, ...world.inService.map(describe)].join('\n  '))
     }
     await world.outside.sleep(300)
   }
 }
 
-export function describeMachine({ name, member, process }: Machine): string {
+function describe({ name, member, process }: Machine): string {
   if (member === undefined) return `${name}: ${process === undefined ? 'down' : 'no member is open'}`
   const { role, term, lastIndex, commit, applied } = member.consensus.status()
   const members = member.cluster

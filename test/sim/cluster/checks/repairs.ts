@@ -5,13 +5,10 @@
 import type { Host } from '../../../../src/server/member/host.ts'
 import type { Member } from '../../../../src/server/member/member.ts'
 import type { RepairStatus } from '../../../../src/server/member/repair/status.ts'
-import { decodeIdentity } from '../../../../src/server/member/start/bootstrap.ts'
-import { readLog } from '../../../../src/storage/wal/reader.ts'
 import type { Machine } from '../machine.ts'
 import { badTableName } from '../platform/bad-block.ts'
 import { findStateFile, statePath } from '../state-damage.ts'
 import type { World } from '../world.ts'
-import { describeMachine, stepMs } from './recovery.ts'
 
 /** A file that identifies the damaged state under any directory name. */
 const tagName = 'simulation.tag'
@@ -110,43 +107,4 @@ export class RepairChecker {
   #fail(rule: string, what: string): void {
     this.#world.runLog.fail(rule, `${this.#machine.name} ${what}`)
   }
-}
-
-/**
- * Checks that every damaged member is repaired, once the faults have stopped.
- * @returns false if the faults have left no healthy state that reaches the log of any damaged member, so that only an
- * operator can recover the cluster
- */
-export async function awaitRepairs(world: World): Promise<boolean> {
-  const isListed = ({ peerUrls }: Machine): boolean =>
-    world.newestMember?.cluster.members().some((each) => each.peerUrls[0] === peerUrls[0]) ?? true
-  const listDamaged = (): Machine[] => world.inService.filter((each) => each.repairs.isDamaged && isListed(each))
-  // One repair can depend on another, so each gets the whole time limit.
-  for (let count = listDamaged().length; count > 0; count = listDamaged().length) {
-    const untilMs = world.nowMs + stepMs
-    while (listDamaged().length === count && world.nowMs < untilMs) await world.outside.sleep(100)
-    if (listDamaged().length !== count) continue
-    for (const machine of listDamaged()) await rejectUnusedSource(world, machine)
-    world.runLog.note('no healthy member can repair the damaged ones')
-    world.runLog.count('clusters beyond repair')
-    return false
-  }
-  return true
-}
-
-async function rejectUnusedSource(world: World, { name, drive }: Machine): Promise<void> {
-  const { state, metadata } = await readLog(drive.disk.start(), '/data/member/wal')
-  const { memberId } = decodeIdentity(metadata)
-  const source = world.inService.find(
-    ({ member, repairs }) =>
-      !repairs.isDamaged &&
-      member?.machine.membership.member(memberId) !== undefined &&
-      member.machine.appliedIndex >= Math.max(1, state.snapshot.index),
-  )
-  if (source === undefined) return
-  const detail = `${name} needs a state at index ${state.snapshot.index}, which ${source.name} has`
-  world.runLog.fail(
-    'one healthy peer is enough for a repair',
-    [detail, ...world.inService.map(describeMachine)].join('\n  '),
-  )
 }
