@@ -11,7 +11,6 @@ import { join } from 'node:path'
 import type { Timer } from '../../../../src/platform/io/clock.ts'
 import type { Files } from '../../../../src/platform/io/files.ts'
 import { CheckpointFile, checkpointFileName } from '../../../../src/storage/engine/checkpoint-file.ts'
-import { DamageLatch } from '../../../../src/storage/engine/damage.ts'
 import type {
   Engine,
   EngineSizes,
