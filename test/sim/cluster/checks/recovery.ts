@@ -47,10 +47,7 @@ async function rejectUnusedSource(world: World, { name, drive }: Machine): Promi
   )
   if (source === undefined) return
   const detail = `${name} needs a state at index ${state.snapshot.index}, which ${source.name} has`
-  world.runLog.fail(
-    'one healthy peer is enough for a repair',
-    [detail, ...world.inService.map(describe)].join('\n  '),
-  )
+  world.runLog.fail('one healthy peer is enough for a repair', [detail, ...world.inService.map(describe)].join('\n  '))
 }
 
 export async function awaitRecovery(client: Client): Promise<void> {

@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import type { Timer } from '../../../../src/platform/io/clock.ts'
 import type { Files } from '../../../../src/platform/io/files.ts'
 import { CheckpointFile, checkpointFileName } from '../../../../src/storage/engine/checkpoint-file.ts'
+import { DamageLatch, damageError } from '../../../../src/storage/engine/damage.ts'
 import type {
   Engine,
   EngineSizes,
@@ -27,7 +28,6 @@ import { SimulatedDisk } from '../../../support/simulated/disk.ts'
 import { type BadBlock, badTableName, keysOfBlock, readBadBlock } from './bad-block.ts'
 import { EngineJournal, writeNewFile } from './engine-journal.ts'
 import { runningProcess } from './scheduler.ts'
-import { DamageLatch, damageError } from '../../../../src/storage/engine/damage.ts'
 
 /** The engines of one run. */
 export class Engines implements AsyncDisposable {

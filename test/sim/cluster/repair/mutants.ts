@@ -34,10 +34,10 @@ export const mutants: Readonly<Record<string, Mutant>> = {
     scenario: scenarios['after an acknowledgement'],
     violates: /^acknowledged entries stay/,
   },
-  // The log restarts at the state whenever that drops no entry, which is harmless only if the slots stay.
+  // The repair writes the log again, with its entries but without its slots.
   'repair-drops-slots': {
     patches: [
-      before(logPlan, 'if (isInLog)', 'if (!BROKEN || state.index < log.entries.at(-1)?.index)'),
+      before(fetchState, 'await wal.append(', 'if (BROKEN) await wal.append({ ...log, mustSync: true });'),
       before('storage/wal/replay.ts', 'Object.assign(state, stateAfterReceived', 'if (BROKEN) this.#slots.clear();'),
     ],
     scenario: scenarios['after a fast vote'],

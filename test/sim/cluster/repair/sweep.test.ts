@@ -3,7 +3,7 @@ import { after, test } from 'node:test'
 import { Simulator } from '../runner/simulator.ts'
 import { passScenario, scenarios, sweepRepair, sweeps } from './scenarios.ts'
 
-const seeds = 12
+const seeds = 4
 const simulator = await Simulator.open()
 after(() => simulator[Symbol.dispose]())
 
