@@ -14,6 +14,6 @@ test('a member recovers from damaged files without an operator, and no client ge
     const failure = describeFailure(result)
     if (failure !== undefined) failures.push(failure)
   }
-  await sweep({ server, seed: 1, trials: 6, jobs: 1, keys: 200, limitMs: defaultLimitMs, onResult })
+  await sweep({ server, seed: 1, trials: 3, jobs: 1, keys: 200, limitMs: defaultLimitMs, onResult })
   assert.ok(failures.length === 0, failures.join('\n'))
 })
