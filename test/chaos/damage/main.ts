@@ -40,19 +40,23 @@ const { isEtcd, ...options } = optionsOrExit(usage, (args) => {
   }
 })
 
+function print(text: string): void {
+  process.stdout.write(`${text}\n`)
+}
+
 async function main(): Promise<void> {
   const seen: Outcome[] = []
   const onResult = (result: SweepResult): void => {
     seen.push(result.outcome)
     const failure = isEtcd ? undefined : describeFailure(result)
     if (failure !== undefined) process.exitCode = 1
-    console.log(failure ?? [summarize(result), ...result.findings].join('\n  '))
+    print(failure ?? [summarize(result), ...result.findings].join('\n  '))
   }
   await using build = await temporaryDirectory()
   await sweep({ ...options, server: isEtcd ? etcd : await prepareKeelson(build.path), limitMs: 60_000, onResult })
-  console.log(`\n${seen.length} trials from seed ${options.seed}`)
+  print(`\n${seen.length} trials from seed ${options.seed}`)
   for (const [outcome, title] of Object.entries(outcomes)) {
-    console.log(`${String(seen.filter((each) => each === outcome).length).padStart(5)}  ${title}`)
+    print(`${String(seen.filter((each) => each === outcome).length).padStart(5)}  ${title}`)
   }
 }
 
