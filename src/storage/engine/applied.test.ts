@@ -41,10 +41,13 @@ test('a key space missing from an older record is read as empty', () => {
 test('a record with another format version is rejected', () => {
   const record = encodeApplied(applied)
   record.writeUInt8(3, 0)
-  assert.throws(() => decodeApplied(record, '/state'), { failure: 'Damaged', message: /written by a newer version/ })
+  assert.throws(() => decodeApplied(record, '/state'), {
+    failure: 'Unsupported',
+    message: /written by a newer version/,
+  })
   record.writeUInt8(1, 0)
   assert.throws(() => decodeApplied(record, '/state'), {
-    failure: 'Damaged',
+    failure: 'Unsupported',
     message: /written by a pre-release build/,
   })
 })

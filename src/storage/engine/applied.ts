@@ -99,13 +99,13 @@ export function encodeApplied({ index, term, confState, rows, proposals }: Appli
   return record
 }
 
-/** @throws StorageError `Damaged` if the record has another format version */
+/** @throws StorageError `Unsupported` if the record has another format version */
 export function decodeApplied(record: Buffer, directory = ''): Applied {
   const version = record.readUInt8(0)
   if (version !== formatVersion) {
     const writer = version > formatVersion ? 'a newer version' : 'a pre-release build'
     const text = `the state in ${directory} was written by ${writer} (applied record ${version}): use that version to open it`
-    throw new StorageError('Damaged', directory, text)
+    throw new StorageError('Unsupported', directory, text)
   }
   const confStateEnd = 21 + record.readUInt32BE(17)
   const counts = new RowCounter()

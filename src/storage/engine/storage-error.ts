@@ -5,6 +5,7 @@
  * - `Damaged`: data on disk is corrupt.
  * - `RowsLost`: the row counts do not match the applied record.
  * - `TooOld`: the state is intact, but the log no longer reaches back to it.
+ * - `Unsupported`: another version wrote the state, in a format that this one cannot read.
  * - `Locked`: another process has the directory open.
  * - `NotWritable`: the directory cannot be created, read or written.
  * - `NotLoadable`: this Node.js cannot load the native module on this machine.
@@ -15,6 +16,7 @@ export type StorageFailure =
   | 'Damaged'
   | 'RowsLost'
   | 'TooOld'
+  | 'Unsupported'
   | 'Locked'
   | 'NotWritable'
   | 'NotLoadable'

@@ -28,6 +28,13 @@ export class WalCorruptError extends Error {
   }
 }
 
+/** The log has a format that this release does not know. A newer release may have written it, so it may be intact. */
+export class WalFormatError extends WalCorruptError {
+  constructor(location: { file: string; offset: number; what: string }) {
+    super({ ...location, advice: 'Start the version of Keelson that wrote it, or a newer one' })
+  }
+}
+
 /**
  * A write or sync failed, and the log rejects further writes until the member restarts. A retry would prove nothing,
  * because the kernel may have dropped the data and cleared the error. No acknowledged write is lost.

@@ -17,7 +17,7 @@ import { join } from 'node:path'
 import { assert } from '../../base/assert.ts'
 import type { Files } from '../../platform/io/files.ts'
 import type { LogEntry, LogSlot } from './entry.ts'
-import { WalCorruptError } from './errors.ts'
+import { WalCorruptError, WalFormatError } from './errors.ts'
 import {
   type FlushMarker,
   findLaterFlushMarker,
@@ -204,12 +204,7 @@ function readHeader(file: string, name: string, bytes: Buffer): { header: Segmen
       throw new WalCorruptError({ file, offset: 0, what: 'it is not a WAL segment (invalid magic number)' })
     case 'version': {
       const what = `its format is version ${parsed.version}, but this build supports versions ${formatVersion} and ${fastPathVersion}`
-      throw new WalCorruptError({
-        file,
-        offset: 7,
-        what,
-        advice: 'Start the version of Keelson that wrote it, or a newer one',
-      })
+      throw new WalFormatError({ file, offset: 7, what })
     }
     case 'header':
       throw new WalCorruptError({ file, offset: 8, what: 'its header is corrupt' })
@@ -294,9 +289,8 @@ function readRecords(
 function replayRecord(segment: Segment, raw: RawRecord, replay: Replay): void {
   const record = tryParseRecord(segment.bytes, raw)
   if (record === undefined) {
-    const advice = 'Start the version of Keelson that wrote it, or a newer one'
     const what = `a record of kind ${raw.kind} that this version does not understand`
-    throw new WalCorruptError({ file: segment.file, offset: raw.at, what, advice })
+    throw new WalFormatError({ file: segment.file, offset: raw.at, what })
   }
   const fault = replay.applyRecord(record)
   if (fault !== undefined) throw damaged(segment, raw.at, fault)

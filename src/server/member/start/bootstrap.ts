@@ -26,6 +26,7 @@ import {
 } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
+import { StartupError } from './startup-error.ts'
 
 /** The index and term of the bootstrap snapshot. */
 export const bootstrapIndex = 1
@@ -135,7 +136,8 @@ export async function loadStorage(engine: Engine, log: OpenedLog): Promise<Memor
     })
   }
   if (applied.index > lastIndex) {
-    throw new Error(
+    throw new StartupError(
+      'dataLost',
       `${engine.directory} holds state up to log index ${applied.index}, but the log ends at ${lastIndex}: the log's ` +
         `newest entries are missing. Restore the WAL files if you have them. ${rebuildAdvice(engine.directory)}`,
     )
