@@ -5,6 +5,7 @@ import { clientsPeerCalls } from '../../protocols/activity/clients-service.ts'
 import type { Config } from '../config/config.ts'
 import { urlStrings } from '../config/urls.ts'
 import { serverVersion } from '../config/version.ts'
+import { rejectEtcdVolume } from '../managed/etcd-volume.ts'
 import { ManagedPod, type Quarantine } from '../managed/managed-pod.ts'
 import { Host, type HostOptions } from '../member/host.ts'
 import { Activity, openAuditOutput } from './activity.ts'
@@ -60,6 +61,7 @@ export async function start(startOptions: StartOptions): Promise<void> {
     ...embedding?.overrides,
     consoleCalls: { ...consoleCalls(() => handlers?.console), ...clientsPeerCalls(() => activity?.memberClients) },
   }
+  await rejectEtcdVolume(options.files, { ...config, advertisePeerUrls: urlStrings(config.advertisePeerUrls) })
   const host = config.managed ? await awaitAdmission(startOptions, context, options) : await Host.open(options)
   started.push({ name: 'the member', stop: () => host.stop() })
   checkFollowFlag(host, config, logger)
