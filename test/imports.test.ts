@@ -98,7 +98,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...[member, config, mvcc, 'state/auth', cluster, etcdDatabase, engine, api, io, telemetry],
     ...['client', follower],
   ],
-  'server/managed': [member, api, raft, peer, wal, cluster, io, telemetry],
+  // The errors of the log and the engine decide whether a pod's member is replaced.
+  'server/managed': [member, api, raft, peer, wal, engine, cluster, io, telemetry],
   'server/tls-policy': [config, peer, rpc, io, tls, telemetry],
   // The server's composition root.
   'server/app': [

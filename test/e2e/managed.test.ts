@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { cp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -17,6 +17,12 @@ import { LifecycleClient } from '../../src/consensus/peer/lifecycle-client.ts'
 import { PeerClient } from '../../src/consensus/peer/peer-client.ts'
 import { MemberChangeKind, SlotPhase } from '../../src/generated/keelson/lifecycle.ts'
 import { realClock } from '../../src/platform/io/clock.ts'
+import { realFiles } from '../../src/platform/io/real-files.ts'
+import { encodeVersion, supportedLevel } from '../../src/state/cluster/protocol-level.ts'
+import { spaceKey } from '../../src/storage/engine/keyspace.ts'
+import { openEngine } from '../../src/storage/engine/open.ts'
+import { listSegments } from '../../src/storage/wal/reader.ts'
+import { Wal } from '../../src/storage/wal/wal.ts'
 import { methods, TestClient } from '../support/client.ts'
 import { eventually } from '../support/eventually.ts'
 import { freePorts } from '../support/free-port.ts'
@@ -68,6 +74,7 @@ const peerUrl = (slot: number): string => `http://127.0.0.1:${ports[slot]}`
 const clientPort = (slot: number): number => ports[slots + slot] ?? 0
 const probes = (slot: number): string => `http://127.0.0.1:${ports[2 * slots + slot]}`
 const dataDir = (slot: number): string => join(directory, `k-${slot}`)
+const walDir = (slot: number): string => join(dataDir(slot), 'member', 'wal')
 
 function start(slot: number, ...more: readonly string[]): KeelsonProcess {
   // A process that waits outside the cluster exits after five seconds if its pod is still marked as unwanted.
@@ -140,6 +147,38 @@ async function admit(slot: number): Promise<bigint> {
   await running(slot).waitForLine(({ msg }) => msg === 'ready to serve client requests')
   return memberId
 }
+
+/** Inverts one byte of the newest log segment. A second call restores it. */
+async function flipLogByte(slot: number, offset: number): Promise<void> {
+  const path = join(walDir(slot), (await listSegments(realFiles, walDir(slot))).at(-1) ?? assert.fail('no segment'))
+  const bytes = await readFile(path)
+  bytes.writeUInt8(bytes.readUInt8(offset) ^ 0xff, offset)
+  await writeFile(path, bytes)
+}
+
+/** Stores an encoded cluster version in a stopped member's state, and returns the previous one. */
+async function swapClusterVersion(slot: number, version: string): Promise<string> {
+  const state = join(dataDir(slot), 'member', 'state')
+  await using engine = await openEngine({ kind: 'rocksdb', directory: state, files: realFiles })
+  const key = spaceKey('cluster', 'version')
+  const previous = String(await engine.get(key))
+  await engine.write([{ key, value: Buffer.from(version) }], { sync: true })
+  return previous
+}
+
+async function assertExits(process: KeelsonProcess, code: number, reason: RegExp): Promise<void> {
+  await process.waitForLine(({ level, error }) => level === 'fatal' && reason.test(String(error)))
+  assert.equal((await process.ended()).code, code)
+}
+
+test("a pod whose volume holds etcd's data exits without writing to it", async () => {
+  const etcd = join(directory, 'data')
+  await mkdir(join(etcd, 'member', 'snap'), { recursive: true })
+  await writeFile(join(etcd, 'member', 'snap', 'db'), '')
+  await assertExits(start(0), 1, /this volume holds etcd's data in \S+\/data,/)
+  assert.deepEqual((await readdir(directory)).sort(), ['data', 'secret'])
+  await rm(etcd, { recursive: true })
+})
 
 test('members with empty volumes are live but not ready, and do not bootstrap without a permit', async () => {
   for (let slot = 0; slot < slots; slot++) start(slot)
@@ -279,6 +318,62 @@ test('a stale copy of a volume does not rejoin as a voter', async () => {
   assert.match(status.reason, /an older copy of its volume/)
   const record = JSON.parse(await readFile(join(dataDir(2), 'volume.json'), 'utf8')) as { memberId: string }
   await change(MemberChangeKind.REMOVE, { memberId: BigInt(`0x${record.memberId}`) })
+  await admit(2)
+})
+
+test('on data from a newer release, a pod exits and keeps its member', async () => {
+  const { memberId } = await inPhase(2, SlotPhase.RUNNING)
+  assert.equal(await stop(2, 'restart'), 0)
+  const version = await swapClusterVersion(2, encodeVersion('3.7.0', supportedLevel + 1))
+  await assertExits(start(2), 6, /invalid downgrade/)
+  await swapClusterVersion(2, version)
+  const formatVersionOffset = 7
+  await flipLogByte(2, formatVersionOffset)
+  await assertExits(start(2), 1, /its format is version/)
+  await flipLogByte(2, formatVersionOffset)
+  await start(2).waitForLine(({ msg }) => msg === 'ready to serve client requests')
+  assert.equal((await lifecycle.status(peerUrl(2))).memberId, memberId)
+})
+
+test('an empty volume record is rewritten, and the member keeps its ID', async () => {
+  const { memberId } = await lifecycle.status(peerUrl(2))
+  await running(2).kill()
+  await writeFile(join(dataDir(2), 'volume.json'), '')
+  await start(2).waitForLine(({ msg }) => msg === 'ready to serve client requests')
+  assert.equal((await lifecycle.status(peerUrl(2))).memberId, memberId)
+})
+
+test('a member with a damaged log is replaced, even if its volume record is empty too', async () => {
+  const { memberId } = await lifecycle.status(peerUrl(2))
+  await running(2).kill()
+  await writeFile(join(dataDir(2), 'volume.json'), '')
+  await flipLogByte(2, 20)
+  start(2)
+  assert.match((await inPhase(2, SlotPhase.CORRUPT)).reason, /\.wal is damaged/)
+  await change(MemberChangeKind.REMOVE, { memberId })
+  await admit(2)
+})
+
+test('a member that has committed other entries than the leader waits for an operator to remove it', async () => {
+  const { memberId } = await inPhase(2, SlotPhase.RUNNING)
+  for (let slot = 0; slot < slots; slot++) await running(slot).kill()
+  // Only this member has these committed entries, as if the others had been restored from older copies.
+  const { wal, hardState, snapshot, entries } = await Wal.open({
+    files: realFiles,
+    clock: realClock,
+    directory: walDir(2),
+  })
+  const { index, term } = entries.at(-1) ?? snapshot
+  const extra = [1, 2, 3, 4, 5].map((n) => ({ index: index + n, term, type: 'normal' as const, data: Buffer.alloc(0) }))
+  await wal.append({ entries: extra, hardState: { ...hardState, commit: index + extra.length }, mustSync: true })
+  await wal.close()
+  for (const each of [start(0), start(1)]) await each.waitForLine(({ msg }) => msg === 'ready to serve client requests')
+  for (let i = 0; i < 2 * extra.length; i++) await put(0, `other ${i}`)
+  await assertExits(start(2), 7, /the leader has a different entry/)
+  start(2)
+  assert.match((await inPhase(2, SlotPhase.DIVERGED)).reason, /may hold writes that the others lack/)
+  assert.deepEqual([await probe(2, '/livez'), await probe(2, '/readyz')], [200, 503])
+  await change(MemberChangeKind.REMOVE, { memberId })
   await admit(2)
 })
 

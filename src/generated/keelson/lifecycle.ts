@@ -64,6 +64,8 @@ export const SlotPhase = {
   FOREIGN_DATA: 5,
   /** The data is corrupt or unacceptably stale. */
   CORRUPT: 6,
+  /** The member has committed other entries than its leader. An operator decides what happens to its data. */
+  DIVERGED: 7,
 } as const
 /** From the wire any int32 may arrive in its place. */
 export type SlotPhase = (typeof SlotPhase)[keyof typeof SlotPhase]
@@ -75,6 +77,7 @@ export const SlotPhaseName: Readonly<Record<number, string>> = {
   4: 'REMOVED',
   5: 'FOREIGN_DATA',
   6: 'CORRUPT',
+  7: 'DIVERGED',
 }
 
 export const MemberChangeKind = {

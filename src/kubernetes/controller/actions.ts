@@ -104,6 +104,7 @@ export const noticeReasons = [
   'LeaveHeld',
   'LearnerStuck',
   'MemberAway',
+  'MemberDiverged',
   'WakeBlocked',
   'Hibernated',
   'EvenMemberCount',

@@ -237,6 +237,7 @@ const phases: Readonly<Record<number, Phase>> = {
   [SlotPhase.REMOVED]: 'removed',
   [SlotPhase.FOREIGN_DATA]: 'foreignData',
   [SlotPhase.CORRUPT]: 'corrupt',
+  [SlotPhase.DIVERGED]: 'diverged',
 }
 
 export function toObservedSet(name: string, set: KubeSet): ObservedSet {

@@ -111,7 +111,15 @@ export interface ObservedPod {
   readonly problem?: PodProblem | undefined
 }
 
-export type Phase = 'starting' | 'awaitingAdmission' | 'running' | 'leaving' | 'removed' | 'foreignData' | 'corrupt'
+export type Phase =
+  | 'starting'
+  | 'awaitingAdmission'
+  | 'running'
+  | 'leaving'
+  | 'removed'
+  | 'foreignData'
+  | 'corrupt'
+  | 'diverged'
 
 export interface ObservedStatus {
   readonly phase: Phase

@@ -74,6 +74,15 @@ testPlans([
     want: 'nothing',
     notice: 'DataLost',
   },
+  {
+    name: 'a diverged member is left to the operator, even with a CORRUPT alarm',
+    slots: 'LVV',
+    replicas: 3,
+    status: { 2: { phase: 'diverged' } },
+    cluster: { corrupt: new Set([idOf(2)]) },
+    want: 'nothing',
+    notice: 'MemberDiverged',
+  },
   { name: 'damaged data', slots: 'LVc', replicas: 3, want: 'remove 2' },
   {
     name: 'a member with a CORRUPT alarm is removed',

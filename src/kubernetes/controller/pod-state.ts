@@ -21,7 +21,7 @@ export const podStates = [
   /** A learner that is running or temporarily unreachable. */
   'catchingUp',
   'voter',
-  /** An unreachable voter. The controller waits for it indefinitely. */
+  /** An unreachable voter, or a diverged member. The controller waits for it indefinitely. */
   'away',
   /** The member was added for a volume that no longer exists, so it can never start. */
   'orphan',
@@ -92,6 +92,7 @@ function classifyDesired(
   }
   if (member === undefined) return classifyNonMember(seen, cluster)
   if (status === undefined) return member.isLearner ? (member.started ? 'catchingUp' : 'joining') : 'away'
+  if (status.phase === 'diverged') return 'away'
   if (status.phase === 'corrupt' && (status.memberId === 0n || status.memberId === member.id)) return 'corrupt'
   if (status.memberId === member.id) {
     if (cluster?.corrupt.has(member.id) === true) return 'corrupt'

@@ -85,6 +85,7 @@ async function runOnce(
       await stopAll(started, logger)
       return { quarantine: { phase: SlotPhase.FOREIGN_DATA, reason: errorMessage(reason.error) } }
     }
+    await pod?.recordFailure(reason.error)
     const hasOwnExitCode = exitCodeForError(reason.error) !== 1
     logger.fatal('stopping this member after a fatal error', {
       error: reason.error,

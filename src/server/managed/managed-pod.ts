@@ -6,6 +6,7 @@
  *   has a member's WAL        start at once: after a power loss on all nodes, no leader exists to grant permission
  *   marked as removed         wait for a quorum to confirm the removal, move the data aside, continue as if empty
  *   corrupt or rolled back    report the problem and do not vote; replace the data once the member is removed
+ *   marked as diverged        the same, but only an operator removes the member
  *   empty                     write a volume ID and wait for admission
  */
 import { rm } from 'node:fs/promises'
@@ -16,20 +17,27 @@ import { RequestError } from '../../base/errors.ts'
 import { LifecycleClient } from '../../consensus/peer/lifecycle-client.ts'
 import { PeerClient } from '../../consensus/peer/peer-client.ts'
 import type { Signing } from '../../consensus/peer/signed-call.ts'
+import { LogDiverged } from '../../consensus/raft/divergence.ts'
 import { MemberChangeKind, SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { sleep } from '../../platform/io/clock.ts'
-import { DirectoryLocked } from '../../platform/io/directory-lock.ts'
-import { errorCode } from '../../platform/io/files.ts'
 import { Wal } from '../../storage/wal/wal.ts'
 import { Host, type HostOptions } from '../member/host.ts'
 import { type DataDirectory, lockDataDirectory } from '../member/start/data-directory.ts'
+import { markDiverged, readDivergence } from './diverged-marker.ts'
 import { findPeers } from './find-peers.ts'
 import { fetchIntent, type IntentResponse } from './intent.ts'
 import { type LocalPodStatus, lifecycleHandlers } from './lifecycle-calls.ts'
 import { type Admission, waitInQuarantine } from './quarantine.ts'
+import { isBadSector, needsReplacement } from './replacement.ts'
 import { RestartPermits } from './restart-permits.ts'
 import { waitUntilSafeToStop } from './safe-stop.ts'
-import { newVolumeRecord, readVolumeRecord, type VolumeRecord, writeVolumeRecord } from './volume-record.ts'
+import {
+  newVolumeRecord,
+  readVolumeRecord,
+  type VolumeRecord,
+  VolumeRecordDamaged,
+  writeVolumeRecord,
+} from './volume-record.ts'
 
 export interface ManagedOptions {
   /** The pod name. */
@@ -108,7 +116,7 @@ export class ManagedPod {
         await host.stop()
         quarantine = { phase: SlotPhase.CORRUPT, reason }
       } catch (error) {
-        if (isNewMember || !isCorruption(error)) throw error
+        if (isNewMember || !needsReplacement(error)) throw error
         quarantine = { phase: SlotPhase.CORRUPT, reason: errorMessage(error) }
         this.#options.host.logger.error('member data is unusable; staying outside the cluster', { error })
       }
@@ -138,9 +146,17 @@ export class ManagedPod {
     }
   }
 
+  /**
+   * Writes a new record if it is missing or damaged. A member loses nothing by that: its log holds its IDs, its peers
+   * repeat the notice of a removal, and the volume ID matters only before its first start.
+   */
   async #readVolumeRecord({ path }: DataDirectory): Promise<VolumeRecord> {
-    const { files, entropy } = this.#options.host
-    const found = await readVolumeRecord(files, path)
+    const { files, entropy, logger } = this.#options.host
+    const found = await readVolumeRecord(files, path).catch((error: unknown) => {
+      if (!(error instanceof VolumeRecordDamaged) && !isBadSector(error)) throw error
+      logger.warn('rewriting the damaged volume record', { error })
+      return undefined
+    })
     if (found !== undefined) return found
     const volume = newVolumeRecord(entropy, this.#options.slot)
     await writeVolumeRecord(files, path, volume)
@@ -157,6 +173,8 @@ export class ManagedPod {
       await this.#saveVolume({ ...volume, beginning: false })
     }
     if (await Wal.exists(files, directory.wal)) {
+      const divergence = await readDivergence(files, directory.path)
+      if (divergence !== undefined) return { phase: SlotPhase.DIVERGED, reason: divergence }
       return volume.removed
         ? { phase: SlotPhase.REMOVED, reason: 'this member was notified of its removal' }
         : undefined
@@ -309,8 +327,11 @@ export class ManagedPod {
         return 0
       }
     })
-    const timeout = new Promise<number[]>((resolve) => clock.setTimer(regressionTimeoutMs, () => resolve([])))
-    const acknowledgedIndex = Math.max(0, ...(await Promise.race([Promise.all(matchIndexes), timeout])))
+    const timeout = new Promise<number>((resolve) => clock.setTimer(regressionTimeoutMs, () => resolve(0)))
+    const acknowledgedIndex = Math.max(
+      0,
+      ...(await Promise.all(matchIndexes.map((match) => Promise.race([match, timeout])))),
+    )
     if (acknowledgedIndex <= lastIndex) return undefined
     return `the log ends at index ${lastIndex}, but this member acknowledged index ${acknowledgedIndex}: an older copy of its volume was restored`
   }
@@ -330,6 +351,15 @@ export class ManagedPod {
       cleanUp().catch((error: unknown) => logger.warn('failed to delete the data of a removed member', { error }))
     })
     this.#options.signal.addEventListener('abort', () => timer.cancel(), { once: true })
+  }
+
+  /** Call before the process exits with a fatal error, to record what the next start must know. Never rejects. */
+  async recordFailure(failure: unknown): Promise<void> {
+    if (!(failure instanceof LogDiverged)) return
+    const { files, config, logger } = this.#options.host
+    await markDiverged(files, config.dataDir, failure.message).catch((error: unknown) =>
+      logger.error('cannot mark the volume as diverged', { error }),
+    )
   }
 
   /** Call after the termination signal. Resolves when the process may exit. */
@@ -414,14 +444,4 @@ export class ManagedPod {
   close(): void {
     this.#client.close()
   }
-}
-
-/**
- * True for errors that a restart would not fix. A held lock, a full disk and a missing permission are host problems,
- * not corruption.
- */
-function isCorruption(error: unknown): boolean {
-  if (error instanceof DirectoryLocked) return false
-  const code = errorCode(error) ?? (error instanceof Error ? errorCode(error.cause) : undefined)
-  return code === undefined || code === 'EIO' || code === 'ENOENT'
 }

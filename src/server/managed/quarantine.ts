@@ -5,6 +5,7 @@
  *   empty     a bootstrap permit from the controller, or a member list entry with this volume's ID
  *   removed   confirmation from a quorum of its own cluster; the data is then moved aside and the volume gets a new ID
  *   corrupt   confirmation of the removal, as above; until then the process must not vote
+ *   diverged  the same, but only an operator removes the member
  *   foreign   none: an operator must intervene
  */
 import { defined } from '../../base/assert.ts'
@@ -172,6 +173,13 @@ function decideAdmission(
     // A member that has a name has already run. An empty volume must not take over its identity.
     return own === undefined || own.name !== '' ? undefined : { kind: 'admitted', clusterId, memberId: own.id, members }
   }
+  // The volume record was lost and the data cannot be opened, so only the pod's name and URLs identify the member.
+  if (volume.memberId === 0n) {
+    const hasMember = members.some(
+      ({ name, peerUrls }) => name === volume.slot || peerUrls.some((url) => advertisePeerUrls.includes(url)),
+    )
+    return hasMember ? undefined : { kind: 'removed' }
+  }
   // Only the member's own cluster can confirm its removal.
   if (clusterId !== volume.clusterId) return undefined
   if (aboutRemoved) return { kind: 'removed' }
@@ -187,4 +195,5 @@ const phaseNames: Readonly<Record<SlotPhase, string>> = {
   [SlotPhase.REMOVED]: 'Removed',
   [SlotPhase.FOREIGN_DATA]: 'ForeignData',
   [SlotPhase.CORRUPT]: 'Corrupt',
+  [SlotPhase.DIVERGED]: 'Diverged',
 }

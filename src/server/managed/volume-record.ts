@@ -4,7 +4,7 @@
  * Membership is bound to the volume's random ID: a member can run only on the volume that it was added for, and a pod
  * that starts with an empty volume is recognized as new.
  */
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { hexId } from '../../base/bytes.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Files } from '../../platform/io/files.ts'
@@ -25,6 +25,8 @@ export interface VolumeRecord {
   readonly recover: string
 }
 
+export class VolumeRecordDamaged extends Error {}
+
 const fileName = 'volume.json'
 
 export function newVolumeRecord(entropy: Entropy, slot: string): VolumeRecord {
@@ -34,7 +36,7 @@ export function newVolumeRecord(entropy: Entropy, slot: string): VolumeRecord {
 
 /**
  * Returns undefined if there is no record.
- * @throws Error if the record is corrupt
+ * @throws VolumeRecordDamaged
  */
 export async function readVolumeRecord(files: Files, directory: string): Promise<VolumeRecord | undefined> {
   const path = join(directory, fileName)
@@ -54,7 +56,7 @@ export async function readVolumeRecord(files: Files, directory: string): Promise
       recover: typeof recover === 'string' ? recover : '',
     }
   } catch (cause) {
-    throw new Error(`${path} is damaged: ${text.slice(0, 200)}`, { cause })
+    throw new VolumeRecordDamaged(`${path} is damaged: ${text.slice(0, 200)}`, { cause })
   }
 }
 
@@ -62,7 +64,11 @@ export async function readVolumeRecord(files: Files, directory: string): Promise
 export async function writeVolumeRecord(files: Files, directory: string, record: VolumeRecord): Promise<void> {
   const { clusterId, memberId, ...rest } = record
   const text = JSON.stringify({ ...rest, clusterId: hexId(clusterId), memberId: hexId(memberId) })
-  const path = join(directory, fileName)
+  await replaceFile(files, join(directory, fileName), text)
+}
+
+/** Atomically and durably replaces a file with one line of text. */
+export async function replaceFile(files: Files, path: string, text: string): Promise<void> {
   const next = `${path}.next`
   if ((await files.stat(next)) !== undefined) await files.unlink(next)
   const file = await files.open(next, { mode: 'create' })
@@ -73,5 +79,5 @@ export async function writeVolumeRecord(files: Files, directory: string, record:
     await file.close()
   }
   await files.rename(next, path)
-  await files.syncDirectory(directory)
+  await files.syncDirectory(dirname(path))
 }

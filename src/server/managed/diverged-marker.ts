@@ -1,0 +1,22 @@
+/**
+ * `DATA/member/DIVERGED` records that this member has committed other entries than its leader.
+ *
+ * Its data is intact and may hold the only copy of some writes, so the controller must not replace it. Nor may it keep
+ * restarting, because the leader would eventually overwrite that data with a snapshot. The marker keeps the pod in
+ * quarantine, where an operator can copy the files.
+ */
+import { join } from 'node:path'
+import type { Files } from '../../platform/io/files.ts'
+import { replaceFile } from './volume-record.ts'
+
+const markerPath = (dataDir: string): string => join(dataDir, 'member', 'DIVERGED')
+
+export function markDiverged(files: Files, dataDir: string, reason: string): Promise<void> {
+  return replaceFile(files, markerPath(dataDir), reason)
+}
+
+/** Returns the recorded reason, or undefined if there is no marker. */
+export async function readDivergence(files: Files, dataDir: string): Promise<string | undefined> {
+  const path = markerPath(dataDir)
+  return (await files.stat(path)) === undefined ? undefined : (await files.readFile(path)).toString().trim()
+}
