@@ -469,7 +469,7 @@ const keelson = {
   ),
   raftCommit: histogram(
     'keelson_raft_commit_duration_seconds',
-    'Time on the leader for a batch of proposals to get from the Raft core to a quorum.',
+    'Time on the leader for a batch of local or forwarded proposals to get from the Raft core to a quorum.',
     stageSeconds,
   ),
   raftApply: histogram(

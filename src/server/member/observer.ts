@@ -6,7 +6,7 @@ import type { SpanParent } from '../../platform/telemetry/tracing.ts'
  *
  * - `queue`: the oldest proposal of a batch, from its arrival until the Raft core accepts it
  * - `append`: entries and hard state, from the core to the disk, including the wait for the previous write
- * - `commit`: a batch of this leader's own proposals, from the core until commit
+ * - `commit`: a batch of proposals on the leader, its own or a follower's, from the core until commit
  * - `fastCommit`: a follower's fast proposal, from its arrival at this leader until commit
  * - `apply`: a batch of committed entries, including waits for evicted values
  * - `mark`: writing a snapshot marker, the point in the log from which a restart replays. etcd calls it a snapshot.

@@ -271,6 +271,7 @@ export class Consensus {
     const { spans, onHeartbeatResponse } = this.#options
     if (message.type === 'MsgHeartbeatResp') onHeartbeatResponse?.(message)
     else if (message.type === 'MsgApp') this.catchUp.onStepped(message, this.#node.basicStatus().commit)
+    else if (message.type === 'MsgProp') this.#commitTimes.onAccepted('commit')
     else if (message.type === 'MsgFastProp') {
       // The core ignores a fast proposal from another term.
       if (message.term !== this.term) return

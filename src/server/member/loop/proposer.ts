@@ -106,7 +106,8 @@ export class Proposer {
     const data = proposals.encode(request, toCommandHeader(caller), true)
     const proposed = [proposals.wait(data, nowMs(), finish, true)]
     const result = this.#node.propose(proposals.stampForTerm(proposed, term))
-    if (!result.ok) soon(() => this.#onDropped(proposed, result.dropped))
+    if (result.ok) this.#observeAccepted(proposed)
+    else soon(() => this.#onDropped(proposed, result.dropped))
     this.#loop.schedule()
   }
 
