@@ -10,7 +10,8 @@ import type { KubeClaim, VolumeSpec } from './kube.ts'
 import type { BootstrapRecord, ObservedCluster, ObservedSet, ObservedState } from './observed.ts'
 import type { PodView } from './pod-state.ts'
 
-export type RemovalCause = 'scaleDown' | 'dataLost' | 'corrupt' | 'unreachable' | 'orphan'
+export const replacementCauses = ['dataLost', 'corrupt', 'unreachable', 'orphan'] as const
+export type RemovalCause = 'scaleDown' | (typeof replacementCauses)[number]
 
 /**
  * `slot` is a pod ordinal. `expected` is the digest of the member list that the step was planned on. The `kind` strings

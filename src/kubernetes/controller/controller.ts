@@ -15,7 +15,7 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import type { CellsOf } from '../../platform/telemetry/metrics.ts'
 import type { Tracer } from '../../platform/telemetry/tracing.ts'
 import { act, type StepOutcome } from './act.ts'
-import type { Plan, Step } from './actions.ts'
+import { type Plan, replacementCauses, type Step } from './actions.ts'
 import type { CertificateKeeper } from './certificate-keeper.ts'
 import { getShutdownIntent, type Intent } from './intent.ts'
 import type { Kube } from './kube.ts'
@@ -88,6 +88,7 @@ export class Controller {
       onLeading: (leading) => {
         logger.info(leading ? 'acquired the controller lease' : 'lost the controller lease', { identity })
         metrics.leaseHeld.value = leading ? 1 : 0
+        this.#updateBlockedMetric(undefined)
         this.trigger()
       },
       onError: (error) => logger.warn('the lease cannot be renewed', { error }),
@@ -95,6 +96,7 @@ export class Controller {
     // Create the series that alerts query, so that they exist from the start.
     for (const state of podStates) metrics.podsByState.with(state)
     for (const reason of ['quorum', 'catchUp', 'learner', 'frozen']) metrics.heldSeconds.with(reason)
+    for (const cause of replacementCauses) metrics.replacements.with(cause)
     metrics.quorumMargin.value = -1
   }
 
