@@ -388,3 +388,70 @@ tests:
         exp_samples:
           - { labels: '{alertname="KeelsonReplicaDiverged", job="keelson/diverged"}', value: 1 }
           - { labels: '{alertname="KeelsonReplicaDiverged", job="keelson/written"}', value: 1 }
+
+  - name: a standby controller with outdated gauges, a standby that is down, and a cluster scaled to 0 are normal
+    interval: 1m
+    input_series:
+      - { series: 'up{job="keelson-controller",instance="x"}', values: 1x30 }
+      - { series: 'up{job="keelson-controller",instance="z"}', values: 0x30 }
+      - { series: 'keelson_controller_lease_held{job="keelson-controller",instance="x"}', values: 1x30 }
+      - { series: 'keelson_controller_desired_replicas{job="keelson-controller",instance="x"}', values: 0x30 }
+      - { series: 'keelson_controller_membership_synced{job="keelson-controller",instance="x"}', values: 0x30 }
+      - { series: 'keelson_controller_quorum_margin{job="keelson-controller",instance="x"}', values: -1x30 }
+      - { series: 'keelson_controller_last_success_timestamp_seconds{job="keelson-controller",instance="x"}', values: 1+60x30 }
+      - { series: 'keelson_controller_lease_held{job="keelson-controller",instance="y"}', values: 0x30 }
+      - { series: 'keelson_controller_desired_replicas{job="keelson-controller",instance="y"}', values: 3x30 }
+      - { series: 'keelson_controller_membership_synced{job="keelson-controller",instance="y"}', values: 0x30 }
+      - { series: 'keelson_controller_quorum_margin{job="keelson-controller",instance="y"}', values: -1x30 }
+      - { series: 'keelson_controller_voters{job="keelson-controller",instance="y"}', values: 3x30 }
+      - { series: 'keelson_controller_split_brain{job="keelson-controller",instance="y"}', values: 1x30 }
+      - { series: 'keelson_controller_held_seconds{job="keelson-controller",instance="y",reason="quorum"}', values: 400x30 }
+      - { series: 'keelson_controller_learners{job="keelson-controller",instance="y"}', values: 1x30 }
+      - { series: 'keelson_controller_learner_lag_entries{job="keelson-controller",instance="y"}', values: 9x30 }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 25m, exp_samples: [] }
+
+  - name: one archiver does not respond, and another has no pod
+    interval: 1m
+    input_series:
+      - { series: 'up{job="keelson/down-archive",instance="a"}', values: 1 0x30 }
+      - { series: 'keelson_archive_lag_seconds{job="keelson/down-archive",instance="a"}', values: 1 stale }
+      - { series: 'up{job="keelson/gone-archive",instance="a"}', values: 1 stale }
+      - { series: 'keelson_archive_lag_seconds{job="keelson/gone-archive",instance="a"}', values: 1 stale }
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="KeelsonArchiveBehind", job="keelson/down-archive"}', value: 1 }
+          - { labels: '{alertname="KeelsonArchiveBehind", job="keelson/gone-archive"}', value: 1 }
+
+  - name: pending members count against the quorum, and pods that wait to join do not
+    interval: 1m
+    input_series:
+      - { series: 'up{job="keelson/growing",instance="a"}', values: 1x10 }
+      - { series: 'up{job="keelson/growing",instance="b"}', values: 0x10 }
+      - { series: 'etcd_server_is_leader{job="keelson/growing",instance="a"}', values: 1x10 }
+      - { series: 'up{job="keelson/one-left",instance="a"}', values: 1x10 }
+      - { series: 'etcd_network_known_peers{job="keelson/one-left",instance="a",Local="1",Remote="1"}', values: 1x10 }
+      - { series: 'etcd_network_known_peers{job="keelson/one-left",instance="a",Local="1",Remote="2"}', values: 1x10 }
+      - { series: 'keelson_controller_lease_held{job="keelson/none-left-controller"}', values: 1x10 }
+      - { series: 'keelson_controller_desired_replicas{job="keelson/none-left-controller"}', values: 3x10 }
+      - { series: 'keelson_controller_quorum_margin{job="keelson/none-left-controller"}', values: -1x10 }
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="etcdInsufficientMembers", job="keelson/one-left"}', value: 1 }
+          - { labels: '{alertname="etcdInsufficientMembers", job="keelson/none-left"}', value: 1 }
+
+  - name: a rolling upgrade in which every pod transfers leadership is normal
+    interval: 1m
+    input_series:
+      - { series: 'etcd_server_leader_changes_seen_total{job="keelson",instance="old-2"}', values: 1 1 2 stale }
+      - { series: 'etcd_server_leader_changes_seen_total{job="keelson",instance="old-1"}', values: 1 1 2 2 3 stale }
+      - { series: 'etcd_server_leader_changes_seen_total{job="keelson",instance="old-0"}', values: 1 1 2 2 3 3 4 stale }
+      - { series: 'etcd_server_leader_changes_seen_total{job="keelson",instance="new-2"}', values: _ _ _ 1 2 2 3x10 }
+      - { series: 'etcd_server_leader_changes_seen_total{job="keelson",instance="new-1"}', values: _ _ _ _ _ 1 2x10 }
+      - { series: 'etcd_server_leader_changes_seen_total{job="keelson",instance="new-0"}', values: _ _ _ _ _ _ _ 1x10 }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 14m, exp_samples: [] }

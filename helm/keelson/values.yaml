@@ -241,6 +241,7 @@ metrics:
   prometheusRule:
     enabled: ''
     labels: {}
+    runbookBaseUrl: '' # the URL under which docs/runbooks.md is published
   dashboard:
     enabled: ''
     labels: { grafana_dashboard: '1' }

@@ -3,12 +3,15 @@
  * requests, write latency, peer traffic, storage, process and membership.
  *
  * `queries` holds pairs of a PromQL expression and its legend. `$members` expands to the label selectors that the
- * dashboard variables choose, and `$everywhere` to the selectors for targets that are not members.
+ * dashboard variables choose, and `$controllers` to the selectors for the controllers of those clusters.
  */
 const yesNo = { 0: { text: 'no' }, 1: { text: 'yes' } }
 const p99 = (metric) =>
   `histogram_quantile(0.99, sum by (le, instance) (rate(${metric}_bucket{$members}[$__rate_interval])))`
 const rate = (metric) => `rate(${metric}{$members}[$__rate_interval])`
+/** A gauge of the active controller, as one series across failovers. A standby does not observe the cluster. */
+const ofActiveController = (metric) =>
+  `max without (instance, pod) (${metric}{$controllers} and on (job, instance) keelson_controller_lease_held{$controllers} == 1)`
 
 export const annotations = [
   { name: 'leader change', color: 'orange', expr: 'changes(etcd_server_leader_changes_seen_total{$members}[1m]) > 0' },
@@ -34,7 +37,13 @@ export const rows = [
         text: 'Should be 1, except briefly during an election.',
         queries: [['sum(etcd_server_is_leader{$members})']],
       },
-      { title: 'Members responding', type: 'stat', w: 4, h: 4, queries: [['sum(up{$members})']] },
+      {
+        title: 'Members responding',
+        type: 'stat',
+        w: 4,
+        h: 4,
+        queries: [['count(etcd_server_has_leader{$members}) or vector(0)']],
+      },
       {
         title: 'Leader changes, 1 d',
         type: 'stat',
@@ -47,7 +56,7 @@ export const rows = [
         type: 'stat',
         w: 4,
         h: 4,
-        queries: [['sum(etcd_debugging_server_alarms{$members}) or vector(0)']],
+        queries: [['sum(max without (instance, pod) (etcd_debugging_server_alarms{$members})) or vector(0)']],
       },
       {
         title: 'Earliest certificate expiry',
@@ -531,18 +540,18 @@ export const rows = [
         title: 'Desired and actual members',
         text: 'Empty if no controller manages the members.',
         queries: [
-          ['keelson_controller_desired_replicas{$everywhere}', 'wanted'],
-          ['keelson_controller_voters{$everywhere}', 'voters'],
-          ['keelson_controller_learners{$everywhere}', 'learners'],
-          ['keelson_controller_members_away{$everywhere}', 'away'],
-          ['keelson_controller_quorum_margin{$everywhere}', 'quorum margin'],
+          [ofActiveController('keelson_controller_desired_replicas'), 'wanted'],
+          [ofActiveController('keelson_controller_voters'), 'voters'],
+          [ofActiveController('keelson_controller_learners'), 'learners'],
+          [ofActiveController('keelson_controller_members_away'), 'away'],
+          [ofActiveController('keelson_controller_quorum_margin'), 'quorum margin'],
         ],
       },
       {
         title: 'Changes',
         queries: [
           [
-            'sum by (type, result) (increase(keelson_controller_changes_total{$everywhere}[$__rate_interval]))',
+            'sum by (type, result) (increase(keelson_controller_changes_total{$controllers}[$__rate_interval]))',
             '{{type}} {{result}}',
           ],
         ],
@@ -550,24 +559,24 @@ export const rows = [
       {
         title: 'Blocked changes, by reason',
         unit: 's',
-        queries: [['keelson_controller_held_seconds{$everywhere}', '{{reason}}']],
+        queries: [[ofActiveController('keelson_controller_held_seconds'), '{{reason}}']],
       },
       {
         title: 'Passes',
         queries: [
-          ['sum by (result) (rate(keelson_controller_reconcile_total{$everywhere}[$__rate_interval]))', '{{result}}'],
+          ['sum by (result) (rate(keelson_controller_reconcile_total{$controllers}[$__rate_interval]))', '{{result}}'],
           [
-            'sum by (verb, resource, code) (rate(keelson_controller_kube_api_errors_total{$everywhere}[$__rate_interval]))',
+            'sum by (verb, resource, code) (rate(keelson_controller_kube_api_errors_total{$controllers}[$__rate_interval]))',
             '{{verb}} {{resource}} {{code}}',
           ],
         ],
       },
-      { title: 'Learner lag', queries: [['keelson_controller_learner_lag_entries{$everywhere}', 'entries']] },
+      { title: 'Learner lag', queries: [[ofActiveController('keelson_controller_learner_lag_entries'), 'entries']] },
       {
         title: 'Lease holder',
         type: 'state-timeline',
         mappings: yesNo,
-        queries: [['keelson_controller_lease_held{$everywhere}', '{{instance}}']],
+        queries: [['keelson_controller_lease_held{$controllers}', '{{instance}}']],
       },
     ],
   },

@@ -10,11 +10,11 @@ const source = { type: 'prometheus', uid: `\${datasource}` }
 
 /** The label selectors of every query. A missing label counts as the empty string, which `.*` matches. */
 const members = 'namespace=~"$namespace",job=~"$cluster",instance=~"$pod"'
-const everywhere = 'namespace=~"$namespace"'
+const controllers = 'namespace=~"$namespace",job=~"($cluster)(-controller)?"'
 
-/** Expands `$members` and `$everywhere` into label selectors. */
+/** Expands `$members` and `$controllers` into label selectors. */
 function expandSelectors(expr) {
-  return expr.replaceAll('$members', members).replaceAll('$everywhere', everywhere)
+  return expr.replaceAll('$members', members).replaceAll('$controllers', controllers)
 }
 
 function panelOf({

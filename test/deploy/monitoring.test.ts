@@ -12,7 +12,7 @@ import { controllerMetricTable } from '../../src/platform/telemetry/controller-t
 import { createMetricSet } from '../../src/platform/telemetry/metrics.ts'
 import { startCluster } from '../support/cluster.ts'
 import { scrape, smallSession } from '../support/metrics-session.ts'
-import { dashboard, metricsIn, queries, recordedNames } from './monitoring.ts'
+import { dashboard, metricsIn, queries, recordedNames } from '../support/monitoring.ts'
 
 /** Metric names on a page, including those that have a type but no sample yet. */
 function namesOn(page: string): Set<string> {

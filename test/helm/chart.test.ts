@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { parse } from 'yaml'
 import type { Manifest } from '../support/kubernetes/chart.ts'
 import * as chart from '../support/kubernetes/chart.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
@@ -42,12 +41,9 @@ test("the chart's rules and dashboards match those in deploy", () => {
   for (const { to, wanted, there } of chart.copies()) assert.deepEqual(there, wanted, `${to}: ${again}`)
 })
 
-test('rules and dashboards are rendered unchanged', { skip }, async () => {
+test('dashboards are rendered unchanged', { skip }, async () => {
   const rendered = chart.parseManifests(await chart.template(chart.valuesFiles().get('production') ?? ''))
-  const [rules, dashboards] = chart.copies().map(({ wanted }) => wanted)
-  const groups = [...(rules?.values() ?? [])].flatMap((text) => (parse(text) as { groups: readonly unknown[] }).groups)
-  assert.ok(groups.length > 0)
-  assert.deepEqual(rendered.find(({ kind }) => kind === 'PrometheusRule')?.['spec'], { groups })
+  const [, dashboards] = chart.copies().map(({ wanted }) => wanted)
   const shown = rendered.find(({ metadata }) => metadata.name === 'keelson-dashboards')?.['data']
   const texts = Object.entries(shown as Readonly<Record<string, string>>).map(([name, text]) => [name, text.trim()])
   assert.ok(texts.length > 0)

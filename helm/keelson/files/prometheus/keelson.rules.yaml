@@ -1,5 +1,6 @@
 # Recording rules and alerts for clusters whose scrape job name contains `keelson`. See docs/guides/monitoring.md for setup.
 # Alerts whose names start with etcd use the names, metrics and thresholds of etcd's alerts. Comments note any differences.
+# Give every series a job selector. The chart narrows these selectors to one release: see templates/monitoring/_rules.tpl.
 groups:
   - name: keelson-recording
     rules:
@@ -42,7 +43,7 @@ groups:
       - alert: etcdMembersDown
         expr: >-
           max without (endpoint) (
-            sum without (instance, pod) (up{job=~".*keelson.*"} == bool 0)
+            sum without (instance, pod) (up{job=~".*keelson.*", job!~".*-(controller|archive)"} == bool 0)
           or
             count without (To) (
               sum without (instance, pod) (rate(etcd_network_peer_sent_failures_total{job=~".*keelson.*"}[2m])) > 0.01
@@ -54,10 +55,18 @@ groups:
           summary: Members are down.
           description: '{{ $labels.job }}: {{ $value }} members are unreachable from Prometheus or from their peers.'
           runbook_url: docs/runbooks.md#member-down
+      # etcd's alert counts only scrape targets. But a pod that waits to join is a target and not a member, so a leader overrules the count.
+      # A pending pod is a member and not a target, so the member list also counts. If no target is left, the controller reports the loss.
       - alert: etcdInsufficientMembers
         expr: >-
-          sum without (instance, pod) (up{job=~".*keelson.*"} == bool 1)
-          < ((count without (instance, pod) (up{job=~".*keelson.*"}) + 1) / 2)
+          (sum without (instance, pod) (up{job=~".*keelson.*", job!~".*-(controller|archive)"})
+          <= count without (instance, pod) (up{job=~".*keelson.*", job!~".*-(controller|archive)"}) / 2
+          or sum without (instance, pod) (up{job=~".*keelson.*", job!~".*-(controller|archive)"})
+          <= max without (instance, pod) (sum without (Local, Remote) (etcd_network_known_peers{job=~".*keelson.*"})) / 2)
+          unless max without (instance, pod) (etcd_server_is_leader{job=~".*keelson.*"}) == 1
+          or (0 * label_replace(count by (namespace, job) (keelson_controller_quorum_margin{job=~".*keelson.*"} < 0
+          and keelson_controller_desired_replicas{job=~".*keelson.*"} > 0 and keelson_controller_lease_held{job=~".*keelson.*"} == 1),
+          "job", "$1", "job", "(.*)-controller") unless on (namespace, job) up{job=~".*keelson.*", job!~".*-(controller|archive)"})
         for: 3m
         labels: { severity: critical }
         annotations:
@@ -72,18 +81,20 @@ groups:
           summary: A member has no leader.
           description: '{{ $labels.job }}: {{ $labels.instance }} has no leader, so its clients cannot write.'
           runbook_url: docs/runbooks.md#no-leader
+      # Unlike etcd's alert, this one allows one change for each target that has gone, because a rolling upgrade transfers leadership.
       - alert: etcdHighNumberOfLeaderChanges
         expr: >-
-          increase((max without (instance, pod) (etcd_server_leader_changes_seen_total{job=~".*keelson.*"})
-          or 0 * absent(etcd_server_leader_changes_seen_total{job=~".*keelson.*"}))[15m:1m]) >= 4
+          max without (instance, pod) (increase(etcd_server_leader_changes_seen_total{job=~".*keelson.*"}[15m]))
+          - (count without (instance, pod) (last_over_time(etcd_server_leader_changes_seen_total{job=~".*keelson.*"}[15m]))
+          - count without (instance, pod) (etcd_server_leader_changes_seen_total{job=~".*keelson.*"})) >= 4
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: The leader changes frequently.
-          description: '{{ $labels.job }}: {{ $value }} leader changes in 15 minutes. Check disk latency, CPU load and the network.'
+          description: '{{ $labels.job }}: {{ $value }} unplanned leader changes in 15 minutes. Check disk latency, CPU load and the network.'
           runbook_url: docs/runbooks.md#frequent-leader-changes
       - alert: etcdHighNumberOfFailedGRPCRequests
-        expr: 100 * instance_method:grpc_server_failed:rate5m / instance_method:grpc_server_handled:rate5m > 1
+        expr: 100 * instance_method:grpc_server_failed:rate5m{job=~".*keelson.*"} / instance_method:grpc_server_handled:rate5m{job=~".*keelson.*"} > 1
         for: 10m
         labels: { severity: warning }
         annotations: &failing
@@ -91,13 +102,13 @@ groups:
           description: '{{ $labels.job }}: {{ $value }}% of {{ $labels.grpc_method }} requests fail on {{ $labels.instance }}.'
           runbook_url: docs/runbooks.md#failed-requests
       - alert: etcdHighNumberOfFailedGRPCRequests
-        expr: 100 * instance_method:grpc_server_failed:rate5m / instance_method:grpc_server_handled:rate5m > 5
+        expr: 100 * instance_method:grpc_server_failed:rate5m{job=~".*keelson.*"} / instance_method:grpc_server_handled:rate5m{job=~".*keelson.*"} > 5
         for: 5m
         labels: { severity: critical }
         annotations: *failing
       # etcd's alert uses grpc_server_handling_seconds, which needs --metrics=extensive. This metric is always exported.
       - alert: etcdGRPCRequestsSlow
-        expr: instance_type:etcd_server_request_duration_seconds:p99_5m > 0.15
+        expr: instance_type:etcd_server_request_duration_seconds:p99_5m{job=~".*keelson.*"} > 0.15
         for: 10m
         labels: { severity: critical }
         annotations:
@@ -105,7 +116,7 @@ groups:
           description: '{{ $labels.job }}: {{ $labels.type }} p99 latency on {{ $labels.instance }} is {{ $value }} s.'
           runbook_url: docs/runbooks.md#slow-requests
       - alert: etcdMemberCommunicationSlow
-        expr: instance_peer:etcd_network_peer_round_trip_time_seconds:p99_5m > 0.15
+        expr: instance_peer:etcd_network_peer_round_trip_time_seconds:p99_5m{job=~".*keelson.*"} > 0.15
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -121,7 +132,7 @@ groups:
           description: '{{ $labels.job }}: {{ $value }} proposals per second fail on {{ $labels.instance }}.'
           runbook_url: docs/runbooks.md#failed-requests
       - alert: etcdHighFsyncDurations
-        expr: instance:etcd_disk_wal_fsync_duration_seconds:p99_5m > 0.5
+        expr: instance:etcd_disk_wal_fsync_duration_seconds:p99_5m{job=~".*keelson.*"} > 0.5
         for: 10m
         labels: { severity: warning }
         annotations: &fsync
@@ -129,12 +140,12 @@ groups:
           description: '{{ $labels.job }}: fsync p99 on {{ $labels.instance }} is {{ $value }} s.'
           runbook_url: docs/runbooks.md#slow-disk
       - alert: etcdHighFsyncDurations
-        expr: instance:etcd_disk_wal_fsync_duration_seconds:p99_5m > 1
+        expr: instance:etcd_disk_wal_fsync_duration_seconds:p99_5m{job=~".*keelson.*"} > 1
         for: 10m
         labels: { severity: critical }
         annotations: *fsync
       - alert: etcdHighCommitDurations
-        expr: instance:etcd_disk_backend_commit_duration_seconds:p99_5m > 0.25
+        expr: instance:etcd_disk_backend_commit_duration_seconds:p99_5m{job=~".*keelson.*"} > 0.25
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -213,7 +224,7 @@ groups:
           runbook_url: docs/runbooks.md#alarm-raised
       - alert: KeelsonSplitBrain
         expr: >-
-          keelson_controller_split_brain{job=~".*keelson.*"} > 0
+          keelson_controller_split_brain{job=~".*keelson.*"} > 0 and keelson_controller_lease_held{job=~".*keelson.*"} == 1
           or count without (cluster_id) (count without (instance, pod, member_id, name, version)
           (keelson_member_info{job=~".*keelson.*"})) > 1
         labels: { severity: critical }
@@ -231,7 +242,7 @@ groups:
           description: '{{ $labels.job }}: no disk operation has completed on {{ $labels.instance }} for {{ $value | humanizeDuration }}.'
           runbook_url: docs/runbooks.md#stalled-disk
       - alert: KeelsonApplyBacklog
-        expr: instance_queue:keelson_queue_depth:ratio{queue=~"write-behind|apply-backlog"} > 0.8
+        expr: instance_queue:keelson_queue_depth:ratio{job=~".*keelson.*", queue=~"write-behind|apply-backlog"} > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -299,8 +310,15 @@ groups:
           summary: The latest backup is too old.
           description: '{{ $labels.namespace }}/{{ $labels.cronjob }}: the last successful backup is {{ $value | humanizeDuration }} old.'
           runbook_url: docs/runbooks.md#stale-backup
+
+  - name: keelson-archive
+    rules:
+      # An archiver without a running pod has no `up` series.
       - alert: KeelsonArchiveBehind
-        expr: keelson_archive_lag_seconds{job=~".*keelson.*"} > 120 or up{job=~".*keelson.*-archive"} == 0
+        expr: >-
+          keelson_archive_lag_seconds{job=~".*keelson.*"} > 120 or up{job=~".*keelson.*-archive"} == 0
+          or (max without (instance, pod) (last_over_time(keelson_archive_lag_seconds{job=~".*keelson.*"}[1h]))
+          unless on (namespace, job) (keelson_archive_lag_seconds{job=~".*keelson.*"} or up{job=~".*keelson.*-archive"}))
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -338,18 +356,25 @@ groups:
           description: '{{ $labels.job }}: no recent point of the archive has been verified.'
           runbook_url: docs/runbooks.md#archive-not-verified
 
+  # Only the holder of the Lease observes the cluster. The gauges of a standby are 0 or outdated.
   - name: keelson-controller
     rules:
       - alert: KeelsonQuorumAtRisk
-        expr: keelson_controller_quorum_margin{job=~".*keelson.*"} < 1 and keelson_controller_voters{job=~".*keelson.*"} > 2
+        expr: >-
+          keelson_controller_quorum_margin{job=~".*keelson.*"} < 1 and keelson_controller_voters{job=~".*keelson.*"} > 2
+          and keelson_controller_lease_held{job=~".*keelson.*"} == 1
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: One more failure would lose quorum.
           description: '{{ $labels.job }}: {{ $value }} more voters are active than a quorum needs.'
           runbook_url: docs/runbooks.md#quorum-at-risk
+      # A cluster that is scaled to 0 keeps its members on purpose.
       - alert: KeelsonMembershipNotSynced
-        expr: keelson_controller_membership_synced{job=~".*keelson.*"} == 0
+        expr: >-
+          keelson_controller_membership_synced{job=~".*keelson.*"} == 0 and keelson_controller_lease_held{job=~".*keelson.*"} == 1
+          unless (keelson_controller_desired_replicas{job=~".*keelson.*"} == 0
+          and keelson_controller_last_success_timestamp_seconds{job=~".*keelson.*"} > 0)
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -357,7 +382,9 @@ groups:
           description: '{{ $labels.job }}: the mismatch has lasted 15 minutes. The StatefulSet events show what the controller is waiting for.'
           runbook_url: docs/runbooks.md#scaling-does-not-finish
       - alert: KeelsonScaleHeld
-        expr: max without (instance, pod) (keelson_controller_held_seconds{job=~".*keelson.*"}) > 300
+        expr: >-
+          max without (instance, pod) (keelson_controller_held_seconds{job=~".*keelson.*"}
+          and ignoring (reason) keelson_controller_lease_held{job=~".*keelson.*"} == 1) > 300
         labels: { severity: warning }
         annotations:
           summary: A membership change is blocked.
@@ -365,7 +392,7 @@ groups:
           runbook_url: docs/runbooks.md#scaling-does-not-finish
       - alert: KeelsonLearnerStuck
         expr: >-
-          keelson_controller_learners{job=~".*keelson.*"} > 0
+          keelson_controller_learners{job=~".*keelson.*"} > 0 and keelson_controller_lease_held{job=~".*keelson.*"} == 1
           and delta(keelson_controller_learner_lag_entries{job=~".*keelson.*"}[10m]) >= 0
         for: 10m
         labels: { severity: warning }

@@ -12,7 +12,7 @@ metadata:
 spec:
   groups:
     {{- range $path, $_ := $.Files.Glob "files/prometheus/*.yaml" }}
-    {{- ($.Files.Get $path | fromYaml).groups | toYaml | nindent 4 }}
+    {{- include "keelson.ruleGroups" (dict "root" $ "groups" ($.Files.Get $path | fromYaml).groups) | nindent 4 }}
     {{- end }}
 {{- end }}
 {{- end }}

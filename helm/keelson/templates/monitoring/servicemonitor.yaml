@@ -33,7 +33,7 @@ spec:
       # One `job` per cluster, because rules count members by job. It always contains `keelson`, which the rules match on.
       relabelings:
         - targetLabel: job
-          replacement: keelson/{{ $.Release.Namespace }}/{{ $target.name }}
+          replacement: {{ include "keelson.scrapeJob" (dict "root" $ "name" $target.name) }}
         {{- with $.Values.metrics.serviceMonitor.relabelings }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

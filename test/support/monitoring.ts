@@ -6,11 +6,17 @@ import { parse } from 'yaml'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
-interface Rule {
+export interface Rule {
   readonly record?: string
   readonly alert?: string
   readonly expr: string
+  readonly for?: string
   readonly annotations?: Readonly<Record<string, string>>
+}
+
+export interface RuleGroup {
+  readonly name: string
+  readonly rules: readonly Rule[]
 }
 
 interface Dashboard {
@@ -18,9 +24,9 @@ interface Dashboard {
   readonly annotations: { readonly list: readonly { readonly expr?: string }[] }
 }
 
-function rules(): readonly Rule[] {
+export function rules(): readonly Rule[] {
   const file = parse(readFileSync(join(root, 'deploy/prometheus/keelson.rules.yaml'), 'utf8')) as {
-    readonly groups: readonly { readonly rules: readonly Rule[] }[]
+    readonly groups: readonly RuleGroup[]
   }
   return file.groups.flatMap((group) => group.rules)
 }

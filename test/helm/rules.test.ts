@@ -1,0 +1,49 @@
+/** How the chart adapts the alert rules to a release. `test/k8s/chart-alerts.test.ts` evaluates the result. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { at, parseManifests, noHelm as skip, template, valuesFiles } from '../support/kubernetes/chart.ts'
+import { metricsIn, type Rule, type RuleGroup, rules } from '../support/monitoring.ts'
+
+async function render(...settings: readonly string[]): Promise<Rule[]> {
+  const options = { set: ['metrics.auto=true', ...settings].join(), apiVersions: ['monitoring.coreos.com/v1'] }
+  const manifests = parseManifests(await template(valuesFiles().get('default') ?? '', options))
+  const resource = manifests.find(({ kind }) => kind === 'PrometheusRule')
+  return at<RuleGroup[]>(resource, 'spec', 'groups').flatMap((group) => group.rules)
+}
+
+test('every series in a rule is selected by the exact job of its component', { skip }, async () => {
+  const rendered = await render('backup.archive.enabled=true', 'fullnameOverride=store')
+  assert.equal(rendered.length, rules().length)
+  for (const { expr } of rendered) {
+    assert.doesNotMatch(expr, /job[=!]~/)
+    for (const name of metricsIn(expr)) {
+      const suffix = /^keelson(_controller|_archive)_/.exec(name)?.[1]?.replace('_', '-') ?? ''
+      assert.doesNotMatch(expr, new RegExp(`\\b${name}\\b(?!\\{job="keelson/keelson/store${suffix}")`))
+    }
+  }
+  const backup = rendered.find(({ alert }) => alert === 'KeelsonBackupStale')
+  assert.match(backup?.expr ?? '', /\{namespace="keelson", cronjob="store-backup"\}/)
+})
+
+test('only an enabled component raises an alert by its absence', { skip }, async () => {
+  const onAbsence = async (settings: string) =>
+    (await render(settings)).filter(({ expr }) => expr.includes('absent(')).map(({ alert }) => alert)
+  assert.deepEqual(await onAbsence('backup.archive.enabled=true'), ['KeelsonArchiveBehind', 'KeelsonControllerDown'])
+  assert.deepEqual(await onAbsence('controller.enabled=false,tls.peer.mode=off'), [])
+})
+
+test('the rules are unchanged if the user chooses the job names', { skip }, async () => {
+  for (const setting of ['enabled=false', 'relabelings[0].targetLabel=job'])
+    assert.deepEqual(await render(`metrics.serviceMonitor.${setting}`), rules(), setting)
+})
+
+test('runbookBaseUrl makes every runbook URL absolute, and may be missing from reused values', { skip }, async () => {
+  const urls = async (base: string) => {
+    const rendered = await render(`metrics.prometheusRule.runbookBaseUrl=${base}`)
+    return rendered.flatMap(({ annotations }) => annotations?.['runbook_url'] ?? [])
+  }
+  const expected = (await urls('null')).map((path) => `https://git.example/main/${path}`)
+  assert.equal(expected[0], 'https://git.example/main/docs/runbooks.md#member-down')
+  assert.deepEqual(await urls('https://git.example/main/'), expected)
+  await assert.rejects(urls('git.example'), /runbookBaseUrl.*pattern/s)
+})
