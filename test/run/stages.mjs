@@ -115,6 +115,7 @@ export const stages = {
     nightly: true,
     commands: ['suite -- kubernetes'],
     ...controlPlane,
+    tools: [...controlPlane.tools, 'consumers prometheus'],
   },
   rehearsal: {
     summary: 'the production rehearsal, with a new seed',
