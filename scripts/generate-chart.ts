@@ -1,5 +1,5 @@
 /**
- * `npm run generate -- chart`: writes the files that derive from the chart: its README, its copies of the alert rules and dashboards,
+ * `npm run generate -- chart`: writes the files that derive from the chart: its README and value names, its copies of the alert rules and dashboards,
  * `deploy/manifests`, and the golden files of the tests. Review the diff before you commit it.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path'
 import * as chart from '../test/support/kubernetes/chart.ts'
 
 writeFileSync(chart.readmeFile, chart.readme())
+writeFileSync(chart.valueNamesFile, chart.valueNames())
 for (const { to, wanted, there } of chart.copies()) {
   for (const name of there.keys()) rmSync(join(to, name))
   if (wanted.size > 0) mkdirSync(to, { recursive: true })

@@ -1,7 +1,9 @@
-# README.md describes every value. It is generated from values.schema.json, which rejects unknown values.
+# README.md describes every value. It is generated from values.schema.json.
 global:
   imageRegistry: ''
   imagePullSecrets: []
+  storageClass: ''
+  defaultStorageClass: ''
 
 nameOverride: ''
 fullnameOverride: ''
@@ -69,6 +71,8 @@ hostAliases: []
 podAnnotations: {}
 podLabels: {}
 jobPodAnnotations: {}
+jobTolerations: [] # defaults to `tolerations`
+jobNodeSelector: {}
 extraVolumes: []
 extraVolumeMounts: []
 extraContainers: []

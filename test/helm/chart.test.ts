@@ -31,9 +31,16 @@ test("the chart's examples pass lint", { skip }, async () => {
   }
 })
 
+test('a misspelled value fails lint', { skip }, async (t) => {
+  const file = join(testDirectory(t), 'values.yaml')
+  writeFileSync(file, 'replicaCont: 3')
+  await assert.rejects(chart.lint(file), { stdout: /unknown value replicaCont/ })
+})
+
 test('the values reference matches the schema', () => {
   const page = chart.readme()
   assert.equal(readFileSync(chart.readmeFile, 'utf8'), page, again)
+  assert.equal(readFileSync(chart.valueNamesFile, 'utf8'), chart.valueNames(), again)
   assert.doesNotMatch(page, /`undefined`|\| *\|$/m, 'a value without a default or a meaning')
 })
 
@@ -57,7 +64,10 @@ test('invalid values and typos are rejected with their path', { skip }, async ()
     ['replicaCount=10', '/replicaCount'],
     ['replicaCount=-1', '/replicaCount'],
     ['replicaPolicy=follow', '/replicaPolicy'],
-    ['image.tag=latest', '/image/tag'],
+    ['image.tag=latest', 'image.tag is latest'],
+    ['persistence.sise=1Gi', 'unknown value persistence.sise'],
+    ['metrics.prometheusRule.enable=true', 'unknown value metrics.prometheusRule.enable'],
+    ['auth.rbac.create=true', 'auth.rbac.create: use auth.enabled=true'],
     ['image.digest=abc', '/image/digest'],
     ['persistence.retention.whenScaled=Delete', '/persistence/retention/whenScaled'],
     ['persistence.size=ten', '/persistence/size'],
@@ -150,9 +160,15 @@ test('the notes describe the release and its caveats', { skip }, async (t) => {
   assert.match(plain, /- client traffic is not encrypted/)
   assert.match(plain, /localhost:2379 endpoint status\n/)
   assert.match(plain, /- backups are disabled/)
-  assert.doesNotMatch(plain, /quota/)
-  assert.match(await notesOf('persistence.size=3Gi'), /- the quota .* exceeds 60% of the volume size/)
-  assert.match(await notesOf('persistence.size=10Gi,quotaBackendBytes=8589934592'), /- the quota/)
+  assert.match(plain, /- nothing compacts the history/)
+  assert.match(
+    await notesOf('persistence.size=5119Mi,autoCompaction.retention=0s'),
+    /nothing compacts.*\n.*needs 5120Mi/,
+  )
+  assert.doesNotMatch(await notesOf('persistence.size=5Gi,extraFlags.auto-compaction-retention=1'), /quota/)
+  for (const quota of ['quotaBackendBytes', 'extraFlags.quota-backend-bytes', 'env.ETCD_QUOTA_BACKEND_BYTES']) {
+    assert.match(await notesOf(`persistence.size=18Gi,${quota}=8589934592`), /is 18Gi, and needs 18944Mi/)
+  }
   assert.match(await notesOf('replicaPolicy=external'), /scales a new StatefulSet to 3 pods once/)
   assert.match(await notesOf('controller.enabled=false,tls.peer.mode=off'), /Do not use `kubectl scale`/)
   assert.match(await notesOf('console.enabled=true'), /localhost:8379\/ui:\n.* port-forward service\/keelson 8379:2379/)
@@ -166,7 +182,7 @@ test('the notes describe the release and its caveats', { skip }, async (t) => {
     /NetworkPolicy/,
   )
   const safe = await notesOf(
-    'tls.peer.mode=certManager,tls.client.mode=certManager,tls.client.requireCertificate=true,backup.enabled=true,topologySpread.host=DoNotSchedule',
+    'tls.peer.mode=certManager,tls.client.mode=certManager,tls.client.requireCertificate=true,backup.enabled=true,topologySpread.host=DoNotSchedule,autoCompaction.retention=1h',
   )
   assert.doesNotMatch(safe, /Warnings:/)
   assert.match(safe, /localhost:2379 --cacert=ca.crt --cert=tls.crt --key=tls.key endpoint status\n/)

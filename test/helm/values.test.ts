@@ -47,6 +47,46 @@ test('global.imageRegistry applies to every image', { skip }, async () => {
   }
 })
 
+/** Every object within `value` that has the field `name`. */
+function findWith(name: string, value: unknown): unknown[] {
+  if (typeof value !== 'object' || value === null) return []
+  return name in value ? [value] : Object.values(value).flatMap((nested) => findWith(name, nested))
+}
+
+test('every pod gets tolerations, a node selector and a priority class', { skip }, async () => {
+  const settings = [
+    'backup.archive.enabled=true,tolerations[0].key=store,priorityClassName=high',
+    'nodeSelector.pool=store,controller.nodeSelector.pool=system,jobNodeSelector.pool=batch',
+  ]
+  const inherited = findWith('containers', await render('production', ...settings))
+  assert.equal(inherited.length, 9)
+  for (const pod of inherited) {
+    assert.deepEqual([at(pod, 'tolerations'), at(pod, 'priorityClassName')], [[{ key: 'store' }], 'high'])
+  }
+  const own = 'controller.tolerations[0].key=system,jobTolerations[0].key=batch'
+  for (const pod of findWith('containers', await render('production', ...settings, own))) {
+    assert.deepEqual(at(pod, 'tolerations'), [{ key: at(pod, 'nodeSelector', 'pool') }])
+  }
+})
+
+test('the global storage class applies to each volume without a class of its own', { skip }, async () => {
+  const rows = [
+    ['global.defaultStorageClass=a', ['a', 'a', 'a']],
+    ['global.defaultStorageClass=a,global.storageClass=b,persistence.storageClass=c', ['b', 'b', 'c']],
+    ['global.storageClass=-,backup.storageClass=c', ['c', 'c', '']],
+  ] as const
+  for (const [setting, classes] of rows) {
+    const claims = findWith(
+      'accessModes',
+      await render('default', 'backup.enabled=true,backup.archive.enabled=true', setting),
+    )
+    assert.deepEqual(
+      claims.map((claim) => at(claim, 'storageClassName')),
+      classes,
+    )
+  }
+})
+
 test('extra hosts go to cert-manager as DNS names or IP addresses, according to their type', { skip }, async () => {
   const certificate = specOf(await render('platform', 'tls.client.mode=certManager'), 'Certificate', 'keelson-client')
   assert.deepEqual(at(certificate, 'ipAddresses'), ['192.0.2.7', '2001:db8::7', '127.0.0.1'])
@@ -122,7 +162,8 @@ test('--reuse-values renders the same without the defaults of newer values', {
   const newer = `global.imageRegistry global.imagePullSecrets clusterDomain commonLabels commonAnnotations extraObjects console auditLog
     topologySpreadConstraints schedulerName initContainers extraEnv envFrom tls.client.transition tls.client.extraHosts
     service.nodePort service.externalTrafficPolicy service.loadBalancerClass service.loadBalancerSourceRanges
-    metrics.serviceMonitor.relabelings metrics.serviceMonitor.metricRelabelings controller.replaceVolumes follow`
+    metrics.serviceMonitor.relabelings metrics.serviceMonitor.metricRelabelings controller.replaceVolumes follow
+    global.storageClass global.defaultStorageClass jobTolerations jobNodeSelector`
   const unknown = newer.split(/\s+/).map((path) => `${path}=null`)
   assert.deepEqual(await render('production', ...unknown), await render('production'))
 })

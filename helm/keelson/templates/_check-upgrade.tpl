@@ -1,6 +1,7 @@
 {{/* Rejects upgrades that would abandon data or disconnect clients or members. A failed render changes nothing. */}}
 {{- define "keelson.checkUpgrade" -}}
 {{- if .Release.IsUpgrade -}}
+{{- include "keelson.checkBitnamiRelease" . -}}
 {{- include "keelson.checkNames" . -}}
 {{- $after := include "keelson.settings" . | fromJson -}}
 {{- range $i, $before := include "keelson.liveSettings" . | fromJsonArray -}}

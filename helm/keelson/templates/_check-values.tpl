@@ -1,5 +1,7 @@
 {{/* Rejects inconsistent values, and values for which the schema could only report a regular expression. */}}
 {{- define "keelson.checkValues" -}}
+{{- include "keelson.checkBitnamiValues" . -}}
+{{- if .Chart.IsRoot }}{{ include "keelson.checkValueNames" . }}{{ end -}}
 {{- if and .Values.restore.from (not .Values.controller.enabled) -}}
 {{- fail "restore.from needs the controller, which bootstraps the cluster: set controller.enabled=true" -}}
 {{- end -}}
@@ -22,6 +24,23 @@
 {{- include "keelson.checkMetadata" . -}}
 {{- include "keelson.checkLabels" . -}}
 {{- include "keelson.checkImage" . -}}
+{{- end }}
+
+{{/*
+Rejects unknown keys in the sections that the schema leaves open for a parent chart's keys. A schema cannot tell whether the chart is a
+dependency, and a template cannot read the schema, so files/value-names.json is generated from it.
+*/}}
+{{- define "keelson.checkValueNames" -}}
+{{- range $section, $names := .Files.Get "files/value-names.json" | fromJson -}}
+{{- range $name, $_ := (include "keelson.valueAt" (dict "root" $ "path" $section) | fromJson).value | default dict -}}
+{{- if not (has $name $names) -}}
+{{- $problem := printf "unknown value %s: the chart's README lists all values" (list $section $name | compact | join ".") -}}
+{{- fail $problem -}}
+{{- /* `helm lint` continues after `fail`, but stops at a missing template. */ -}}
+{{- include $problem $ -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- end }}
 
 {{- define "keelson.checkFollow" -}}
@@ -50,6 +69,9 @@
 {{/* The API server accepts any string as an image, so an upgrade would replace a member with a pod that cannot start. */}}
 {{- define "keelson.checkImage" -}}
 {{- $image := include "keelson.image" . -}}
+{{- if eq (toString .Values.image.tag) "latest" -}}
+{{- fail "image.tag is latest, so a restart could change a member's version: set a version, or '' for the chart's version" -}}
+{{- end -}}
 {{- if contains "://" $image -}}
 {{- fail (printf "the image would be %q: write global.imageRegistry and image.repository without http:// or https://" $image) -}}
 {{- end -}}

@@ -48,6 +48,7 @@ automountServiceAccountToken: false
 enableServiceLinks: false
 serviceAccountName: {{ default (include "keelson.serviceAccount" .root) .serviceAccountName }}
 {{- include "keelson.imagePullSecrets" .root }}
+{{- include "keelson.scheduling" (dict "root" .root "tolerations" .root.Values.jobTolerations "nodeSelector" .root.Values.jobNodeSelector) }}
 securityContext:
   {{- include "keelson.podSecurityContext" .root | nindent 2 }}
 containers:

@@ -52,8 +52,13 @@
 {{- if ne (toString .Values.quotaBackendBytes) "" -}}
 {{- $_ := set $flags "quota-backend-bytes" (include "keelson.bytes" .Values.quotaBackendBytes) -}}
 {{- end -}}
-{{- with .Values.autoCompaction.mode }}{{ $_ := set $flags "auto-compaction-mode" . }}{{ end -}}
-{{- with .Values.autoCompaction.retention }}{{ $_ := set $flags "auto-compaction-retention" (include "keelson.text" .) }}{{ end -}}
+{{- $compaction := .Values.autoCompaction -}}
+{{- /* A parent chart may pass Bitnami's names. The mode gives the retention its unit, so both come from the same pair. */ -}}
+{{- if and .Values.autoCompactionRetention (eq (toString $compaction.retention) "") -}}
+{{- $compaction = dict "mode" .Values.autoCompactionMode "retention" .Values.autoCompactionRetention -}}
+{{- end -}}
+{{- with $compaction.mode }}{{ $_ := set $flags "auto-compaction-mode" . }}{{ end -}}
+{{- with $compaction.retention }}{{ $_ := set $flags "auto-compaction-retention" (include "keelson.text" .) }}{{ end -}}
 {{- if .Values.tracing.enabled -}}
 {{- $_ := set $flags "enable-distributed-tracing" "true" -}}
 {{- $_ := set $flags "distributed-tracing-address" .Values.tracing.endpoint -}}
@@ -88,4 +93,14 @@
 {{- end -}}
 {{- end -}}
 {{ toJson $files }}
+{{- end }}
+
+{{/* The value that members get for `flag`, from their arguments or a literal environment variable. Empty if there is none. */}}
+{{- define "keelson.flagValue" -}}
+{{- $env := default dict .root.Values.env | deepCopy -}}
+{{- range include "keelson.extraEnv" .root | fromJsonArray }}{{ $_ := set $env .name .value }}{{ end -}}
+{{- $suffix := upper .flag | replace "-" "_" -}}
+{{- with coalesce (get (include "keelson.flags" .root | fromJson) .flag) (get $env (print "KEELSON_" $suffix)) (get $env (print "ETCD_" $suffix)) -}}
+{{ include "keelson.text" . }}
+{{- end -}}
 {{- end }}

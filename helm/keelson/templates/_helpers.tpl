@@ -43,8 +43,13 @@ annotations:
 {{/* global.imageRegistry replaces the repository's registry, which is a first segment with a dot or a port, or `localhost`. */}}
 {{- define "keelson.image" -}}
 {{- $repository := .Values.image.repository -}}
+{{- $registryPattern := "^(localhost|[^/]*[.:][^/]*)/" -}}
+{{- /* A parent chart may pass Bitnami's image.registry. */ -}}
+{{- if and (ne (default "docker.io" .Values.image.registry) "docker.io") (not (regexMatch $registryPattern $repository)) -}}
+{{- $repository = printf "%s/%s" .Values.image.registry $repository -}}
+{{- end -}}
 {{- with (.Values.global).imageRegistry -}}
-{{- $repository = printf "%s/%s" (trimSuffix "/" .) (regexReplaceAll "^(localhost|[^/]*[.:][^/]*)/" $repository "") -}}
+{{- $repository = printf "%s/%s" (trimSuffix "/" .) (regexReplaceAll $registryPattern $repository "") -}}
 {{- end -}}
 {{- if .Values.image.digest -}}
 {{ $repository }}@{{ .Values.image.digest }}
@@ -118,6 +123,15 @@ Secret keeps using it after TLS is enabled, because the members that have not be
 {{/* Formats a value as a string. Helm reads numbers from files as floats, and would print a million as 1e+06. */}}
 {{- define "keelson.text" -}}{{ kindIs "string" . | ternary . (toJson .) }}{{- end }}
 
+{{/* The value at a dotted `path` as the JSON object {"value": ...}. A missing value is the empty string. */}}
+{{- define "keelson.valueAt" -}}
+{{- $value := .root.Values -}}
+{{- range splitList "." .path | compact -}}
+{{- if kindIs "map" $value }}{{ $value = get $value . }}{{ else }}{{ $value = "" }}{{ end -}}
+{{- end -}}
+{{ dict "value" $value | toJson }}
+{{- end }}
+
 {{/* Converts a size to bytes. The size is a number with an optional binary or decimal unit. */}}
 {{- define "keelson.bytes" -}}
 {{- $size := include "keelson.text" . -}}
@@ -187,10 +201,12 @@ Secret keeps using it after TLS is enabled, because the members that have not be
 {{- if eq $openshift "auto" -}}
 {{- $openshift = .Capabilities.APIVersions.Has "security.openshift.io/v1" | ternary "on" "off" -}}
 {{- end -}}
+{{- /* A parent chart may pass Bitnami's switch, which is not a field of a pod. */ -}}
+{{- $context := omit (default dict .Values.podSecurityContext) "enabled" -}}
 {{- if eq $openshift "on" -}}
-{{ omit .Values.podSecurityContext "runAsUser" "runAsGroup" "fsGroup" | toYaml }}
+{{ omit $context "runAsUser" "runAsGroup" "fsGroup" | toYaml }}
 {{- else -}}
-{{ toYaml .Values.podSecurityContext }}
+{{ toYaml $context }}
 {{- end -}}
 {{- end }}
 

@@ -93,9 +93,7 @@ Members need three zones (topologySpread.zone). With fewer, each zone gets one p
 {{- if not $tls }}{{ $warnings = append $warnings "client traffic is not encrypted (tls.client.mode)" }}{{ end }}
 {{- if eq .Values.tls.peer.mode "off" }}{{ $warnings = append $warnings "peer traffic is not encrypted (tls.peer.mode)" }}{{ end }}
 {{- if not .Values.persistence.enabled }}{{ $warnings = append $warnings "persistence is disabled: the data is lost if all pods stop" }}{{ end }}
-{{- if and .Values.persistence.enabled (gt (mul 10 (include "keelson.bytes" (default "2Gi" .Values.quotaBackendBytes) | int64)) (mul 6 (include "keelson.bytes" .Values.persistence.size | int64))) }}
-{{- $warnings = append $warnings "the quota (quotaBackendBytes, 2 GiB by default) exceeds 60% of the volume size, which leaves too little for compactions and snapshots" }}
-{{- end }}
+{{- $warnings = concat $warnings (include "keelson.storageWarnings" . | splitList "\n" | compact) }}
 {{- if contains "http://" (join "," (.Values.follow).endpoints) }}{{ $warnings = append $warnings "traffic to the source is not encrypted (follow.endpoints)" }}{{ end }}
 {{- if not .Values.backup.enabled }}{{ $warnings = append $warnings "backups are disabled (backup.enabled)" }}{{ end }}
 {{- if ne .Values.topologySpread.host "DoNotSchedule" }}{{ $warnings = append $warnings "members may share a node (topologySpread.host)" }}{{ end }}
@@ -104,6 +102,23 @@ Members need three zones (topologySpread.zone). With fewer, each zone gets one p
 Warnings:
 {{- range . }}
 - {{ . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Warnings about a store or a volume that will fill up, one per line. The formula is that of docs/guides/install.md#sizing. */}}
+{{- define "keelson.storageWarnings" -}}
+{{- $retention := include "keelson.flagValue" (dict "root" . "flag" "auto-compaction-retention") }}
+{{- if not (regexMatch "[1-9]" $retention) }}
+nothing compacts the history{{ if (.Values.follow).endpoints }} after the promotion{{ end }}, so it grows until writes fail at the quota. Unless a client such as kube-apiserver compacts it, add --set autoCompaction.mode=periodic,autoCompaction.retention=1h
+{{- end }}
+{{- $quota := include "keelson.flagValue" (dict "root" . "flag" "quota-backend-bytes") }}
+{{- if and .Values.persistence.enabled (not (hasPrefix "-" $quota)) }}
+{{- $mebibyte := 1048576 }}
+{{- $quotaBytes := include "keelson.bytes" (trimSuffix "B" $quota) | int64 | default (mul 2048 $mebibyte) }}
+{{- $neededBytes := add (div (mul 9 $quotaBytes) 4) (mul 512 $mebibyte) }}
+{{- if lt (include "keelson.bytes" .Values.persistence.size | int64) $neededBytes }}
+the volume is too small: persistence.size is {{ .Values.persistence.size }}, and needs {{ divf $neededBytes $mebibyte | ceil | int64 }}Mi, which is 2.25 times the quota (quotaBackendBytes, 2Gi by default) plus 512Mi
 {{- end }}
 {{- end }}
 {{- end }}

@@ -25,11 +25,30 @@ matchLabels:
 {{/* A spread constraint allows two members on one node if every other node has one. Only anti-affinity enforces one per node. */}}
 {{- define "keelson.affinity" -}}
 {{- $affinity := default dict .Values.affinity | deepCopy -}}
-{{- if eq .Values.topologySpread.host "DoNotSchedule" -}}
+{{- /* A parent chart may pass Bitnami's preset. */ -}}
+{{- if or (eq .Values.topologySpread.host "DoNotSchedule") (eq (toString .Values.podAntiAffinityPreset) "hard") -}}
 {{- $required := "requiredDuringSchedulingIgnoredDuringExecution" -}}
 {{- $anti := default dict $affinity.podAntiAffinity -}}
 {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (include "keelson.memberSelector" . | fromYaml) -}}
 {{- $_ := set $affinity "podAntiAffinity" (set $anti $required (append (get $anti $required | default list) $term)) -}}
 {{- end -}}
 {{- with $affinity }}{{ toYaml . }}{{ end -}}
+{{- end }}
+
+{{/*
+A pod's `tolerations`, `nodeSelector` and priority class. Tolerations default to the members'. The node selector does not, because it
+could keep a pod away from the node of its existing backup volume.
+*/}}
+{{- define "keelson.scheduling" -}}
+{{- with default .root.Values.tolerations .tolerations }}
+tolerations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .nodeSelector }}
+nodeSelector:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .root.Values.priorityClassName }}
+priorityClassName: {{ . }}
+{{- end }}
 {{- end }}

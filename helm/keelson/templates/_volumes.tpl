@@ -9,10 +9,15 @@ StatefulSet, and the controller updates the claims to match them.
 {{ dig "spec" "volumeClaimTemplates" list $set | first | default dict | toJson }}
 {{- end }}
 
+{{/* The class of a new volume that has none of its own. By convention, "-" stands for no class. */}}
+{{- define "keelson.globalStorageClass" -}}
+{{ coalesce (.Values.global).storageClass (.Values.global).defaultStorageClass | default "" }}
+{{- end }}
+
 {{- define "keelson.claimSpec" -}}
 {{- $wanted := .Values.persistence -}}
 {{- $spec := dict "accessModes" $wanted.accessModes "resources" (dict "requests" (dict "storage" $wanted.size)) -}}
-{{- with $wanted.storageClass }}{{ $_ := set $spec "storageClassName" . }}{{ end -}}
+{{- with default (include "keelson.globalStorageClass" .) $wanted.storageClass }}{{ $_ := set $spec "storageClassName" (trimPrefix "-" .) }}{{ end -}}
 {{- with include "keelson.liveClaimTemplate" . | fromJson }}{{ $spec = omit .spec "volumeMode" }}{{ end -}}
 {{ toYaml $spec }}
 {{- end }}
@@ -20,7 +25,7 @@ StatefulSet, and the controller updates the claims to match them.
 {{- define "keelson.volumeAnnotations" -}}
 keelson/volume-size: {{ quote .size }}
 keelson/volume-access-modes: {{ join "," .accessModes | quote }}
-{{- with .storageClass }}
+{{- with default "" .storageClass | trimPrefix "-" }}
 keelson/volume-class: {{ quote . }}
 {{- end }}
 {{- end }}
@@ -49,4 +54,32 @@ keelson/volume-class: {{ quote . }}
 {{- fail (printf "changing persistence.%s needs new volumes: set controller.replaceVolumes=true, and the controller replaces them one member at a time. %s" ($otherModes | ternary "accessModes" "storageClass") $hint) -}}
 {{- end -}}
 {{- end -}}
+{{- end }}
+
+{{/*
+A claim for backups or the archive, which outlives the release. A claim's class is immutable, so an annotation records the global class
+that applied when the claim was created.
+*/}}
+{{- define "keelson.backupClaim" -}}
+{{- $backup := .root.Values.backup -}}
+{{- $globalClass := include "keelson.globalStorageClass" .root -}}
+{{- with lookup "v1" "PersistentVolumeClaim" .root.Release.Namespace .name -}}
+{{- $globalClass = dig "metadata" "annotations" "keelson/global-storage-class" "" . -}}
+{{- end -}}
+{{- $annotations := dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Prune=false,Delete=false" -}}
+{{- with $globalClass }}{{ $_ := set $annotations "keelson/global-storage-class" . }}{{ end -}}
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ .name }}
+  namespace: {{ .root.Release.Namespace }}
+  {{- include "keelson.metadata" (dict "root" .root "component" .component "annotations" $annotations) | nindent 2 }}
+spec:
+  accessModes: {{ toJson $backup.accessModes }}
+  {{- with default $globalClass $backup.storageClass }}
+  storageClassName: {{ trimPrefix "-" . | toYaml }}
+  {{- end }}
+  resources:
+    requests:
+      storage: {{ .size }}
 {{- end }}

@@ -78,16 +78,8 @@ spec:
       {{- with .Values.schedulerName }}
       schedulerName: {{ quote . }}
       {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
+      {{- with include "keelson.scheduling" (dict "root" . "nodeSelector" .Values.nodeSelector) }}
+      {{- trim . | nindent 6 }}
       {{- end }}
       {{- with .Values.runtimeClassName }}
       runtimeClassName: {{ . }}
@@ -125,7 +117,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             {{- /* Variables from the values replace the chart's, because server-side apply rejects duplicate names. */}}
             {{- $given := keys (default dict .Values.env) }}
-            {{- range .Values.extraEnv }}{{ $given = append $given .name }}{{ end }}
+            {{- $extraEnv := include "keelson.extraEnv" . | fromJsonArray }}
+            {{- range $extraEnv }}{{ $given = append $given .name }}{{ end }}
             {{- range $key, $value := dict "NODE_OPTIONS" .Values.nodeOptions "UV_THREADPOOL_SIZE" .Values.threadPoolSize }}
             {{- if not (has $key $given) }}
             - name: {{ $key }}
@@ -154,7 +147,7 @@ spec:
             - name: {{ $key }}
               value: {{ include "keelson.text" $value | quote }}
             {{- end }}
-            {{- range .Values.extraEnv }}
+            {{- range $extraEnv }}
             {{- $variable := deepCopy . }}
             {{- if not (kindIs "invalid" .value) }}{{ $_ := set $variable "value" (include "keelson.text" .value) }}{{ end }}
             {{- list $variable | toYaml | nindent 12 }}

@@ -345,6 +345,9 @@ spec:
               app.kubernetes.io/name: keelson
               app.kubernetes.io/instance: keelson
               app.kubernetes.io/component: controller
+      tolerations:
+        - key: storage
+          operator: Exists
       containers:
         - name: controller
           image: keelson:0.4.0
@@ -629,6 +632,9 @@ spec:
   automountServiceAccountToken: false
   enableServiceLinks: false
   serviceAccountName: store
+  tolerations:
+    - key: storage
+      operator: Exists
   securityContext:
     fsGroupChangePolicy: OnRootMismatch
     runAsNonRoot: true
@@ -694,6 +700,9 @@ spec:
   automountServiceAccountToken: false
   enableServiceLinks: false
   serviceAccountName: store
+  tolerations:
+    - key: storage
+      operator: Exists
   securityContext:
     fsGroupChangePolicy: OnRootMismatch
     runAsNonRoot: true

@@ -3,12 +3,12 @@
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { parse, parseAllDocuments } from 'yaml'
+import { parse, parseAllDocuments, stringify } from 'yaml'
 
 const run = promisify(execFile)
 export const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -16,6 +16,7 @@ export const chartFolder = join(root, 'helm/keelson')
 export const goldenFolder = join(root, 'test/helm/golden')
 export const manifestsFile = join(root, 'deploy/manifests/keelson.yaml')
 export const readmeFile = join(chartFolder, 'README.md')
+export const valueNamesFile = join(chartFolder, 'files/value-names.json')
 const valuesFolder = join(root, 'test/helm/values')
 
 /** The Go module that pins Helm's version. */
@@ -114,7 +115,32 @@ export function manifests(rendered: string): string {
 interface Schema {
   readonly description?: string
   readonly properties?: Readonly<Record<string, Schema>>
+  readonly additionalProperties?: unknown
   readonly enum?: readonly string[]
+}
+
+const readSchema = (): Schema => JSON.parse(readFileSync(join(chartFolder, 'values.schema.json'), 'utf8'))
+
+/** The path and the known keys of each section in which the schema allows other keys. Any chart may add to `global`. */
+function listOpenSections({ properties, additionalProperties }: Schema, path: readonly string[]): [string, string[]][] {
+  if (properties === undefined || path[0] === 'global') return []
+  const nested = Object.entries(properties).flatMap(([name, below]) => listOpenSections(below, [...path, name]))
+  return additionalProperties === undefined ? [[path.join('.'), Object.keys(properties)], ...nested] : nested
+}
+
+/** Generates the file with which the templates reject unknown values. */
+export function valueNames(): string {
+  return `${JSON.stringify(Object.fromEntries(listOpenSections(readSchema(), [])), undefined, 2)}\n`
+}
+
+/** Writes the chart `shop`, which embeds the chart in `folder` under the alias `etcd`, with `section` as its values. */
+export function writeParentChart(directory: string, section: object, folder = chartFolder): string {
+  const { name, version } = parse(readFileSync(join(folder, 'Chart.yaml'), 'utf8'))
+  const dependencies = [{ name, version, alias: 'etcd', condition: 'etcd.enabled' }]
+  cpSync(folder, join(directory, 'charts', name), { recursive: true })
+  writeFileSync(join(directory, 'Chart.yaml'), stringify({ apiVersion: 'v2', name: 'shop', version, dependencies }))
+  writeFileSync(join(directory, 'values.yaml'), stringify({ etcd: section }))
+  return directory
 }
 
 /** Returns one table row per value: path, default and description. */
@@ -131,12 +157,11 @@ function valueRows(schema: Schema, values: unknown, path: string): string[] {
 
 /** Generates the chart's README from its schema and defaults. */
 export function readme(): string {
-  const schema = JSON.parse(readFileSync(join(chartFolder, 'values.schema.json'), 'utf8')) as Schema
-  const rows = valueRows(schema, parse(readFileSync(join(chartFolder, 'values.yaml'), 'utf8')), '')
+  const rows = valueRows(readSchema(), parse(readFileSync(join(chartFolder, 'values.yaml'), 'utf8')), '')
   return `# The chart \`keelson\`
 
 Generated from \`values.schema.json\` and \`values.yaml\` by \`npm run generate -- chart\`. Do not edit. For usage, see
-\`docs/guides/kubernetes.md\`. Values that are not in this table are rejected.
+\`docs/guides/kubernetes.md\`. Values that are not in this table are rejected, unless the chart is a dependency.
 
 | value | default | meaning |
 |---|---|---|

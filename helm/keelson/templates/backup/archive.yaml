@@ -6,21 +6,7 @@
 {{- $location = printf "s3://%s/%s%s/%s" .Values.backup.s3.bucket .Values.backup.s3.prefix .Release.Namespace $name }}
 {{- else }}
 # The archiver mounts its volume permanently, so it cannot share a ReadWriteOnce volume with the backup Jobs.
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
-  {{- $keep := dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Prune=false,Delete=false" }}
-  {{- include "keelson.metadata" (dict "root" $ "component" "archive" "annotations" $keep) | nindent 2 }}
-spec:
-  accessModes: {{ toJson .Values.backup.accessModes }}
-  {{- with .Values.backup.storageClass }}
-  storageClassName: {{ . }}
-  {{- end }}
-  resources:
-    requests:
-      storage: {{ $archive.size }}
+{{ include "keelson.backupClaim" (dict "root" . "name" $name "component" "archive" "size" $archive.size) }}
 {{- end }}
 ---
 apiVersion: apps/v1

@@ -2,21 +2,7 @@
 {{- $name := printf "%s-backup" (include "keelson.fullname" .) }}
 {{- $s3 := eq .Values.backup.target "s3" }}
 {{- if not (or $s3 .Values.backup.existingClaim) }}
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
-  {{- $keep := dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Prune=false,Delete=false" }}
-  {{- include "keelson.metadata" (dict "root" $ "component" "script" "annotations" $keep) | nindent 2 }}
-spec:
-  accessModes: {{ toJson .Values.backup.accessModes }}
-  {{- with .Values.backup.storageClass }}
-  storageClassName: {{ . }}
-  {{- end }}
-  resources:
-    requests:
-      storage: {{ .Values.backup.size }}
+{{ include "keelson.backupClaim" (dict "root" . "name" $name "component" "script" "size" .Values.backup.size) }}
 {{- end }}
 ---
 apiVersion: batch/v1

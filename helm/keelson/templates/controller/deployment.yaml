@@ -41,16 +41,8 @@ spec:
       affinity:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.controller.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.controller.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
+      {{- with include "keelson.scheduling" (dict "root" . "tolerations" .Values.controller.tolerations "nodeSelector" .Values.controller.nodeSelector) }}
+      {{- trim . | nindent 6 }}
       {{- end }}
       containers:
         - name: controller
