@@ -53,9 +53,13 @@ LABEL org.opencontainers.image.title="Keelson" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=packages /opt/keelson /opt/keelson
 COPY LICENSE /opt/keelson/
+COPY deploy/etcdutl /usr/local/bin/
 RUN ln -s /opt/keelson/dist/cli/keelson.js /usr/local/bin/keelson \
  && ln -s /opt/keelson/dist/cli/keelsonctl.js /usr/local/bin/keelsonctl \
  && ln -s /opt/keelson/dist/cli/keelson-controller.js /usr/local/bin/keelson-controller \
+ && ln -s keelson /usr/local/bin/etcd \
+ && ln -s keelsonctl /usr/local/bin/etcdctl \
+ && chmod 0755 /usr/local/bin/etcdutl \
  && install -d -o node -g node -m 0700 /var/lib/keelson
 # The same as deploy/environment.json; docs/guides/install.md explains them.
 ENV NODE_ENV=production \

@@ -109,6 +109,9 @@ test('the image builds, and a member runs from it as a non-root user on a read-o
   assert.equal(exec('keelsonctl', 'put', 'greeting', 'hello'), 'OK')
   exec(...config.Healthcheck.Test.slice(1))
   exec('keelson-controller', '--help')
+  assert.match(exec('etcd', '--version'), /^etcd Version: /m)
+  exec('etcdctl', 'snapshot', 'save', 'saved.db')
+  assert.match(exec('etcdutl', 'hashkv', 'saved.db'), /^\d+, 2, /)
   first.signal(config.StopSignal)
   assert.deepEqual(await first.ended(), { code: 0, signal: null })
 

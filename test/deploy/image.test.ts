@@ -110,6 +110,9 @@ test("Dockerfile: uses an unprivileged user and the server's environment, and li
   for (const [name, path] of Object.entries(bin)) {
     assert.ok(final.includes(`ln -s /opt/keelson/${path} /usr/local/bin/${name}`), name)
   }
+  assert.match(final, /ln -s keelson \/usr\/local\/bin\/etcd /)
+  assert.match(final, /ln -s keelsonctl \/usr\/local\/bin\/etcdctl /)
+  assert.match(final, /\nCOPY deploy\/etcdutl \/usr\/local\/bin\/\n/)
   const environment = JSON.parse(readFileSync(join(root, 'deploy/environment.json'), 'utf8')) as Record<string, string>
   const unit = readFileSync(join(root, 'docs/guides/install.md'), 'utf8')
   for (const [name, value] of Object.entries(environment)) {
