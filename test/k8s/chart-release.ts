@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before } from 'node:test'
 import { eventually } from '../support/eventually.ts'
 import { at, chartFolder } from '../support/kubernetes/chart.ts'
-import { ControlPlane } from '../support/kubernetes/control-plane.ts'
+import { ControlPlane, type Images, programsFolder } from '../support/kubernetes/control-plane.ts'
 
 const ofMembers = '--selector=app.kubernetes.io/component=member'
 const asFlags = (settings: readonly string[]): string[] =>
@@ -19,9 +19,9 @@ export class ChartRelease {
   #plane: ControlPlane | undefined
 
   /** Starts the control plane before the file's first test and stops it after the last. */
-  constructor(skip: string | false) {
+  constructor(skip: string | false, extraImages: Images = {}) {
     before(async () => {
-      if (!skip) this.#plane = await ControlPlane.up()
+      if (!skip) this.#plane = await ControlPlane.up(programsFolder(), extraImages)
     })
     after(() => this.#plane?.[Symbol.asyncDispose]())
   }

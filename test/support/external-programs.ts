@@ -52,6 +52,7 @@ export const installations = {
   compose: new Installation('compose', ['conda']),
   moto: new Installation('moto', ['pip']),
   grpcurl: new Installation('grpcurl', ['conda']),
+  kubeadm: new Installation('kubeadm', ['conda']),
   prometheus: new Installation('prometheus', ['conda']),
   tooz: new Installation('tooz', ['pip']),
   vault: new Installation('vault', ['conda']),

@@ -4,7 +4,7 @@
  */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { mkdtemp, readFile } from 'node:fs/promises'
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -44,6 +44,9 @@ export const skip: string | false = controlPlaneMissing() ?? false
 export const full = process.env['KEELSON_K8S_FULL'] === '1'
 export const skipLong: string | false = skip || (full ? false : 'only in the full form: npm run suite -- kubernetes')
 
+/** Image definitions by name, in the format of `plane/README.md`. */
+export type Images = Readonly<Record<string, object>>
+
 export interface Pod {
   readonly name: string
   readonly uid: string
@@ -65,13 +68,15 @@ export class ControlPlane implements AsyncDisposable {
     this.#work = work
   }
 
-  /** `programs` is the directory of the binaries. */
-  static async up(programs = programsFolder()): Promise<ControlPlane> {
+  /** `programs` is the directory of the binaries. `extraImages` take precedence over those of `images.json`. */
+  static async up(programs = programsFolder(), extraImages: Images = {}): Promise<ControlPlane> {
     const work = await mkdtemp(join(tmpdir(), 'keelson-k8s-'))
     const plane = new ControlPlane(work)
     // The pods run the same Node.js as the tests.
     const env = { ...process.env, KEELSON_NODE: process.execPath }
-    await run(script('up'), [programs, work, '--images', images], { env, timeout: upLimitMs })
+    const extra = join(work, 'extra-images.json')
+    await writeFile(extra, JSON.stringify({ images: extraImages }))
+    await run(script('up'), [programs, work, '--images', extra, '--images', images], { env, timeout: upLimitMs })
     return plane
   }
 
