@@ -115,7 +115,7 @@ export const stages = {
     nightly: true,
     commands: ['suite -- kubernetes'],
     ...controlPlane,
-    tools: [...controlPlane.tools, 'consumers prometheus'],
+    tools: [...controlPlane.tools, 'consumers kubeadm prometheus', 'release'],
   },
   rehearsal: {
     summary: 'the production rehearsal, with a new seed',
