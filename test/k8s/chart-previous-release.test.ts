@@ -3,6 +3,8 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { Client } from '../../src/client/index.ts'
+import { longLimitMs } from '../support/deadline.ts'
+import { eventually } from '../support/eventually.ts'
 import { at } from '../support/kubernetes/chart.ts'
 import { skipLong } from '../support/kubernetes/control-plane.ts'
 import { keelsonImage } from '../support/kubernetes/images.ts'
@@ -22,7 +24,7 @@ const values =
 
 /** Waits for the rollout, and returns how many members run the previous release's program. */
 async function countOldMembers(): Promise<number> {
-  await release.rolledOut()
+  await eventually('the rollout', () => release.rolledOut().then(() => true), longLimitMs)
   let count = 0
   for (const ordinal of [0, 1, 2]) {
     const manifest = await release.plane.kubectl('exec', `keelson-${ordinal}`, '--', 'cat', '/app/package.json')
