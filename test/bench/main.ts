@@ -52,7 +52,7 @@ Workloads that run only on request (--only growth, --only leases and so on):
   regions           nine members in three regions 40 ms apart, as a plain cluster and with C-Raft; without etcd
   many-watchers     memory of 100,000 watchers, events to 10,000 watchers of one prefix, with and without slow readers
   plain-http        puts and reads of --http-api over HTTP/1.1, compared with gRPC; without etcd
-  tracing           puts per CPU second without traces, with them, and with one put in a hundred traced
+  tracing           CPU time per put and range, without tracing and with one request in a hundred traced
 
   --nodes N         cluster size; the load goes to the leader (1)
   --only WORD       tables and rows whose name contains the word; put:1x1 runs only that row

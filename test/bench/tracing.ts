@@ -1,13 +1,11 @@
 /**
- * Measures the cost of tracing as CPU time per put: disabled, enabled with nothing sampled, and with one put in ten
- * sampled.
+ * Measures the CPU time per put and per range, without tracing and at the chart's sampling rate of 1%.
  *
- * Two starts of the same build differ by a few percent, depending on JIT compilation, and so do two runs of one process
- * on a busy machine. Sampling one put in a hundred would be lost in that noise. So the benchmark samples one in ten,
- * and measures the unsampled case in the same process by opting out in `traceparent`. Each put has its own trace, and
- * batch sizes are unchanged. `--beside FOLDER` adds another build to the comparison.
+ * Two starts of the same build differ by a few percent, depending on JIT compilation, so repeat a close result.
+ * `--beside FOLDER` adds another build to the comparison.
  */
 
+import assert from 'node:assert/strict'
 import { mkdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { KvService } from '../../src/generated/etcdserverpb/kv.ts'
@@ -18,7 +16,7 @@ import { formatDecimal, median, Table } from './figures.ts'
 import { type KeelsonOptions, type Subject, startKeelson } from './subjects.ts'
 
 /** Rarely executed code takes a while to be JIT-compiled. */
-const warmUpSeconds = 10
+const warmUpSeconds = 8
 
 export interface TracingOptions {
   readonly nodes: number
@@ -29,13 +27,10 @@ export interface TracingOptions {
   readonly nodesText: string
 }
 
-interface Build {
-  readonly name: string
-  readonly off: Subject
-  readonly on: Subject
-  readonly spentOff: CpuCost[]
-  readonly spentUnsampled: CpuCost[]
-  readonly spentSampled: CpuCost[]
+/** Without and with tracing. */
+interface Pair<T> {
+  readonly off: T
+  readonly on: T
 }
 
 export async function tracing({ nodes, seconds, rounds, beside, nodesText }: TracingOptions): Promise<void> {
@@ -44,76 +39,64 @@ export async function tracing({ nodes, seconds, rounds, beside, nodesText }: Tra
   const on = [
     '--enable-distributed-tracing',
     `--distributed-tracing-address=127.0.0.1:${collector.port}`,
-    '--distributed-tracing-sampling-rate=100000',
+    '--distributed-tracing-sampling-rate=10000',
   ]
   const directory = join(data.path, 'load')
   await mkdir(directory)
-  const { path, request } = KvService.methods.put
-  const requests = { path, message: request.encode({ key: 'k', value: Buffer.alloc(256, 'v') }), directory, seconds }
+  const { put, range } = KvService.methods
+  const workloads = [
+    { name: 'put', path: put.path, message: put.request.encode({ key: 'k', value: Buffer.alloc(256, 'v') }) },
+    { name: 'range', path: range.path, message: range.request.encode({ key: 'k' }) },
+  ]
   const programs: [string, KeelsonOptions][] = [['', {}]]
   if (beside !== undefined) programs.push([`, ${beside}`, { program: resolve(beside, 'dist/cli/keelson.js') }])
-  const builds: Build[] = []
-  for (const [name, options] of programs) {
-    const start = (args: readonly string[]) =>
-      startKeelson(nodes, join(data.path, `${args.length}${name}`), { ...options, args })
-    const build = {
-      name,
-      off: await start([]),
-      on: await start(on),
-      spentOff: [],
-      spentUnsampled: [],
-      spentSampled: [],
-    }
-    for (const subject of [build.off, build.on]) await puts(subject, true, { ...requests, seconds: warmUpSeconds })
-    builds.push(build)
-  }
-  for (let round = 0; round < rounds; round++) {
-    for (const { off, on, ...spent } of builds) {
-      spent.spentOff.push(await puts(off, false, requests))
-      // Alternate the order, so that neither case always runs second.
-      for (const sampled of round % 2 === 0 ? [false, true] : [true, false]) {
-        spent[sampled ? 'spentSampled' : 'spentUnsampled'].push(await puts(on, sampled, requests))
-      }
-      collector.exported.length = 0
-    }
-  }
-  for (const { off, on } of builds) await Promise.all([off.stop(), on.stop()])
-  collector.close()
-  report(builds, nodesText)
-}
-
-/** With `sampled`, one put in ten is sampled. */
-function puts(subject: Subject, sampled: boolean, requests: Requests): Promise<CpuCost> {
-  // An invalid traceparent has the same length but leaves the sampling decision to the server.
-  const version = sampled ? '--' : '00'
-  const headers = [`traceparent: ${version}-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00`]
-  return measureCpuCost(subject, [subject.endpoint], { ...requests, headers })
-}
-
-function report(builds: readonly Build[], nodesText: string): void {
-  const table = new Table(`Microseconds of CPU time a put at 10x10; ${nodesText}`, [
-    { title: 'traces', width: 50, align: 'left' },
-    { title: 'all threads', width: 12 },
-    { title: 'event loop', width: 12 },
+  const table = new Table(`Microseconds of CPU time a request at 10x10; ${nodesText}`, [
+    { title: 'request', width: 40, align: 'left' },
+    { title: 'no tracing', width: 12 },
+    { title: '1% sampled', width: 12 },
+    { title: '% more', width: 8 },
+    { title: 'range of rounds', width: 18 },
   ])
-  const results = builds.map(({ name, spentOff, spentUnsampled, spentSampled }) => {
-    const row = (what: string, runs: readonly CpuCost[]): void => {
-      const us = [runs.map((run) => run.perCpuSecond), runs.map((run) => run.perLoopSecond)].map(
-        (of) => 1e6 / median(of),
+  for (const [i, [suffix, options]] of programs.entries()) {
+    const start = (args: readonly string[]) =>
+      startKeelson(nodes, join(data.path, `${i}-${args.length}`), { ...options, args })
+    const subjects = { off: await start([]), on: await start(on) }
+    for (const { name, ...workload } of workloads) {
+      collector.exported.length = 0
+      const costs = await measureInTurns(subjects, { ...workload, directory, seconds }, rounds)
+      const spanName = workload.path.slice(1)
+      assert.ok(
+        collector.exported.some((batch) => batch.includes(spanName)),
+        `no span ${spanName} was exported`,
       )
-      table.row([`${what}${name}`, ...us.map((figure) => formatDecimal(figure, 1))])
+      table.row([`${name}${suffix}, all threads`, ...formatCosts(costs, 'perCpuSecond')])
+      table.row([`${name}${suffix}, event loop`, ...formatCosts(costs, 'perLoopSecond')])
     }
-    row('off', spentOff)
-    row('on, nothing sampled', spentUnsampled)
-    row('on, one in ten sampled', spentSampled)
-    // Compare within each round, where both runs had the same background load. Report a tenth of the overhead, in
-    // percent.
-    const more = (per: 'perCpuSecond' | 'perLoopSecond'): string => {
-      const ratios = spentUnsampled.map((run, i) => run[per] / (spentSampled[i]?.[per] ?? Number.NaN))
-      return formatDecimal((median(ratios) - 1) * 10, 1)
+    await Promise.all([subjects.off.stop(), subjects.on.stop()])
+  }
+  collector.close()
+}
+
+async function measureInTurns(subjects: Pair<Subject>, requests: Requests, rounds: number): Promise<Pair<CpuCost[]>> {
+  const measure = (subject: Subject, seconds: number) =>
+    measureCpuCost(subject, [subject.endpoint], { ...requests, seconds })
+  const sides = ['off', 'on'] as const
+  for (const side of sides) await measure(subjects[side], warmUpSeconds)
+  const costs: Pair<CpuCost[]> = { off: [], on: [] }
+  for (let round = 0; round < rounds; round++) {
+    // Alternate the order, so that neither case always runs second.
+    for (const side of round % 2 === 0 ? sides : sides.toReversed()) {
+      costs[side].push(await measure(subjects[side], requests.seconds))
     }
-    const [all, loop] = [more('perCpuSecond'), more('perLoopSecond')]
-    return `One sampled put in a hundred${name}: ${all} % more for all threads, ${loop} % for the event loop`
-  })
-  for (const result of results) console.log(`\n${result}`)
+  }
+  return costs
+}
+
+function formatCosts({ off, on }: Pair<CpuCost[]>, per: keyof CpuCost): string[] {
+  const format = (figure: number): string => formatDecimal(figure, 1)
+  const microseconds = [off, on].map((runs) => 1e6 / median(runs.map((run) => run[per])))
+  // Compare within each round, where both runs had the same background load.
+  const percents = off.map((run, i) => (run[per] / (on[i]?.[per] ?? Number.NaN) - 1) * 100)
+  const range = `${format(Math.min(...percents))} to ${format(Math.max(...percents))}`
+  return [...microseconds.map(format), format(median(percents)), range]
 }

@@ -1,9 +1,12 @@
 /** Spans from real members, received by a real collector over OTLP. */
 
 import assert from 'node:assert/strict'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { methods, TestClient } from '../support/client.ts'
 import { TestCluster } from '../support/cluster.ts'
+import { eventually } from '../support/eventually.ts'
 import { type ReceivedSpan, startCollector } from '../support/fakes/collector.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
@@ -129,7 +132,6 @@ test("one trace follows a put to every member's WAL and state machine, whichever
         ...member.args,
         '--enable-distributed-tracing',
         `--distributed-tracing-address=127.0.0.1:${collector.port}`,
-        `--distributed-tracing-instance-id=${member.name}`,
       ]
     }
     await cluster.startAll()
@@ -193,4 +195,56 @@ test('calls without a traced caller are sampled at the configured rate', async (
   } finally {
     collector.close()
   }
+})
+
+for (const state of ['down', 'frozen']) {
+  test(`a member serves requests and stops while its collector is ${state}`, async (t) => {
+    await using data = await temporaryDirectory()
+    const collector = await startCollector()
+    t.after(collector.close)
+    collector.freeze()
+    await using server = await KeelsonProcess.start({
+      dataDir: data.path,
+      // A request or a shutdown that waited for an export would outlast the test.
+      env: { OTEL_EXPORTER_OTLP_TIMEOUT: '3600000' },
+      args: [
+        '--enable-distributed-tracing',
+        `--distributed-tracing-address=127.0.0.1:${collector.port}`,
+        '--distributed-tracing-sampling-rate=1000000',
+      ],
+    })
+    await eventually("the election's span is in flight", () => collector.exported[0])
+    if (state === 'down') collector.close()
+    using client = new TestClient(server.endpoint)
+    await Promise.all(Array.from({ length: 200 }, (_, i) => client.put(`key-${i}`, 'v')))
+    await server.stop()
+    const warning = server.lines.find(({ msg }) => msg === 'dropped spans that could not be exported')
+    assert.match(String(warning?.['error']), state === 'down' ? /CANCELLED|INTERNAL|UNAVAILABLE/ : /did not accept|Timeout/)
+  })
+}
+
+test('the SDK is loaded only when tracing is enabled, and never with a context manager', async (t) => {
+  await using data = await temporaryDirectory()
+  const collector = await startCollector()
+  t.after(collector.close)
+  const [preload, list] = [join(data.path, 'preload.cjs'), join(data.path, 'modules')]
+  await writeFile(
+    preload,
+    `if (require('worker_threads').isMainThread)
+      process.on('exit', () => require('fs').writeFileSync(${JSON.stringify(list)}, Object.keys(require.cache).join()))`,
+  )
+  const loadedPackages = async (enabled: boolean): Promise<string[]> => {
+    await using server = await KeelsonProcess.start({
+      dataDir: join(data.path, 'member'),
+      nodeArgs: ['--require', preload],
+      args: [`--enable-distributed-tracing=${enabled}`, `--distributed-tracing-address=127.0.0.1:${collector.port}`],
+    })
+    await server.stop()
+    const names = new Set((await readFile(list, 'utf8')).match(/(?<=@opentelemetry.)[\w-]+/g))
+    // prom-client imports the API package.
+    return [...names].filter((name) => name !== 'api')
+  }
+  assert.deepEqual(await loadedPackages(false), [])
+  const loaded = await loadedPackages(true)
+  assert.ok(loaded.includes('sdk-trace') && !loaded.includes('context-async-hooks'), loaded.join())
 })

@@ -1,62 +1,17 @@
 /**
- * Configures the span destination and the resource attributes. The OpenTelemetry SDK detects the process and reads the
- * standard variables:
- * - OTEL_EXPORTER_OTLP_ENDPOINT, _PROTOCOL, _HEADERS, _CERTIFICATE, _CLIENT_CERTIFICATE, _CLIENT_KEY, _INSECURE,
- *   _COMPRESSION and _TIMEOUT, each also as OTEL_EXPORTER_OTLP_TRACES_...
- * - OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES
+ * Selects the SDK's OTLP exporter and its destination from the flag and the standard variables:
+ * OTEL_EXPORTER_OTLP_ENDPOINT, _PROTOCOL, _HEADERS, _CERTIFICATE, _CLIENT_CERTIFICATE, _CLIENT_KEY, _INSECURE,
+ * _COMPRESSION and _TIMEOUT, each also as OTEL_EXPORTER_OTLP_TRACES_...
  *
- * Each variable takes effect independently of the others. This module is loaded only when tracing is enabled.
+ * Each variable takes effect independently of the others.
  */
 
-import { DiagLogLevel, diag } from '@opentelemetry/api'
-import { convertLegacyHttpOptions } from '@opentelemetry/otlp-exporter-base/node-http'
-import { convertLegacyOtlpGrpcOptions } from '@opentelemetry/otlp-grpc-exporter-base'
-import { resources } from '@opentelemetry/sdk-node'
+// The exporter would otherwise load gRPC during its first export, and block the event loop while requests wait.
+import '@grpc/grpc-js'
+import { OTLPTraceExporter as GrpcExporter } from '@opentelemetry/exporter-trace-otlp-grpc'
+import { OTLPTraceExporter as HttpExporter } from '@opentelemetry/exporter-trace-otlp-proto'
+import type { SpanExporter } from '@opentelemetry/sdk-trace'
 import { completeUrl, localhost } from '../../base/address.ts'
-import { createGrpcCollectorClient } from './collector-grpc.ts'
-import { createHttpCollectorClient } from './collector-http.ts'
-import type { CollectorClient } from './export-result.ts'
-import type { Logger } from './log.ts'
-import type { Attributes, TracingOptions } from './tracing.ts'
-
-export async function openCollector(
-  options: TracingOptions,
-  logger: Pick<Logger, 'warn'>,
-): Promise<{ readonly resource: Attributes; readonly client: CollectorClient }> {
-  const warn = (message: string): void => logger.warn(`OpenTelemetry: ${message}`)
-  const ignore = (): void => {}
-  // Surface SDK warnings about invalid variables and unreadable certificates. The SDK reports discarded resource
-  // attributes only at debug level, so raise that to a warning.
-  const debug = (message: string): void => (message.startsWith('EnvDetector failed') ? warn(message) : undefined)
-  const listener = { error: warn, warn, info: ignore, debug, verbose: ignore }
-  diag.setLogger(listener, { logLevel: DiagLogLevel.DEBUG, suppressOverrideMessage: true })
-  const { detectResources, hostDetector, processDetector, envDetector } = resources
-  const detected = detectResources({ detectors: [hostDetector, processDetector, envDetector] })
-  await detected.waitForAsyncAttributes?.()
-  return {
-    resource: { ...ownAttributes(options), ...scalarAttributes(detected.attributes) },
-    client: openClient(options.endpoint),
-  }
-}
-
-function ownAttributes({ serviceName, serviceVersion, instanceId }: TracingOptions): Attributes {
-  return {
-    'service.name': serviceName,
-    'service.version': serviceVersion,
-    ...(instanceId === '' ? {} : { 'service.instance.id': instanceId }),
-    'telemetry.sdk.language': 'nodejs',
-    'telemetry.sdk.name': 'keelson',
-  }
-}
-
-/** Keeps only scalar attributes. The only non-scalar attribute is the process's command line. */
-function scalarAttributes(detected: Readonly<Record<string, unknown>>): Attributes {
-  const attributes: Record<string, string | number | boolean> = {}
-  for (const [key, value] of Object.entries(detected)) {
-    if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') attributes[key] = value
-  }
-  return attributes
-}
 
 /** The TRACES variant of a variable takes precedence. An empty value counts as unset, as elsewhere in OpenTelemetry. */
 function readOtlpVariable(name: string): string | undefined {
@@ -64,18 +19,16 @@ function readOtlpVariable(name: string): string | undefined {
   return forTraces?.trim() || general?.trim() || undefined
 }
 
-function openClient(address: string): CollectorClient {
+/** @param address the collector's `host:port`, unless a variable names an endpoint */
+export function createSpanExporter(address: string): SpanExporter {
   const hasEndpointVariable = readOtlpVariable('ENDPOINT') !== undefined
   const origin = completeUrl(address, localhost, wantsTls() ? 'https' : 'http')
   if (readOtlpVariable('PROTOCOL')?.startsWith('http')) {
     // The flag defaults to the gRPC port, so switch to OpenTelemetry's default HTTP port.
     const url = address === defaultAddress ? origin.replace(/4317$/, '4318') : origin
-    const headers = { 'Content-Type': 'application/x-protobuf' }
-    return createHttpCollectorClient(
-      convertLegacyHttpOptions(hasEndpointVariable ? {} : { url: `${url}/v1/traces` }, 'TRACES', 'v1/traces', headers),
-    )
+    return new HttpExporter(hasEndpointVariable ? {} : { url: `${url}/v1/traces` })
   }
-  return createGrpcCollectorClient(convertLegacyOtlpGrpcOptions(hasEndpointVariable ? {} : { url: origin }, 'TRACES'))
+  return new GrpcExporter(hasEndpointVariable ? {} : { url: origin })
 }
 
 /** The default of --distributed-tracing-address. */

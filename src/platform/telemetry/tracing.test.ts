@@ -3,6 +3,7 @@ import { createServer } from 'node:http'
 import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { eventually } from '../../../test/support/eventually.ts'
 import { spansIn, startCollector } from '../../../test/support/fakes/collector.ts'
 import { startTracing } from './tracing.ts'
 
@@ -29,6 +30,8 @@ test('sampled spans reach the collector, and unsampled spans are never created',
     child.end()
     child.end() // does nothing
     child.set('late', true)
+    child.event('late')
+    child.link(span)
     tracer.remote(child.traceparent).child('elsewhere').end()
     other.end()
     span.end(new Error('compacted'))
@@ -39,6 +42,7 @@ test('sampled spans reach the collector, and unsampled spans are never created',
       assert.ok(sent.includes(word), word)
     }
     assert.ok(!sent.includes('not asked for'))
+    assert.ok(!sent.includes('process.command_args'))
     const spans = collector.spans()
     const named = (name: string) => spans.find((each) => each.name === name) ?? assert.fail(name)
     const [range, below, elsewhere, always] = [named('Range'), named('below'), named('elsewhere'), named('always')]
@@ -75,6 +79,7 @@ const invalid = [
   { name: 'the invalid version ff', traceparent: `ff-${trace}-${parent}-01` },
   { name: 'extra fields in version 00', traceparent: `00-${trace}-${parent}-01-more` },
   { name: 'three-digit flags', traceparent: `01-${trace}-${parent}-011` },
+  { name: 'an oversized header', traceparent: `01-${trace}-${parent}-01-${'x'.repeat(1000)}` },
 ]
 test('an invalid traceparent is ignored', async () => {
   const collector = await startCollector()
@@ -83,6 +88,7 @@ test('an invalid traceparent is ignored', async () => {
     const none = await startTracing({ ...options, endpoint }, silent)
     for (const { name, traceparent } of invalid) assert.equal(none.tracer.start(name, { traceparent }), undefined, name)
     assert.ok(none.tracer.start('a later version', { traceparent: `01-${trace}-${parent}-01-more` }))
+    assert.ok(none.tracer.start('further flags', { traceparent: `00-${trace}-${parent}-03` }))
     await none.close()
     const all = await startTracing({ ...options, samplesPerMillion: 1_000_000, endpoint }, silent)
     for (const { name, traceparent } of invalid) all.tracer.start(name, { traceparent })?.end()
@@ -112,6 +118,43 @@ test('undeliverable spans are dropped with a single warning', async () => {
   assert.deepEqual(warnings, ['dropped spans that could not be exported'])
 })
 
+test('a frozen collector costs one batch and a full queue, and exports continue when it recovers', async (t) => {
+  const collector = await startCollector()
+  t.after(collector.close)
+  const thaw = collector.freeze()
+  const warnings: string[] = []
+  const logger = { warn: (line: string) => void warnings.push(line) }
+  const { tracer, close } = await startTracing({ ...options, endpoint: `127.0.0.1:${collector.port}` }, logger)
+  const [batch, queue, excess] = [512, 8_192, 1_000]
+  for (let i = 0; i < batch + queue + excess; i++) tracer.start('early', { always: true })?.end()
+  await eventually('the first batch arrives', () => collector.exported[0])
+  assert.deepEqual(warnings, ['OpenTelemetry: maxQueueSize reached, dropping spans'])
+  thaw()
+  await eventually('the queue drains', () => collector.exported[queue / batch])
+  tracer.start('late', { always: true })?.end()
+  await eventually('the next span arrives', () => collector.exported[queue / batch + 1])
+  assert.deepEqual(warnings.slice(1), [`OpenTelemetry: Dropped ${excess} spans because maxQueueSize reached`])
+  await close()
+  assert.equal(collector.spans().length, batch + queue + 1)
+})
+
+test('span times keep fractions of a millisecond, and a span never ends before it starts', async (t) => {
+  const collector = await startCollector()
+  t.after(collector.close)
+  const { tracer, close } = await startTracing({ ...options, endpoint: `127.0.0.1:${collector.port}` }, silent)
+  const root = tracer.start('root', { always: true, startMs: 1 }) ?? assert.fail()
+  root.end(undefined, 1.9)
+  root.child('step', { startMs: 1.1 }).end(undefined, 1.25)
+  root.child('abandoned', { startMs: 1.5 }).end(undefined, 1)
+  await close()
+  const timesMs = collector.spans().flatMap(({ startMs, endMs }) => [startMs, endMs])
+  const [firstMs = 0] = timesMs
+  assert.deepEqual(
+    timesMs.map((ms) => Math.round((ms - firstMs) * 100) / 100),
+    [0, 0.9, 0.1, 0.25, 0.5, 0.5],
+  )
+})
+
 /** Sets environment variables while `work` runs. */
 async function withVariables(variables: Readonly<Record<string, string>>, work: () => Promise<void>): Promise<void> {
   Object.assign(process.env, variables)
@@ -133,6 +176,7 @@ async function startHttpCollector() {
   return { requests, address: `127.0.0.1:${(server.address() as AddressInfo).port}`, close: () => server.close() }
 }
 
+const partialSuccess = 'OpenTelemetry: Received Partial Success response:'
 const http = { OTEL_EXPORTER_OTLP_PROTOCOL: 'http/protobuf' }
 const unset = { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: '', OTEL_EXPORTER_OTLP_TRACES_PROTOCOL: ' ' }
 const places = [
@@ -175,7 +219,7 @@ for (const { name, flag = false, variables } of places) {
       request?.spans.map(({ name, instance }) => [name, instance]),
       [['seen', 'keelson-0']],
     )
-    assert.deepEqual(warnings, [['the collector rejects spans', { rejected: 1, reason: 'quota' }]])
+    assert.deepEqual(warnings, [[partialSuccess, { detail: '{"rejectedSpans":1,"errorMessage":"quota"}' }]])
   })
 }
 
@@ -229,11 +273,10 @@ test("a collector's partial success message is logged once", async () => {
   await withVariables(http, async () => {
     const { tracer, close } = await startTracing({ ...options, endpoint: address }, logger)
     // This makes two requests, because a full batch is sent immediately.
-    for (let i = 0; i < 2; i++)
-      tracer.start('large', { always: true, attributes: { text: 'x'.repeat(300_000) } })?.end()
+    for (let i = 0; i < 513; i++) tracer.start('one of many', { always: true })?.end()
     await close()
   })
   stop()
   assert.equal(requests.length, 2)
-  assert.deepEqual(warnings, ['the collector rejects spans'])
+  assert.deepEqual(warnings, [partialSuccess])
 })

@@ -313,7 +313,7 @@ function tracing(values: Values): Config['tracing'] {
     endpoint: values['distributed-tracing-address'],
     serviceName: values['distributed-tracing-service-name'],
     serviceVersion: keelsonVersion,
-    instanceId: values['distributed-tracing-instance-id'],
+    instanceId: values['distributed-tracing-instance-id'] || values.name,
     samplesPerMillion: values['distributed-tracing-sampling-rate'],
   }
 }

@@ -218,7 +218,7 @@ export const flags = {
   'enable-distributed-tracing': profiling(bool, false, 'Export spans over OTLP.'),
   'distributed-tracing-address': profiling(text, 'localhost:4317', 'host:port of the collector.'),
   'distributed-tracing-service-name': profiling(text, 'etcd', 'service.name of the spans.'),
-  'distributed-tracing-instance-id': profiling(text, '', 'service.instance.id of the spans, unique for each member.'),
+  'distributed-tracing-instance-id': profiling(text, '', 'service.instance.id of the spans, unique for each member. Default: the member name.'),
   'distributed-tracing-sampling-rate': profiling(int, 0, 'Number of requests traced per million.'),
   'trace-keys': profiling(choice(['off', 'hash', 'plain']), 'off', 'How keys appear in request spans: omitted, as the first 16 digits of their SHA-256, or in plain text. Values are never included.'),
 

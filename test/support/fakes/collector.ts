@@ -28,11 +28,17 @@ export interface Collector {
   readonly exported: Buffer[]
   readonly port: number
   spans(): ReceivedSpan[]
+  /** Withholds responses until the returned function is called. */
+  freeze(): () => void
   close(): void
 }
 
+/** A response with an empty `partial_success`, which means that every span was accepted. */
+const accepted = Buffer.from([0x0a, 0])
+
 export async function startCollector(): Promise<Collector> {
   const exported: Buffer[] = []
+  let withheld: (() => void)[] | undefined
   const server = new Server()
   const bytes = (value: Buffer): Buffer => value
   const path = '/opentelemetry.proto.collector.trace.v1.TraceService/Export'
@@ -47,7 +53,9 @@ export async function startCollector(): Promise<Collector> {
     {
       export: (call: { request: Buffer }, reply: (error: null, answer: Buffer) => void) => {
         exported.push(call.request)
-        reply(null, Buffer.alloc(0))
+        const respond = (): void => reply(null, accepted)
+        if (withheld === undefined) respond()
+        else withheld.push(respond)
       },
     },
   )
@@ -56,7 +64,14 @@ export async function startCollector(): Promise<Collector> {
       error === null ? resolve(bound) : reject(error),
     )
   })
-  return { exported, port, spans: () => exported.flatMap(spansIn), close: () => server.forceShutdown() }
+  const freeze = () => {
+    withheld = []
+    return (): void => {
+      for (const respond of withheld ?? []) respond()
+      withheld = undefined
+    }
+  }
+  return { exported, port, freeze, spans: () => exported.flatMap(spansIn), close: () => server.forceShutdown() }
 }
 
 /**

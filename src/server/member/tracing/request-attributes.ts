@@ -18,11 +18,17 @@ export type TraceKeys = 'off' | 'hash' | 'plain'
  */
 export type KeyFormatter = (key: string) => string | undefined
 
+/**
+ * The export queue is bounded by the number of spans, so the size of a span must be bounded too. The SDK's own limit
+ * takes a substring, which would keep the whole key in memory.
+ */
+const plainKeyBytesMax = 512
+
 export const keyFormatters: { readonly [K in TraceKeys]: KeyFormatter } = {
   off: () => undefined,
   hash: (key) => (key === '' ? '' : createHash('sha256').update(key, 'latin1').digest('hex').slice(0, 16)),
   // Keys are bytes held as latin1 strings, but OTLP strings are UTF-8.
-  plain: (key) => Buffer.from(key, 'latin1').toString(),
+  plain: (key) => Buffer.from(key.slice(0, plainKeyBytesMax), 'latin1').toString(),
 }
 
 export function putAttributes({ key }: Pick<PutRequest, 'key'>, formatKey: KeyFormatter): Attributes {

@@ -36,6 +36,11 @@ for (const { keys, want } of keyRows) {
   })
 }
 
+test('--trace-keys=plain truncates a long key', () => {
+  const { attributes } = shown('plain', { case: 'put', value: { key: 'k'.repeat(100_000), value } })
+  assert.deepEqual(attributes, { key: 'k'.repeat(512) })
+})
+
 test('a transaction records the same attributes as in etcd: first key, first type and counts', () => {
   const counts = {
     success_first_type: 'delete_range',

@@ -1,0 +1,35 @@
+/** Logs the OpenTelemetry SDK's problems: invalid variables, unreadable certificates, and rejected or dropped spans. */
+import { DiagLogLevel, diag } from '@opentelemetry/api'
+import { setGlobalErrorHandler } from '@opentelemetry/core'
+import { toError } from '../../base/error-message.ts'
+import type { Logger, LogLineFields } from './log.ts'
+
+/** The minimum interval between warnings that differ only in their numbers. */
+const warnIntervalMs = 60_000
+
+/** Sets the SDK's process-wide logger and error handler, and returns the handler. */
+export function logSdkProblems(logger: Pick<Logger, 'warn'>): { readonly onDropped: (error: unknown) => void } {
+  const quietUntilMs = new Map<string, number>()
+  const warnThrottled = (message: string, fields: LogLineFields): void => {
+    const key = message.replaceAll(/\d+/g, '')
+    const nowMs = performance.now()
+    if (nowMs < (quietUntilMs.get(key) ?? 0)) return
+    quietUntilMs.set(key, nowMs + warnIntervalMs)
+    logger.warn(message, fields)
+  }
+  const warn = (message: string, ...details: unknown[]): void => {
+    const detail = details.filter((each) => typeof each === 'string').join(' ')
+    warnThrottled(`OpenTelemetry: ${message}`, detail === '' ? {} : { detail })
+  }
+  // The SDK reports discarded resource attributes and a full queue at debug level.
+  const debug = (message: string): void => {
+    if (/^(EnvDetector failed|maxQueueSize reached)/.test(message)) warn(message)
+  }
+  const ignore = (): void => {}
+  const listener = { error: warn, warn, info: ignore, debug, verbose: ignore }
+  diag.setLogger(listener, { logLevel: DiagLogLevel.DEBUG, suppressOverrideMessage: true })
+  const onDropped = (error: unknown): void =>
+    warnThrottled('dropped spans that could not be exported', { error: toError(error) })
+  setGlobalErrorHandler(onDropped)
+  return { onDropped }
+}
