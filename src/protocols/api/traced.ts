@@ -19,7 +19,11 @@ type CallSpan = NonNullable<Call['span']>
  */
 export type StartSpan = (
   name: string,
-  options: { readonly traceparent: string | undefined; readonly attributes: Readonly<Record<string, string>> },
+  options: {
+    readonly kind: 'server'
+    readonly traceparent: string | undefined
+    readonly attributes: Readonly<Record<string, string>>
+  },
 ) => CallSpan | undefined
 
 /** Codes that mark a server span as failed under OpenTelemetry's RPC conventions. Other codes are normal responses. */
@@ -102,7 +106,7 @@ function tracedMethod(method: HostedMethod, start: StartSpan): HostedMethod {
   const name = method.definition.path.slice(1)
   const attributes = { 'rpc.system.name': 'grpc', 'rpc.method': name }
   const begin = (call: Call): CallSpan | undefined => {
-    const span = start(name, { traceparent: call.metadata('traceparent'), attributes })
+    const span = start(name, { kind: 'server', traceparent: call.metadata('traceparent'), attributes })
     if (span !== undefined && call.peer !== undefined) setPeerAttributes(span, call.peer)
     return span
   }

@@ -71,7 +71,7 @@ export async function openHandlers(context: ProcessContext, host: Host, activity
       hostService(ReplicaService, replicaHandlers(host, regions !== undefined), interceptor),
       ...(regions === undefined ? [] : [regions.service(host, interceptor)]),
     ],
-    startSpan: tracer && ((name, about) => tracer.start(name, { kind: 'server', ...about })),
+    startSpan: tracer && ((name, options) => tracer.start(name, options)),
   })
   const hosted = { services: services.hosted, timers, observer }
   const grpc = await openGrpc(context, { ...hosted, resources: host.resources, recorder: activity.recorder })
