@@ -9,7 +9,19 @@ import { EntrySpans } from './entry-spans.ts'
 function setUp() {
   const tracer = new FakeTracer()
   const time = { ms: 0 }
-  const spans = new EntrySpans({ tracer, nowMs: () => time.ms, inflight: () => 1, others: () => 2, quorum: () => 2 })
+  const commitExemplars: string[] = []
+  const spans = new EntrySpans({
+    tracer,
+    observe: {
+      onTraced: (work, _seconds, { traceparent }) => {
+        if (work === 'commit') commitExemplars.push(traceparent)
+      },
+    },
+    nowMs: () => time.ms,
+    inflight: () => 1,
+    others: () => 2,
+    quorum: () => 2,
+  })
   const proposals = new Proposals({ memberId: 1n, wallMs: 0 })
   /** Creates a traced proposal. `ended` records its completion. */
   const propose = (parent = tracer.start('compact')) => {
@@ -19,7 +31,7 @@ function setUp() {
     spans.onProposed(proposal, parent)
     return { parent, proposal, ended }
   }
-  return { tracer, spans, propose, time }
+  return { tracer, spans, propose, time, commitExemplars }
 }
 
 const entries = (first: number, last: number, term = 1): Entry[] =>
@@ -87,7 +99,7 @@ test('requests in one trace share its spans, and traces after the sixteenth in a
 })
 
 test("a follower's spans continue under the leader's span until the entries are applied", () => {
-  const { spans, tracer } = setUp()
+  const { spans, tracer, commitExemplars } = setUp()
   const received = entries(3, 4)
   const { traceparent } = tracer.start('elsewhere')
   const message = newMessage({ type: 'MsgApp', to: 2n, from: 1n, index: 2, entries: received })
@@ -96,6 +108,8 @@ test("a follower's spans continue under the leader's span until the entries are 
   const span = tracer.roots.at(-1)
   assert.equal(span?.tree, 'raft.replicate ...\n  wal.append ...')
   spans.onDurable(appends, received, undefined)
+  spans.onCommitted(received)
+  assert.deepEqual(commitExemplars, [])
   spans.onApply(received)
   spans.onApplied()
   assert.equal(span.tree, 'raft.replicate\n  wal.append\n  raft.apply')
@@ -115,6 +129,8 @@ test('a proposal forwarded to the leader carries its trace', () => {
   leader.spans.onAppend(entries(8, 9))
   assert.equal(leader.tracer.roots[0]?.tree, 'raft.batch ...\n  wal.append ...')
   assert.equal(leader.tracer.roots[0].traceparent.slice(0, 36), proposal.span?.traceparent.slice(0, 36))
+  leader.spans.onCommitted(entries(8, 9))
+  assert.deepEqual(leader.commitExemplars, [proposal.span?.traceparent])
 
   proposal.finish(undefined, undefined)
   assert.deepEqual([parent.tree, ended], ['compact ...\n  raft.propose', [undefined]])

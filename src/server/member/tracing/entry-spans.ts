@@ -326,10 +326,10 @@ export class EntrySpans {
     const within = this.#findTraced(entries)
     if (within.length === 0) return
     const nowMs = this.#options.nowMs()
-    for (const { proposal, sinceMs } of within) {
-      if (proposal === undefined) continue
-      proposal.end(undefined, nowMs)
-      this.#options.observe?.onTraced('commit', (nowMs - sinceMs) / 1000, proposal)
+    for (const { proposal, batch, cause, sinceMs } of within) {
+      proposal?.end(undefined, nowMs)
+      // Only the leader measures commits. The proposal span of a forwarded write is on another member.
+      if (batch?.from !== 'received') this.#options.observe?.onTraced('commit', (nowMs - sinceMs) / 1000, cause)
     }
     const attributes = {
       'keelson.raft.commit_index': entries.at(-1)?.index ?? 0,
