@@ -16,7 +16,7 @@ import { formatDecimal, median, Table } from './figures.ts'
 import { type KeelsonOptions, type Subject, startKeelson } from './subjects.ts'
 
 /** Rarely executed code takes a while to be JIT-compiled. */
-const warmUpSeconds = 8
+const warmUpSeconds = 16
 
 export interface TracingOptions {
   readonly nodes: number
@@ -81,7 +81,7 @@ async function measureInTurns(subjects: Pair<Subject>, requests: Requests, round
   const measure = (subject: Subject, seconds: number) =>
     measureCpuCost(subject, [subject.endpoint], { ...requests, seconds })
   const sides = ['off', 'on'] as const
-  for (const side of sides) await measure(subjects[side], warmUpSeconds)
+  await Promise.all(sides.map((side) => measure(subjects[side], warmUpSeconds)))
   const costs: Pair<CpuCost[]> = { off: [], on: [] }
   for (let round = 0; round < rounds; round++) {
     // Alternate the order, so that neither case always runs second.

@@ -219,7 +219,10 @@ for (const state of ['down', 'frozen']) {
     await Promise.all(Array.from({ length: 200 }, (_, i) => client.put(`key-${i}`, 'v')))
     await server.stop()
     const warning = server.lines.find(({ msg }) => msg === 'dropped spans that could not be exported')
-    assert.match(String(warning?.['error']), state === 'down' ? /CANCELLED|INTERNAL|UNAVAILABLE/ : /did not accept|Timeout/)
+    assert.match(
+      String(warning?.['error']),
+      state === 'down' ? /CANCELLED|INTERNAL|UNAVAILABLE/ : /did not accept|Timeout/,
+    )
   })
 }
 
