@@ -9,13 +9,14 @@ import { alertRules } from '../support/monitoring.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const folder = join(root, 'deploy/prometheus')
+const testFiles = ['keelson.rules.test.yaml', 'keelson.rules.long.test.yaml']
 const promtool = process.env['PROMTOOL'] ?? 'promtool'
 const missing = spawnSync(promtool, ['--version']).error !== undefined
 const skip = missing ? 'promtool is not on the PATH (Debian: apt-get install prometheus)' : false
 
 for (const args of [
   ['check', 'rules', 'keelson.rules.yaml'],
-  ['test', 'rules', 'keelson.rules.test.yaml'],
+  ['test', 'rules', ...testFiles],
 ]) {
   test(`promtool ${args.join(' ')}`, { skip }, () => {
     const { status, stdout, stderr } = spawnSync(promtool, args, { cwd: folder, encoding: 'utf8', timeout: 600_000 })
@@ -24,7 +25,7 @@ for (const args of [
 }
 
 test('every alert has a test in which it fires, a summary and a runbook section', () => {
-  const situations = readFileSync(join(folder, 'keelson.rules.test.yaml'), 'utf8')
+  const situations = testFiles.map((name) => readFileSync(join(folder, name), 'utf8')).join()
   const rules = alertRules()
   assert.ok(rules.length > 25)
   for (const { alert, annotations } of rules) {

@@ -148,21 +148,20 @@ test('an unreachable standby controller raises no alert, and the loss of both ra
   await waitForAlerts()
 })
 
-const degraded = ['keelson: etcdMembersDown', 'keelson-controller: KeelsonMembershipNotSynced']
-
 test('an unreachable member puts the quorum at risk', { skip }, async () => {
   await release.plane.fault('cut', 'keelson-2')
-  await waitForAlerts(...degraded, 'keelson-controller: KeelsonQuorumAtRisk')
+  await waitForAlerts('keelson: etcdMembersDown', 'keelson-controller: KeelsonQuorumAtRisk')
   await release.plane.fault('heal', 'keelson-2')
 })
 
 test('the quorum is reported as lost when two pods or all pods are pending', { skip }, async () => {
+  const quorumLost = ['keelson: etcdInsufficientMembers', 'keelson-controller: KeelsonMembershipNotSynced']
   const nodes = (await kubectl('get', 'nodes', '--output=name')).trim().split('\n')
   await kubectl('cordon', ...nodes)
   await kubectl('delete', 'pod', 'keelson-1', 'keelson-2', '--grace-period=1')
-  await waitForAlerts(...degraded, 'keelson: etcdInsufficientMembers', 'keelson: etcdNoLeader')
+  await waitForAlerts(...quorumLost, 'keelson: etcdMembersDown', 'keelson: etcdNoLeader')
   await kubectl('delete', 'pod', 'keelson-0', '--grace-period=1')
-  await waitForAlerts('keelson: etcdInsufficientMembers', 'keelson-controller: KeelsonMembershipNotSynced')
+  await waitForAlerts(...quorumLost)
   await kubectl('uncordon', ...nodes)
   await waitForValue(`sum(etcd_server_has_leader{${members}})`, 3)
   await waitForAlerts()

@@ -40,10 +40,11 @@ groups:
 
   - name: keelson-etcd
     rules:
+      # A pending pod is not a scrape target, so only its peers miss it. The first `> 0` keeps a count of 0 from hiding theirs.
       - alert: etcdMembersDown
         expr: >-
           max without (endpoint) (
-            sum without (instance, pod) (up{job=~".*keelson.*", job!~".*-(controller|archive)"} == bool 0)
+            sum without (instance, pod) (up{job=~".*keelson.*", job!~".*-(controller|archive)"} == bool 0) > 0
           or
             count without (To) (
               sum without (instance, pod) (rate(etcd_network_peer_sent_failures_total{job=~".*keelson.*"}[2m])) > 0.01
