@@ -1,14 +1,5 @@
 /** Assembles the OpenTelemetry SDK's tracer provider. This module is loaded only when tracing is enabled. */
-import {
-  defaultResource,
-  detectResources,
-  envDetector,
-  hostDetector,
-  processDetector,
-  type Resource,
-  resourceFromAttributes,
-} from '@opentelemetry/resources'
-import { AlwaysOnSampler, BatchSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace'
+import { resources, tracing } from '@opentelemetry/sdk-node'
 import { realClock, sleep } from '../io/clock.ts'
 import type { Logger } from './log.ts'
 import { logSdkProblems } from './sdk-log.ts'
@@ -27,10 +18,11 @@ const closeMs = 2_000
 export async function startProvider(options: TracingOptions, logger: Pick<Logger, 'warn'>): Promise<Tracing> {
   const { onDropped } = logSdkProblems(logger)
   const exporter = createSpanExporter(options.endpoint)
-  const provider = new TracerProvider({
+  // `NodeSDK` would register a global provider, which conflicts with that of a program that embeds the server.
+  const provider = new tracing.BasicTracerProvider({
     resource: await detectResource(options),
-    sampler: new AlwaysOnSampler(),
-    spanProcessors: [new BatchSpanProcessor({ exporter, ...batching })],
+    sampler: new tracing.AlwaysOnSampler(),
+    spanProcessors: [new tracing.BatchSpanProcessor(exporter, batching)],
   })
   const close = async (): Promise<void> => {
     const closed = new AbortController()
@@ -44,13 +36,18 @@ export async function startProvider(options: TracingOptions, logger: Pick<Logger
 }
 
 /** OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override the options. */
-async function detectResource({ serviceName, serviceVersion, instanceId }: TracingOptions): Promise<Resource> {
-  const detected = detectResources({ detectors: [hostDetector, processDetector, envDetector] })
+async function detectResource({
+  serviceName,
+  serviceVersion,
+  instanceId,
+}: TracingOptions): Promise<resources.Resource> {
+  const { hostDetector, processDetector, envDetector } = resources
+  const detected = resources.detectResources({ detectors: [hostDetector, processDetector, envDetector] })
   await detected.waitForAsyncAttributes?.()
   // The command line may contain a password.
   const { 'process.command_args': _commandLine, ...attributes } = detected.attributes
-  return resourceFromAttributes({
-    ...defaultResource().attributes,
+  return resources.resourceFromAttributes({
+    ...resources.defaultResource().attributes,
     'service.name': serviceName,
     'service.version': serviceVersion,
     'service.instance.id': instanceId,

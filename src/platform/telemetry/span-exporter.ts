@@ -10,7 +10,7 @@
 import '@grpc/grpc-js'
 import { OTLPTraceExporter as GrpcExporter } from '@opentelemetry/exporter-trace-otlp-grpc'
 import { OTLPTraceExporter as HttpExporter } from '@opentelemetry/exporter-trace-otlp-proto'
-import type { SpanExporter } from '@opentelemetry/sdk-trace'
+import type { tracing } from '@opentelemetry/sdk-node'
 import { completeUrl, localhost } from '../../base/address.ts'
 
 /** The TRACES variant of a variable takes precedence. An empty value counts as unset, as elsewhere in OpenTelemetry. */
@@ -20,7 +20,7 @@ function readOtlpVariable(name: string): string | undefined {
 }
 
 /** @param address the collector's `host:port`, unless a variable names an endpoint */
-export function createSpanExporter(address: string): SpanExporter {
+export function createSpanExporter(address: string): tracing.SpanExporter {
   const hasEndpointVariable = readOtlpVariable('ENDPOINT') !== undefined
   const origin = completeUrl(address, localhost, wantsTls() ? 'https' : 'http')
   if (readOtlpVariable('PROTOCOL')?.startsWith('http')) {
