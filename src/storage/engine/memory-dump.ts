@@ -13,9 +13,10 @@ import { join } from 'node:path'
 import { crc32c } from '../../base/crc32c.ts'
 import type { Files, OpenFile } from '../../platform/io/files.ts'
 import { iterateSnapshot, type RowsSnapshot, SortedRows } from './sorted-rows.ts'
-import { rebuildAdvice, StorageError } from './storage-error.ts'
+import { newerFormatError, rebuildAdvice, StorageError } from './storage-error.ts'
 
 const fileHeader = Buffer.from('keelson state dump 1\n')
+const newerHeaderPattern = /^keelson state dump [2-9](?=\n)/
 const lengthsBytes = 8
 const crcBytes = 4
 /**
@@ -89,7 +90,7 @@ export async function readDump(files: Files, directory: string): Promise<SortedR
   if ((await files.stat(path)) === undefined) return new SortedRows()
   const file = await files.open(path, { mode: 'read' })
   try {
-    return await readRows(file, (offset, what) => {
+    return await readRows(file, directory, (offset, what) => {
       const text = `${path} is damaged at offset ${offset}: ${what}. ${rebuildAdvice(directory)}`
       return new StorageError('Damaged', directory, text)
     })
@@ -98,9 +99,15 @@ export async function readDump(files: Files, directory: string): Promise<SortedR
   }
 }
 
-async function readRows(file: OpenFile, damage: (offset: number, what: string) => Error): Promise<SortedRows> {
+async function readRows(
+  file: OpenFile,
+  directory: string,
+  damage: (offset: number, what: string) => Error,
+): Promise<SortedRows> {
   const rows = new SortedRows()
   let bytes = await readMore(file, Buffer.alloc(0), 0)
+  const newerHeader = newerHeaderPattern.exec(bytes.toString('latin1', 0, fileHeader.length))
+  if (newerHeader !== null) throw newerFormatError(directory, newerHeader[0])
   if (!bytes.subarray(0, fileHeader.length).equals(fileHeader)) throw damage(0, 'invalid file header')
   let crc = crc32c(fileHeader)
   let at = fileHeader.length

@@ -61,6 +61,8 @@ test('a dump that is corrupt or truncated anywhere fails to open, reporting file
     await writeFile(path, whole.subarray(0, at))
     await assert.rejects(openMemory(directory, realFiles), refused, `cut to ${at} bytes`)
   }
+  await writeFile(path, whole.toString('latin1').replace('dump 1', 'dump 2'), 'latin1')
+  await assert.rejects(openMemory(directory, realFiles), { failure: 'Unsupported', message: /newer version/ })
   await writeFile(path, whole)
   assert.deepEqual(await dumped(directory), ['a=1', 'bb=', 'c=three'])
 })

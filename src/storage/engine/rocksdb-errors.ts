@@ -2,9 +2,11 @@
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../platform/io/files.ts'
-import { rebuildAdvice, StorageError, writeFailedError } from './storage-error.ts'
+import { newerFormatError, rebuildAdvice, StorageError, writeFailedError } from './storage-error.ts'
 
 const corruptionPattern = /^Corruption|No such file or directory/
+/** RocksDB reports a table file of a later format as corruption. */
+const newerFormatPattern = /newer version of RocksDB/
 const lockedPattern = /While lock file|lock hold by current process/
 const notWritablePattern =
   /Permission denied|Read-only file system|Not a directory|Operation not permitted|No space left/
@@ -60,6 +62,7 @@ export function notWritableError(directory: string, cause: Error): StorageError 
 }
 
 export function corruptionError(directory: string, what: string, cause?: unknown): StorageError {
+  if (newerFormatPattern.test(what)) return newerFormatError(directory, what)
   return new StorageError(
     'Damaged',
     directory,

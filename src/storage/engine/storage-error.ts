@@ -49,3 +49,8 @@ export function rebuildAdvice(directory: string): string {
     'and add it again with an empty data directory. Restore a single-member cluster from a snapshot.'
   )
 }
+
+export function newerFormatError(directory: string, what: string): StorageError {
+  const text = `the state in ${directory} was written by a newer version (${what}): use that version to open it`
+  return new StorageError('Unsupported', directory, text)
+}
