@@ -174,7 +174,7 @@ function decideAdmission(
     return own === undefined || own.name !== '' ? undefined : { kind: 'admitted', clusterId, memberId: own.id, members }
   }
   // The volume record was lost and the data cannot be opened, so only the pod's name and URLs identify the member.
-  if (volume.memberId === 0n) {
+  if (phase === SlotPhase.CORRUPT && volume.memberId === 0n) {
     const hasMember = members.some(
       ({ name, peerUrls }) => name === volume.slot || peerUrls.some((url) => advertisePeerUrls.includes(url)),
     )
