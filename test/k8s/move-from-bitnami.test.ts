@@ -47,6 +47,8 @@ test("a release moves from Bitnami's layout with its keys, revisions and users",
   await assert.rejects(run(follow), /shop-etcd would be left behind/)
   await run(keep)
   await assert.rejects(plane.helm(...swap, '--set=etcd.fullnameOverride=other'), /shop-etcd would be left behind/)
+  const sameLabels = ['--set=etcd.fullnameOverride=other', '--set=etcd.follow.endpoints={http://shop-etcd:2379}']
+  await assert.rejects(plane.helm(...swap, ...sameLabels), /same labels .* set nameOverride=keelson/)
   await run(follow)
   await etcd.kv.put('/shop/during', 'yes')
   const { kvs } = await etcd.kv.get('/shop/', { prefix: true })
