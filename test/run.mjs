@@ -84,6 +84,6 @@ const words = [...options, '--import', './test/run/use-compiled.mjs', 'test/run/
 const child = spawn(process.execPath, words, {
   cwd: root,
   stdio: 'inherit',
-  env: { ...process.env, KEELSON_VERIFY: process.env.KEELSON_VERIFY ?? '1' },
+  env: { KEELSON_VERIFY: '1', NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/keelson-v8'), ...process.env },
 })
 child.on('exit', (code, signal) => process.exit(signal === null ? code : 1))

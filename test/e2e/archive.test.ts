@@ -15,6 +15,7 @@ import { changeEverything, fingerprintCluster } from '../support/archive.ts'
 import { EtcdProcess, etcdMissing, etcdUrls } from '../support/etcd-process.ts'
 import { etcdutlProgram } from '../support/etcd-programs.ts'
 import { eventually } from '../support/eventually.ts'
+import { minimalEnv } from '../support/minimal-env.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 import { noS3, S3Server } from './s3-server.ts'
@@ -66,7 +67,7 @@ test('the commands of the backup guide undo a deletion in etcd, and etcd starts 
   const options = { credentials: { user: 'root', password: 'secret' }, dialTimeoutMs: 30_000, requestTimeoutMs: 30_000 }
   await using client = new Client({ endpoints: etcd.endpoint, ...options })
   const env = {
-    PATH: process.env['PATH'] ?? '',
+    ...minimalEnv,
     KEELSONCTL_ENDPOINTS: etcd.endpoint,
     KEELSONCTL_USER: 'root:secret',
     KEELSONCTL_DIAL_TIMEOUT: '60s',

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { EtcdProcess, etcdMissing } from '../support/etcd-process.ts'
 import { type CommandResult, etcdctl, etcdctlMissing } from '../support/etcdctl.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { minimalEnv } from '../support/minimal-env.ts'
 import { writeStdin } from '../support/run-command.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { denials, setUp, tearDown } from './auth-steps.ts'
@@ -18,7 +19,7 @@ const keelsonctlProgram = fileURLToPath(new URL('../../dist/cli/keelsonctl.js', 
 
 async function keelsonctl(endpoint: string, args: readonly string[], stdin = ''): Promise<CommandResult> {
   const child = spawn(process.execPath, [keelsonctlProgram, '--endpoints', endpoint, ...args], {
-    env: { PATH: process.env['PATH'] ?? '' },
+    env: minimalEnv,
   })
   writeStdin(child.stdin, stdin)
   let [stdout, stderr] = ['', '']

@@ -8,6 +8,7 @@ import { spawnSync } from 'node:child_process'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { minimalEnv } from '../support/minimal-env.ts'
 import { keelsonctlProgram } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
@@ -20,7 +21,7 @@ function shell(script: string, env: Readonly<Record<string, string>> = {}, input
     ]),
   )
   const { status, stderr, stdout } = spawnSync('sh', ['-c', script], {
-    env: { PATH: process.env['PATH'] ?? '', ...programs, ...env },
+    env: { ...minimalEnv, ...programs, ...env },
     input,
     encoding: 'utf8',
   })

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { after, before, type TestContext, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { minimalEnv } from '../support/minimal-env.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { Terminal, terminalMissing } from './terminal.ts'
 
@@ -40,7 +41,7 @@ function onTerminal(t: TestContext, ...args: readonly string[]): Terminal | unde
 }
 
 function withoutTerminal(...args: readonly string[]) {
-  return spawnSync(process.execPath, words(...args), { encoding: 'utf8', env: { PATH: process.env['PATH'] } })
+  return spawnSync(process.execPath, words(...args), { encoding: 'utf8', env: minimalEnv })
 }
 
 test('top on a terminal: redraws on the alternate screen until q, then restores the terminal', async (t) => {
@@ -137,12 +138,12 @@ test('doctor: a member that is down is critical, with exit code 2', async () => 
       'm2',
       '--peer-urls=http://127.0.0.1:1',
     ],
-    { encoding: 'utf8', env: { PATH: process.env['PATH'] } },
+    { encoding: 'utf8', env: minimalEnv },
   )
   assert.equal(status, 0, stdout)
   const ran = spawnSync(process.execPath, [program, '--endpoints', server.endpoint, 'doctor'], {
     encoding: 'utf8',
-    env: { PATH: process.env['PATH'] },
+    env: minimalEnv,
   })
   assert.match(ran.stdout, /^CRITICAL +quorum +1 of 2 voting members respond, 2 are needed/m)
   assert.match(

@@ -13,6 +13,7 @@ import type { Finding } from '../../src/operations/doctor/finding.ts'
 import { replaceFile, TestCa, writePair } from '../support/certificates.ts'
 import { freePorts } from '../support/free-port.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { minimalEnv } from '../support/minimal-env.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
 const program = fileURLToPath(new URL('../../dist/cli/keelsonctl.js', import.meta.url))
@@ -43,7 +44,7 @@ test('doctor and top over TLS: expiring certificates are reported, and the metri
   const run = (endpoint: string, ...args: readonly string[]) => {
     const tls = [`--cacert=${ca}`, `--cert=${own.cert}`, `--key=${own.key}`]
     const words = [program, '--endpoints', endpoint, ...tls, '--dial-timeout=60s', '--command-timeout=60s', ...args]
-    return spawnSync(process.execPath, words, { encoding: 'utf8', env: { PATH: process.env['PATH'] } })
+    return spawnSync(process.execPath, words, { encoding: 'utf8', env: minimalEnv })
   }
   // Without a scheme, the TLS flags imply https.
   const { stdout, stderr, status } = run(`127.0.0.1:${port}`, 'doctor', '-w', 'json')

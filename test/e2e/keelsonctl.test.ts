@@ -9,6 +9,7 @@ import { Client, type WatchBatch } from '../../src/client/index.ts'
 import { etcdctlProgram } from '../support/etcd-programs.ts'
 import { type CommandResult, etcdctlMissing, etcdctlVersion } from '../support/etcdctl.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { minimalEnv } from '../support/minimal-env.ts'
 import { writeStdin } from '../support/run-command.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
@@ -26,7 +27,7 @@ const noTimeoutEnv = { KEELSONCTL_DIAL_TIMEOUT: '', KEELSONCTL_COMMAND_TIMEOUT: 
 
 function start(args: readonly string[], { env }: RunOptions = {}, program?: string) {
   const [command, words] = program === undefined ? [process.execPath, [keelsonctlProgram, ...args]] : [program, args]
-  return spawn(command, words, { env: { PATH: process.env['PATH'] ?? '', ...longTimeoutEnv, ...env } })
+  return spawn(command, words, { env: { ...minimalEnv, ...longTimeoutEnv, ...env } })
 }
 
 /** Runs one command to completion. `program` overrides the program under test. */

@@ -1,5 +1,6 @@
 /** Runs a program on a pseudo-terminal, using `script` from util-linux. */
 import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from 'node:child_process'
+import { minimalEnv } from '../support/minimal-env.ts'
 
 /** Returns why no terminal is available, or undefined if one is. */
 export function terminalMissing(): string | undefined {
@@ -19,7 +20,7 @@ export class Terminal implements AsyncDisposable {
   constructor(program: string, args: readonly string[]) {
     const quoted = [program, ...args].map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ')
     this.#child = spawn('script', ['-qefc', `stty cols 100 rows 30; exec ${quoted}`, '/dev/null'], {
-      env: { PATH: process.env['PATH'] ?? '', TERM: 'xterm', HOME: '/' },
+      env: { ...minimalEnv, TERM: 'xterm', HOME: '/' },
     })
     this.exited = new Promise((resolve) => this.#child.on('close', (code) => resolve(code ?? -1)))
     this.#child.stdout.on('data', (chunk: Buffer) => {

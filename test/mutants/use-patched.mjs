@@ -1,4 +1,4 @@
 /** For `node --import`: installs the hook of `patched.mjs`. */
-import { register } from 'node:module'
+import { registerHook } from '../run/register-hook.mjs'
 
-register('./patched.mjs', import.meta.url)
+await registerHook(new URL('./patched.mjs', import.meta.url))

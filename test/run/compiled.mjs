@@ -12,7 +12,7 @@ export function compiledPath(source) {
   return `${folder}${fileURLToPath(source).slice(fileURLToPath(root).length)}.js`
 }
 
-export async function load(url, context, next) {
+export function load(url, context, next) {
   const isSource = url.endsWith('.ts') && url.startsWith(root) && !url.includes('/node_modules/')
   if (!isSource) return next(url, context)
   return { format: 'module', shortCircuit: true, source: readFileSync(compiledPath(url)) }

@@ -1,5 +1,5 @@
 /** For `node --import`: loads TypeScript from the output of `compile.mjs`. */
-import { register } from 'node:module'
+import { registerHook } from './register-hook.mjs'
 
 process.setSourceMapsEnabled(true)
-register('./compiled.mjs', import.meta.url)
+await registerHook(new URL('./compiled.mjs', import.meta.url))

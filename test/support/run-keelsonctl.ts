@@ -1,5 +1,6 @@
 /** Runs the built `keelsonctl` as a child process. */
 import { fileURLToPath } from 'node:url'
+import { minimalEnv } from './minimal-env.ts'
 import { type CommandResult, runCommand } from './run-command.ts'
 
 export const keelsonctlProgram = fileURLToPath(new URL('../../dist/cli/keelsonctl.js', import.meta.url))
@@ -14,6 +15,6 @@ export function runKeelsonctl(
 ): Promise<CommandResult> {
   return runCommand(process.execPath, [keelsonctlProgram, ...args], {
     ...options,
-    env: { PATH: process.env['PATH'] ?? '', ...longTimeoutEnv, ...options.env },
+    env: { ...minimalEnv, ...longTimeoutEnv, ...options.env },
   })
 }

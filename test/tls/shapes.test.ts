@@ -22,6 +22,7 @@ import { etcdctlProgram, etcdProgram } from '../support/etcd-programs.ts'
 import { freePorts } from '../support/free-port.ts'
 import { ca, leaf, pairOf, toPem } from '../support/issue-certificate.ts'
 import { builtProgram } from '../support/keelson-process.ts'
+import { minimalEnv } from '../support/minimal-env.ts'
 import { keelsonctlProgram } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { dnsNameShapes, type Role, type Shape, shapes } from './shapes.ts'
@@ -66,7 +67,7 @@ function assertVerdicts(table: readonly Shape[], role: Role, isAccepted: (shape:
 }
 
 function run([command = '', ...words]: readonly string[]) {
-  const child = spawn(command, words, { env: { PATH: process.env['PATH'] }, stdio: ['ignore', 'ignore', 'pipe'] })
+  const child = spawn(command, words, { env: minimalEnv, stdio: ['ignore', 'ignore', 'pipe'] })
   let log = ''
   child.stderr.on('data', (text) => {
     log = (log + text).slice(-4000)
