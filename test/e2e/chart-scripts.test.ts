@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import type { TestCluster } from '../support/cluster.ts'
 import { startCluster } from '../support/cluster.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { minimalEnv } from '../support/minimal-env.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
@@ -41,7 +42,7 @@ interface Ran {
 
 function script(name: string, env: Readonly<Record<string, string>> = {}): Promise<Ran> {
   const path = `${data.path}:${process.env['PATH']}`
-  const all = { PATH: path, KEELSONCTL_ENDPOINTS: `http://${endpoint}`, ...env }
+  const all = { ...minimalEnv, PATH: path, KEELSONCTL_ENDPOINTS: `http://${endpoint}`, ...env }
   return new Promise((resolve) => {
     execFile(process.execPath, [join(folder, name)], { env: all, timeout: 120_000 }, (error, stdout, stderr) => {
       resolve({ failed: error !== null, stdout, stderr })

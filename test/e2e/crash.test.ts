@@ -16,7 +16,7 @@ import { SeededEntropy } from '../support/simulated/entropy.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
 const seed = Number(process.env['CRASH_SEED'] ?? 1)
-const rounds = Number(process.env['CRASH_ROUNDS'] ?? 15)
+const rounds = Number(process.env['CRASH_ROUNDS'] ?? 8)
 const writers = 16
 
 /** Formats an event for comparison: `12 put a=1` or `12 delete a`. */

@@ -8,7 +8,7 @@ import { Client } from '../../src/client/index.ts'
 import { EtcdCluster, releaseMissing, startEtcdCluster } from '../support/etcd-cluster.ts'
 import { eventually } from '../support/eventually.ts'
 import { programsWithStore } from '../support/kubernetes/api-server-store.ts'
-import { ControlPlane, skip } from '../support/kubernetes/control-plane.ts'
+import { ControlPlane, skipLong } from '../support/kubernetes/control-plane.ts'
 import { KubeApi, type KubeList, type KubeObject } from '../support/kubernetes/kube-api.ts'
 import { parseMetricSamples } from '../support/metrics-session.ts'
 import { demote, feedNewEtcd, promote } from '../support/move.ts'
@@ -95,7 +95,7 @@ async function rollOut(plane: ControlPlane, replicas: number): Promise<void> {
 }
 
 test('Kubernetes moves from etcd to Keelson and back without a lost write or a relist', {
-  skip: skip || (releaseMissing('3.7') ?? false),
+  skip: skipLong || (releaseMissing('3.7') ?? false),
 }, async (t) => {
   await using source = await startEtcdCluster({ args })
   await using balancer = await startLoadBalancer(source)

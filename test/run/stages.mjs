@@ -101,6 +101,7 @@ export const stages = {
       'test/chaos/',
       'test/client-failover/etcd.test.ts',
       'test/deploy/rocksdb.test.ts',
+      'test/e2e/data-transfers.test.ts',
       'test/e2e/package-',
       'test/fuzz/',
       'test/replica/histories.test.ts',

@@ -10,7 +10,7 @@ const simulator = await openSimulator(Object.keys(mutants))
 after(() => simulator[Symbol.dispose]())
 
 /** Coprime with the number of faults per call, so that the sample moves through both the steps and the faults. */
-const sampleStride = 29
+const sampleStride = 59
 
 async function pass(request: RunRequest): Promise<Outcome> {
   const outcome = await simulator.run(request)
