@@ -33,14 +33,18 @@ interface Pair<T> {
   readonly on: T
 }
 
+export function chartTracingFlags(collectorPort: number): string[] {
+  return [
+    '--enable-distributed-tracing',
+    `--distributed-tracing-address=127.0.0.1:${collectorPort}`,
+    '--distributed-tracing-sampling-rate=10000',
+  ]
+}
+
 export async function tracing({ nodes, seconds, rounds, beside, nodesText }: TracingOptions): Promise<void> {
   const collector = await startCollector()
   await using data = await temporaryDirectory()
-  const on = [
-    '--enable-distributed-tracing',
-    `--distributed-tracing-address=127.0.0.1:${collector.port}`,
-    '--distributed-tracing-sampling-rate=10000',
-  ]
+  const on = chartTracingFlags(collector.port)
   const directory = join(data.path, 'load')
   await mkdir(directory)
   const { put, range } = KvService.methods

@@ -24,8 +24,8 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   leases-1   the same on one member
   api-server the same members under a real kube-apiserver (npm run tools -- kubernetes), whose 32 clients update
              Leases and 5 KB ConfigMaps
-  cost       one member's CPU time per lease renewal: by default, with the audit log of writes, and with 1,000 quotas,
-             each next to the other server's default
+  cost       one member's CPU time per lease renewal: by default, with the audit log of writes, with 1,000 quotas,
+             and with 1% of requests traced, each next to the other server's default
   objects    1 GB of objects on one member: create, list twice, get, update, anonymous memory
   keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart after kill -9 and a clean stop
   1gb        1 GB of 7 KB objects on one member: backup, hash, adding a member, compacting all of it

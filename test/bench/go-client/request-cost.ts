@@ -7,8 +7,10 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Client } from '../../../src/client/index.ts'
+import { startCollector } from '../../support/fakes/collector.ts'
 import { type KubeloadResult, kubeloadsInTurns } from '../../support/load-generators.ts'
 import { cpuSeconds, type Subject } from '../subjects.ts'
+import { chartTracingFlags } from '../tracing.ts'
 import { type Figures, type Run, type Server, scaled, startCluster } from './run.ts'
 
 /** The load that each server gets. */
@@ -17,7 +19,7 @@ const measuredSeconds = 8
 const quotaCount = 1000
 
 interface Setting {
-  readonly args?: (directory: string) => readonly string[]
+  readonly args?: (directory: string, collectorPort: number) => readonly string[]
   readonly prepare?: (subject: Subject) => Promise<void>
 }
 
@@ -25,15 +27,25 @@ const settings: Readonly<Record<string, Setting>> = {
   default: {},
   'audit log': { args: (directory) => [`--audit-log=${join(directory, 'audit.log')}`, '--audit-log-level=writes'] },
   '1,000 quotas': { prepare: setQuotas },
+  tracing: { args: (_, collectorPort) => chartTracingFlags(collectorPort) },
 }
 
 /** Returns the figures of `run.server`, then those of `other`, which has the same figure in each row. */
 export async function requestCost(run: Run, other: Server | undefined): Promise<Figures[]> {
+  const collector = await startCollector()
+  try {
+    return await measureSettings(run, other, collector.port)
+  } finally {
+    collector.close()
+  }
+}
+
+async function measureSettings(run: Run, other: Server | undefined, collectorPort: number): Promise<Figures[]> {
   const ours = Object.values(settings).map((setting) => ({ server: run.server, setting }))
   const plans = other === undefined ? ours : [...ours, { server: other, setting: {} }]
   const subjects = await Promise.all(
     plans.map(({ server, setting }, i) =>
-      startMember({ ...run, server, directory: join(run.directory, String(i)) }, setting),
+      startMember({ ...run, server, directory: join(run.directory, String(i)) }, setting, collectorPort),
     ),
   )
   const renew = (secondsEach: number): Promise<KubeloadResult[]> => {
@@ -62,9 +74,9 @@ export async function requestCost(run: Run, other: Server | undefined): Promise<
   }))
 }
 
-async function startMember(run: Run, { args, prepare }: Setting): Promise<Subject> {
+async function startMember(run: Run, { args, prepare }: Setting, collectorPort: number): Promise<Subject> {
   await mkdir(run.directory)
-  const subject = await startCluster(run, 1, args?.(run.directory))
+  const subject = await startCluster(run, 1, args?.(run.directory, collectorPort))
   await prepare?.(subject)
   return subject
 }
