@@ -167,3 +167,9 @@ test('--reuse-values renders the same without the defaults of newer values', {
   const unknown = newer.split(/\s+/).map((path) => `${path}=null`)
   assert.deepEqual(await render('production', ...unknown), await render('production'))
 })
+
+test('an empty value that the chart needs is rejected by name', { skip }, async () => {
+  await assert.rejects(render('manifests', 'replicaCount=null'), /replicaCount is empty/)
+  await assert.rejects(render('manifests', 'persistence.size=null'), /persistence.size is empty/)
+  await assert.rejects(render('manifests', 'auth=null'), /schema.*auth/s)
+})

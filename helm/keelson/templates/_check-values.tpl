@@ -2,6 +2,9 @@
 {{- define "keelson.checkValues" -}}
 {{- include "keelson.checkBitnamiValues" . -}}
 {{- if .Chart.IsRoot }}{{ include "keelson.checkValueNames" . }}{{ end -}}
+{{- if and (kindIs "invalid" .Values.replicaCount) (ne .Values.replicaPolicy "external") -}}
+{{- fail "replicaCount is empty: set the number of members, or remove the key to get the default" -}}
+{{- end -}}
 {{- if and .Values.restore.from (not .Values.controller.enabled) -}}
 {{- fail "restore.from needs the controller, which bootstraps the cluster: set controller.enabled=true" -}}
 {{- end -}}

@@ -16,7 +16,7 @@
 {{/* Selector labels. They must never change during the life of a release. */}}
 {{- define "keelson.selector" -}}
 app.kubernetes.io/name: {{ include "keelson.name" .root }}
-app.kubernetes.io/instance: {{ .root.Release.Name }}
+app.kubernetes.io/instance: {{ toYaml .root.Release.Name }}
 app.kubernetes.io/component: {{ .component }}
 {{- end }}
 

@@ -16,7 +16,7 @@ StatefulSet, and the controller updates the claims to match them.
 
 {{- define "keelson.claimSpec" -}}
 {{- $wanted := .Values.persistence -}}
-{{- $spec := dict "accessModes" $wanted.accessModes "resources" (dict "requests" (dict "storage" $wanted.size)) -}}
+{{- $spec := dict "accessModes" $wanted.accessModes "resources" (dict "requests" (dict "storage" (required "persistence.size is empty: set a size such as 10Gi" $wanted.size))) -}}
 {{- with default (include "keelson.globalStorageClass" .) $wanted.storageClass }}{{ $_ := set $spec "storageClassName" (trimPrefix "-" .) }}{{ end -}}
 {{- with include "keelson.liveClaimTemplate" . | fromJson }}{{ $spec = omit .spec "volumeMode" }}{{ end -}}
 {{ toYaml $spec }}
