@@ -21,7 +21,7 @@ async function check(paths: readonly string[], config: Partial<VolumeConfig> = {
 }
 
 test("etcd's data is found in and next to the data directory", async () => {
-  for (const directory of ['', 'data', 'default.etcd', 'keelson', 'keelson/data']) {
+  for (const directory of ['', 'data', 'default.etcd', 'keelson', 'keelson/data', 'etcd/data']) {
     const message = new RegExp(`holds etcd's data in \\S+${directory}, .*restore\\.from`)
     await assert.rejects(check([join(directory, 'member/snap/db')]), message)
   }

@@ -23,6 +23,7 @@ export interface VolumeConfig {
 const podUrl = /-\d+\.[^.]+\.[^.]+\.svc[.:]/
 /** The name of the data directory in Bitnami's chart, which runs etcd as another user. */
 const bitnamiDirectory = 'data'
+const etcdDirectoryName = /^data$|etcd$/
 
 /** @throws Error if this pod has no data to start from, and etcd's data is in or next to its data directory */
 export async function rejectEtcdVolume(files: Files, config: VolumeConfig): Promise<void> {
@@ -43,14 +44,18 @@ export async function rejectEtcdVolume(files: Files, config: VolumeConfig): Prom
   }
 }
 
-/** The volume is mounted at the data directory or at its parent. Returns both, with their entries. */
+/** The volume is mounted at the data directory or at its parent. A `subPath` mount puts etcd's data one level deeper. */
 async function listCandidates(files: Files, own: string): Promise<string[]> {
-  const candidates: string[] = []
-  for (const root of [own, dirname(own)].filter((path) => path !== '/')) {
-    const names = await orIfInaccessible(files.list(root), [])
-    candidates.push(root, ...names.map((name) => join(root, name)))
+  const listEntries = async (directories: readonly string[]): Promise<string[]> => {
+    const lists = directories.map(async (directory) =>
+      (await orIfInaccessible(files.list(directory), [])).map((name) => join(directory, name)),
+    )
+    return (await Promise.all(lists)).flat()
   }
-  return candidates
+  const roots = [own, dirname(own)].filter((path) => path !== '/')
+  const entries = await listEntries(roots)
+  const nested = (await listEntries(entries)).filter((path) => etcdDirectoryName.test(basename(path)))
+  return [...roots, ...entries, ...nested]
 }
 
 async function describeEtcdData(files: Files, path: string, own: string): Promise<string | undefined> {
