@@ -92,6 +92,6 @@ test("the image replaces etcd in kubeadm's static pod, and has etcd's commands",
   const { revision } = JSON.parse(await exec('etcdutl', '--write-out=json', 'snapshot', 'status', snapshot))
   assert.ok(revision > 1)
   assert.equal(JSON.parse(await exec('etcdutl', '-w', 'json', 'hashkv', snapshot)).hashRevision, revision)
-  await exec('etcdutl', 'snapshot', 'restore', snapshot, '--data-dir=/var/lib/etcd/restored')
+  await exec('etcdutl', '--data-dir', '/var/lib/etcd/restored', 'snapshot', 'restore', snapshot)
   await assert.rejects(exec('etcdutl', 'defrag'), /no offline defragmentation/)
 })
