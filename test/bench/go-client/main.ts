@@ -10,7 +10,7 @@ import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
 import { apiServerWrites } from './api-server.ts'
 import { sixGigabytes, twentyGigabytes, twentyGigabytesOnThree } from './large-stores.ts'
 import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from './overload.ts'
-import { requestCost } from './request-cost.ts'
+import { type CostPlan, featureCosts, requestCost, tracingCost } from './request-cost.ts'
 import { type Figures, type Run, runIsolated, type Server, scaled } from './run.ts'
 import { wholeStore } from './whole-store.ts'
 import { growthRows, keys, leases, objectBytes, objects } from './workloads.ts'
@@ -24,8 +24,9 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   leases-1   the same on one member
   api-server the same members under a real kube-apiserver (npm run tools -- kubernetes), whose 32 clients update
              Leases and 5 KB ConfigMaps
-  cost       one member's CPU time per lease renewal: by default, with the audit log of writes, with 1,000 quotas,
-             and with 1% of requests traced, each next to the other server's default
+  cost       one member's CPU time per lease renewal: by default, with the audit log of writes, and with 1,000 quotas,
+             each next to the other server's default
+  tracing    the same by default and with 1% of the requests traced, after a longer warm-up
   objects    1 GB of objects on one member: create, list twice, get, update, anonymous memory
   keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart after kill -9 and a clean stop
   1gb        1 GB of 7 KB objects on one member: backup, hash, adding a member, compacting all of it
@@ -83,7 +84,8 @@ const workloads: Readonly<Record<string, Workload>> = {
   'leases-3': { run: (name, plan) => compare(name, plan, (run) => leases(run, 3)) },
   'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1)) },
   'api-server': { run: (name, plan) => compare(name, plan, apiServerWrites) },
-  cost: { run: compareRequestCost },
+  cost: { run: (name, plan) => compareRequestCost(name, plan, featureCosts) },
+  tracing: { run: (name, plan) => compareRequestCost(name, plan, tracingCost) },
   objects: { run: compareObjectSizes },
   keys: { run: compareKeyCounts },
   '1gb': { run: (name, plan) => compare(name, plan, wholeStore) },
@@ -169,11 +171,11 @@ async function compare(name: string, { servers, pairs }: Plan, measure: (run: Ru
   return results
 }
 
-async function compareRequestCost(name: string, { servers, pairs }: Plan): Promise<void> {
+async function compareRequestCost(name: string, { servers, pairs }: Plan, costs: CostPlan): Promise<void> {
   const server = defined(servers[0], 'Keelson is measured')
   const results: Figures[][] = []
   for (let pair = 1; pair <= pairs; pair++) {
-    const measure = (run: Run) => requestCost(run, servers[1])
+    const measure = (run: Run) => requestCost(run, servers[1], costs)
     const figures = await runIsolated(measure, { server, scale, signal: interruption.signal })
     results.push(figures)
     printTable(`${name}: pair ${pair} of ${pairs}`, servers, [figures])

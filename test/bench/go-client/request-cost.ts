@@ -14,7 +14,6 @@ import { chartTracingFlags } from '../tracing.ts'
 import { type Figures, type Run, type Server, scaled, startCluster } from './run.ts'
 
 /** The load that each server gets. */
-const warmUpSeconds = 8
 const measuredSeconds = 8
 const quotaCount = 1000
 
@@ -23,24 +22,42 @@ interface Setting {
   readonly prepare?: (subject: Subject) => Promise<void>
 }
 
-const settings: Readonly<Record<string, Setting>> = {
-  default: {},
-  'audit log': { args: (directory) => [`--audit-log=${join(directory, 'audit.log')}`, '--audit-log-level=writes'] },
-  '1,000 quotas': { prepare: setQuotas },
-  tracing: { args: (_, collectorPort) => chartTracingFlags(collectorPort) },
+export interface CostPlan {
+  readonly warmUpSeconds: number
+  readonly settings: Readonly<Record<string, Setting>>
+}
+
+export const featureCosts: CostPlan = {
+  warmUpSeconds: 8,
+  settings: {
+    default: {},
+    'audit log': { args: (directory) => [`--audit-log=${join(directory, 'audit.log')}`, '--audit-log-level=writes'] },
+    '1,000 quotas': { prepare: setQuotas },
+  },
+}
+
+/** Code that runs for one request in a hundred takes longer to be compiled. */
+export const tracingCost: CostPlan = {
+  warmUpSeconds: 24,
+  settings: { default: {}, tracing: { args: (_, collectorPort) => chartTracingFlags(collectorPort) } },
 }
 
 /** Returns the figures of `run.server`, then those of `other`, which has the same figure in each row. */
-export async function requestCost(run: Run, other: Server | undefined): Promise<Figures[]> {
+export async function requestCost(run: Run, other: Server | undefined, plan: CostPlan): Promise<Figures[]> {
   const collector = await startCollector()
   try {
-    return await measureSettings(run, other, collector.port)
+    return await measureSettings(run, other, plan, collector.port)
   } finally {
     collector.close()
   }
 }
 
-async function measureSettings(run: Run, other: Server | undefined, collectorPort: number): Promise<Figures[]> {
+async function measureSettings(
+  run: Run,
+  other: Server | undefined,
+  { settings, warmUpSeconds }: CostPlan,
+  collectorPort: number,
+): Promise<Figures[]> {
   const ours = Object.values(settings).map((setting) => ({ server: run.server, setting }))
   const plans = other === undefined ? ours : [...ours, { server: other, setting: {} }]
   const subjects = await Promise.all(
