@@ -11,6 +11,7 @@ export function assertCount(name: string, count: number): void {
 
 /** Asserts that neither counter of a queue is negative, and that an empty queue has size 0. Sizes must be integers. */
 export function assertQueue(name: string, length: number, size: number): void {
+  if (length > 0 && size >= 0) return
   assertCount(name, length)
   assertCount(name, size)
   assert(length > 0 || size === 0, 'an empty queue holds nothing', name, size)

@@ -65,6 +65,6 @@ export class ResponseMemory {
 
   /** Sets the number of bytes that the socket has accepted and not yet passed to the kernel. */
   setUnsent(bytes: number): void {
-    this.#unsent.add(this.#client(), bytes - this.#unsent.bytes)
+    if (bytes !== this.#unsent.bytes) this.#unsent.add(this.#client(), bytes - this.#unsent.bytes)
   }
 }
