@@ -85,6 +85,7 @@ export class WriteAdmission {
   submit(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
     const { resources, nowMs, soon } = this.#options
     const client = resources.clients.identify(call)
+    this.#window.onWrite(client.id)
     const write = { request, call, finish, span, client, bytes: overheadBytes + payloadBytes(request) }
     if (this.#waiting.length === 0 && this.#isWindowOpen) this.#start(write)
     else if (this.#isFull(call) && this.#waiting.has(client)) {

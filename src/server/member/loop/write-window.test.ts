@@ -7,8 +7,9 @@ const KiB = 1024
 function scene() {
   const window = new WriteWindow(() => 8000 * KiB)
   /** Returns the window in KiB after each sample. */
-  return (latenciesMs: number[], { isLimiting = true, nowMs = 0 } = {}): number[] =>
+  return (latenciesMs: number[], { isLimiting = true, nowMs = 0, writers = ['a'] } = {}): number[] =>
     latenciesMs.map((latencyMs) => {
+      for (const writer of writers) window.onWrite(writer)
       window.onSample(latencyMs, isLimiting, nowMs)
       return Math.round(window.bytes / KiB)
     })
@@ -25,4 +26,13 @@ test('on a longer link, the lowest latency is measured again, and a write may wa
   const sample = scene()
   assert.deepEqual(sample([1, 1]), [2048, 3072])
   assert.deepEqual(sample([60, 120, 180, 181], { nowMs: 30_001 }), [2048, 3072, 4608, 2765])
+})
+
+test('the window is below 2 MiB only while several writers wait over 100 ms for each other', () => {
+  const sample = scene()
+  const writers = ['b', 'a']
+  assert.deepEqual(sample([2, 402]), [2048, 2048])
+  assert.deepEqual(sample([402], { writers, isLimiting: false }), [2048])
+  assert.deepEqual(sample([102, 402, 402, 82], { writers }), [2048, 512, 256, 320])
+  assert.deepEqual(sample([402, 402, 402, 402, 402]), [480, 720, 1080, 1620, 2048])
 })

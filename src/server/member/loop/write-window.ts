@@ -7,7 +7,11 @@
  * that the write spent behind other writes.
  */
 
+/** A smaller window costs throughput, because it makes the batches smaller. */
 const bytesMin = 2 * 1024 * 1024
+/** That cost is accepted while several clients write, and wait for each other longer than this. */
+const sharedDelayMsMin = 100
+const sharedBytesMin = 256 * 1024
 /** The acceptable wait behind other writes, on a fast disk and a short link. */
 const delayMsMin = 30
 /**
@@ -23,6 +27,10 @@ const remeasureMs = 30_000
 export class WriteWindow {
   readonly #bytesMax: () => number
   #bytes = 0
+  #floorBytes = bytesMin
+  #lastWriter: string | undefined
+  /** True if the writer has changed since the last sample. */
+  #isShared = false
   #lowestMs = Number.POSITIVE_INFINITY
   #measuredSinceMs = Number.NEGATIVE_INFINITY
 
@@ -31,7 +39,13 @@ export class WriteWindow {
   }
 
   get bytes(): number {
-    return Math.max(this.#bytes, bytesMin)
+    return Math.max(this.#bytes, this.#floorBytes)
+  }
+
+  onWrite(clientId: string): void {
+    if (clientId === this.#lastWriter) return
+    this.#isShared = this.#lastWriter !== undefined
+    this.#lastWriter = clientId
   }
 
   /**
@@ -47,8 +61,13 @@ export class WriteWindow {
       return
     }
     this.#lowestMs = Math.min(this.#lowestMs, latencyMs)
-    const acceptableMs = Math.max(delayMsMin, delayRoundTrips * this.#lowestMs)
-    if (latencyMs - this.#lowestMs > acceptableMs) this.#bytes *= shrinkFactor
+    const delayMs = latencyMs - this.#lowestMs
+    const roundTripsMs = delayRoundTrips * this.#lowestMs
+    if (delayMs > Math.max(delayMsMin, roundTripsMs)) this.#bytes *= shrinkFactor
     else if (isLimiting) this.#bytes = Math.min(this.bytes * growthFactor, this.#bytesMax())
+
+    const factor = this.#isShared && isLimiting ? Math.max(sharedDelayMsMin, roundTripsMs) / delayMs : growthFactor
+    this.#floorBytes = Math.min(bytesMin, Math.max(sharedBytesMin, this.#floorBytes * Math.min(factor, growthFactor)))
+    this.#isShared = false
   }
 }
