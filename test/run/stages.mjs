@@ -102,6 +102,7 @@ export const stages = {
       'test/chaos/',
       'test/client-failover/etcd.test.ts',
       'test/deploy/rocksdb.test.ts',
+      'test/e2e/data-transfers.test.ts',
       'test/e2e/package-',
       'test/fuzz/',
       'test/replica/histories.test.ts',
@@ -128,6 +129,7 @@ export const stages = {
     nightly: true,
     commands: ['suite -- kubernetes'],
     ...controlPlane,
+    tools: [...controlPlane.tools, 'consumers kubeadm prometheus', 'release'],
   },
   rehearsal: {
     summary: 'the production rehearsal, with a new seed',

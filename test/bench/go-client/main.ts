@@ -11,7 +11,7 @@ import { apiServerWrites } from './api-server.ts'
 import { sixGigabytes, twentyGigabytes, twentyGigabytesOnThree } from './large-stores.ts'
 import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from './overload.ts'
 import { repair } from './repair.ts'
-import { requestCost } from './request-cost.ts'
+import { type CostPlan, featureCosts, requestCost, tracingCost } from './request-cost.ts'
 import { type Figures, type Run, runIsolated, type Server, scaled } from './run.ts'
 import { wholeStore } from './whole-store.ts'
 import { growthRows, keys, leases, objectBytes, objects } from './workloads.ts'
@@ -27,6 +27,7 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
              Leases and 5 KB ConfigMaps
   cost       one member's CPU time per lease renewal: by default, with the audit log of writes, and with 1,000 quotas,
              each next to the other server's default
+  tracing    the same by default and with 1% of the requests traced, after a longer warm-up
   objects    1 GB of objects on one member: create, list twice, get, update, anonymous memory
   keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart after kill -9 and a clean stop
   1gb        1 GB of 7 KB objects on one member: backup, hash, adding a member, compacting all of it
@@ -86,7 +87,8 @@ const workloads: Readonly<Record<string, Workload>> = {
   'leases-3': { run: (name, plan) => compare(name, plan, (run) => leases(run, 3)) },
   'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1)) },
   'api-server': { run: (name, plan) => compare(name, plan, apiServerWrites) },
-  cost: { run: compareRequestCost },
+  cost: { run: (name, plan) => compareRequestCost(name, plan, featureCosts) },
+  tracing: { run: (name, plan) => compareRequestCost(name, plan, tracingCost) },
   objects: { run: compareObjectSizes },
   keys: { run: compareKeyCounts },
   '1gb': { run: (name, plan) => compare(name, plan, wholeStore) },
@@ -173,11 +175,11 @@ async function compare(name: string, { servers, pairs }: Plan, measure: (run: Ru
   return results
 }
 
-async function compareRequestCost(name: string, { servers, pairs }: Plan): Promise<void> {
+async function compareRequestCost(name: string, { servers, pairs }: Plan, costs: CostPlan): Promise<void> {
   const server = defined(servers[0], 'Keelson is measured')
   const results: Figures[][] = []
   for (let pair = 1; pair <= pairs; pair++) {
-    const measure = (run: Run) => requestCost(run, servers[1])
+    const measure = (run: Run) => requestCost(run, servers[1], costs)
     const figures = await runIsolated(measure, { server, scale, signal: interruption.signal })
     results.push(figures)
     printTable(`${name}: pair ${pair} of ${pairs}`, servers, [figures])
