@@ -34,5 +34,16 @@ test('the window is below 2 MiB only while several writers wait over 100 ms for 
   assert.deepEqual(sample([2, 402]), [2048, 2048])
   assert.deepEqual(sample([402], { writers, isLimiting: false }), [2048])
   assert.deepEqual(sample([102, 402, 402, 82], { writers }), [2048, 512, 256, 320])
-  assert.deepEqual(sample([402, 402, 402, 402, 402]), [480, 720, 1080, 1620, 2048])
+  assert.deepEqual(sample([402], { nowMs: 9_999 }), [256])
+  assert.deepEqual(sample(Array(6).fill(402), { nowMs: 10_000 }), [384, 576, 864, 1296, 1944, 2048])
+})
+
+test('a shared window does not grow with each new measurement under a lasting flood', () => {
+  const sample = scene()
+  let windowKiB = 2048
+  // A log that applies 2 KiB per millisecond.
+  for (let nowMs = 0; nowMs < 200_000; nowMs += 500) {
+    windowKiB = sample([windowKiB / 2], { nowMs, writers: ['b', 'a'] })[0] as number
+    assert.ok(windowKiB < 1024, `${windowKiB} KiB after ${nowMs} ms`)
+  }
 })

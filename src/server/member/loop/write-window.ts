@@ -12,6 +12,8 @@ const bytesMin = 2 * 1024 * 1024
 /** That cost is accepted while several clients write, and wait for each other longer than this. */
 const sharedDelayMsMin = 100
 const sharedBytesMin = 256 * 1024
+/** How long a second writer counts after its last write. */
+const sharedForMs = 10_000
 /** The acceptable wait behind other writes, on a fast disk and a short link. */
 const delayMsMin = 30
 /**
@@ -30,7 +32,8 @@ export class WriteWindow {
   #floorBytes = bytesMin
   #lastWriter: string | undefined
   /** True if the writer has changed since the last sample. */
-  #isShared = false
+  #hasNewWriter = false
+  #sharedUntilMs = Number.NEGATIVE_INFINITY
   #lowestMs = Number.POSITIVE_INFINITY
   #measuredSinceMs = Number.NEGATIVE_INFINITY
 
@@ -44,7 +47,7 @@ export class WriteWindow {
 
   onWrite(clientId: string): void {
     if (clientId === this.#lastWriter) return
-    this.#isShared = this.#lastWriter !== undefined
+    this.#hasNewWriter = this.#lastWriter !== undefined
     this.#lastWriter = clientId
   }
 
@@ -53,9 +56,13 @@ export class WriteWindow {
    * @param isLimiting true if other writes are waiting for the window
    */
   onSample(latencyMs: number, isLimiting: boolean, nowMs: number): void {
+    if (this.#hasNewWriter) this.#sharedUntilMs = nowMs + sharedForMs
+    this.#hasNewWriter = false
+    const isContended = isLimiting && nowMs < this.#sharedUntilMs
     if (nowMs - this.#measuredSinceMs > remeasureMs) {
       // The window starts from its minimum, so that the next samples include as little waiting as possible.
       this.#bytes = 0
+      if (isContended) this.#floorBytes = Math.min(bytesMin, sharedBytesMin)
       this.#lowestMs = latencyMs
       this.#measuredSinceMs = nowMs
       return
@@ -66,8 +73,7 @@ export class WriteWindow {
     if (delayMs > Math.max(delayMsMin, roundTripsMs)) this.#bytes *= shrinkFactor
     else if (isLimiting) this.#bytes = Math.min(this.bytes * growthFactor, this.#bytesMax())
 
-    const factor = this.#isShared && isLimiting ? Math.max(sharedDelayMsMin, roundTripsMs) / delayMs : growthFactor
+    const factor = isContended ? Math.max(sharedDelayMsMin, roundTripsMs) / delayMs : growthFactor
     this.#floorBytes = Math.min(bytesMin, Math.max(sharedBytesMin, this.#floorBytes * Math.min(factor, growthFactor)))
-    this.#isShared = false
   }
 }
