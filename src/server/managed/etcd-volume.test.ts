@@ -52,6 +52,6 @@ test("an unreadable directory prevents a start only if it has Bitnami's name", a
     ...realFiles,
     stat: (path) => (/\/(data|lost\+found)\/member/.test(path) ? Promise.reject(denied) : realFiles.stat(path)),
   }
-  await check(['lost+found/1'], {}, files)
+  await check(['lost+found/1', 'postgres/data/1'], {}, files)
   await assert.rejects(check([bitnami], {}, files), /which this user cannot read/)
 })

@@ -63,7 +63,8 @@ async function describeEtcdData(files: Files, path: string, own: string): Promis
   const found = findEtcdData(files, { member, wal: join(member, 'wal') }).then(
     (data) => data && `this volume holds etcd's data in ${path}`,
     (error: unknown) => {
-      if (errorCode(error) !== 'EACCES' || basename(path) !== bitnamiDirectory || path === own) throw error
+      const bitnamiPaths = [own, dirname(own)].map((root) => join(root, bitnamiDirectory))
+      if (errorCode(error) !== 'EACCES' || !bitnamiPaths.includes(path) || path === own) throw error
       return `this volume probably holds etcd's data in ${path}, which this user cannot read`
     },
   )
