@@ -73,7 +73,7 @@ because the parent may configure its clients from that value.
 {{- if eq .metadata.name $name -}}
 {{- fail (printf "the StatefulSet %s runs Bitnami's etcd, and cannot be converted in place: set another nameOverride and fullnameOverride, and follow.endpoints. %s" $name $guide) -}}
 {{- else if and (not $.Values.restore.from) (or (not $isKept) (and $isReplaced (not $follows))) -}}
-{{- fail (printf "the data of Bitnami's etcd in the StatefulSet %s would be left behind: annotate its objects with helm.sh/resource-policy=keep, and set follow.endpoints. %s" .metadata.name $guide) -}}
+{{- fail (printf "the data of Bitnami's etcd in the StatefulSet %s would be left behind: annotate its objects with helm.sh/resource-policy=keep, and set follow.endpoints if Keelson replaces it. %s" .metadata.name $guide) -}}
 {{- else if and $isKept (eq (dig "labels" "app.kubernetes.io/name" "" .metadata) (include "keelson.name" $)) -}}
 {{- fail (printf "Keelson would have the same labels as Bitnami's etcd in the StatefulSet %s, and be deleted with it: set nameOverride=keelson. %s" .metadata.name $guide) -}}
 {{- end -}}

@@ -51,6 +51,6 @@ export function rebuildAdvice(directory: string): string {
 }
 
 export function newerFormatError(directory: string, what: string): StorageError {
-  const text = `the state in ${directory} was written by a newer version (${what}): use that version to open it`
+  const text = `the state in ${directory} was written by a newer version (${what}): use that version to open it. If there is none, the file is damaged. ${rebuildAdvice(directory)}`
   return new StorageError('Unsupported', directory, text)
 }
