@@ -44,6 +44,7 @@ test('a shared window does not grow with each new measurement under a lasting fl
   // A log that applies 2 KiB per millisecond.
   for (let nowMs = 0; nowMs < 200_000; nowMs += 500) {
     windowKiB = sample([windowKiB / 2], { nowMs, writers: ['b', 'a'] })[0] as number
-    assert.ok(windowKiB < 1024, `${windowKiB} KiB after ${nowMs} ms`)
+    // The target allows three times the smallest window, and one step of growth may overshoot that.
+    assert.ok(windowKiB <= 3 * 1.5 * 256, `${windowKiB} KiB after ${nowMs} ms`)
   }
 })
