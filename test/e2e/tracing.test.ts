@@ -233,8 +233,12 @@ test('the SDK is loaded only when tracing is enabled, and never with a context m
   const [preload, list] = [join(data.path, 'preload.cjs'), join(data.path, 'modules')]
   await writeFile(
     preload,
-    `if (require('worker_threads').isMainThread)
-      process.on('exit', () => require('fs').writeFileSync(${JSON.stringify(list)}, Object.keys(require.cache).join()))`,
+    `const describe = () => JSON.stringify({
+      modules: Object.keys(require.cache).join(),
+      globals: Object.keys(globalThis[Symbol.for('opentelemetry.js.api.1')] ?? {}),
+    })
+    if (require('worker_threads').isMainThread)
+      process.on('exit', () => require('fs').writeFileSync(${JSON.stringify(list)}, describe()))`,
   )
   const loadedPackages = async (enabled: boolean): Promise<string[]> => {
     await using server = await KeelsonProcess.start({
@@ -243,11 +247,14 @@ test('the SDK is loaded only when tracing is enabled, and never with a context m
       args: [`--enable-distributed-tracing=${enabled}`, `--distributed-tracing-address=127.0.0.1:${collector.port}`],
     })
     await server.stop()
-    const names = new Set((await readFile(list, 'utf8')).match(/(?<=@opentelemetry.)[\w-]+/g))
+    const { modules, globals } = JSON.parse(await readFile(list, 'utf8')) as { modules: string; globals: string[] }
+    // A context manager would be registered as `context`.
+    assert.deepEqual(globals.sort(), enabled ? ['diag', 'version'] : [])
+    const names = new Set(modules.match(/(?<=@opentelemetry.)[\w-]+/g))
     // prom-client imports the API package.
     return [...names].filter((name) => name !== 'api')
   }
   assert.deepEqual(await loadedPackages(false), [])
   const loaded = await loadedPackages(true)
-  assert.ok(loaded.includes('sdk-trace') && !loaded.includes('context-async-hooks'), loaded.join())
+  assert.ok(loaded.includes('sdk-node'), loaded.join())
 })
