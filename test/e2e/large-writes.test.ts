@@ -7,7 +7,7 @@ import { KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
 /** Leaves 32 MiB for data and large requests. */
-const containerLimit = '--import=data:text/javascript,process.constrainedMemory=()=>128*2**20'
+const memoryLimit = '--memory-limit-bytes=128MiB'
 const tooLarge = { details: /^keelson: the range has too many keys for the memory/ }
 const keys = Array.from({ length: 40 }, (_, i) => `k${10 + i}`)
 const all = { key: 'k', rangeEnd: 'l' }
@@ -18,8 +18,7 @@ for (const host of ['native', 'grpc-js']) {
     await using data = await temporaryDirectory()
     await using server = await KeelsonProcess.start({
       dataDir: data.path,
-      args: ['--unsafe-no-fsync', `--grpc-host=${host}`],
-      env: { NODE_OPTIONS: containerLimit },
+      args: ['--unsafe-no-fsync', memoryLimit, `--grpc-host=${host}`],
     })
     using client = new TestClient(server.endpoint)
     for (const key of keys) await client.call(methods.put, { key, value })
