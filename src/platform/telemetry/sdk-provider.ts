@@ -9,9 +9,10 @@ import type { Tracing, TracingOptions } from './tracing.ts'
 
 /**
  * One batch is in flight at a time, and spans that do not fit in the queue are dropped. A queued span takes about 1 KiB.
- * A batch is encoded on the event loop in one step, so a larger batch would delay requests.
+ * A batch is encoded on the event loop in one step, so a larger batch would delay requests. A partial batch waits for
+ * the SDK's default of 5 seconds, because each export has a fixed cost.
  */
-const batching = { maxQueueSize: 8_192, maxExportBatchSize: 512, scheduledDelayMillis: 1_000 }
+const batching = { maxQueueSize: 8_192, maxExportBatchSize: 512 }
 /** How long a stopping process waits for the collector. */
 const closeMs = 2_000
 
