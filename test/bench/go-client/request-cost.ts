@@ -38,7 +38,7 @@ export const featureCosts: CostPlan = {
 
 /** Code that runs for one request in a hundred takes longer to be compiled. */
 export const tracingCost: CostPlan = {
-  warmUpSeconds: 24,
+  warmUpSeconds: 45,
   settings: { default: {}, tracing: { args: (_, collectorPort) => chartTracingFlags(collectorPort) } },
 }
 
@@ -77,7 +77,7 @@ async function measureSettings(
   const results = await renew(measuredSeconds)
   const costs = subjects.map(({ pids }, i) => {
     const { count, failed } = (results[i] as KubeloadResult).renewals
-    return { microseconds: (1e6 * (cpuSeconds(pids) - (startSeconds[i] as number))) / count, failed }
+    return { microseconds: (1e6 * (cpuSeconds(pids) - (startSeconds[i] as number))) / count, count, failed }
   })
   const groups = [costs.slice(0, ours.length), costs.slice(ours.length)].filter((group) => group.length > 0)
   return groups.map((group) => ({
@@ -87,6 +87,7 @@ async function measureSettings(
         (group[i] ?? group[0])?.microseconds ?? Number.NaN,
       ]),
     ),
+    'default: requests': group[0]?.count ?? Number.NaN,
     'failed requests': group.reduce((sum, { failed }) => sum + failed, 0),
   }))
 }
