@@ -26,7 +26,8 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
              Leases and 5 KB ConfigMaps
   cost       one member's CPU time per lease renewal: by default, with the audit log of writes, and with 1,000 quotas,
              each next to the other server's default
-  tracing    the same by default and with 1% of the requests traced, after a longer warm-up
+  tracing-1, tracing-3
+             the same by default and with 1% of the requests traced, on one or three members, after a longer warm-up
   objects    1 GB of objects on one member: create, list twice, get, update, anonymous memory
   keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart after kill -9 and a clean stop
   1gb        1 GB of 7 KB objects on one member: backup, hash, adding a member, compacting all of it
@@ -85,7 +86,8 @@ const workloads: Readonly<Record<string, Workload>> = {
   'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1)) },
   'api-server': { run: (name, plan) => compare(name, plan, apiServerWrites) },
   cost: { run: (name, plan) => compareRequestCost(name, plan, featureCosts) },
-  tracing: { run: (name, plan) => compareRequestCost(name, plan, tracingCost) },
+  'tracing-1': { run: (name, plan) => compareRequestCost(name, plan, tracingCost(1)) },
+  'tracing-3': { run: (name, plan) => compareRequestCost(name, plan, tracingCost(3)) },
   objects: { run: compareObjectSizes },
   keys: { run: compareKeyCounts },
   '1gb': { run: (name, plan) => compare(name, plan, wholeStore) },

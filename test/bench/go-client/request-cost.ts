@@ -23,11 +23,13 @@ interface Setting {
 }
 
 export interface CostPlan {
+  readonly members: number
   readonly warmUpSeconds: number
   readonly settings: Readonly<Record<string, Setting>>
 }
 
 export const featureCosts: CostPlan = {
+  members: 1,
   warmUpSeconds: 8,
   settings: {
     default: {},
@@ -37,10 +39,11 @@ export const featureCosts: CostPlan = {
 }
 
 /** Code that runs for one request in a hundred takes longer to be compiled. */
-export const tracingCost: CostPlan = {
+export const tracingCost = (members: number): CostPlan => ({
+  members,
   warmUpSeconds: 45,
   settings: { default: {}, tracing: { args: (_, collectorPort) => chartTracingFlags(collectorPort) } },
-}
+})
 
 /** Returns the figures of `run.server`, then those of `other`, which has the same figure in each row. */
 export async function requestCost(run: Run, other: Server | undefined, plan: CostPlan): Promise<Figures[]> {
@@ -55,14 +58,14 @@ export async function requestCost(run: Run, other: Server | undefined, plan: Cos
 async function measureSettings(
   run: Run,
   other: Server | undefined,
-  { settings, warmUpSeconds }: CostPlan,
+  { members, settings, warmUpSeconds }: CostPlan,
   collectorPort: number,
 ): Promise<Figures[]> {
   const ours = Object.values(settings).map((setting) => ({ server: run.server, setting }))
   const plans = other === undefined ? ours : [...ours, { server: other, setting: {} }]
   const subjects = await Promise.all(
     plans.map(({ server, setting }, i) =>
-      startMember({ ...run, server, directory: join(run.directory, String(i)) }, setting, collectorPort),
+      startSubject({ ...run, server, directory: join(run.directory, String(i)) }, members, setting, collectorPort),
     ),
   )
   const renew = (secondsEach: number): Promise<KubeloadResult[]> => {
@@ -92,9 +95,14 @@ async function measureSettings(
   }))
 }
 
-async function startMember(run: Run, { args, prepare }: Setting, collectorPort: number): Promise<Subject> {
+async function startSubject(
+  run: Run,
+  members: number,
+  { args, prepare }: Setting,
+  collectorPort: number,
+): Promise<Subject> {
   await mkdir(run.directory)
-  const subject = await startCluster(run, 1, args?.(run.directory, collectorPort))
+  const subject = await startCluster(run, members, args?.(run.directory, collectorPort))
   await prepare?.(subject)
   return subject
 }
