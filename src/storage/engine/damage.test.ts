@@ -1,6 +1,6 @@
 /** Damage to RocksDB's files reaches the engine's latch and names the file, wherever it is found. */
 import assert from 'node:assert/strict'
-import { cp, readdir, readFile, rm, truncate } from 'node:fs/promises'
+import { appendFile, cp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { flipBit } from '../../../test/support/flip-bit.ts'
@@ -10,6 +10,7 @@ import type { Engine } from './engine.ts'
 import { allKeys, revisionKey } from './keyspace.ts'
 import { openRocksDb } from './rocksdb.ts'
 import { translateOpenError } from './rocksdb-errors.ts'
+import { maskedCrc } from './rocksdb-log.ts'
 import { batchOf, verifiedIndex } from './rows.fixture.ts'
 
 const namesTable = { failure: 'Damaged', message: /\d+\.sst/ }
@@ -127,4 +128,41 @@ test('an engine whose directory was deleted rejects writes', async (t) => {
   await rm(engine.directory, { recursive: true })
   await engine.liveFiles?.checkDirectory()
   await assert.rejects(engine.write(batchOf(7)), { failure: 'Damaged', message: /was deleted/ })
+})
+
+test('a table of a newer format is not damage, but a flipped bit in its version is', async (t) => {
+  const filled = await openWithTable(t)
+  await filled.close()
+  const table = await fileOf(filled, /sst$/)
+  const bytes = await readFile(table)
+  const footer = bytes.subarray(-53)
+  footer.writeUInt32LE(6, 41)
+  await writeFile(table, bytes)
+  await assert.rejects(
+    async () => {
+      await using engine = await openRocksDb(await copyOf(t, filled))
+      await engine.count(allKeys)
+    },
+    { failure: 'Damaged' },
+  )
+
+  const xxh3 = 4
+  footer.writeUInt8(xxh3)
+  await writeFile(table, bytes)
+  await assert.rejects(openRocksDb(filled.directory), { failure: 'Unsupported', message: /sst has format version 6/ })
+})
+
+test('an intact MANIFEST edit with an unknown tag is not damage', async (t) => {
+  const filled = await openWithTable(t)
+  await filled.close()
+  const appendEdit = async (...edit: number[]): Promise<void> => {
+    const record = Buffer.of(0, 0, 0, 0, edit.length, 0, 1, ...edit)
+    record.writeUInt32LE(maskedCrc(record, 6, record.length))
+    await appendFile(await fileOf(filled, /^MANIFEST/), record)
+  }
+  const ignorableTag = [0xff, 0x40]
+  await appendEdit(...ignorableTag, 1, 7)
+  await (await openRocksDb(filled.directory)).close()
+  await appendEdit(127)
+  await assert.rejects(openRocksDb(filled.directory), { failure: 'Unsupported', message: /has the tag 127/ })
 })

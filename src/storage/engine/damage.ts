@@ -26,7 +26,7 @@ export function damageError(directory: string, what: string, cause?: unknown): S
 /**
  * Runs a check that throws if a file is malformed.
  * @returns what is wrong with the file, or undefined
- * @throws the file system's error if it says nothing about the file, such as EACCES or EMFILE
+ * @throws the file system's error if it says nothing about the file, such as EACCES or EMFILE; StorageError `Unsupported`
  */
 export async function findFault(check: () => Promise<unknown>): Promise<string | undefined> {
   try {
@@ -34,6 +34,7 @@ export async function findFault(check: () => Promise<unknown>): Promise<string |
     return undefined
   } catch (error) {
     if (errorCode(error) !== undefined && !isDataLoss(error)) throw error
+    if (error instanceof StorageError && error.failure === 'Unsupported') throw error
     return errorMessage(error)
   }
 }

@@ -3,17 +3,16 @@ import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../platform/io/files.ts'
 import { damageError } from './damage.ts'
-import { newerFormatError, StorageError, writeFailedError } from './storage-error.ts'
+import { StorageError, writeFailedError } from './storage-error.ts'
 
 const corruptionPattern = /^Corruption|No such file or directory/
 /** Only on a read does this error mean that data is lost. */
 const badSectorPattern = /While p?read.*(Input\/output|I\/O) error/i
-/** RocksDB reports a table file of a later format as corruption. */
-const newerFormatPattern = /newer version of RocksDB/
 const lockedPattern = /While lock file|lock hold by current process/
 const notWritablePattern =
   /Permission denied|Read-only file system|Not a directory|Operation not permitted|No space left/
 
+/** RocksDB also calls a newer format corruption, but `recoverDatabase` has rejected such files before the open. */
 function isCorruption(message: string): boolean {
   return corruptionPattern.test(message) || badSectorPattern.test(message)
 }
@@ -21,7 +20,6 @@ function isCorruption(message: string): boolean {
 export function translateOpenError(error: Error, directory: string): StorageError {
   const { message } = error
   if (lockedPattern.test(message)) return lockedBy(findLockHolder(join(directory, 'LOCK')), directory, error)
-  if (newerFormatPattern.test(message)) return newerFormatError(directory, message)
   if (notWritablePattern.test(message)) return notWritableError(directory, error)
   if (isCorruption(message)) return damageError(directory, message, error)
   return new StorageError('ReadFailed', directory, `cannot open the state in ${directory}: ${message}`, error)

@@ -7,6 +7,7 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import { FieldReader } from './rocksdb-coding.ts'
 import { isManifestName, tableName } from './rocksdb-files.ts'
 import { logBlockBytes, readLog } from './rocksdb-log.ts'
+import { newerFormatError } from './storage-error.ts'
 
 /** The tags that RocksDB 6.17 writes for a database with one column family and without blob files. */
 const tags = {
@@ -20,6 +21,8 @@ const tags = {
   newFile: 103,
   maxColumnFamily: 203,
 }
+/** Marks a field that RocksDB skips if it does not know the tag. */
+const ignorableTagMask = 1 << 13
 const endOfCustomFields = 1
 /** A MANIFEST grows for as long as the database is open, so it is read in parts. */
 const readBytes = 256 << 10
@@ -61,7 +64,7 @@ export class Manifest {
 
   /**
    * Applies the edits that were appended since the last call, up to the first incomplete or corrupt one.
-   * @throws Error if the file is unreadable, or an edit has an unknown field
+   * @throws Error if the file is unreadable; StorageError `Unsupported` if an edit has an unknown field
    */
   async readNewEdits(): Promise<void> {
     const file = await realFiles.open(join(this.#directory, this.name), { mode: 'read' })
@@ -118,7 +121,9 @@ export class Manifest {
           this.#addTable(edit)
           break
         default:
-          throw new Error(`${this.name} has an edit with the unknown tag ${tag}`)
+          // The edit has passed its checksum.
+          if ((tag & ignorableTagMask) === 0) throw newerFormatError(this.#directory, `${this.name} has the tag ${tag}`)
+          edit.lengthPrefixed()
       }
     }
   }

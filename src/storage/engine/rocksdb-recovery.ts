@@ -11,7 +11,9 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import { damageError, findFault } from './damage.ts'
 import { findHole, type LogHole, truncateAtHole } from './rocksdb-log.ts'
 import { readManifest } from './rocksdb-manifest.ts'
-import { checkTable } from './rocksdb-verify.ts'
+import { findNewerFormat } from './rocksdb-table.ts'
+import { checkTable, sizeOf } from './rocksdb-verify.ts'
+import { newerFormatError } from './storage-error.ts'
 
 const uncleanStartsName = 'unclean.starts'
 const uncleanStartsMax = 3
@@ -20,7 +22,7 @@ const crashLoopMs = 15 * 60_000
 
 /**
  * The database must exist, and no process may have it open.
- * @throws StorageError `Damaged`, which names the file; or the file system's error
+ * @throws StorageError `Damaged` or `Unsupported`, which names the file; or the file system's error
  */
 export async function recoverDatabase(directory: string): Promise<void> {
   const path = join(directory, uncleanStartsName)
@@ -30,13 +32,22 @@ export async function recoverDatabase(directory: string): Promise<void> {
   const fault = await findFault(async () => {
     const manifest = await readManifest(directory)
     if (manifest.bytes === 0) throw new Error(`${manifest.name} is damaged at offset 0`)
-    for (const [name, bytes] of manifest.tables) await checkTable(directory, name, bytes, { verifyBlocks })
+    for (const [name, bytes] of manifest.tables) {
+      await rejectNewerTable(directory, name)
+      await checkTable(directory, name, bytes, { verifyBlocks })
+    }
     hole = await findHole(directory, manifest)
   })
   if (fault !== undefined) throw damageError(directory, fault)
   if (hole !== undefined) await truncateAtHole(hole)
   if (verifyBlocks || starts === 0) await forgetUncleanStarts(directory)
   await appendFile(path, '.', { mode: 0o600 })
+}
+
+/** RocksDB opens most tables only when it first reads them, and the running member would then take this for damage. */
+async function rejectNewerTable(directory: string, name: string): Promise<void> {
+  const version = await findNewerFormat(join(directory, name), await sizeOf(directory, name))
+  if (version !== undefined) throw newerFormatError(directory, `${name} has format version ${version}`)
 }
 
 export function forgetUncleanStarts(directory: string): Promise<void> {

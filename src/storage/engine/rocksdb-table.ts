@@ -20,14 +20,24 @@ import { maskedCrc } from './rocksdb-log.ts'
 const footerBytes = 53
 const trailerBytes = 5
 const crc32cChecksumType = 1
-/** Format version 4, and the magic number of block-based tables. */
-const footerEnd = Buffer.from('04000000f7cff485b741e288', 'hex')
+const versionOffset = 41
+const writtenVersion = 4
+/** RocksDB 6.17 also reads version 5, which differs only inside the filter block. */
+const readableVersions = [writtenVersion, 5]
+const magic = Buffer.from('f7cff485b741e288', 'hex')
 const snappyCompression = 1
 const readBytes = 1 << 20
 
 interface Handle {
   readonly offset: number
   readonly size: number
+}
+
+interface Footer {
+  /** 0 without the magic number. */
+  readonly version: number
+  /** Absent unless the footer has the layout above. */
+  readonly indexes?: { readonly metaIndex: Handle; readonly index: Handle }
 }
 
 /**
@@ -38,9 +48,9 @@ export async function verifyTable(path: string, bytes: number, pace?: (bytes: nu
   const file = await realFiles.open(path, { mode: 'read' })
   try {
     const footerAt = bytes - footerBytes
-    const footer = Buffer.alloc(footerBytes)
-    if (footerAt >= 0) await file.read(footer, footerAt)
-    const { metaIndex, index } = decodeFooter(footer)
+    const { version, indexes } = await readFooter(file, footerAt)
+    if (indexes === undefined || !readableVersions.includes(version)) throw new Error('its footer is invalid')
+    const { metaIndex, index } = indexes
     const blocks = new BlockReader(file, footerAt)
     const handles = [
       metaIndex,
@@ -64,13 +74,29 @@ export async function verifyTable(path: string, bytes: number, pace?: (bytes: nu
   }
 }
 
-function decodeFooter(footer: Buffer): { readonly metaIndex: Handle; readonly index: Handle } {
-  const fields = new FieldReader(footer.subarray(0, -footerEnd.length))
-  if (footer.subarray(-footerEnd.length).equals(footerEnd) && fields.byte() === crc32cChecksumType) {
-    const handles = { metaIndex: readHandle(fields), index: readHandle(fields) }
-    if (fields.bytes(fields.bytesLeft).every((byte) => byte === 0)) return handles
+/**
+ * Returns the format version if a newer RocksDB wrote the file. No checksum covers the version, so a footer that differs
+ * in nothing else is damaged: later formats have another checksum type, or further fields in place of the zeros.
+ */
+export async function findNewerFormat(path: string, bytes: number): Promise<number | undefined> {
+  const file = await realFiles.open(path, { mode: 'read' })
+  try {
+    const { version, indexes } = await readFooter(file, bytes - footerBytes)
+    return version > writtenVersion && indexes === undefined ? version : undefined
+  } finally {
+    await file.close()
   }
-  throw new Error('its footer is invalid')
+}
+
+async function readFooter(file: OpenFile, offset: number): Promise<Footer> {
+  const footer = Buffer.alloc(footerBytes)
+  if (offset >= 0) await file.read(footer, offset)
+  if (!footer.subarray(-magic.length).equals(magic)) return { version: 0 }
+  const version = footer.readUInt32LE(versionOffset)
+  const fields = new FieldReader(footer.subarray(0, versionOffset))
+  if (fields.byte() !== crc32cChecksumType) return { version }
+  const indexes = { metaIndex: readHandle(fields), index: readHandle(fields) }
+  return fields.bytes(fields.bytesLeft).every((byte) => byte === 0) ? { version, indexes } : { version }
 }
 
 function readHandle(fields: FieldReader): Handle {

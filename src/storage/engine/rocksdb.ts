@@ -17,7 +17,7 @@ import { openFileBudget } from '../../platform/io/file-limit.ts'
 import { isDataLoss } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { CheckpointFile, type CheckpointStorage } from './checkpoint-file.ts'
-import { DamageLatch, damageError, isStateDamage } from './damage.ts'
+import { DamageLatch, damageError } from './damage.ts'
 import {
   assertValidKey,
   type Engine,
@@ -88,7 +88,7 @@ const defaultTuning: RocksDbTuning = {
 const syncMarkerKey = spaceKey('engine', 'sync')
 
 /**
- * @throws StorageError `NotLoadable`, `NotWritable`, `Locked` or `Damaged`
+ * @throws StorageError `NotLoadable`, `NotWritable`, `Locked`, `Unsupported` or `Damaged`
  */
 export async function openRocksDb(directory: string, tuning: Partial<RocksDbTuning> = {}): Promise<Engine> {
   const binding = loadRocksDb()
@@ -109,7 +109,7 @@ export async function openRocksDb(directory: string, tuning: Partial<RocksDbTuni
       if (error.failure === 'Locked') throw error
     })
     await recoverDatabase(directory).catch((error: Error) => {
-      throw isStateDamage(error) ? error : notWritableError(directory, error)
+      throw error instanceof StorageError ? error : notWritableError(directory, error)
     })
   }
   const handle = await open(options)
