@@ -215,6 +215,9 @@ async function main(): Promise<void> {
   let heard = 0
   for (let i = 0; i < 10_000; i++) {
     const stream = hub.open({
+      fail: (error) => {
+        throw error
+      },
       send: () => {
         heard++
         return true

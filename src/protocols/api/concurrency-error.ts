@@ -6,13 +6,14 @@ import { Code, type Reason, RequestError } from '../../base/errors.ts'
 import { failure, type UnaryCall } from './service.ts'
 
 /**
- * These errors mean that the call was interrupted or the member stopped, not that the request is invalid. They keep
+ * These errors mean that the call was interrupted or the member cannot serve, not that the request is invalid. They keep
  * their code so that Keelson's client can try another member. Quota errors, which etcd does not have, keep theirs too.
  */
 const passthroughReasons: ReadonlySet<Reason> = new Set<Reason>([
   'Canceled',
   'DeadlineExceeded',
   'Stopped',
+  'StateDamaged',
   'QuotaExceeded',
   'QuotaRateExceeded',
 ])

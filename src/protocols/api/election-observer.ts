@@ -95,10 +95,11 @@ export class ElectionObserver {
     isLast: (event: Event, revisionNow: number) => boolean,
   ): Promise<void> {
     if (this.#stream.ended) return
-    const last = new Promise<void>((resolve) => {
+    const last = new Promise<void>((resolve, reject) => {
       let done = false
       this.#wake = resolve
       this.#watches = this.#backend.keys.openWatch({
+        fail: reject,
         send: (message) => {
           for (const event of message.events) done ||= isLast(event, message.revision)
           if (done || message.canceled) resolve()

@@ -11,6 +11,7 @@ import {
   type WatchResponseInit,
 } from '../../generated/etcdserverpb/watch.ts'
 import { WatchHub } from '../../state/mvcc/watch-hub.ts'
+import { revisionKey } from '../../storage/engine/keyspace.ts'
 import { type PartWriter, stallTimeoutsMs, type TransferStatus } from './service.ts'
 import { watchHandlers } from './watch.ts'
 
@@ -62,13 +63,18 @@ async function until(isDone: () => boolean): Promise<void> {
   }
 }
 
-async function scene({ count = 300, valueBytes = 10_000, valueCacheBytes = 0 } = {}) {
+async function scene({
+  count = 300,
+  valueBytes = 10_000,
+  valueCacheBytes = 0,
+  onFailure = (error: Error): void => assert.ifError(error),
+} = {}) {
   const fixture = await TestStore.open({ valueCacheBytes })
   const { store } = fixture
   const keys = Array.from({ length: count }, (_, i) => `k${10_000 + i}`)
   for (const key of keys) store.applyPut(putOf(key, key.padEnd(valueBytes)))
   await fixture.flush()
-  const hub = new WatchHub(store, { fragmentBytes, onFailure: assert.ifError })
+  const hub = new WatchHub(store, { fragmentBytes, onFailure })
   const backend = fakeMemberPort({ openWatch: (sink) => hub.open(sink) })
   const { memory } = backend.resources
   memory.limitBytes = 64 * MiB
@@ -236,4 +242,18 @@ test('an unread whole message gives up its memory after a timeout if another one
   timers.pass(stallTimeoutsMs.compaction)
   await until(() => waiting.events.length === all.length)
   assert.ok(unread.ended)
+})
+
+test('a lost row in a large message is reported as damage, and fails the stream without an incomplete message', async () => {
+  const failures: Error[] = []
+  const { fixture, store, memory, watch, deleteAll } = await scene({ onFailure: (error) => void failures.push(error) })
+  await fixture.engine.write([{ key: revisionKey(250, 0), value: undefined }])
+  const streams = [watch(new PartStream()), watch(new WholeStream())]
+  await deleteAll()
+  for (const stream of streams) {
+    await until(() => stream.ended)
+    assert.deepEqual([stream.failure?.message, stream.events], [errorTable.StateDamaged.text, []])
+  }
+  assert.equal(failures[0], fixture.engine.damage.first ?? assert.fail('no damage was reported'))
+  await until(() => store.state.pins.size === 0 && memory.usedBytes === 0)
 })

@@ -207,6 +207,7 @@ export class LockQueue {
       wait.end = reject
       if (!this.#open) throw new RequestError('Stopped')
       watches = this.#backend.keys.openWatch({
+        fail: reject,
         send: ({ canceled, events }) => {
           const deletion = events.find(({ type }) => type === 'delete')
           if (deletion !== undefined) resolve(deletion.kv.key)

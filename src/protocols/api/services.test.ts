@@ -14,6 +14,7 @@ import { Code, RequestError } from '../../base/errors.ts'
 import { MemberListRequest } from '../../generated/etcdserverpb/cluster.ts'
 import type { HealthCheckResponseInit } from '../../generated/grpc/health/v1/health.ts'
 import { storeClosedBefore } from '../../state/mvcc/store-closed.ts'
+import { damageError } from '../../storage/engine/damage.ts'
 import { failure, toFailure } from './service.ts'
 import { createServices } from './services.ts'
 
@@ -109,4 +110,30 @@ test('errors are converted to the status sent to the client', () => {
 test('work interrupted by a closing store fails with a retryable error', () => {
   const { code, message } = toFailure(storeClosedBefore('a compaction was finished'), silentLog)
   assert.deepEqual([code, message], [Code.Unavailable, 'etcdserver: server stopped'])
+})
+
+test('damage sends the clients of locks and elections to another member', async () => {
+  const holder = { key: 'name/1', value: Buffer.alloc(0), createRevision: 2, modRevision: 2, version: 1, lease: 1n }
+  const ignore = (): void => undefined
+  const failingWatch: Overrides = {
+    range: () => ({ revision: 7, kvs: [holder], more: false, count: 1 }),
+    openWatch: (sink) => ({
+      create: () => sink.fail(damageError('/state', 'a block fails its checksum')),
+      cancel: ignore,
+      close: ignore,
+      drained: ignore,
+      requestProgress: ignore,
+      tickProgress: ignore,
+    }),
+  }
+  const halted: Overrides = { propose: (_request, _call, done) => done(new RequestError('StateDamaged'), undefined) }
+  for (const overrides of [failingWatch, halted])
+    assert.equal((await ask('/v3lockpb.Lock/Lock', { name: 'name', lease: 2n }, overrides)).code, Code.Unavailable)
+
+  const observe = hosted(failingWatch).find('/v3electionpb.Election/Observe')
+  assert.ok(observe.kind === 'serverStream')
+  const stream = new FakeStream()
+  observe.handle({ name: 'name' }, stream)
+  await new Promise<void>((resolve) => stream.onEnd(resolve))
+  assert.equal(stream.failure?.code, Code.Unavailable)
 })

@@ -21,7 +21,7 @@ const blank: WatchMessage = {
 /** Opens a watch RPC over a fake hub stream that records its requests. */
 function open() {
   const asked: unknown[] = []
-  let sink: WatchSink = { send: () => true }
+  let sink: WatchSink = { send: () => true, fail: assert.ifError }
   const timers = new FakeTimers()
   const backend = fakeMemberPort({
     openWatch: (opened) => {

@@ -67,6 +67,7 @@ test('catching up many watchers yields to the event loop', async () => {
   const hub = hubOf(test)
   const streams = Array.from({ length: 1000 }, () =>
     hub.open({
+      fail: assert.ifError,
       send: ({ events }) => {
         if (events.length === 0) return true
         told++

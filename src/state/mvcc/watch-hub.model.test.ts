@@ -73,7 +73,7 @@ class Scene {
     this.#appliesPerFlush = appliesPerFlush
     this.#test = test
     this.#hub = hubOf(test, undefined, delivery === 'roundsWithoutMemory' ? 0 : undefined)
-    this.#crowd = delivery === undefined ? undefined : this.#hub.open({ send: () => true })
+    this.#crowd = delivery === undefined ? undefined : this.#hub.open({ send: () => true, fail: assert.ifError })
     this.#clients = rooms.map((room) => ({ client: new Client(this.#hub, room), heard: new Map() }))
   }
 

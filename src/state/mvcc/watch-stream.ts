@@ -43,7 +43,7 @@ export interface WatchSink {
    */
   sendDeferred?(head: WatchMessage, open: (listener: DeferredEventsListener) => DeferredEvents): void
   /** Called after the stream has closed because its events cannot be read. */
-  fail?(error: Error): void
+  fail(error: Error): void
 }
 
 export interface WatchStream {
@@ -220,7 +220,7 @@ export class HubStream implements WatchStream {
 
   fail(error: Error): void {
     this.close()
-    this.#sink.fail?.(error)
+    this.#sink.fail(error)
   }
 
   /**

@@ -25,6 +25,10 @@ export class Client implements WatchSink {
     return this.#room > 0
   }
 
+  fail(error: Error): void {
+    throw error
+  }
+
   drain(): void {
     this.#room = this.#roomMax
     this.stream.drained()

@@ -35,6 +35,7 @@ export class Sender {
   #queue: Event[][] = []
   #queueBytes = 0
   #compactedPastQueue = false
+  #watchFailure: Error | undefined
   #targetCompactRevision = 0
   /** The last revision that the target is known to have. */
   revision: number
@@ -53,7 +54,13 @@ export class Sender {
    */
   async run(signal: AbortSignal, onStarted: () => void): Promise<never> {
     const { local } = this.#context
-    const watch = local.member.keys.openWatch({ send: (message) => this.#onMessage(message) })
+    const watch = local.member.keys.openWatch({
+      send: (message) => this.#onMessage(message),
+      fail: (error) => {
+        this.#watchFailure = error
+        local.notify()
+      },
+    })
     try {
       const options = {
         watchId: 0,
@@ -109,7 +116,11 @@ export class Sender {
   async #sendForever(watch: WatchStream, signal: AbortSignal): Promise<never> {
     const { local } = this.#context
     for (;;) {
-      await local.waitUntil(() => this.#queue.length > 0 || this.#compactedPastQueue, { signal })
+      await local.waitUntil(
+        () => this.#queue.length > 0 || this.#compactedPastQueue || this.#watchFailure !== undefined,
+        { signal },
+      )
+      if (this.#watchFailure !== undefined) throw this.#watchFailure
       if (this.#queue.length === 0) {
         throw new HistoryMismatch(`this cluster compacted revision ${this.revision + 1} before the target received it`)
       }
