@@ -130,6 +130,10 @@ tests:
       - { series: 'keelson_state_damaged_count{job="keelson",instance="repairing"}', values: 0x6 1x3 }
       - { series: 'keelson_state_damaged_count{job="keelson",instance="repaired"}', values: 0 1 0x8 }
       - { series: 'keelson_repairs_total{job="keelson",instance="repaired"}', values: 0 0 1x8 }
+      - { series: 'keelson_repairs_total{job="keelson",instance="old-0",pod="keelson-0"}', values: 0 0 stale }
+      - { series: 'keelson_repairs_total{job="keelson",instance="new-0",pod="keelson-0"}', values: _ _ _ 1x6 }
+      - { series: 'keelson_repairs_total{job="keelson",instance="old-1",pod="keelson-1"}', values: 1 1 stale }
+      - { series: 'keelson_repairs_total{job="keelson",instance="new-1",pod="keelson-1"}', values: _ _ _ 1x6 }
       - { series: 'keelson_log_repairs_total{job="keelson",instance="log"}', values: 0 0 1x8 }
     promql_expr_test:
       - expr: count by (alertname, severity, instance) (ALERTS{alertstate="firing"})
@@ -138,6 +142,7 @@ tests:
           - { labels: '{alertname="KeelsonStateDamaged", severity="critical", instance="waiting"}', value: 1 }
           - { labels: '{alertname="KeelsonDamageRepaired", severity="warning", instance="repaired"}', value: 1 }
           - { labels: '{alertname="KeelsonDamageRepaired", severity="warning", instance="log"}', value: 1 }
+          - { labels: '{alertname="KeelsonDamageRepaired", severity="warning", instance="new-0"}', value: 1 }
 
   - name: an audit log fails, drops lines or rejects requests
     interval: 1m

@@ -70,7 +70,11 @@ test("a replica's member without a state stays live and stoppable until a peer c
   member.spawn([`--listen-metrics-urls=${url}`])
   await logged(member, 'no healthy peer can repair this member yet')
   assert.deepEqual([(await fetch(`${url}/livez`)).status, (await fetch(`${url}/readyz`)).status], [200, 503])
-  assert.match(await metricsAt(url), /^keelson_state_damaged_count 1$/m)
+  assert.deepEqual((await metricsAt(url)).match(/^\w.*/gm), [
+    'keelson_state_damaged_count 1',
+    'keelson_repair_in_progress_count 0',
+    'keelson_repairs_total 0',
+  ])
   assert.equal((await member.stop()).code, 0)
 
   member.spawn([`--listen-metrics-urls=${url}`])

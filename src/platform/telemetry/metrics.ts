@@ -44,6 +44,8 @@ export interface MetricsControl {
   grpcMethod(method: GrpcMethodName & { readonly eager: boolean }): GrpcMethodCells
   /** Renders all metrics in the Prometheus text format 0.0.4, or as OpenMetrics 1.0, which includes exemplars. */
   render(format?: 'text' | 'openMetrics'): Promise<string>
+  /** Renders some metrics in the text format. */
+  renderOnly(names: readonly ScalarName[]): Promise<string>
 }
 
 export type Metrics = Cells & MetricsControl
@@ -94,6 +96,10 @@ export function createMetrics(options: MetricsOptions = {}): Metrics {
     },
     grpcMethod: (method) => new GrpcMethodCells(cells, handling, method),
     render: (format) => (format === 'openMetrics' ? renderOpenMetrics(registry) : registry.metrics()),
+    renderOnly: async (names) => {
+      const texts = await Promise.all(names.map((name) => registry.getSingleMetricAsString(metricTable[name].name)))
+      return `${texts.join('\n')}\n`
+    },
   }
   return { ...cells, ...control }
 }

@@ -207,7 +207,7 @@ function runRoute(log: Log, route: Route, request: IncomingMessage, response: Se
     .catch(throwToProcess)
 }
 
-export async function serveMetrics(
+async function serveMetrics(
   metricsText: HttpHandlerOptions['metricsText'],
   request: IncomingMessage,
   response: ServerResponse,

@@ -5,8 +5,8 @@ import { defined } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { connectionLimits } from '../../platform/io/connection-limit.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import { metricsContentType } from '../../platform/telemetry/metrics.ts'
 import type { Services } from '../../protocols/api/services.ts'
-import { serveMetrics } from '../../protocols/http/handler.ts'
 import { ClientPort, canReusePort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
 import type { Url } from '../config/urls.ts'
 import type { ClientTls } from '../tls-policy/client-tls.ts'
@@ -112,13 +112,16 @@ export class EarlyProbes {
     const log = context.logger.child('server/app/run-server.ts')
     const http: RequestListener = (request, response) => {
       const [path = ''] = (request.url ?? '').split('?', 1)
-      // A pod that awaits admission exports nothing, or it would count as a member without a leader.
       if (path !== '/metrics' || context.metrics.stateDamaged.value === 0)
         return respondNotReady(path, response, reason())
-      serveMetrics((format) => context.metrics.render(format), request, response).catch((error: unknown) => {
-        log.warn('failed to serve the metrics', { error })
-        response.destroy()
-      })
+      // The other metrics are zero without a member, which would raise the alerts for no leader and no free memory.
+      context.metrics
+        .renderOnly(['stateDamaged', 'repairInProgress', 'repairs'])
+        .then((text) => response.writeHead(200, { 'content-type': metricsContentType }).end(text))
+        .catch((error: unknown) => {
+          log.warn('failed to serve the metrics', { error })
+          response.destroy()
+        })
     }
     this.#context = context
     this.#port = new ClientPort({ grpc: undefined, http, log })

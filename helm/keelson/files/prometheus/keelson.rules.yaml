@@ -241,10 +241,13 @@ groups:
           summary: A member has damaged data.
           description: '{{ $labels.job }}: {{ $labels.instance }} found damage over 5 minutes ago, and has not repaired it.'
           runbook_url: docs/runbooks.md#damaged-files
+      # A new pod is a new instance, and may finish a repair before its first scrape. The last term compares it with its predecessor.
       - alert: KeelsonDamageRepaired
         expr: >-
           increase(keelson_repairs_total{job=~".*keelson.*"}[1h]) > 0
           or increase(keelson_log_repairs_total{job=~".*keelson.*"}[1h]) > 0
+          or keelson_repairs_total{job=~".*keelson.*"} - ignoring (instance) group_left ()
+          min without (instance) (min_over_time(keelson_repairs_total{job=~".*keelson.*", pod!=""}[1h])) > 0
         labels: { severity: warning }
         annotations:
           summary: A member has repaired damaged files.
