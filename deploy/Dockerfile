@@ -27,7 +27,7 @@ COPY deploy/rocksdb deploy/rocksdb
 ARG TARGETARCH
 ARG COMPILE_ROCKSDB=
 RUN mkdir -p dist/native \
- && if [ -n "$COMPILE_ROCKSDB" ] || ! { [ "$TARGETARCH" = amd64 ] || [ -e deploy/rocksdb/built/linux-"$TARGETARCH"-*.node ]; }; then \
+ && if [ -n "$COMPILE_ROCKSDB" ] || ! { [ "$TARGETARCH" = amd64 ] || [ -e deploy/rocksdb/built/linux-"$TARGETARCH"-*-checksums.node ]; }; then \
       node deploy/rocksdb/prepare.mjs --compile; \
     fi \
  && rm -rf deploy/rocksdb/built

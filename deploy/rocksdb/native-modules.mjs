@@ -14,12 +14,14 @@ import { markSymbolic } from './mark-symbolic.mjs'
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const directory = join(root, 'dist/native')
 export const version = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).devDependencies.rocksdb
+/** The version and its patches. Release 0.3 compiled the same version without `iterator-checksums.mjs`. */
+const buildName = `${version}-checksums`
 const platform = `${process.platform}-${process.env.npm_config_arch || process.arch}`
 const compiled = join(directory, `compiled-${platform}.node`)
 const prebuiltPlatforms = ['linux-x64', 'darwin-x64', 'darwin-arm64']
 
 /** Where `cross-compile.mjs` stores its result. The directory is part of the image's build context, unlike `dist`. */
-export const crossCompiled = join(root, `deploy/rocksdb/built/linux-arm64-${version}.node`)
+export const crossCompiled = join(root, `deploy/rocksdb/built/linux-arm64-${buildName}.node`)
 
 const licenses = [
   'LICENSE',
@@ -32,8 +34,8 @@ const licenses = [
 export function copyPrebuiltModules(project) {
   const read = (path) => readFileSync(join(project, 'node_modules/rocksdb', path))
   const versionFile = join(directory, 'VERSION')
-  // A module compiled from another version must not be loaded.
-  if (existsSync(versionFile) && readFileSync(versionFile, 'utf8') !== version) rmSync(directory, { recursive: true })
+  // A module compiled from other sources must not be loaded.
+  if (existsSync(versionFile) && readFileSync(versionFile, 'utf8') !== buildName) rmSync(directory, { recursive: true })
   mkdirSync(directory, { recursive: true })
   store(
     'linux-x64.node',
@@ -46,7 +48,7 @@ export function copyPrebuiltModules(project) {
     'LICENSES.txt',
     Buffer.from(licenses.map((path) => `rocksdb ${version}: ${path}\n\n${read(path)}`).join('\n\n')),
   )
-  store('VERSION', Buffer.from(version))
+  store('VERSION', Buffer.from(buildName))
 }
 
 /** Replaces by rename, because a running member may have the old file mapped. */

@@ -5,6 +5,7 @@ import { spawnSync } from 'node:child_process'
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { flipBit } from '../support/flip-bit.ts'
 import { projectRoot } from '../support/installation.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
@@ -29,6 +30,12 @@ async function installOnArm64(t: TestContext) {
   return {
     root,
     prepare: (env = {}) => node(['deploy/rocksdb/prepare.mjs'], env),
+    copyPrebuilt: (project: string) =>
+      node([
+        '-e',
+        "import('./deploy/rocksdb/native-modules.mjs').then((it) => it.copyPrebuiltModules(process.argv[1]))",
+        project,
+      ]),
     load: () =>
       node(['-e', "import('./dist/storage/engine/rocksdb-loader.js').then((loader) => loader.loadRocksDb())"]),
     async compiler(script: string): Promise<string> {
@@ -52,6 +59,22 @@ test('the prebuilt binary differs in two bytes: verify_checksums and DT_SYMBOLIC
   const original = await readFile(join(projectRoot, 'node_modules/rocksdb/prebuilds/linux-x64/node.napi.glibc.node'))
   const patched = await readFile(prebuilt)
   assert.deepEqual([...patched.filter((byte, at) => byte !== original[at])], [1, 16])
+})
+
+test('the build patches no unknown binary, and discards a module that was compiled without the patch', async (t) => {
+  const { root, copyPrebuilt } = await installOnArm64(t)
+  const binary = 'node_modules/rocksdb/prebuilds/linux-x64/node.napi.glibc.node'
+  await cp(join(projectRoot, binary), join(root, binary))
+  await flipBit(join(root, binary))
+  assert.match(copyPrebuilt(root).stderr, /the glibc binary of the rocksdb package has the SHA-256 \w+ instead of/)
+
+  const native = join(root, 'dist/native')
+  await writeFile(join(native, 'VERSION'), '5.2.1')
+  for (const isKept of [false, true]) {
+    await writeFile(join(native, 'compiled-linux-arm64.node'), '')
+    assert.equal(copyPrebuilt(projectRoot).status, 0)
+    assert.equal((await readdir(native)).includes('compiled-linux-arm64.node'), isKept)
+  }
 })
 
 test('without a prebuilt binary RocksDB is compiled once, with progress, and then loads', { skip }, async (t) => {

@@ -55,6 +55,6 @@ test('the build for arm64 compiles RocksDB, unless a release has cross-compiled 
 
   const released = await machineWithoutCompiler(t)
   await mkdir(join(released.clone, 'deploy/rocksdb/built'))
-  await writeFile(join(released.clone, 'deploy/rocksdb/built/linux-arm64-5.2.1.node'), '')
+  await writeFile(join(released.clone, 'deploy/rocksdb/built/linux-arm64-5.2.1-checksums.node'), '')
   await runStage(released, stage, { TARGETARCH: 'arm64' })
 })
