@@ -420,6 +420,7 @@ function createLogTruncator(
       logger,
       snapshotCount: config.snapshotCount,
       keepEntries: config.snapshotCatchupEntries,
+      damage: machine.engine.damage,
       // Regions read the log to supply their own members, which the Raft core does not track.
       replicatedIndex: options.openRegions === undefined ? () => running().consensus.replicatedIndex : undefined,
       retention,

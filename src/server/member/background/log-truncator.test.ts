@@ -5,6 +5,7 @@ import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
+import { damageError } from '../../../storage/engine/damage.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
 import { LogTruncator } from './log-truncator.ts'
 
@@ -176,4 +177,22 @@ test('the log on disk is still truncated after its entries have left memory', as
   assert.ok(log.segmentCount < segments)
   await log.close()
   assert.equal((await Wal.open(options)).snapshot.index, 60)
+})
+
+test('a damaged member keeps its log until the entries reach their memory limit', async () => {
+  const { log, storage } = await logOfSixty()
+  const indexes = { appliedIndex: 60, flushedIndex: 60, syncedIndex: 60 }
+  const machine = { ...indexes, appliedBytes: 0, confStateRecord: encodeConfState(confState), sync: async () => 60 }
+  const damage = { first: damageError('/state', 'a block fails its checksum') }
+  const rest = { logger: silentLogger, snapshotCount: 20, keepEntries: 0, onFailure: assert.ifError }
+  const truncator = new LogTruncator({ machine, storage, log, damage, appliedBytesMax: () => 6_000, ...rest }, 0)
+  for (const [appliedBytes, markedIndex] of [
+    [5_999, 0],
+    [6_000, 60],
+  ] as const) {
+    machine.appliedBytes = appliedBytes
+    truncator.onApplied()
+    await truncator.waitUntilIdle()
+    assert.equal(truncator.markedIndex, markedIndex)
+  }
 })

@@ -8,7 +8,9 @@
  * A leader also drops entries from memory as soon as the engine and all other members have them. That lets most
  * entries die before the garbage collector promotes them. The WAL keeps them until the next marker.
  *
- * A damaged segment brings the next marker forward, so that a restart no longer needs that segment.
+ * A damaged segment brings the next marker forward, so that a restart no longer needs that segment. A damaged state
+ * postpones it for as long as memory allows, because a repair needs a peer that has reached the marker, and this member
+ * cannot send that peer a snapshot.
  *
  * A leader with a large store keeps more on disk for members that are behind (`LogRetention`).
  *
@@ -21,6 +23,7 @@ import { noData } from '../../../consensus/raft/entry.ts'
 import type { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
+import type { DamageLatch } from '../../../storage/engine/damage.ts'
 import { limits } from '../limits.ts'
 import type { Log } from '../loop/log.ts'
 import type { StateMachine } from '../state/state-machine.ts'
@@ -28,6 +31,8 @@ import type { LogRetention } from './log-retention.ts'
 
 /** Replicated entries are dropped from memory in groups of at least this many. */
 const droppedEntriesMin = 32
+/** Replaces a lower `snapshotCount` while the state is damaged. The limit in bytes ignores each entry's overhead. */
+const damagedSnapshotCount = 100_000
 
 export interface LogTruncatorOptions {
   readonly machine: Pick<
@@ -39,6 +44,7 @@ export interface LogTruncatorOptions {
   readonly logger: Logger
   readonly snapshotCount: number
   readonly keepEntries: number
+  readonly damage?: Pick<DamageLatch, 'first'>
   /** The highest index that this member has applied and all members have stored, or 0 if that is unknown. */
   readonly replicatedIndex?: (() => number) | undefined
   readonly retention?: LogRetention | undefined
@@ -92,14 +98,15 @@ export class LogTruncator {
 
   /** Called after each applied batch, and periodically. */
   onApplied(): void {
-    const { machine, log, snapshotCount, appliedBytesMax, retention } = this.#options
+    const { machine, log, snapshotCount, appliedBytesMax, retention, damage } = this.#options
     if (this.#running !== undefined || this.#failed) return
     this.#dropReplicatedEntries()
     const entries = machine.appliedIndex - this.#markedIndex
+    const entriesMax = damage?.first === undefined ? snapshotCount : Math.max(snapshotCount, damagedSnapshotCount)
     const bytesMax = Math.min(limits.logInMemory.bound, appliedBytesMax?.() ?? Number.POSITIVE_INFINITY)
     const { retiredIndex } = log
     const retained = this.#retainedIndex
-    if (entries >= snapshotCount || machine.appliedBytes >= bytesMax) {
+    if (entries >= entriesMax || machine.appliedBytes >= bytesMax) {
       // Keep fewer entries when they are large, because memory use depends on their size.
       this.#run(this.truncate(Math.min(this.#options.keepEntries, entries >> 1)))
     } else if (retiredIndex !== undefined && retiredIndex <= machine.appliedIndex) {

@@ -60,11 +60,13 @@ async function startMembers(names: readonly string[], shared: Start['config'] = 
 }
 
 test('damaged members serve and send no snapshot until a healthy peer returns, which repairs them', async () => {
-  await using members = await startMembers(['a', 'b', 'c'])
+  await using members = await startMembers(['a', 'b', 'c'], { snapshotCount: 20, snapshotCatchupEntries: 1 })
   const { host, leaving } = members
   await members.stop('c')
   for (const name of ['a', 'b']) members.report(name)
   await eventually('a write succeeds', () => put(host('a'), 'later', 'v').then(() => true))
+  // If these writes truncated the log, the healthy peer could neither catch up nor supply a repair.
+  for (let i = 0; i < 45; i++) await put(host('a'), 'later', `${i}`)
   const snapshot = newMessage({ type: 'MsgSnap', to: host('b').memberId })
   await assert.rejects(
     host('a').member.sendState(snapshot, async () => assert.fail('sent')),
