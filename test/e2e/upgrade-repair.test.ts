@@ -1,8 +1,11 @@
 /** Damage in a cluster that mixes this build with 0.3, which cannot be the source of a repair. */
 import assert from 'node:assert/strict'
-import { readdir, truncate } from 'node:fs/promises'
+import { readdir, readFile, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { realFiles } from '../../src/platform/io/real-files.ts'
+import { listSegments } from '../../src/storage/wal/reader.ts'
+import { parseHeader } from '../../src/storage/wal/segment.ts'
 import { methods } from '../support/client.ts'
 import { startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
@@ -39,6 +42,8 @@ test('a damaged member among members of 0.3 is repaired once a peer is upgraded,
 
   await upgraded.stop()
   upgraded.program = undefined
+  // The flag starts a new segment, whose header has a field that 0.3 does not know.
+  upgraded.args = [...upgraded.args, '--enable-fast-path']
   await upgraded.start()
   await eventually('the member of 0.3 leads', async () =>
     (await cluster.leader()).client.call(methods.moveLeader, { targetId: old.id }),
@@ -53,4 +58,7 @@ test('a damaged member among members of 0.3 is repaired once a peer is upgraded,
   }
   await load.assertIntact(cluster)
   assert.equal(damaged.id, id)
+  const wal = join(upgraded.dataDir, 'member/wal')
+  const last = parseHeader(await readFile(join(wal, (await listSegments(realFiles, wal)).at(-1) ?? '')))
+  assert.ok('header' in last && last.header.earlierSlotsEnd !== undefined)
 })
