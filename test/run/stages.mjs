@@ -106,7 +106,6 @@ export const stages = {
       'test/e2e/package-',
       'test/fuzz/',
       'test/replica/histories.test.ts',
-      'test/sim/cluster/repair/sweep.test.ts',
       'test/sim/regions/availability.test.ts',
       'test/tls/fuzz/',
     ],
@@ -120,8 +119,16 @@ export const stages = {
     },
   },
   damage: {
-    summary: 'the damage sweep, with new seeds',
+    summary: 'the long forms of the repair tests, and the damage sweep with new seeds',
     nightly: true,
+    tests: [
+      'test/e2e/damaged-state.test.ts',
+      'test/e2e/repair.test.ts',
+      'test/e2e/upgrade-repair.test.ts',
+      'test/sim/cluster/repair/mutants.test.ts',
+      'test/sim/cluster/repair/sweep.test.ts',
+    ],
+    tools: ['release 0.3.0'],
     commands: ['chaos -- damage', 'chaos -- damage --trials 36 --keys 10000 --jobs 2'],
   },
   'kubernetes-full': {

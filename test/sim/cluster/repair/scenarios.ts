@@ -13,6 +13,9 @@ export interface Scenario extends DamageScript {
   readonly reaches: string
 }
 
+/** How many seeds a test may try until one reaches its event. */
+export const seedsMax = 60
+
 /** The log is soon cut, so only scenarios that leave a healthy quorum can use it. */
 const shortLog = { config: { snapshotCount: 5, snapshotCatchupEntries: 1, valueCacheBytes: 0, retainedLogBytes: 0 } }
 const running = 'bad block while running'
@@ -91,16 +94,23 @@ export async function passScenario(simulator: Simulator, scenario: Scenario, see
   return scenario.reaches in outcome.eventCounts
 }
 
+/** Asserts that at least `seedsMin` seeds pass, and that one of them reaches the scenario's event. */
+export async function reachScenario(simulator: Simulator, scenario: Scenario, seedsMin = 1): Promise<void> {
+  for (let seed = 1, isReached = false; seed <= seedsMin || !isReached; seed++) {
+    assert.ok(seed <= seedsMax, `no run got as far as ${scenario.reaches}`)
+    if (await passScenario(simulator, scenario, seed)) isReached = true
+  }
+}
+
 /**
- * Kills the member, and cuts its power, at every `stride`th step of one repair. All runs are equal up to their crash.
+ * Kills the member, and cuts its power, at every step of one repair. All runs are equal up to their crash.
  * @returns the number of runs with a crash
  */
-export async function sweepRepair(simulator: Simulator, scenario: Scenario, stride: number): Promise<number> {
+export async function sweepRepair(simulator: Simulator, scenario: Scenario): Promise<number> {
   let crashes = 0
   for (const how of ['kill', 'power'] as const) {
-    let step = how === 'kill' ? stride : Math.ceil(stride / 2)
-    for (; await passScenario(simulator, { ...scenario, crash: { step, how } }, 1); step += stride) crashes++
+    for (let step = 1; await passScenario(simulator, { ...scenario, crash: { step, how } }, 1); step++) crashes++
   }
-  assert.ok(crashes * stride > 20, `the repair had only ${crashes} crash points`)
+  assert.ok(crashes > 20, `the repair had only ${crashes} crash points`)
   return crashes
 }

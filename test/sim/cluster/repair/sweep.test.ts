@@ -1,7 +1,7 @@
 /** The long form of the repair scenarios: a crash at every step, and more seeds. */
 import { after, test } from 'node:test'
 import { Simulator } from '../runner/simulator.ts'
-import { passScenario, scenarios, sweepRepair, sweeps } from './scenarios.ts'
+import { reachScenario, scenarios, sweepRepair, sweeps } from './scenarios.ts'
 
 const seeds = 4
 const simulator = await Simulator.open()
@@ -9,12 +9,12 @@ after(() => simulator[Symbol.dispose]())
 
 for (const [name, scenario] of Object.entries(sweeps)) {
   test(`the repair of ${name} survives a kill and a power failure at every step`, async (t) => {
-    t.diagnostic(`${await sweepRepair(simulator, scenario, 1)} crashes`)
+    t.diagnostic(`${await sweepRepair(simulator, scenario)} crashes`)
   })
 }
 
 for (const [name, scenario] of Object.entries(scenarios)) {
   test(`a member that is damaged ${name} is repaired with ${seeds} seeds`, async () => {
-    for (let seed = 1; seed <= seeds; seed++) await passScenario(simulator, scenario, seed)
+    await reachScenario(simulator, scenario, seeds)
   })
 }
