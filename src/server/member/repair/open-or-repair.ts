@@ -1,14 +1,18 @@
 import type { Files } from '../../../platform/io/files.ts'
+import type { Logger } from '../../../platform/telemetry/log.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
 import type { DataDirectory } from '../start/data-directory.ts'
+import { damageMarkerPath, stateDirectories } from '../transfer/incoming-state.ts'
 import type { StateFetch } from './fetch-state.ts'
+import { isReadable, isReadError } from './read-error.ts'
 import { type DamageMarker, readMarker } from './records.ts'
 import { RepairImpossible } from './status.ts'
 import type { RepairTracker } from './tracker.ts'
 
 export interface OpenSteps {
   readonly files: Files
+  readonly logger: Logger
   readonly directory: DataDirectory
   readonly tracker: RepairTracker
   readonly fetch: Pick<StateFetch, 'run'>
@@ -30,13 +34,25 @@ export async function openOrRepair(steps: OpenSteps): Promise<void> {
     try {
       await prepare()
       const marker = await readMarker(files, directory.member)
-      const isRepaired = marker !== undefined && !keepsState && (await repair(steps, marker.damage, !marker.halted))
-      return await open(isRepaired ? undefined : marker)
+      return await open(marker === undefined || (await resolveMarker(steps, marker)) ? undefined : marker)
     } catch (error) {
       if (!isStateDamage(error) || keepsState || !(await Wal.exists(files, directory.wal))) throw error
       await repair(steps, error.message, false)
     }
   }
+}
+
+/** Returns true if the marker is gone. A failed volume can mark all members at once, and none could then be a source. */
+async function resolveMarker(steps: OpenSteps, { damage, halted }: DamageMarker): Promise<boolean> {
+  const { files, directory, logger, keepsState } = steps
+  const mayHavePassed = isReadError(damage)
+  if (!keepsState && (await repair(steps, damage, !halted || mayHavePassed))) return true
+  if (mayHavePassed && (await isReadable(files, stateDirectories(directory.member).current))) {
+    await files.remove(damageMarkerPath(directory.member))
+    logger.warn('the state is readable again', { error: damage, advice: 'check the disk' })
+    return true
+  }
+  return halted && !keepsState && repair(steps, damage, false)
 }
 
 /** Returns false if the member should run on its damaged state. */

@@ -13,6 +13,8 @@ import { defined } from '../../../base/assert.ts'
 import { errorTable } from '../../../base/errors.ts'
 import { newMessage } from '../../../consensus/raft/message.ts'
 import { realClock } from '../../../platform/io/clock.ts'
+import type { Files } from '../../../platform/io/files.ts'
+import { realFiles } from '../../../platform/io/real-files.ts'
 import { damageError } from '../../../storage/engine/damage.ts'
 import type { Host } from '../host.ts'
 import { repairsPerDayMax } from './status.ts'
@@ -117,4 +119,17 @@ test('the only member keeps serving reads once damage halts it, and does not sta
   assert.deepEqual([await keysOf(members.host('a')), members.leaving.size], [['k=v@2'], 0])
   await members.loseState('a')
   await assert.rejects(members.start('a'), { obstacle: 'alone' })
+})
+
+test('a member that a read error has halted runs again without a repair, but only once its files are readable', async () => {
+  await using members = await startMembers(['a', 'b'], { autoRepair: false })
+  const error = Object.assign(new Error('EIO: i/o error, read'), { code: 'EIO' })
+  members.host('a').member.consensus.onDiskFailure(damageError('/state', error.message))
+  await members.stop('a')
+  const open: Files['open'] = (path, how) =>
+    path.endsWith('state.dump') ? Promise.reject(error) : realFiles.open(path, how)
+  await assert.rejects(members.start('a', { files: { ...realFiles, open } }), { obstacle: 'disabled' })
+  await members.start('a')
+  assert.deepEqual(members.host('a').repairStatus, { phase: 'healthy', damage: '', repairs: 0 })
+  assert.equal(await realFiles.stat(members.path('a', 'state/DAMAGED')), undefined)
 })

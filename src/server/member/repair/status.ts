@@ -25,7 +25,9 @@ export interface RepairStatus {
 
 const restoreCommand = "restore a backup with 'keelsonctl snapshot restore'"
 
-export const waitingAdvice = `start the other members, and the repair begins by itself. If all of them are damaged, ${restoreCommand}`
+export const waitingAdvice =
+  'start the other members, and the repair begins by itself. After an I/O error that has passed, restart this member. ' +
+  `If it was removed from the cluster, add it again with an empty data directory. If no healthy member is left, ${restoreCommand}`
 
 /** The commands that replace a member under a new ID. */
 export function replacementAdvice(name: string, peerUrls: readonly string[]): string {

@@ -1,0 +1,29 @@
+/** A bad sector and a brief failure of a network volume cause the same read error. Only another read tells them apart. */
+import { join } from 'node:path'
+import type { Files } from '../../../platform/io/files.ts'
+import { findFault } from '../../../storage/engine/damage.ts'
+
+const readBytes = 1 << 20
+
+/** Recognizes the texts of Node.js, glibc and musl. */
+export function isReadError(damage: string): boolean {
+  return /(Input\/output|I\/O) error/i.test(damage)
+}
+
+/** Reads all files in `directory`. Their checksums are left to the engine. */
+export async function isReadable(files: Files, directory: string): Promise<boolean> {
+  const buffer = Buffer.allocUnsafeSlow(readBytes)
+  const fault = await findFault(async () => {
+    for (const name of await files.list(directory)) {
+      const path = join(directory, name)
+      if ((await files.stat(path))?.isDirectory) continue
+      const file = await files.open(path, { mode: 'read' })
+      try {
+        for (let at = 0; (await file.read(buffer, at)) === readBytes; ) at += readBytes
+      } finally {
+        await file.close()
+      }
+    }
+  })
+  return fault === undefined
+}
