@@ -17,7 +17,9 @@ const log: OwnLog = {
 for (const [what, index, term, classic, fast] of [
   ['before the start of the log', 9, 2, 'wait', 'wait'],
   ['at the start of the log', 10, 2, 'keep', 'keep'],
-  ['at a committed entry with another term', 11, 3, 'keep', 'keep'],
+  ['at a committed entry with another term', 11, 3, 'wait', 'keep'],
+  ['at the start of the log with another term', 10, 1, 'wait', 'keep'],
+  ['beyond the log with an earlier term than a committed entry', 15, 1, 'wait', 'restart'],
   ['at an uncommitted entry', 13, 4, 'keep', 'keep'],
   ['with an earlier term than its entry', 13, 3, 'restart', 'wait'],
   ['with the term of a later entry', 12, 4, 'restart', 'wait'],

@@ -24,6 +24,7 @@ export function planLog(log: OwnLog, state: EntryId, peerTerm: number): LogPlan 
   const { term, vote, commit } = log.hardState
   const newTerm = Math.max(term, state.term, peerTerm)
   const promises = { term: newTerm, vote: newTerm === term ? vote : 0n }
+  if (contradictsCommitted(log, state)) return undefined
   const own = log.entries[state.index - log.snapshot.index - 1]
   const isInLog = state.index <= Math.max(commit, log.snapshot.index) || own?.term === state.term
   if (isInLog) return { keepsEntries: true, hardState: { ...promises, commit } }
@@ -32,6 +33,13 @@ export function planLog(log: OwnLog, state: EntryId, peerTerm: number): LogPlan 
   const lastTerm = log.entries.at(-1)?.term ?? 0
   if (own !== undefined && log.needsFastPath && lastTerm >= state.term) return undefined
   return { keepsEntries: false, hardState: { ...promises, commit: state.index } }
+}
+
+/** True if the state belongs to another history, such as one that `--force-new-cluster` has abandoned. */
+function contradictsCommitted({ hardState, snapshot, entries, needsFastPath }: OwnLog, state: EntryId): boolean {
+  if (needsFastPath) return false
+  const committed = entries[Math.min(state.index, hardState.commit) - snapshot.index - 1] ?? snapshot
+  return committed.index === state.index ? state.term !== committed.term : state.term < committed.term
 }
 
 /**
