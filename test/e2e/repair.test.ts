@@ -1,15 +1,17 @@
 /** Repairs between real processes. No test restarts a member that has found its damage. */
 import assert from 'node:assert/strict'
-import { rm } from 'node:fs/promises'
+import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { methods } from '../support/client.ts'
 import { type ClusterMember, startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
+import { flipBit } from '../support/flip-bit.ts'
 import { freePorts } from '../support/free-port.ts'
 import { assertCaughtUp, assertNoLeftovers, damageTables, fillStore } from '../support/large-store.ts'
 import { enableCRaft, splitIntoRegions } from '../support/regions.ts'
 import { startReplica } from '../support/replica.ts'
+import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 
 const args = ['--value-cache-bytes=1048576', '--unsafe-no-fsync']
 const largeKeys = { key: 'large/', rangeEnd: 'large0' }
@@ -56,6 +58,20 @@ test('a member of a region repairs the damage that a read finds', async () => {
   assert.match(String((await logged(leader, "this member's state is damaged"))['error']), /\d+\.sst/)
   await assertRepaired(leader, healthy)
   await cluster.assertConsistent()
+})
+
+test("a scrub repairs a state together with both logs of a region's member, which exits if it loses the region's log", async () => {
+  await using cluster = await startCluster({ args, prepare: (created) => enableCRaft(splitIntoRegions(created)) })
+  const [member = assert.fail(), healthy = assert.fail()] = await cluster.followers()
+  await fillAndDamage(member)
+  const wal = join(member.dataDir, 'member/wal')
+  for (const log of [wal, join(wal, 'region')])
+    await flipBit(join(log, (await readdir(log)).findLast((name) => name.endsWith('.wal')) ?? assert.fail()), 20)
+  await runKeelsonctl([`--endpoints=${member.clientUrl}`, 'doctor', '--scrub'])
+  await assertRepaired(member, healthy)
+
+  await rm(join(wal, 'region'), { recursive: true })
+  assert.equal((await member.ended()).code, 7)
 })
 
 test("a replica's member without a state stays live and stoppable until a peer can repair it", async () => {

@@ -34,6 +34,6 @@ test('doctor --scrub repairs the log of a single member and names a damaged tabl
 
   const { running } = member
   await rm(join(member.dataDir, 'member/wal'), { recursive: true, maxRetries: 3 })
-  await running.ended()
+  assert.equal((await running.ended()).code, 7)
   assert.match(running.transcript(), /wal was deleted or replaced/)
 })

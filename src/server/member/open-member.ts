@@ -484,7 +484,7 @@ function createServices(parts: MemberParts, { options, disk, running }: Assembly
   const requestSpans = new RequestSpans(config.traceKeys)
   const leadership = createLeadership(parts)
   const auth = createAccess(parts, running)
-  const scrubber = new Scrubber({ ...options, engine: disk.engine, wal: disk.log.wal })
+  const scrubber = new Scrubber({ ...options, engine: disk.engine, wal: disk.log.wal, regionLog: parts.regions?.log })
   const background = new BackgroundTasks(parts, () => leadership.isLeader, scrubber)
   const versions = new VersionMonitor({
     clock,

@@ -9,6 +9,7 @@ import type { ClusterPort, MemberInfo } from '../../protocols/api/member-port.ts
 import { Membership } from '../../state/cluster/membership.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
+import type { ScrubbedLog } from './scrub/scrubber.ts'
 import { StartupError } from './start/startup-error.ts'
 import type { ReceiverProgress } from './transfer/catch-up.ts'
 
@@ -24,6 +25,8 @@ export interface MemberChanger {
 
 export interface RegionsPort {
   readonly node: RawNode
+  /** The region's own log. Undefined until the first snapshot. */
+  readonly log: ScrubbedLog | undefined
   /** The global group's election timeout, which is roughly how long a deposed leader may keep renewing leases. */
   readonly electionTimeoutMs: number
   readonly members: MemberChanger

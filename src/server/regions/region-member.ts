@@ -60,6 +60,10 @@ export class RegionMember implements RegionsPort {
     this.members = new RegionChanges(parts, this)
   }
 
+  get log(): Wal | undefined {
+    return this.#opened?.wal
+  }
+
   start(): void {
     const opened = this.#opened
     if (opened === undefined) return
@@ -221,6 +225,7 @@ export class RegionMember implements RegionsPort {
     return {
       write: (write, done) =>
         whenDone(wal.append({ ...write, snapshot: write.snapshot && toSnapshotMarker(write.snapshot) }), done),
+      retiredIndex: () => wal.retiredIndex,
       trim: (snapshot) =>
         whenDone(wal.markSnapshot(toSnapshotMarker(snapshot)), () => whenDone(wal.release(snapshot.index))),
     }

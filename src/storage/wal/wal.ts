@@ -242,6 +242,10 @@ export class Wal {
     return this.#segments.length
   }
 
+  get directory(): string {
+    return this.#options.directory
+  }
+
   /** Oldest first, without the retired ones. */
   get segments(): readonly WrittenSegment[] {
     return this.#segments

@@ -3,7 +3,7 @@
  *
  * The member keeps serving until a peer can repair it, because three members with one bad row each must not all leave.
  * Only a halted member, which cannot apply its log any more, leaves at once. `fetch-state.ts` performs the repair when
- * the data directory is opened again.
+ * the data directory is opened again. That needs an intact log, so the member first replaces any damaged segment.
  */
 import { backOffMs } from '../../../base/back-off.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
@@ -111,7 +111,7 @@ export class DamageMonitor {
       const obstacle = tracker.findObstacle({ isAlone: ids.length === 0 }) ?? (hasOldPeers ? 'oldPeers' : undefined)
       if (obstacle !== undefined) tracker.onObstacle(obstacle)
       else if (sources.length === 0) tracker.onNoSource()
-      else if (clock.monotonicMs() >= retryAtMs) {
+      else if (clock.monotonicMs() >= retryAtMs && !member.background.scrubber.hasDamagedLog) {
         this.#attempts = attempts + 1
         if (await this.#mark()) this.#leave()
       } else if (attempts >= attemptsBeforeObstacle) tracker.onObstacle('transfersFail')

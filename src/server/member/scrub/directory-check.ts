@@ -2,14 +2,17 @@
  * Notices that a running member's files were deleted or replaced. Writes to the open files would still succeed, but a
  * restart would not find them.
  */
+import { dirname } from 'node:path'
 import type { Files } from '../../../platform/io/files.ts'
 import type { WrittenSegment } from '../../../storage/wal/verify-segment.ts'
+import { StartupError } from '../start/startup-error.ts'
 
 /** Compares each path with what it was at the first check. */
 export class DirectoryCheck {
   readonly #files: Files
   readonly #directories: Map<string, string | undefined>
-  #segment: { readonly path: string; readonly identity: string | undefined } | undefined
+  /** The open segment of each log, by directory. */
+  readonly #segments = new Map<string, { readonly path: string; readonly identity: string | undefined }>()
 
   constructor(files: Files, directories: readonly string[]) {
     this.#files = files
@@ -21,10 +24,11 @@ export class DirectoryCheck {
     for (const [path, known] of this.#directories) {
       const identity = await this.#files.identify?.(path)
       if (identity === undefined || identity !== (known ?? identity)) {
-        return new Error(
+        // The exit code keeps a supervisor from restarting the member, which would bootstrap an empty store.
+        return new StartupError(
+          'dataLost',
           `${path} was deleted or replaced while this member was running, so its writes are no longer stored. ` +
-            'If the directory was moved, move it back. Otherwise, remove this member from the cluster and add it again ' +
-            'with an empty data directory, or restore a single-member cluster from a snapshot',
+            'If the directory was moved, move it back',
         )
       }
       this.#directories.set(path, identity)
@@ -35,8 +39,9 @@ export class DirectoryCheck {
   /** Returns what is wrong with the file of the segment that is being written. */
   async findSegmentFault({ path, bytes }: WrittenSegment): Promise<string | undefined> {
     const identity = await this.#files.identify?.(path)
-    if (this.#segment?.path !== path) this.#segment = { path, identity }
-    if (identity === undefined || identity !== this.#segment.identity) return 'it was deleted or replaced'
+    const log = dirname(path)
+    if (this.#segments.get(log)?.path !== path) this.#segments.set(log, { path, identity })
+    if (identity === undefined || identity !== this.#segments.get(log)?.identity) return 'it was deleted or replaced'
     return ((await this.#files.stat(path))?.bytes ?? 0) < bytes ? 'it was truncated' : undefined
   }
 }

@@ -29,14 +29,19 @@ const requestedBytesPerSecond = 128 * MiB
 /** A damaged segment is deleted once its entries are committed, which needs a quorum. */
 const logRepairWaitMs = 30_000
 const logRepairPollMs = 50
+const neededSegmentAdvice =
+  'a damaged WAL segment is still needed: restore the quorum, and do not restart this member until then'
+
+export type ScrubbedLog = Pick<Wal, 'directory' | 'segments' | 'retire' | 'retiredIndex' | 'release'>
 
 export interface ScrubberOptions {
   readonly files: Files
   readonly clock: Clock
   readonly logger: Logger
-  readonly directory: { readonly member: string; readonly wal: string }
+  readonly directory: { readonly member: string }
   readonly engine: Engine
-  readonly wal: Pick<Wal, 'segments' | 'retire' | 'retiredIndex'>
+  readonly wal: ScrubbedLog
+  readonly regionLog?: ScrubbedLog | undefined
   readonly onFatal: (error: unknown) => void
 }
 
@@ -62,6 +67,7 @@ export class Scrubber {
   /** Since the member opened its state. */
   readonly counters = { verifiedBytes: 0, logRepairs: 0 }
   readonly #options: ScrubberOptions
+  readonly #logs: readonly ScrubbedLog[]
   readonly #directories: DirectoryCheck
   readonly #stopped = new AbortController()
   #record = noScrubRecord
@@ -70,12 +76,19 @@ export class Scrubber {
 
   constructor(options: ScrubberOptions) {
     this.#options = options
-    this.#directories = new DirectoryCheck(options.files, [options.directory.member, options.directory.wal])
+    const { files, directory, wal, regionLog } = options
+    this.#logs = regionLog === undefined ? [wal] : [wal, regionLog]
+    this.#directories = new DirectoryCheck(files, [directory.member, ...this.#logs.map((log) => log.directory)])
   }
 
   /** When the last complete scrub of this state finished, in Unix milliseconds, or 0. */
   get completedMs(): number {
     return this.#record.completedMs
+  }
+
+  /** True while a damaged segment is still needed, so that the member could not start again. */
+  get hasDamagedLog(): boolean {
+    return this.#logs.some(({ retiredIndex }) => retiredIndex !== undefined)
   }
 
   get #isOnDisk(): boolean {
@@ -127,7 +140,7 @@ export class Scrubber {
   }
 
   async #checkDirectories(): Promise<void> {
-    const { engine, wal, onFatal } = this.#options
+    const { engine, onFatal } = this.#options
     const lost = await this.#directories.findLostDirectory()
     if (this.#stopped.signal.aborted) return
     if (lost !== undefined) {
@@ -135,10 +148,10 @@ export class Scrubber {
       return onFatal(lost)
     }
     await engine.liveFiles?.checkDirectory()
-    const current = wal.segments.at(-1)
-    if (current === undefined) return
-    const fault = await this.#directories.findSegmentFault(current)
-    if (fault !== undefined) await this.#retire(current, fault)
+    for (const current of this.#logs.flatMap(({ segments }) => segments.slice(-1))) {
+      const fault = await this.#directories.findSegmentFault(current)
+      if (fault !== undefined) await this.#retire(current, fault)
+    }
   }
 
   #begin(plan: Plan): void {
@@ -184,7 +197,7 @@ export class Scrubber {
       await this.#save({ ...this.#record, lastTable: tableNumber(name) })
     }
     if (await this.#waitForLogRepair(signal)) status.repaired = [...status.repaired, ...segmentDamage]
-    else status.damage = [...status.damage, ...segmentDamage, 'the Raft log is damaged until its entries are committed']
+    else status.damage = [...status.damage, ...segmentDamage, neededSegmentAdvice]
     await this.#save({ completedMs: clock.wallMs(), lastTable: 0 })
     status.complete = true
     logger.info('finished a scrub', { files: files.length, bytes: status.totalBytes, damage: status.damage })
@@ -201,35 +214,39 @@ export class Scrubber {
   }
 
   #listFiles(lastTable: number): ScrubbedFile[] {
-    const { engine, wal } = this.#options
+    const { engine } = this.#options
     const tables = [...(engine.liveFiles?.tables() ?? [])]
       .filter(([name]) => tableNumber(name) > lastTable)
       .sort(([a], [b]) => tableNumber(a) - tableNumber(b))
     return [
-      ...wal.segments.map((segment): ScrubbedFile => ({ kind: 'segment', ...segment })),
+      ...this.#logs
+        .flatMap(({ segments }) => segments)
+        .map((segment): ScrubbedFile => ({ kind: 'segment', ...segment })),
       ...tables.map(([name, bytes]): ScrubbedFile => ({ kind: 'table', path: join(engine.directory, name), bytes })),
     ]
   }
 
-  /** Returns false if the segment is no longer in use. `LogTruncator` deletes a retired segment. */
+  /** Returns false if the segment is no longer in use. The log's owner deletes it if it needs a new snapshot marker first. */
   async #retire({ path, sequence }: WrittenSegment, reason: string): Promise<boolean> {
-    const { wal, logger } = this.#options
-    if (!wal.segments.some((segment) => segment.path === path)) return false
+    const { logger } = this.#options
+    const wal = this.#logs.find(({ segments }) => segments.some((segment) => segment.path === path))
+    if (wal === undefined) return false
     this.counters.logRepairs++
     logger.warn('replacing a damaged WAL segment', { file: path, reason, advice: 'check the disk' })
     await wal.retire(sequence)
+    await wal.release(0)
     return true
   }
 
   /** Returns true once no damaged segment is left. */
   async #waitForLogRepair(signal: AbortSignal): Promise<boolean> {
-    const { wal, clock } = this.#options
+    const { clock } = this.#options
     const endMs = clock.monotonicMs() + logRepairWaitMs
-    while (wal.retiredIndex !== undefined && clock.monotonicMs() < endMs) {
+    while (this.hasDamagedLog && clock.monotonicMs() < endMs) {
       await sleep(clock, logRepairPollMs, signal)
       signal.throwIfAborted()
     }
-    return wal.retiredIndex === undefined
+    return !this.hasDamagedLog
   }
 
   async #save(record: ScrubRecord): Promise<void> {

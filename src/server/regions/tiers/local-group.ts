@@ -227,6 +227,8 @@ export class LocalGroup {
     const last = this.#storage.snapshot()
     // A new member accepts only a snapshot whose configuration includes it.
     if (last.confState !== this.confState || this.#globalConfAtSnapshot !== store.confState) return true
+    const retiredIndex = this.#ports.disk.retiredIndex?.() ?? 0
+    if (last.index < retiredIndex && retiredIndex <= this.appliedIndex) return true
     const entries = Math.max(this.appliedIndex - last.index, store.hardState.commit - store.snapshot().index)
     return entries >= this.#settings.snapshotCount || this.#bytesSinceSnapshot >= bounds.snapshotBytes
   }

@@ -65,6 +65,8 @@ export interface LocalDisk {
   write(write: LocalWrite, done: () => void): void
   /** Records that a restart can begin from `snapshot`. */
   trim(snapshot: Snapshot): void
+  /** The index that a snapshot must reach to replace the damaged segments, if there are any. */
+  retiredIndex?(): number | undefined
 }
 
 export interface TierPorts {
