@@ -185,6 +185,10 @@ test('members with empty volumes are live but not ready, and do not bootstrap wi
   for (let slot = 0; slot < slots; slot++) {
     const status = await inPhase(slot, SlotPhase.AWAITING_ADMISSION)
     assert.equal(status.slot, `k-${slot}`)
+    // Status 404 would tell a damaged member that this pod runs 0.3.
+    await assert.rejects(client.call(peerUrl(slot), 'repairStatus', Buffer.alloc(0), { timeoutMs: 60_000 }), {
+      status: 403,
+    })
     assert.match(status.volumeId, /^[0-9a-f]{32}$/)
     assert.equal(status.memberId, 0n)
     assert.deepEqual([await probe(slot, '/livez'), await probe(slot, '/readyz')], [200, 503])
@@ -254,9 +258,16 @@ test('on termination, a restart exits immediately and a scale-down keeps voting 
   start(1)
   await running(1).waitForLine(({ msg }) => msg === 'ready to serve client requests')
   const { memberId } = await lifecycle.status(peerUrl(2))
+  const leaving = running(2)
   const ending = stop(2, 'decommission')
   const status = await inPhase(2, SlotPhase.LEAVING)
   assert.equal(status.memberId, memberId)
+  // A repair must not cut the wait short.
+  const state = join(dataDir(2), 'member', 'state')
+  await rename(join(state, 'CURRENT'), join(state, 'CURRENT.away'))
+  await leaving.waitForLine(({ msg }) => msg === 'leaving the repair to the next start')
+  await rename(join(state, 'CURRENT.away'), join(state, 'CURRENT'))
+  await rm(join(state, 'DAMAGED'))
   await put(0, 'while leaving')
   await change(MemberChangeKind.REMOVE, { memberId })
   assert.equal(await ending, 0)

@@ -168,6 +168,13 @@ test('process metrics are exported', async () => {
   }
 })
 
+test('a second set of metrics starts no further garbage collection observer', async (t) => {
+  createMetrics()
+  const observe = t.mock.method(PerformanceObserver.prototype, 'observe')
+  assert.match(await createMetrics().render(), /nodejs_gc_duration_seconds/)
+  assert.equal(observe.mock.callCount(), 0)
+})
+
 test('descriptor and virtual memory metrics are exported', {
   skip: process.platform !== 'linux' && 'needs Linux',
 }, async () => {

@@ -3,7 +3,7 @@
  * `/proc` at scrape time, and are omitted on systems without `/proc`.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { collectDefaultMetrics, Gauge, type Registry } from 'prom-client'
+import { collectDefaultMetrics, Gauge, type Metric, Registry } from 'prom-client'
 
 const rows = [
   {
@@ -25,8 +25,12 @@ const rows = [
   { name: 'os_fd_limit', help: 'Maximum number of open file descriptors.', read: () => softLimit('Max open files') },
 ]
 
+/** The defaults start monitors that cannot be stopped, and a process creates a registry each time it reopens its member. */
+const defaults = new Registry()
+
 export function registerProcessMetrics(registry: Registry): void {
-  collectDefaultMetrics({ register: registry })
+  if (defaults.getMetricsAsArray().length === 0) collectDefaultMetrics({ register: defaults })
+  for (const { name } of defaults.getMetricsAsArray()) registry.registerMetric(defaults.getSingleMetric(name) as Metric)
   if (!existsSync('/proc/self/limits')) return
   for (const { name, help, read } of rows) {
     new Gauge({

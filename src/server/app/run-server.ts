@@ -132,7 +132,11 @@ async function drainBeforeExit(
   const drained = managed
     .delayShutdown()
     .then((outcome): ShutdownReason => (outcome === 'removed' ? { kind: 'removed' } : signal))
-  return Promise.race([drained, shutdownSignals.take()])
+  for (;;) {
+    const reason = await Promise.race([drained, shutdownSignals.take()])
+    if (reason.kind !== 'repair') return reason
+    logger.warn('leaving the repair to the next start')
+  }
 }
 
 async function stopAll(started: readonly RunningComponent[], logger: Logger): Promise<boolean> {

@@ -95,7 +95,7 @@ async function openHost(startOptions: StartOptions, context: ProcessContext, opt
   const stop = new AbortController()
   let isDamaged = false
   const probes = new EarlyProbes(context, () =>
-    isDamaged ? 'repairing the state from a peer' : 'waiting to be admitted to the cluster',
+    isDamaged ? "waiting for a healthy peer's state" : 'waiting to be admitted to the cluster',
   )
   started.push({ name: 'the early probes', stop: () => probes.close() })
   if (config.managed) await probes.open()

@@ -89,17 +89,22 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
       isRemoved: () => false,
       members: () => [],
       versions: () => ({ etcdserver: version, etcdcluster: 'not_decided' }),
-      rpc: lifecycleHandlers({
-        signing,
-        self: () => ({ slot, volumeId, clusterId, memberId, phase, reason, version }),
-        member: () => undefined,
-        restartPermits: () => undefined,
-        permit: async (forVolume, token) => {
-          if (phase !== SlotPhase.AWAITING_ADMISSION || forVolume !== volumeId) throw new RequestError('MembersChanged')
-          onPermit(token)
-        },
-        recover: () => Promise.reject(new RequestError('Stopped')),
-      }),
+      rpc: {
+        // A damaged member takes a peer without this call for release 0.3.
+        repairStatus: { from: 'members', handle: () => Promise.reject(new RequestError('Stopped')) },
+        ...lifecycleHandlers({
+          signing,
+          self: () => ({ slot, volumeId, clusterId, memberId, phase, reason, version }),
+          member: () => undefined,
+          restartPermits: () => undefined,
+          permit: async (forVolume, token) => {
+            if (phase !== SlotPhase.AWAITING_ADMISSION || forVolume !== volumeId)
+              throw new RequestError('MembersChanged')
+            onPermit(token)
+          },
+          recover: () => Promise.reject(new RequestError('Stopped')),
+        }),
+      },
     },
   })
   const client = new PeerClient({ clock, tls })

@@ -25,7 +25,6 @@ import {
   stateTooOldError,
 } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
-import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
 import { StartupError } from './startup-error.ts'
 
 /** The index and term of the bootstrap snapshot. */
@@ -139,7 +138,7 @@ export async function loadStorage(engine: Engine, log: OpenedLog): Promise<Memor
     throw new StartupError(
       'dataLost',
       `${engine.directory} holds state up to log index ${applied.index}, but the log ends at ${lastIndex}: the log's ` +
-        `newest entries are missing. Restore the WAL files if you have them. ${rebuildAdvice(engine.directory)}`,
+        'newest entries are missing. Restore the WAL files if you have them',
     )
   }
   const storage = new MemoryStorage()

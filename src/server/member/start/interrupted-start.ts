@@ -7,7 +7,6 @@ import { join } from 'node:path'
 import type { Files } from '../../../platform/io/files.ts'
 import { RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import { detectEngineKind, openEngine } from '../../../storage/engine/open.ts'
-import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
 import { listSegments, readLog } from '../../../storage/wal/reader.ts'
 import { hasWalMarkerKey, stateDirectories } from '../transfer/incoming-state.ts'
 import { bootstrapIndex } from './bootstrap.ts'
@@ -57,7 +56,7 @@ export async function rejectMissingWal(
   throw new StartupError(
     'dataLost',
     `${lost.path} holds state up to log index ${lost.index}, but the log is missing: there is none in ${wal}. ` +
-      `Check whether --wal-dir was changed or its directory removed, and restore the WAL files if you have them. ${rebuildAdvice(member)}`,
+      'Check whether --wal-dir was changed or its directory removed, and restore the WAL files if you have them',
   )
 }
 

@@ -11,7 +11,7 @@ import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { detectEngineKind, openEngine } from '../../../storage/engine/open.ts'
-import { rebuildAdvice, StorageError } from '../../../storage/engine/storage-error.ts'
+import { StorageError } from '../../../storage/engine/storage-error.ts'
 import { moveEtcdLogAside } from '../../../storage/etcd-files/etcd-wal.ts'
 import { listSegments, readLog } from '../../../storage/wal/reader.ts'
 import { type StartOptions, walOptions } from '../open-member.ts'
@@ -140,7 +140,7 @@ async function recoverState({ files, directory, logger, config }: PrepareOptions
     throw new StorageError(
       'Damaged',
       current,
-      `the log in ${wal} starts after a snapshot, but there is no state in ${current}. ${rebuildAdvice(member)}`,
+      `the log in ${wal} starts after a snapshot, but there is no state in ${current}`,
     )
   }
   if (from === to) return
