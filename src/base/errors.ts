@@ -186,6 +186,10 @@ export const errorTable = {
   },
   /** The request needs data that is damaged on this member. */
   StateDamaged: { code: Code.Unavailable, text: 'keelson: the state of this member is damaged: try another member' },
+  HistoryDiffers: {
+    code: Code.Unavailable,
+    text: "keelson: the data of this member differs from its peers': run 'keelsonctl doctor'",
+  },
   MembersChanged: {
     code: Code.FailedPrecondition,
     text: 'keelson: the membership has changed since this change was planned: list the members again',

@@ -12,6 +12,7 @@ import { damage, scrub } from './damage.ts'
 import { disk } from './disk.ts'
 import { type Evidence, groupMembersByHash } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding, type Severity } from './finding.ts'
+import { history } from './history.ts'
 import { checkedMetrics, hoursUp, readRelease } from './member-metrics.ts'
 import { regionQuorum, votingRegions } from './region-quorum.ts'
 import { assessReplica } from './replica.ts'
@@ -27,6 +28,7 @@ export const checks: readonly DoctorCheck[] = [
   leader,
   learners,
   alarms,
+  history,
   lag,
   replica,
   quota,

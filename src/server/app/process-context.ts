@@ -77,6 +77,7 @@ export function hostOptions(
       listenPeerUrls: urlStrings(config.listenPeerUrls),
       join: urlStrings(config.join),
       leaseCheckpoints: config.featureGates.LeaseCheckpoint,
+      initialCorruptCheck: config.featureGates.InitialCorruptCheck,
       compactHashCheckMs: config.featureGates.CompactHashCheck ? config.compactHashCheckMs : 0,
       serverVersion,
       readMemoryLimits: () => memoryLimits(config.memoryLimitBytes),

@@ -8,6 +8,7 @@ import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { errorCode } from '../../platform/io/files.ts'
 import { isStateDamage } from '../../storage/engine/damage.ts'
 import { WalCorruptError, WalFormatError } from '../../storage/wal/errors.ts'
+import { HistoryDiverged } from '../member/history/divergence-marker.ts'
 import { RepairImpossible, type RepairObstacle } from '../member/repair/status.ts'
 import { StartupError, startupExitCodes } from '../member/start/startup-error.ts'
 
@@ -21,6 +22,7 @@ const phaseByObstacle: Readonly<Record<RepairObstacle, SlotPhase>> = {
 
 /** The phase in which a pod waits after this error of `Host.open`, or undefined if the process should exit. */
 export function phaseAfterFailedOpen(error: unknown): SlotPhase | undefined {
+  if (error instanceof HistoryDiverged) return SlotPhase.DIVERGED
   if (error instanceof RepairImpossible) return phaseByObstacle[error.obstacle]
   return provesDamage(error) ? SlotPhase.CORRUPT : undefined
 }

@@ -306,6 +306,9 @@ export class Host implements MemberPort {
       bulkJobs: this.#bulkJobs,
       peers: (identity) => this.#getPeerLink(identity),
       onReadOnly: () => void this.#recoverDisk().catch(onFatal),
+      onOutvoted: () => {
+        if (!this.#stopping) onRepairNeeded()
+      },
       onHalted: (damage) => this.#monitor?.onHalted(damage),
       onFatal: (error) => (isStateDamage(error) ? member.consensus.onDiskFailure(error) : onFatal(error)),
     })

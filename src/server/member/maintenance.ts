@@ -4,12 +4,13 @@ import { ReplicaPhase } from '../../generated/keelson/replica.ts'
 import type { Alarm, Call, HashKv, MaintenancePort, StatusInfo } from '../../protocols/api/member-port.ts'
 import { lowestClusterVersion } from '../../state/cluster/versions.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
+import type { HistoryCheck } from './history/history-check.ts'
 import { fastPathStatus } from './loop/fast-path-report.ts'
 import type { MemberParts } from './member-parts.ts'
 import type { Leadership } from './members/leadership.ts'
 import type { VersionMonitor } from './members/version-monitor.ts'
 
-type MaintenanceParts = Pick<MemberParts, 'config' | 'memberId' | 'clock' | 'machine' | 'consensus' | 'regions'>
+type MaintenanceParts = Pick<MemberParts, 'config' | 'memberId' | 'clock' | 'machine' | 'consensus' | 'regions'> & { readonly history: Pick<HistoryCheck, 'differs'> }
 
 export class Maintenance implements MaintenancePort {
   readonly #parts: MaintenanceParts
@@ -50,6 +51,7 @@ export class Maintenance implements MaintenancePort {
     if (consensus.failure !== undefined && !consensus.isHalted) errors.push(new RequestError('DiskFailed').message)
     else if (consensus.failure === undefined && consensus.disk.isStalled)
       errors.push(new RequestError('DiskStalled').message)
+    if (this.#parts.history.differs) errors.push(new RequestError('HistoryDiffers').message)
     if (this.#isDiverged) errors.push(new RequestError('ReplicaDiverged').message)
     this.#background.refreshSizes()
     const { sizes } = this.#background

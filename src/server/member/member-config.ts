@@ -24,6 +24,8 @@ export interface MemberConfig {
   readonly corruptCheckMs: number
   /** How often the leader compares compaction hashes. 0 disables both the check and the hashing. */
   readonly compactHashCheckMs: number
+  /** True if etcd's `InitialCorruptCheck` runs before the member serves. */
+  readonly initialCorruptCheck?: boolean
   readonly initialElectionTickAdvance: boolean
   readonly strictReconfigCheck: boolean
   readonly maxLearners: number

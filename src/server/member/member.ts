@@ -22,6 +22,7 @@ import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Access } from './access/access.ts'
 import type { KeyReads } from './access/key-reads.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
+import type { HistoryCheck } from './history/history-check.ts'
 import type { MemberLeases } from './leases/member-leases.ts'
 import { limits } from './limits.ts'
 import type { Consensus } from './loop/consensus.ts'
@@ -42,7 +43,7 @@ import type { FirstElection } from './start/first-election.ts'
 import { hasNeverParticipated, type NewcomerOptions, recordParticipation, verifyMemberIsNew } from './start/newcomer.ts'
 import { rejectOlderServer } from './start/startup-error.ts'
 import { checkBlockingAlarm } from './state/alarm-check.ts'
-import { isDataWrite } from './state/command-table.ts'
+import { isDataWrite, rulesOf } from './state/command-table.ts'
 import type { StateMachine } from './state/state-machine.ts'
 import { type RequestSpans, withReadIndexSpanEnd, withRequestSpanEnd } from './tracing/request-spans.ts'
 import type { TracedMessage } from './tracing/traced-message.ts'
@@ -63,6 +64,7 @@ export interface MemberServices
     Member,
     'limits' | 'leadership' | 'background' | 'keys' | 'leases' | 'auth' | 'cluster' | 'maintenance' | 'quotas'
   > {
+  readonly history: HistoryCheck
   readonly requestSpans: RequestSpans
   readonly versions: VersionMonitor
   readonly catchUp: CatchUpPins
@@ -81,6 +83,10 @@ function toRequestError(error: unknown): RequestError {
   return expected
 }
 
+function rejectAsDifferent(finish: Finish): void {
+  setImmediate(() => finish(new RequestError('HistoryDiffers'), undefined))
+}
+
 /** One running member. It routes requests to its components, and runs their timers. */
 export class Member implements MemberPort {
   readonly clusterId: bigint
@@ -94,6 +100,7 @@ export class Member implements MemberPort {
   readonly proposals: Proposals
   readonly leadership: Leadership
   readonly background: BackgroundTasks
+  readonly history: HistoryCheck
   readonly keys: KeyReads
   readonly leases: MemberLeases
   readonly auth: Access
@@ -112,7 +119,7 @@ export class Member implements MemberPort {
   #warnedAboutRegions = false
   #publishing = false
   #published: (() => void) | undefined
-  /** Resolves once this member has published its name and URLs to the cluster. It serves clients from then on. */
+  /** Resolves once this member has published its name and URLs, and compared its history. It serves clients from then on. */
   readonly published: Promise<void>
 
   constructor(parts: MemberParts, services: MemberServices) {
@@ -143,13 +150,14 @@ export class Member implements MemberPort {
     this.leadership = services.leadership
     this.auth = services.auth
     this.background = services.background
+    this.history = services.history
     this.keys = services.keys
     this.leases = services.leases
     this.cluster = services.cluster
     this.maintenance = services.maintenance
     this.quotas = services.quotas
     this.published = new Promise((resolve) => {
-      this.#published = resolve
+      this.#published = () => resolve(this.history.checked)
     })
     this.replica = services.openReplica?.(this)
   }
@@ -223,6 +231,7 @@ export class Member implements MemberPort {
    */
   async abandon(replaceLog: (log: Log) => Promise<void>): Promise<void> {
     await this.#stopWork()
+    await this.history.keepDisputedState()
     await replaceLog(this.#parts.log)
     await this.#close({ willReopen: false })
   }
@@ -237,7 +246,7 @@ export class Member implements MemberPort {
     this.#services.firstElection.stop()
     this.cluster.stop()
     this.replica?.stop()
-    await Promise.all([this.#parts.regions?.close(), this.consensus.stop()])
+    await Promise.all([this.history.stop(), this.#parts.regions?.close(), this.consensus.stop()])
     await this.#parts.truncator.waitUntilIdle()
   }
 
@@ -258,6 +267,7 @@ export class Member implements MemberPort {
     const isLeader = role === 'leader'
     if (leader !== 0n) {
       this.#logger.info(`raft.node: ${hexId(this.memberId)} elected leader ${hexId(leader)} at term ${term}`)
+      this.history.check()
     }
     this.#updateLeaderTasks(isLeader)
     if (isLeader) this.#services.versions.check()
@@ -268,10 +278,15 @@ export class Member implements MemberPort {
     this.#updateLeaderTasks(this.isLeader)
   }
 
-  /** On a replica, only the source expires leases and compacts. */
+  onHistoryVerdict(): void {
+    this.#updateLeaderTasks(this.isLeader)
+  }
+
+  /** On a replica, only the source expires leases and compacts. While histories differ, no member does. */
   #updateLeaderTasks(isLeader: boolean): void {
-    this.leases.lessor.onLeader(isLeader && this.acceptsWrites)
-    this.background.onLeader(isLeader && this.acceptsWrites)
+    const mayDelete = isLeader && this.acceptsWrites && !this.history.differs
+    this.leases.lessor.onLeader(mayDelete)
+    this.background.onLeader(mayDelete)
     this.replica?.onChange()
   }
 
@@ -400,7 +415,8 @@ export class Member implements MemberPort {
       span = this.#requestSpans.begin(call.span, request, this.raftTerm)
       finish = withRequestSpanEnd(span, finish)
     }
-    this.writes.submit(request, call, finish, span)
+    if (this.history.differs && ['data', 'users'].includes(rulesOf(request).changes)) rejectAsDifferent(finish)
+    else this.writes.submit(request, call, finish, span)
   }
 
   #proposeAdmitted(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
@@ -457,7 +473,8 @@ export class Member implements MemberPort {
     // Check the replica phase after the read index, because until then this member may not know of a demotion.
     this.consensus.linearize((error) => {
       const needsSource = error === undefined && scope === 'keys' && isCopying(this.machine.membership.replica)
-      if (needsSource && this.replica !== undefined) this.#finishWith(this.replica.catchUpWithSource(), finish)
+      if (this.history.differs) rejectAsDifferent(finish)
+      else if (needsSource && this.replica !== undefined) this.#finishWith(this.replica.catchUpWithSource(), finish)
       else finish(error, undefined)
     }, options)
   }
@@ -508,8 +525,9 @@ export class Member implements MemberPort {
     return this.#services.catchUp.receivers
   }
 
-  /** Sends a snapshot of the current state to the recipient of `message`, unless it is known to be damaged. */
+  /** Sends a snapshot of the current state to the recipient of `message`, unless it is known to be damaged or to differ. */
   sendState(message: TracedMessage, send: SendSnapshot): Promise<void> {
+    if (this.history.differs) return Promise.reject(new RequestError('HistoryDiffers'))
     const { machine } = this.#parts
     const source = {
       engine: machine.engine,

@@ -27,6 +27,7 @@ import { LogRetention } from './background/log-retention.ts'
 import { LogTruncator } from './background/log-truncator.ts'
 import { MemoryBudget, noMemoryLimits } from './background/memory-budget.ts'
 import type { StateCopies } from './bulk/state-copies.ts'
+import { HistoryCheck } from './history/history-check.ts'
 import { MemberLeases } from './leases/member-leases.ts'
 import { limits } from './limits.ts'
 import { readProposalId } from './loop/command-prefix.ts'
@@ -114,6 +115,8 @@ export interface OpenMemberOptions
   readonly peers: (identity: MemberIdentity) => PeerLink
   /** Set only with `--enable-c-raft`. */
   readonly openRegions?: ((parts: RegionsParts) => Promise<RegionsPort>) | undefined
+  /** The member differs from a majority, and the next opening of its data directory repairs it. */
+  readonly onOutvoted?: () => void
   readonly onFsync: (seconds: number) => void
   readonly onWalWrite: (bytes: number, entries: number, seconds: number) => void
   readonly onBackendCommit: (seconds: number) => void
@@ -484,7 +487,22 @@ function createServices(parts: MemberParts, { options, disk, running }: Assembly
   const requestSpans = new RequestSpans(config.traceKeys)
   const leadership = createLeadership(parts)
   const auth = createAccess(parts, running)
-  const scrubber = new Scrubber({ ...options, engine: disk.engine, wal: disk.log.wal, regionLog: parts.regions?.log })
+  const history: HistoryCheck = new HistoryCheck({
+    ...parts,
+    files: options.files,
+    directory: options.directory.member,
+    linearize: () => running().confirmLeader(),
+    hashKv: (revision, compactRevision) => background.fullScans.hashKv(revision, compactRevision),
+    onChange: () => running().onHistoryVerdict(),
+    onOutvoted: () => options.onOutvoted?.(),
+  })
+  const scrubber = new Scrubber({
+    ...options,
+    history,
+    engine: disk.engine,
+    wal: disk.log.wal,
+    regionLog: parts.regions?.log,
+  })
   const background = new BackgroundTasks(parts, () => leadership.isLeader, scrubber)
   const versions = new VersionMonitor({
     clock,
@@ -515,6 +533,7 @@ function createServices(parts: MemberParts, { options, disk, running }: Assembly
     requestSpans,
     leadership,
     auth,
+    history,
     background,
     versions,
     openReplica: options.openReplica,
@@ -551,7 +570,7 @@ function createServices(parts: MemberParts, { options, disk, running }: Assembly
       hasDiskFailed: () => consensus.failure !== undefined,
       stepDown: () => leadership.stepDown({ minIndex: consensus.status().commit }),
     }),
-    maintenance: new Maintenance(parts, background, leadership, versions),
+    maintenance: new Maintenance({ ...parts, history }, background, leadership, versions),
     quotas: new MemberQuotas(parts, {
       auth,
       versions,

@@ -58,6 +58,8 @@ export class Leases {
   #keysHeapBytes = 0
   /** The total number of keys beyond the first `largeLeaseKeys` of each lease. */
   keysOfLargeLeases = 0
+  /** The number of leases created since startup. */
+  grants = 0
 
   /** @param counts updated whenever a row is added or deleted */
   constructor(counts: RowCounter) {
@@ -72,6 +74,7 @@ export class Leases {
     if (this.#entriesById.has(id)) return { failed: 'LeaseExist' }
     const lease = { id, ttlSeconds, remainingTtlSeconds: 0 }
     this.#entriesById.set(id, { lease, keys: undefined })
+    this.grants++
     this.#counts.add('leases', 1)
     this.#write(lease)
     return { ok: lease }

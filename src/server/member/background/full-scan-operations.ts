@@ -39,7 +39,8 @@ export class FullScanOperations {
     return this.#timed('hash', async () => (await this.#hashCopy(async () => ({ kind: 'hash' }))) ?? hashEngine(engine))
   }
 
-  async hashKv(revision: number): Promise<HashKv> {
+  /** See `Store.hashKv`. */
+  async hashKv(revision: number, asCompactedTo?: number): Promise<HashKv> {
     const { machine } = this.#options
     await this.#drain()
     const offload: HashOffload = (createPlan) =>
@@ -47,7 +48,7 @@ export class FullScanOperations {
         const plan = await createPlan()
         return plan && { kind: 'hashKv', plan }
       })
-    return this.#timed('hashAtRevision', () => machine.store.hashKv(revision, undefined, offload))
+    return this.#timed('hashAtRevision', () => machine.store.hashKv(revision, asCompactedTo, offload))
   }
 
   async #hashCopy(createTask: () => Promise<BulkTask | undefined>): Promise<number | undefined> {

@@ -21,6 +21,7 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Tracer } from '../../../platform/telemetry/tracing.ts'
 import type { Member as MemberRow } from '../../../state/cluster/membership.ts'
 import { encodeVersion, ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
+import { historyHandlers } from '../history/handlers.ts'
 import { peerLimits } from '../limits.ts'
 import type { Member } from '../member.ts'
 import { isRepairSnapshot, repairHandlers } from '../repair/sources.ts'
@@ -48,6 +49,7 @@ const idempotentCalls: ReadonlySet<PeerCall> = new Set([
   'memberList',
   'snapshotOffer',
   'repairStatus',
+  'historySample',
 ])
 
 export interface PeersOptions {
@@ -280,6 +282,7 @@ export class Peers implements PeerLink {
         },
       },
       ...memberChangeHandlers(member),
+      ...historyHandlers(member),
       ...repairHandlers(member, (message) => this.#sendSnapshot(message)),
       memberList: {
         from: 'anyone',

@@ -53,7 +53,7 @@ export function writeHistory(files: Files, directory: string, history: RepairHis
 }
 
 /** Returns undefined if the file does not exist, and no fields if it is damaged. */
-async function readFields(files: Files, path: string): Promise<Record<string, unknown> | undefined> {
+export async function readFields(files: Files, path: string): Promise<Record<string, unknown> | undefined> {
   if ((await files.stat(path)) === undefined) return undefined
   try {
     return { ...JSON.parse((await files.readFile(path)).toString()) }

@@ -64,6 +64,7 @@ function requireSource(member: Member, receiver: bigint): Member {
   if (member.stopping || member.isReadOnly()) throw new RequestError('Stopped')
   const differs = alarms.list(AlarmType.CORRUPT).some(({ memberId }) => memberId === member.memberId)
   if (engine.damage.first !== undefined || differs) throw new RequestError('StateDamaged')
+  if (member.history.differs) throw new RequestError('HistoryDiffers')
   if (membership.member(receiver) === undefined) throw new RequestError('MemberNotFound')
   return member
 }

@@ -7,13 +7,14 @@
 import { basename, join } from 'node:path'
 import { errorMessage } from '../../../base/error-message.ts'
 import type { ScrubStatus } from '../../../generated/keelson/scrub.ts'
-import { type Clock, sleep } from '../../../platform/io/clock.ts'
+import { type Clock, sleep, whenAborted } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { damageError } from '../../../storage/engine/damage.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import type { WrittenSegment } from '../../../storage/wal/verify-segment.ts'
 import type { Wal } from '../../../storage/wal/wal.ts'
+import type { HistoryCheck } from '../history/history-check.ts'
 import { DirectoryCheck } from './directory-check.ts'
 import { noScrubRecord, readScrubRecord, type ScrubRecord, writeScrubRecord } from './scrub-record.ts'
 import { type ScrubbedFile, verifyFiles } from './verify-files.ts'
@@ -42,6 +43,7 @@ export interface ScrubberOptions {
   readonly engine: Engine
   readonly wal: ScrubbedLog
   readonly regionLog?: ScrubbedLog | undefined
+  readonly history?: Pick<HistoryCheck, 'compareFullHashes'>
   readonly onFatal: (error: unknown) => void
 }
 
@@ -198,9 +200,18 @@ export class Scrubber {
     }
     if (await this.#waitForLogRepair(signal)) status.repaired = [...status.repaired, ...segmentDamage]
     else status.damage = [...status.damage, ...segmentDamage, neededSegmentAdvice]
+    await this.#compareWithPeers(status, signal)
     await this.#save({ completedMs: clock.wallMs(), lastTable: 0 })
     status.complete = true
     logger.info('finished a scrub', { files: files.length, bytes: status.totalBytes, damage: status.damage })
+  }
+
+  /** Checksums do not reveal intact rows that are the wrong ones. */
+  async #compareWithPeers(status: Status, signal: AbortSignal): Promise<void> {
+    if (status.damage.length > 0) return
+    const difference = await Promise.race([this.#options.history?.compareFullHashes(), whenAborted(signal)])
+    signal.throwIfAborted()
+    if (difference !== undefined) status.damage = [difference]
   }
 
   async #verifyMetadata(status: Status): Promise<void> {

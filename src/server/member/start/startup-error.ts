@@ -9,6 +9,7 @@ import { encodeVersion, supportedLevel } from '../../../state/cluster/protocol-l
 import { isCompatibleWithCluster } from '../../../state/cluster/versions.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
 import { WalCorruptError, WalFormatError } from '../../../storage/wal/errors.ts'
+import { HistoryDiverged } from '../history/divergence-marker.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 
 export const startupExitCodes = {
@@ -63,6 +64,6 @@ export function isDataLost(error: unknown): boolean {
 }
 
 export function exitCodeForError(error: unknown): number {
-  if (error instanceof LogRolledBack || error instanceof LogDiverged) return startupExitCodes.dataLost
+  if (error instanceof LogRolledBack || error instanceof LogDiverged || error instanceof HistoryDiverged) return startupExitCodes.dataLost
   return error instanceof StartupError ? error.exitCode : 1
 }

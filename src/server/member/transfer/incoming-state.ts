@@ -38,6 +38,22 @@ export function damageMarkerPath(directory: string): string {
   return join(stateDirectories(directory).current, 'DAMAGED')
 }
 
+/** The file that keeps the state in `stateDirectory` from being deleted. See `history/divergence-marker.ts`. */
+export function divergenceMarkerPath(stateDirectory: string): string {
+  return join(stateDirectory, 'DIVERGED')
+}
+
+/** Removes `state.old`, or keeps it as `state.diverged.N` if it is marked as diverged. */
+async function discardOldState(files: Files, directory: string): Promise<void> {
+  const { old } = stateDirectories(directory)
+  if ((await files.stat(divergenceMarkerPath(old))) === undefined) return files.remove(old)
+  const names = await files.list(directory)
+  let number = 1
+  while (names.includes(`state.diverged.${number}`)) number++
+  await files.rename(old, join(directory, `state.diverged.${number}`))
+  await files.syncDirectory(directory)
+}
+
 /**
  * The key of a marker row that `buildNextState` always writes. If a state has this row but no WAL, the WAL existed and
  * was lost.
@@ -91,7 +107,7 @@ export async function promoteIncomingState(files: Files, directory: string): Pro
 /** Moves the current state aside with one atomic rename. Its engine must be closed. */
 export async function moveCurrentStateAside(files: Files, directory: string): Promise<void> {
   const { current, old } = stateDirectories(directory)
-  await files.remove(old)
+  await discardOldState(files, directory)
   if ((await files.stat(current)) === undefined) return
   await files.rename(current, old)
   await files.syncDirectory(directory)
@@ -99,11 +115,11 @@ export async function moveCurrentStateAside(files: Files, directory: string): Pr
 
 /** Step 4. The engine on `current` must be closed. */
 export async function swapInNextState(files: Files, directory: string): Promise<void> {
-  const { current, next, old } = stateDirectories(directory)
+  const { current, next } = stateDirectories(directory)
   await moveCurrentStateAside(files, directory)
   await files.rename(next, current)
   await files.syncDirectory(directory)
-  await files.remove(old)
+  await discardOldState(files, directory)
 }
 
 /**
@@ -124,7 +140,7 @@ export async function recoverStateSwap(options: {
   if (!(await exists(next))) {
     // `state` is only missing between the two renames of step 4, when `state.next` still exists. So the swap is
     // complete here.
-    await files.remove(old)
+    await discardOldState(files, directory)
     return 'nothing'
   }
   const indexIn = async (path: string): Promise<number> => {

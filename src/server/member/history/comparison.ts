@@ -1,0 +1,151 @@
+/**
+ * Both sides of the peer calls that compare two members' data. The bodies are JSON.
+ *
+ * Every reading follows a ReadIndex, so a difference is a violation of linearizability that a client could see too.
+ * Any failure of a call leaves its peer out of the result.
+ */
+import { BrokenInvariant } from '../../../base/assert.ts'
+import { hexId } from '../../../base/bytes.ts'
+import { RequestError } from '../../../base/errors.ts'
+import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
+import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
+import { hashSample, type KeySample } from '../../../state/mvcc/key-sample.ts'
+import type { FullScanOperations } from '../background/full-scan-operations.ts'
+import { memberRequestTimeoutMs } from '../member-config.ts'
+import type { MemberParts } from '../member-parts.ts'
+import type { PeerCall } from '../peers/peer-link.ts'
+import { type Counters, findContradiction, readCounters } from './counters.ts'
+
+const fullHashTimeoutMs = 10 * 60_000
+
+export interface ComparisonOptions
+  extends Pick<MemberParts, 'config' | 'regions' | 'memberId' | 'machine' | 'peers' | 'logger'> {
+  readonly linearize: () => Promise<void>
+  readonly hashKv: FullScanOperations['hashKv']
+}
+
+/** One member's view of the voters. */
+export interface Tally {
+  /** Includes the member itself. */
+  readonly agreeing: readonly bigint[]
+  /** Describes each difference. */
+  readonly differing: ReadonlyMap<bigint, string>
+  /** The voters whose release cannot compare. */
+  readonly old: readonly bigint[]
+}
+
+interface Reading extends Counters {
+  readonly hash: string
+}
+
+export interface HashPoint {
+  readonly revision: number
+  readonly compactRevision: number
+}
+
+export class Comparison {
+  readonly #options: ComparisonOptions
+
+  constructor(options: ComparisonOptions) {
+    this.#options = options
+  }
+
+  get otherVoters(): bigint[] {
+    return this.#voters.filter((id) => id !== this.#options.memberId)
+  }
+
+  get #voters(): bigint[] {
+    return this.#options.machine.membership.members().flatMap(({ id, isLearner }) => (isLearner ? [] : [id]))
+  }
+
+  isMajority(ids: readonly bigint[]): boolean {
+    const voters = this.#voters
+    return voters.filter((id) => ids.includes(id)).length >= majoritySize(voters.length)
+  }
+
+  /** Compares the sample with all voters. Resolves as soon as a majority agrees with this member. */
+  async tally(sample: KeySample): Promise<Tally> {
+    const tally = { agreeing: [this.#options.memberId], differing: new Map<bigint, string>(), old: [] as bigint[] }
+    await new Promise<unknown>((resolve, reject) => {
+      const count = async (id: bigint): Promise<void> => {
+        try {
+          const difference = await this.#compareWith(id, sample)
+          if (difference === undefined) tally.agreeing.push(id)
+          else tally.differing.set(id, `member ${hexId(id)} ${difference}`)
+        } catch (error) {
+          if (error instanceof PeerCallError && error.status === 404) tally.old.push(id)
+          this.skip(error, id)
+        }
+        if (this.isMajority(tally.agreeing)) resolve(undefined)
+      }
+      Promise.all(this.otherVoters.map(count)).then(resolve, reject)
+    })
+    return tally
+  }
+
+  /** Asks each of `ids` for its own tally, and returns a majority that agrees without this member. */
+  async findOtherMajority(ids: readonly bigint[], sample: KeySample): Promise<bigint[] | undefined> {
+    const timeoutMs = 2 * memberRequestTimeoutMs(this.#options)
+    const ask = (id: bigint) =>
+      this.#call<string[]>(id, 'historyTally', sample, timeoutMs).catch((error: unknown) => this.skip(error, id))
+    const groups = (await Promise.all(ids.map(ask))).map((group = []) => group.map(BigInt))
+    return groups.find((group) => this.isMajority(group) && !group.includes(this.#options.memberId))
+  }
+
+  /** Groups this member and the voters that respond by the hash of all their revisions. This member's group is first. */
+  async groupByFullHash(): Promise<{ readonly revision: number; readonly groups: bigint[][] }> {
+    const { machine, memberId, linearize } = this.#options
+    await linearize()
+    const { revision, compactRevision } = machine.store
+    const point = { revision, compactRevision }
+    const ask = (id: bigint) =>
+      this.#call<number>(id, 'historyHash', point, fullHashTimeoutMs).catch((error: unknown) => this.skip(error, id))
+    const ids = [memberId, ...this.otherVoters]
+    const hashes = await Promise.all(ids.map((id) => (id === memberId ? this.hashAll(point) : ask(id))))
+    const distinct = [...new Set(hashes)].filter((hash) => hash !== undefined)
+    return { revision, groups: distinct.map((hash) => ids.filter((_, i) => hashes[i] === hash)) }
+  }
+
+  /** Serves `historySample`. */
+  async read(sample: KeySample): Promise<Reading> {
+    const { machine, linearize } = this.#options
+    await linearize()
+    const counters = readCounters(machine)
+    return { ...counters, hash: await hashSample(machine.store.state, sample, counters.revision) }
+  }
+
+  /** Serves `historyHash`. @throws RequestError Compacted if a later compaction may have deleted rows during the scan */
+  async hashAll({ revision, compactRevision }: HashPoint): Promise<number> {
+    const { machine, linearize, hashKv } = this.#options
+    const checkCompaction = (): void => {
+      if (machine.store.compactRevision !== compactRevision) throw new RequestError('Compacted')
+    }
+    await linearize()
+    checkCompaction()
+    const { hash } = await hashKv(revision, compactRevision)
+    checkCompaction()
+    return hash
+  }
+
+  /** Logs why a comparison has no result. @throws the error if it is a bug */
+  skip(error: unknown, id = this.#options.memberId): undefined {
+    if (error instanceof BrokenInvariant) throw error
+    this.#options.logger.debug("cannot compare a member's data", { 'member-id': hexId(id), error })
+  }
+
+  async #compareWith(id: bigint, sample: KeySample): Promise<string | undefined> {
+    const { machine, linearize } = this.#options
+    const before = readCounters(machine)
+    const peer = await this.#call<Reading>(id, 'historySample', sample, memberRequestTimeoutMs(this.#options))
+    await linearize()
+    const contradiction = findContradiction(before, peer, readCounters(machine))
+    if (contradiction !== undefined) return contradiction
+    const hash = await hashSample(machine.store.state, sample, peer.revision)
+    return hash === peer.hash ? undefined : `has other keys or values at revision ${peer.revision}`
+  }
+
+  async #call<T>(id: bigint, name: PeerCall, request: KeySample | HashPoint, timeoutMs: number): Promise<T> {
+    const response = await this.#options.peers.call(id, name, Buffer.from(JSON.stringify(request)), timeoutMs)
+    return JSON.parse(response.toString()) as T
+  }
+}
