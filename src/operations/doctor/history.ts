@@ -8,10 +8,14 @@ export function history({ view: { members } }: Evidence): readonly Finding[] {
   if (!members.some(({ status }) => status?.errors.includes(errorTable.HistoryDiffers.text))) return []
   const revisions = members.map(({ member, status }) => {
     const name = getMemberDisplayName(member)
-    return status?.header === undefined ? `${name} does not respond` : `${name} is at revision ${status.header.revision}`
+    return status?.header === undefined
+      ? `${name} does not respond`
+      : `${name} is at revision ${status.header.revision}`
   })
   const advice =
     'start any member that is down, so that a majority can decide; otherwise run keelsonctl snapshot save on each member, ' +
     'and restore all members from the one file that you want to keep'
-  return [clusterFinding('history', 'critical', `the members have different histories: ${revisions.join(', ')}`, advice)]
+  return [
+    clusterFinding('history', 'critical', `the members have different histories: ${revisions.join(', ')}`, advice),
+  ]
 }

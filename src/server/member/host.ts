@@ -179,6 +179,7 @@ export class Host implements MemberPort {
         ...options,
         fetch: this.#fetch,
         keepsState: config.forceNewCluster !== false,
+        hasRegionLog: options.openRegions !== undefined,
         prepare: async () => {
           this.#bootstrapping = (await prepareStart(options)).bootstrapped
         },

@@ -10,7 +10,9 @@ import type { MemberParts } from './member-parts.ts'
 import type { Leadership } from './members/leadership.ts'
 import type { VersionMonitor } from './members/version-monitor.ts'
 
-type MaintenanceParts = Pick<MemberParts, 'config' | 'memberId' | 'clock' | 'machine' | 'consensus' | 'regions'> & { readonly history: Pick<HistoryCheck, 'differs'> }
+type MaintenanceParts = Pick<MemberParts, 'config' | 'memberId' | 'clock' | 'machine' | 'consensus' | 'regions'> & {
+  readonly history: Pick<HistoryCheck, 'differs'>
+}
 
 export class Maintenance implements MaintenancePort {
   readonly #parts: MaintenanceParts

@@ -12,6 +12,7 @@ import { decodeRow } from './row.ts'
 import { LoadedRows, type StoreState } from './state.ts'
 
 const rowsPerScan = 64
+const bytesPerScan = 256 * 1024
 const keyBytesMax = 1024
 /** Beyond this total, a key's revisions stand for its value. */
 const valueBytesMax = 1024 * 1024
@@ -26,9 +27,13 @@ export async function sampleKeys(engine: Pick<Engine, 'scan'>, revision: number)
   const keys = new Set<string>()
   const later = revisionRange(revision + 1)
   for (const range of [{ ...revisionRange(0, revision + 1), reverse: true }, later, { ...later, reverse: true }]) {
+    let rowCount = 0
+    let bytes = 0
     for await (const rows of engine.scan({ ...range, chunkEntries: rowsPerScan })) {
       for (const { value } of rows) keys.add(decodeRow(value).key)
-      break
+      rowCount += rows.length
+      bytes += rows.reduce((sum, { value }) => sum + value.length, 0)
+      if (rowCount >= rowsPerScan || bytes >= bytesPerScan) break
     }
   }
   return [...keys].filter((key) => key.length <= keyBytesMax)

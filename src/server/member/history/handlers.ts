@@ -7,7 +7,9 @@ import type { HashPoint } from './comparison.ts'
 import type { HistoryCheck } from './history-check.ts'
 
 /** @param member returns the running member, or throws */
-export function historyHandlers(member: () => Member): Record<'historySample' | 'historyTally' | 'historyHash', PeerRpc> {
+export function historyHandlers(
+  member: () => Member,
+): Record<'historySample' | 'historyTally' | 'historyHash', PeerRpc> {
   const serve = <Request>(run: (history: HistoryCheck, request: Request) => Promise<unknown>): PeerRpc => ({
     from: 'members',
     handle: async (from, body) => {

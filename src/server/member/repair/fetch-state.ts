@@ -23,7 +23,7 @@ import type { Peers } from '../peers/peers.ts'
 import { decodeIdentity, type MemberIdentity } from '../start/bootstrap.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
 import { swapInNextState } from '../transfer/incoming-state.ts'
-import { type LogPlan, type OwnLog, planLog, possibleMembers } from './log-plan.ts'
+import { type LogPlan, minStateIndex, type OwnLog, planLog, possibleMembers } from './log-plan.ts'
 import { readMarker, writeMarker } from './records.ts'
 import { requestState, surveyPeers } from './sources.ts'
 import type { RepairObstacle } from './status.ts'
@@ -70,17 +70,20 @@ export class StateFetch {
    * @param canServe true if the member can run on its damaged state. Otherwise it waits for a source indefinitely.
    * @throws the signal's reason, or an error of this member's log or disk
    */
-  async run({ canServe }: { readonly canServe: boolean }): Promise<FetchOutcome> {
+  async run({
+    canServe,
+    outvotedBy,
+  }: { readonly canServe: boolean } & Pick<OwnLog, 'outvotedBy'>): Promise<FetchOutcome> {
     const { files, directory, tracker, listen } = this.#options
     const { metadata, state, entries, fastPath } = await readLog(files, directory.wal)
-    const log: OwnLog = { ...state, entries, needsFastPath: fastPath.anywhere }
+    const log: OwnLog = { ...state, entries, needsFastPath: fastPath.anywhere, outvotedBy }
     const identity = decodeIdentity(metadata)
     const others = possibleMembers(log)
     const obstacle = tracker.findObstacle({ isAlone: others.delete(identity.memberId) && others.size === 0 })
     if (obstacle !== undefined) return obstacle
-    if ((await readMarker(files, directory.member)) === undefined)
+    if (outvotedBy === undefined && (await readMarker(files, directory.member)) === undefined)
       await writeMarker(files, directory.member, { damage: tracker.status.damage, halted: false, attempts: 0 })
-    this.#minIndex = log.snapshot.index
+    this.#minIndex = minStateIndex(log)
     const received = await this.#fetch(await listen(identity), log, canServe)
     if (typeof received === 'string') return received
     await this.#install(log, received)
@@ -106,8 +109,15 @@ export class StateFetch {
       signal?.throwIfAborted()
       const isDiscovered = clock.monotonicMs() >= discoveredMs
       // A peer that the log does not mention is the last resort: it may have been added later, or removed long ago.
-      const ids = peers.transport.peerIds().filter((id) => isDiscovered || members.has(id))
-      const { sources, hasOldPeers } = await surveyPeers({ peers, ids, minIndex: this.#minIndex, logger })
+      const ids = peers.transport
+        .peerIds()
+        .filter((id) => log.outvotedBy?.includes(id) ?? (isDiscovered || members.has(id)))
+      const { sources, hasOldPeers, hasHealthyLeader } = await surveyPeers({
+        peers,
+        ids,
+        minIndex: this.#minIndex,
+        logger,
+      })
       const source = sources[failures % sources.length]
       if (source !== undefined) {
         tracker.onRepairing()
@@ -121,6 +131,7 @@ export class StateFetch {
         }
       } else if (isDiscovered) {
         if (hasOldPeers) return 'oldPeers'
+        if (hasHealthyLeader && log.outvotedBy !== undefined) return 'noSource'
         tracker.onNoSource()
         if (canServe) return 'noSource'
       }

@@ -6,7 +6,15 @@ import type { HardState } from '../../../consensus/raft/storage.ts'
 import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import type { OpenedWal } from '../../../storage/wal/wal.ts'
 
-export type OwnLog = Pick<OpenedWal, 'hardState' | 'snapshot' | 'entries' | 'needsFastPath'>
+export type OwnLog = Pick<OpenedWal, 'hardState' | 'snapshot' | 'entries' | 'needsFastPath'> & {
+  /** Set if the log may belong to another history than that of these members. Its terms then prove nothing. */
+  readonly outvotedBy?: readonly bigint[] | undefined
+}
+
+/** The lowest index of a state that may fit the log. A log of another history must be replaced completely. */
+export function minStateIndex({ snapshot, entries, outvotedBy }: OwnLog): number {
+  return snapshot.index + (outvotedBy === undefined ? 0 : entries.length)
+}
 
 export interface LogPlan {
   /** If false, the log restarts after the state. Fast path slots above the state are kept in either case. */
@@ -20,10 +28,12 @@ export interface LogPlan {
  * @param peerTerm the peer's current term. The member adopts it, so that it rejects the leaders that the state outdates.
  */
 export function planLog(log: OwnLog, state: EntryId, peerTerm: number): LogPlan | undefined {
-  if (state.index < log.snapshot.index) return undefined
+  if (state.index < minStateIndex(log)) return undefined
   const { term, vote, commit } = log.hardState
   const newTerm = Math.max(term, state.term, peerTerm)
   const promises = { term: newTerm, vote: newTerm === term ? vote : 0n }
+  const restart = { keepsEntries: false, hardState: { ...promises, commit: state.index } }
+  if (log.outvotedBy !== undefined) return restart
   if (contradictsCommitted(log, state)) return undefined
   const own = log.entries[state.index - log.snapshot.index - 1]
   const isInLog = state.index <= Math.max(commit, log.snapshot.index) || own?.term === state.term
@@ -32,7 +42,7 @@ export function planLog(log: OwnLog, state: EntryId, peerTerm: number): LogPlan 
   // fast path it may be the same entry, followed by acknowledged ones, unless the whole log is older than the state.
   const lastTerm = log.entries.at(-1)?.term ?? 0
   if (own !== undefined && log.needsFastPath && lastTerm >= state.term) return undefined
-  return { keepsEntries: false, hardState: { ...promises, commit: state.index } }
+  return restart
 }
 
 /** True if the state belongs to another history, such as one that `--force-new-cluster` has abandoned. */

@@ -2,12 +2,13 @@ import type { Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
+import { clearDivergence, HistoryDiverged, readOutvoted } from '../history/divergence-marker.ts'
 import type { DataDirectory } from '../start/data-directory.ts'
 import { damageMarkerPath, stateDirectories } from '../transfer/incoming-state.ts'
 import type { StateFetch } from './fetch-state.ts'
 import { isReadable, isReadError } from './read-error.ts'
 import { type DamageMarker, readMarker } from './records.ts'
-import { RepairImpossible } from './status.ts'
+import { describeObstacle, RepairImpossible } from './status.ts'
 import type { RepairTracker } from './tracker.ts'
 
 export interface OpenSteps {
@@ -18,13 +19,15 @@ export interface OpenSteps {
   readonly fetch: Pick<StateFetch, 'run'>
   /** True with `--force-new-cluster`, where the operator has declared this member's state to be the one that counts. */
   readonly keepsState: boolean
+  /** True with C-Raft, where a repair does not replace the region's log. */
+  readonly hasRegionLog: boolean
   readonly prepare: () => Promise<void>
   readonly open: (marker: DamageMarker | undefined) => Promise<void>
 }
 
 /**
  * Opens a member, after repairing its state if that is marked as damaged or turns out to be.
- * @throws RepairImpossible, or any error of the steps other than damage
+ * @throws RepairImpossible, HistoryDiverged, or any error of the steps other than damage
  */
 export async function openOrRepair(steps: OpenSteps): Promise<void> {
   const { files, directory, tracker, keepsState, prepare, open } = steps
@@ -33,6 +36,7 @@ export async function openOrRepair(steps: OpenSteps): Promise<void> {
   for (;;) {
     try {
       await prepare()
+      await repairIfOutvoted(steps)
       const marker = await readMarker(files, directory.member)
       return await open(marker === undefined || (await resolveMarker(steps, marker)) ? undefined : marker)
     } catch (error) {
@@ -53,6 +57,25 @@ async function resolveMarker(steps: OpenSteps, { damage, halted }: DamageMarker)
     return true
   }
   return halted && !keepsState && repair(steps, damage, false)
+}
+
+async function repairIfOutvoted({
+  files,
+  directory,
+  tracker,
+  fetch,
+  keepsState,
+  hasRegionLog,
+}: OpenSteps): Promise<void> {
+  const divergence = await readOutvoted(files, directory.member)
+  if (divergence === undefined) return
+  if (keepsState) return clearDivergence(files, directory.member)
+  if (hasRegionLog) throw new HistoryDiverged(divergence, 'the log of its region may differ too')
+  tracker.onDamage(divergence.reason)
+  const outcome = await fetch.run({ canServe: false, outvotedBy: divergence.majority })
+  if (outcome === 'repaired') return
+  const obstacle = outcome === 'noSource' ? "its log is longer than the majority's" : describeObstacle(outcome)
+  throw new HistoryDiverged(divergence, obstacle)
 }
 
 /** Returns false if the member should run on its damaged state. */

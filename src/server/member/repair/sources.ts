@@ -27,6 +27,8 @@ export interface Survey {
   readonly sources: readonly bigint[]
   /** True if there is no source, and the peers that run a release without repair could replace this member instead. */
   readonly hasOldPeers: boolean
+  /** True even if that leader is not far enough. */
+  readonly hasHealthyLeader: boolean
 }
 
 /** True if a `MsgSnap` was requested for a repair. Its sender need not be a leader, so the Raft core must not see it. */
@@ -94,7 +96,8 @@ export async function surveyPeers(options: {
     .filter(({ appliedIndex }) => appliedIndex >= Math.max(minIndex, 1))
     .sort((a, b) => Number(b.isLeader) - Number(a.isLeader))
     .map(({ id }) => id)
-  return { sources, hasOldPeers: healthy.length === 0 && oldPeers >= majoritySize(ids.length + 1) }
+  const hasHealthyLeader = healthy.some(({ isLeader }) => isLeader)
+  return { sources, hasHealthyLeader, hasOldPeers: healthy.length === 0 && oldPeers >= majoritySize(ids.length + 1) }
 }
 
 /** Resolves once `source` has agreed to send its state. */

@@ -64,6 +64,7 @@ export function isDataLost(error: unknown): boolean {
 }
 
 export function exitCodeForError(error: unknown): number {
-  if (error instanceof LogRolledBack || error instanceof LogDiverged || error instanceof HistoryDiverged) return startupExitCodes.dataLost
+  if (error instanceof LogRolledBack || error instanceof LogDiverged || error instanceof HistoryDiverged)
+    return startupExitCodes.dataLost
   return error instanceof StartupError ? error.exitCode : 1
 }

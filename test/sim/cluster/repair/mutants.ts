@@ -45,7 +45,7 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   },
   'repair-leaves-gap': {
     patches: [
-      before(logPlan, 'state.index < log.snapshot.index', '!BROKEN &&'),
+      before(logPlan, 'state.index < minStateIndex(log)', '!BROKEN &&'),
       before(sources, 'minIndex, 1)', 'BROKEN ? 1 :'),
     ],
     scenario: scenarios['while it reaches only a lagging peer'],
