@@ -5,29 +5,11 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { AlarmAction, AlarmType } from '../../src/generated/etcdserverpb/maintenance.ts'
-import { realFiles } from '../../src/platform/io/real-files.ts'
-import { decodeRow, encodeRow } from '../../src/state/mvcc/row.ts'
-import type { Engine } from '../../src/storage/engine/engine.ts'
-import { spaceRange } from '../../src/storage/engine/keyspace.ts'
-import { openEngine } from '../../src/storage/engine/open.ts'
+import { changeOldestValue } from '../support/change-value.ts'
 import { methods } from '../support/client.ts'
 import { startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
 import type { LogLine } from '../support/keelson-process.ts'
-
-/** Changes a value and keeps its checksum valid. Unlike a torn row, this is not detected at startup. */
-async function changeOneValue(engine: Engine): Promise<void> {
-  for await (const rows of engine.scan(spaceRange('revisions'))) {
-    for (const { key, value } of rows) {
-      const row = decodeRow(value)
-      const { createRevision, modRevision, version, lease } = row
-      const changed = encodeRow(row.key, createRevision, modRevision, version, Buffer.from('other'), lease)
-      await engine.write([{ key, value: changed }], { sync: true })
-      return
-    }
-  }
-  throw new Error('no row to change')
-}
 
 test('a member that falls behind the log receives a snapshot, and can do so again', async () => {
   await using cluster = await startCluster({ args: ['--snapshot-count=100', '--snapshot-catchup-entries=20'] })
@@ -158,14 +140,7 @@ async function findsCorruption(args: readonly string[], compact: boolean): Promi
   await cluster.assertConsistent()
   await damaged.stop()
 
-  const engine = await openEngine({
-    kind: 'rocksdb',
-    directory: join(damaged.dataDir, 'member/state'),
-    files: realFiles,
-  })
-  await changeOneValue(engine)
-  await engine.close()
-
+  await changeOldestValue(damaged.dataDir)
   await damaged.start()
   // k0 to k9 have revisions 2 to 11.
   if (compact) await leader.client.call(methods.compact, { revision: 11 })

@@ -106,6 +106,7 @@ export const stages = {
       'test/e2e/package-',
       'test/fuzz/',
       'test/replica/histories.test.ts',
+      'test/sim/cluster/rollback/sweep.test.ts',
       'test/sim/regions/availability.test.ts',
       'test/tls/fuzz/',
     ],

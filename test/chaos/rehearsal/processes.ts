@@ -1,4 +1,5 @@
-/** Runs each Keelson process in a memory cgroup of its own, and fails the rehearsal if one exits unasked. */
+/** Runs each Keelson process in a memory cgroup of its own, and fails the rehearsal if one exits unasked or raises a false alarm. */
+import { differenceMessage } from '../../../src/server/member/history/history-check.ts'
 import type { ClusterMember, Supervisor } from '../../support/cluster.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { MemoryCgroup } from '../../support/memory-cgroup.ts'
@@ -8,6 +9,8 @@ import type { Scope } from './scope.ts'
 export const memoryLimitBytes = 2 ** 30
 const checkMs = 250
 const logLinesShown = 12
+/** More than a process logs between two checks. */
+const logLinesSearched = 2_000
 
 export class Processes {
   /** Why processes run without a memory limit, if they do. */
@@ -20,7 +23,10 @@ export class Processes {
   constructor(scope: Scope) {
     this.#scope = scope
     scope.defer(() => Promise.all([...this.#cgroups.values()].map((cgroup) => cgroup[Symbol.asyncDispose]())))
-    scope.repeat(checkMs, () => this.#assertNoneKilledForMemory())
+    scope.repeat(checkMs, () => {
+      this.#assertNoneKilledForMemory()
+      for (const [name, started] of this.#latest) this.#assertNoAlarm(name, started)
+    })
   }
 
   /** `prefix` tells the members of different clusters apart. */
@@ -78,11 +84,17 @@ export class Processes {
       const { code, signal } = await started.exited
       await this.#scope.pause(0)
       this.#assertNoneKilledForMemory()
+      this.#assertNoAlarm(name, started)
       if (!isNeeded()) return
       const lastLine = JSON.stringify(started.lines.at(-1) ?? 'none')
       throw new Error(`${name} exited unexpectedly with ${signal ?? `code ${code}`}; its last log line: ${lastLine}`)
     }
     check().catch((error: unknown) => this.#scope.fail(error))
+  }
+
+  #assertNoAlarm(name: string, started: KeelsonProcess): void {
+    const alarm = started.lines.slice(-logLinesSearched).find(({ msg }) => String(msg).startsWith(differenceMessage))
+    if (alarm !== undefined) throw new Error(`${name} reports another history: ${JSON.stringify(alarm)}`)
   }
 
   #assertNoneKilledForMemory(): void {

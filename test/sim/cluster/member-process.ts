@@ -6,13 +6,15 @@
 import { BrokenInvariant } from '../../../src/base/assert.ts'
 import { ReplicaService } from '../../../src/generated/keelson/replica.ts'
 import type { Passwords } from '../../../src/platform/io/passwords.ts'
-import { createLoggerTo, type Logger, silentLogger } from '../../../src/platform/telemetry/log.ts'
+import { createLoggerTo, type Logger } from '../../../src/platform/telemetry/log.ts'
 import { type HostedMethod, hostService } from '../../../src/protocols/api/service.ts'
 import { createServices, type Services } from '../../../src/protocols/api/services.ts'
 import { type QueueOwners, queueDepths } from '../../../src/server/app/metrics/queue-metrics.ts'
+import { differenceMessage } from '../../../src/server/member/history/history-check.ts'
 import type { Host } from '../../../src/server/member/host.ts'
 import type { Queue } from '../../../src/server/member/limits.ts'
 import { RepairImpossible } from '../../../src/server/member/repair/status.ts'
+import { exitCodeForError, startupExitCodes } from '../../../src/server/member/start/startup-error.ts'
 import { replicaHandlers } from '../../../src/server/replica/service.ts'
 import { SimpleTokens } from '../../../src/state/auth/simple-tokens.ts'
 import { type HostInTest, openHost } from '../../support/host.ts'
@@ -184,10 +186,17 @@ export class MemberProcess extends Process {
 
   #logger(): Logger {
     const { runLog } = this.#world
-    if (!runLog.verbose) return silentLogger
-    const write = (line: string): void =>
+    const write = (line: string): void => {
+      if (line.includes(differenceMessage)) {
+        runLog.count('differences found')
+        runLog.fail('no false alarm about histories', `${this.#machine.name} logs ${line}`)
+      }
       runLog.trace(() => `${this.#machine.name} logs ${line.slice(line.indexOf('"msg"') + 6, -2)}`)
-    return createLoggerTo({ write, close: () => undefined }, { level: 'info', format: 'json' })
+    }
+    return createLoggerTo(
+      { write, close: () => undefined },
+      { level: runLog.verbose ? 'info' : 'error', format: 'json' },
+    )
   }
 
   /** A fake hasher with similar latency. Real bcrypt runs on threads, which the seed cannot control. */
@@ -208,7 +217,15 @@ export class MemberProcess extends Process {
     this.terminate('ends: it was removed')
   }
 
+  /** After a rollback, a member may exit with the code and the advice for lost data. Returns true if it did. */
+  exitIfDiverged(error: unknown): boolean {
+    if (!this.#world.isRolledBack || exitCodeForError(error) !== startupExitCodes.dataLost) return false
+    if (this.alive) this.#machine.end('kill', `exits: ${String(error).slice(0, 240)}`)
+    return true
+  }
+
   #onFatal(error: unknown): void {
+    if (this.exitIfDiverged(error)) return
     this.#judge(error)
     this.terminate(`gives up: ${String(error).slice(0, 240)}`)
   }

@@ -17,6 +17,8 @@ export class RunLog {
   /** If true, calls, messages and the members' log output are recorded too. */
   readonly verbose: boolean
   violation: Violation | undefined
+  /** If set, `fail` ignores all other rules. Unexpected exceptions still count. */
+  onlyRule: string | undefined
   readonly #scheduler: Scheduler
   readonly #digest = createHash('sha256')
 
@@ -40,6 +42,7 @@ export class RunLog {
 
   /** Records a violation and stops the run. */
   fail(rule: string, detail: string): void {
+    if (rule !== (this.onlyRule ?? rule)) return
     this.violation ??= { rule, detail }
     this.#scheduler.stop()
   }

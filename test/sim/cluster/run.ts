@@ -16,6 +16,7 @@ import { faults } from './faults.ts'
 import { faultsMs, type Plan, type PlannedFault } from './plan.ts'
 import { Engines } from './platform/engine.ts'
 import { useRuntime } from './platform/runtime.ts'
+import { runningProcess } from './platform/scheduler.ts'
 import type { Violation } from './run-log.ts'
 import { World } from './world.ts'
 
@@ -43,11 +44,17 @@ export async function simulate(world: World, drive: () => Promise<void>): Promis
   await using engines = new Engines({ real: profile.engine === 'rocksdb' })
   useRuntime({ scheduler, network, engines, wal: profile.wal })
   setLimits(profile)
-  const onUncaught = (error: unknown): void =>
+  const onUncaught = (error: unknown): void => {
+    if (
+      world.isRolledBack &&
+      world.machines.some(({ process }) => process === runningProcess() && process.exitIfDiverged(error))
+    )
+      return
     runLog.failWith(
       error instanceof HistoryViolation ? 'no revision is given twice' : 'nothing is thrown that nobody catches',
       error,
     )
+  }
   process.on('uncaughtException', onUncaught)
   world.bootstrapCluster()
   world.outside.soon(() => drive().then(() => scheduler.stop(), onUncaught))

@@ -67,6 +67,8 @@ export class World {
   successor: World | undefined
   /** Clients start new work only while this is true. */
   busy = true
+  /** True once a disk has gone back to an older copy, after which members may differ. */
+  isRolledBack = false
   /** Largest total size of the entries and slots in one peer message. */
   largestMessageBytes = 0
   readonly #random: Random

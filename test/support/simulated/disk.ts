@@ -137,6 +137,19 @@ export class SimulatedDisk {
     this.#names.put(path, new Inode(bytes))
   }
 
+  /** Copies a directory as readers see it. The returned function puts the copy back, and needs a power failure first. */
+  copy(directory: string): () => void {
+    const paths = this.#names.below(directory).toReversed()
+    const copies = paths.map((path) => ({ path, bytes: this.#stat(path)?.isDirectory ? undefined : this.peek(path) }))
+    return () => {
+      this.drop(directory)
+      for (const { path, bytes } of copies) {
+        if (bytes === undefined) this.#names.makeFolder(path)
+        else this.poke(path, bytes)
+      }
+    }
+  }
+
   /** Removes a file or a directory durably. */
   drop(path: string): void {
     this.#names.put(path, undefined)

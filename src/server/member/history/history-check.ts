@@ -14,6 +14,9 @@ import type { MemberParts } from '../member-parts.ts'
 import { Comparison, type ComparisonOptions } from './comparison.ts'
 import { type Divergence, HistoryDiverged, markDivergence } from './divergence-marker.ts'
 
+/** Starts every log message about a difference. */
+export const differenceMessage = "this member's data differs"
+
 const firstRetryMs = 100
 const maxRetryMs = 10_000
 /** A member with a quorum serves after this many rounds, even if too few peers could be compared. */
@@ -96,7 +99,7 @@ export class HistoryCheck {
     const found = (await this.#findHashDifference()) && (await this.#findHashDifference())
     if (found === undefined || this.#isStopped) return undefined
     if (found.majority.length > 0 && !this.#raisesAlarm) this.#onOutvoted(found)
-    else this.#options.logger.error("this member's data differs from a peer's", { reason: found.reason })
+    else this.#options.logger.error(`${differenceMessage} from a peer's`, { reason: found.reason })
     return found.reason
   }
 
@@ -161,7 +164,7 @@ export class HistoryCheck {
   async #onDifference(sample: KeySample, signal: AbortSignal): Promise<boolean> {
     const { logger, machine } = this.#options
     if (!this.differs) {
-      logger.error("this member's data differs from a peer's: it rejects writes and linearizable reads", {
+      logger.error(`${differenceMessage} from a peer's: it rejects writes and linearizable reads`, {
         reason: this.#describe(),
         revision: machine.store.revision,
         advice: "start all members, so that a majority can decide. If none agrees, run 'keelsonctl doctor'",
@@ -187,7 +190,7 @@ export class HistoryCheck {
 
   #onOutvoted(divergence: Divergence): void {
     const { files, directory, logger, onOutvoted, onFatal } = this.#options
-    logger.error("this member's data differs from the majority's", {
+    logger.error(`${differenceMessage} from the majority's`, {
       reason: divergence.reason,
       majority: divergence.majority.map(hexId),
       advice: `a repair keeps the present state as ${directory}/state.diverged.N`,

@@ -47,3 +47,10 @@ test('the possible members include those that were added after the snapshot', ()
   const change = encodeConfChange({ type: 'addNode', nodeId: 9n, id: 0n, context: noData })
   assert.deepEqual([...possibleMembers({ ...log, entries: [{ index: 11, term: 2, ...change }] })], [7n, 8n, 9n])
 })
+
+test('a log of another history is replaced completely, whatever its terms', () => {
+  const outvoted = { ...log, outvotedBy: [2n, 3n] }
+  const [previous = assert.fail(), last = assert.fail()] = log.entries.slice(-2)
+  assert.equal(planLog(outvoted, previous, 5), undefined)
+  assert.equal(planLog(outvoted, last, 5)?.keepsEntries, false)
+})

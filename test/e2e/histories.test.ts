@@ -1,0 +1,75 @@
+/** Members whose data differs although their terms and checksums are in order. */
+import assert from 'node:assert/strict'
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { changeOldestValue } from '../support/change-value.ts'
+import { type ClusterMember, startCluster } from '../support/cluster.ts'
+import { eventually } from '../support/eventually.ts'
+import { runKeelsonctl } from '../support/run-keelsonctl.ts'
+
+const read = async (member: ClusterMember, key: string) => (await member.client.get(key))?.toString()
+const keptStates = async ({ dataDir }: ClusterMember) =>
+  (await readdir(join(dataDir, 'member'))).filter((name) => name.startsWith('state.diverged'))
+
+test('members restored from different backups serve only once a majority agrees, and keep their data', async () => {
+  await using cluster = await startCluster()
+  const [a, b, c] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+  const backup = (value: string): string => `${a.dataDir}.${value}.db`
+  for (const value of ['older', 'newer']) {
+    await a.client.put('k', value)
+    await runKeelsonctl([`--endpoints=${a.clientUrl}`, 'snapshot', 'save', backup(value)])
+  }
+  const initialCluster = cluster.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`)
+  const restore = async (member: ClusterMember): Promise<void> => {
+    await member.kill()
+    await rm(member.dataDir, { recursive: true })
+    const { code, stderr } = await runKeelsonctl([
+      ...['snapshot', 'restore', backup(member === a ? 'newer' : 'older'), `--data-dir=${member.dataDir}`],
+      ...[`--name=${member.name}`, `--initial-advertise-peer-urls=${member.peerUrl}`],
+      `--initial-cluster=${initialCluster}`,
+    ])
+    assert.equal(code, 0, stderr)
+  }
+  await Promise.all(cluster.members.map(restore))
+
+  await Promise.all([a.start(), b.start()])
+  for (const member of [a, b]) {
+    await assert.rejects(read(member, 'k'), /differs from its peers/)
+    await assert.rejects(member.client.put('k', 'v'), /differs from its peers/)
+    assert.deepEqual(await keptStates(member), [])
+  }
+  const { stdout } = await runKeelsonctl([`--endpoints=${a.clientUrl}`, 'doctor'])
+  assert.match(stdout.replace(/\s+/g, ' '), /different histories: .*is at revision \d*3, \S+ is at revision \d*2/)
+
+  await c.start()
+  for (const member of cluster.members) assert.equal(await eventually('a read', () => read(member, 'k')), 'older')
+  assert.deepEqual(await Promise.all(cluster.members.map(keptStates)), [['state.diverged.1'], [], []])
+})
+
+test('a wrong value is found at the start if it is recent, and otherwise by a scrub', async () => {
+  await using cluster = await startCluster()
+  const { client, clientUrl } = await cluster.leader()
+  const [member = assert.fail()] = await cluster.followers()
+  const stopAndChange = async (): Promise<void> => {
+    await cluster.assertConsistent()
+    await member.stop()
+    await changeOldestValue(member.dataDir)
+  }
+  await client.put('first', 'sound')
+  await stopAndChange()
+  const unrepaired = member.spawn(['--auto-repair=false'])
+  assert.equal((await member.ended()).code, 7)
+  assert.match(unrepaired.transcript(), /other keys or values.*--auto-repair is false.*Keep a copy/)
+  await member.start()
+  assert.equal(await read(member, 'first'), 'sound')
+
+  await Promise.all(Array.from({ length: 200 }, (_, i) => client.put(`k${i}`, 'v')))
+  await stopAndChange()
+  const running = await member.start()
+  await runKeelsonctl([`--endpoints=${clientUrl}`, 'doctor', '--scrub'])
+  await running.waitForLine(({ msg }) => msg === 'repaired the state from a peer')
+  assert.match(running.transcript(), /hash at revision 202 differs/)
+  assert.equal(await eventually('a read', () => read(member, 'first')), 'sound')
+  assert.deepEqual(await keptStates(member), ['state.diverged.1', 'state.diverged.2'])
+})
