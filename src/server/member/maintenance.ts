@@ -11,7 +11,7 @@ import type { Leadership } from './members/leadership.ts'
 import type { VersionMonitor } from './members/version-monitor.ts'
 
 type MaintenanceParts = Pick<MemberParts, 'config' | 'memberId' | 'clock' | 'machine' | 'consensus' | 'regions'> & {
-  readonly history: Pick<HistoryCheck, 'differs'>
+  readonly history: Pick<HistoryCheck, 'differs' | 'hasOtherHash'>
 }
 
 export class Maintenance implements MaintenancePort {
@@ -41,7 +41,7 @@ export class Maintenance implements MaintenancePort {
   }
 
   status(): StatusInfo {
-    const { config, consensus, machine } = this.#parts
+    const { config, consensus, machine, history } = this.#parts
     const { leader, commit, term } = consensus.status()
     const errors = leader === 0n ? ['etcdserver: no leader'] : []
     for (const { memberId, alarm } of this.alarms()) {
@@ -53,7 +53,7 @@ export class Maintenance implements MaintenancePort {
     if (consensus.failure !== undefined && !consensus.isHalted) errors.push(new RequestError('DiskFailed').message)
     else if (consensus.failure === undefined && consensus.disk.isStalled)
       errors.push(new RequestError('DiskStalled').message)
-    if (this.#parts.history.differs) errors.push(new RequestError('HistoryDiffers').message)
+    if (history.differs || history.hasOtherHash) errors.push(new RequestError('HistoryDiffers').message)
     if (this.#isDiverged) errors.push(new RequestError('ReplicaDiverged').message)
     this.#background.refreshSizes()
     const { sizes } = this.#background

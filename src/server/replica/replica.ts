@@ -96,10 +96,16 @@ export class Replica implements ReplicaPort {
       if (this.keys !== undefined) this.#options.interruptStreams()
     } else if (state.version !== this.#lastState.version) this.#onNewState(this.#lastState, state)
     this.#lastState = state
-    if (this.#leader !== undefined && (!member.isLeader || this.#leader.term !== member.raftTerm)) this.#stopLeading()
-    if (member.isLeader && (hasRemote(state) || this.#leader !== undefined)) this.#getLeader().onStateChange()
+    if (this.#leader !== undefined && (!this.#mayLead || this.#leader.term !== member.raftTerm)) this.#stopLeading()
+    if (this.#mayLead && (hasRemote(state) || this.#leader !== undefined)) this.#getLeader().onStateChange()
     if (!hasRemote(state)) this.#closeRemote()
     this.#local.notify()
+  }
+
+  /** Nothing is copied in either direction while the members' histories differ. */
+  get #mayLead(): boolean {
+    const { isLeader, history } = this.#local.member
+    return isLeader && !history.differs
   }
 
   onCopied(): void {
@@ -169,7 +175,7 @@ export class Replica implements ReplicaPort {
   async serveLeaderRequest(body: Buffer): Promise<Buffer> {
     const { request } = ReplicaLeaderRequest.decode(body)
     if (request === undefined) throw new RequestError('UnknownMethod')
-    if (!this.#local.member.isLeader) throw new RequestError('NoLeader')
+    if (!this.#mayLead) throw new RequestError('NoLeader')
     try {
       return ReplicaLeaderResponse.encode({ status: await this.#handle(request) })
     } catch (error) {

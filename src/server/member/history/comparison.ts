@@ -92,15 +92,27 @@ export class Comparison {
     return groups.find((group) => this.isMajority(group) && !group.includes(this.#options.memberId))
   }
 
-  /** Groups this member and the voters that respond by the hash of all their revisions. This member's group is first. */
-  async groupByFullHash(): Promise<{ readonly revision: number; readonly groups: bigint[][] }> {
+  /** The fewest connected voters that form a majority with this member. The leader is the last choice. */
+  chooseWitnesses(leader: bigint): bigint[] {
+    const { memberId, peers } = this.#options
+    const connected = this.otherVoters.filter(peers.connectivity.isConnected)
+    const witnesses: bigint[] = []
+    for (const id of connected.sort((a, b) => Number(a === leader) - Number(b === leader)))
+      if (!this.isMajority([memberId, ...witnesses])) witnesses.push(id)
+    return witnesses
+  }
+
+  /** Groups this member and the `others` that respond by the hash of all their revisions. This member's group is first. */
+  async groupByFullHash(
+    others: readonly bigint[],
+  ): Promise<{ readonly revision: number; readonly groups: bigint[][] }> {
     const { machine, memberId, linearize } = this.#options
     await linearize()
     const { revision, compactRevision } = machine.store
     const point = { revision, compactRevision }
     const ask = (id: bigint) =>
       this.#call<number>(id, 'historyHash', point, fullHashTimeoutMs).catch((error: unknown) => this.skip(error, id))
-    const ids = [memberId, ...this.otherVoters]
+    const ids = [memberId, ...others]
     const hashes = await Promise.all(ids.map((id) => (id === memberId ? this.hashAll(point) : ask(id))))
     const distinct = [...new Set(hashes)].filter((hash) => hash !== undefined)
     return { revision, groups: distinct.map((hash) => ids.filter((_, i) => hashes[i] === hash)) }

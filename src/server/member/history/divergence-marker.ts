@@ -6,7 +6,7 @@ import { divergenceMarkerPath, stateDirectories } from '../transfer/incoming-sta
 
 export interface Divergence {
   readonly reason: string
-  /** The members that agree with each other. If there are any, the marked state never runs again. */
+  /** The members that agree with each other. If there are any, the next start repairs the state. */
   readonly majority: readonly bigint[]
 }
 

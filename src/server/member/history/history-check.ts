@@ -36,6 +36,8 @@ export class HistoryCheck {
   readonly comparison: Comparison
   /** While true, the member rejects writes and linearizable reads. */
   differs = false
+  /** True if the latest scrub that could compare found a difference. That alone does not stop the member. */
+  hasOtherHash = false
   #onChecked: () => void = () => undefined
   /** Resolves when the client port may open: to serve, or to show the status of a dispute. */
   readonly checked = new Promise<void>((resolve) => {
@@ -95,9 +97,15 @@ export class HistoryCheck {
 
   /** The last step of a scrub. Returns a description if this member's full hash differs and is not a majority's. */
   async compareFullHashes(): Promise<string | undefined> {
-    if (this.comparison.otherVoters.length === 0 || this.#options.consensus.leader === 0n) return undefined
-    const found = (await this.#findHashDifference()) && (await this.#findHashDifference())
+    const { comparison } = this
+    const { leader } = this.#options.consensus
+    if (comparison.otherVoters.length === 0 || leader === 0n) return undefined
+    // Each member that is asked reads its whole store, so all are asked only to confirm a difference.
+    const found =
+      (await this.#findHashDifference(comparison.chooseWitnesses(leader))) &&
+      (await this.#findHashDifference(comparison.otherVoters))
     if (found === undefined || this.#isStopped) return undefined
+    this.hasOtherHash = true
     if (found.majority.length > 0 && !this.#raisesAlarm) this.#onOutvoted(found)
     else this.#options.logger.error(`${differenceMessage} from a peer's`, { reason: found.reason })
     return found.reason
@@ -109,10 +117,12 @@ export class HistoryCheck {
     return corruptCheckMs > 0 || compactHashCheckMs > 0
   }
 
-  async #findHashDifference(): Promise<Divergence | undefined> {
+  async #findHashDifference(ids: readonly bigint[]): Promise<Divergence | undefined> {
     const { comparison } = this
-    const hashed = await comparison.groupByFullHash().catch((error: unknown) => comparison.skip(error))
+    const hashed = await comparison.groupByFullHash(ids).catch((error: unknown) => comparison.skip(error))
     const [own = [], ...others] = hashed?.groups ?? []
+    if (comparison.isMajority(own)) this.hasOtherHash = false
+    else if (others.length === 0) this.#options.logger.info('the scrub could not compare its hash with a majority')
     if (others.length === 0 || comparison.isMajority(own)) return undefined
     return {
       reason: `this member's hash at revision ${hashed?.revision} differs from that of ${others.flat().map(hexId).join(', ')}`,
@@ -167,7 +177,8 @@ export class HistoryCheck {
       logger.error(`${differenceMessage} from a peer's: it rejects writes and linearizable reads`, {
         reason: this.#describe(),
         revision: machine.store.revision,
-        advice: "start all members, so that a majority can decide. If none agrees, run 'keelsonctl doctor'",
+        advice:
+          "start all members on 0.4 or later, so that a majority can decide. If none agrees, run 'keelsonctl doctor'",
       })
     }
     this.#suspect = sample

@@ -74,7 +74,7 @@ async function repairIfOutvoted({
   tracker.onDamage(divergence.reason)
   const outcome = await fetch.run({ canServe: false, outvotedBy: divergence.majority })
   if (outcome === 'repaired') return
-  const obstacle = outcome === 'noSource' ? "its log is longer than the majority's" : describeObstacle(outcome)
+  const obstacle = outcome === 'noSource' ? "its log is still longer than the majority's" : describeObstacle(outcome)
   throw new HistoryDiverged(divergence, obstacle)
 }
 
