@@ -2,6 +2,7 @@
  * An injectable clock. Durations use the monotonic clock. The wall clock can jump in either direction, so it is only
  * for display and for certificates.
  */
+import { readBusyMs } from './busy-time.ts'
 
 /** A scheduled callback. Cancelling it twice, or after it has fired, does nothing. */
 export interface Timer {
@@ -13,6 +14,8 @@ export interface Clock {
   monotonicMs(): number
   /** Whole milliseconds since the Unix epoch. May jump. */
   wallMs(): number
+  /** How long this thread has been running or waiting for a CPU. Absent if time is simulated. */
+  busyMs?(): number
   /** Calls `run` once, after at least `ms` milliseconds. */
   setTimer(ms: number, run: () => void): Timer
   /** Calls `run` every `ms` milliseconds until cancelled. Missed ticks are skipped. */
@@ -26,6 +29,7 @@ const nodeTimerMsMax = 2 ** 31 - 1
 export const realClock: Clock = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
+  busyMs: readBusyMs,
   setTimer(ms, run) {
     if (ms > nodeTimerMsMax) return chainTimers(nodeTimerMsMax, () => realClock.setTimer(ms - nodeTimerMsMax, run))
     const handle = setTimeout(run, ms)

@@ -21,6 +21,7 @@ import { LeaseExpiryTracker } from '../../../state/lease/expiry.ts'
 import type { Lease, Leases } from '../../../state/lease/leases.ts'
 import { limits } from '../limits.ts'
 import type { ReplicaPort } from '../replica-port.ts'
+import { AwakeTime } from './awake-time.ts'
 import { RecentQuorum } from './recent-quorum.ts'
 
 /** Returns the port that forwards lease calls to a replica's source, or undefined if this cluster owns its leases. */
@@ -74,6 +75,8 @@ interface PendingClear {
 export class Lessor {
   readonly #options: LessorOptions
   readonly #expiry = new LeaseExpiryTracker()
+  /** For deadlines only. `RecentQuorum` needs real time, because peers elect a successor during a suspension. */
+  readonly #time: AwakeTime
   readonly #quorum: RecentQuorum
   readonly #timers: Timer[] = []
   #inheritTimer: Timer | undefined = undefined
@@ -95,6 +98,7 @@ export class Lessor {
 
   constructor(options: LessorOptions) {
     this.#options = options
+    this.#time = new AwakeTime(options.clock, scanMs)
     this.#quorum = new RecentQuorum(options)
   }
 
@@ -117,10 +121,10 @@ export class Lessor {
   }
 
   onLeader(isLeader: boolean): void {
-    const { clock, leases, electionTimeoutMs } = this.#options
+    const { leases, electionTimeoutMs } = this.#options
     if (isLeader === this.#expiry.primary) return
     if (isLeader) {
-      this.#expiry.promote(leases, clock.monotonicMs(), electionTimeoutMs)
+      this.#expiry.promote(leases, this.#time.nowMs(), electionTimeoutMs)
       this.#loadInheritedLeases()
     } else {
       this.#expiry.demote()
@@ -138,7 +142,7 @@ export class Lessor {
   }
 
   onGranted(lease: Lease): void {
-    this.#expiry.granted(lease, this.#options.clock.monotonicMs())
+    this.#expiry.granted(lease, this.#time.nowMs())
     this.#inherit(lease)
     // A pending checkpoint for an earlier lease with this id would apply to the new lease, so it must be overwritten.
     if (this.#expiry.primary && this.#checkpointing.has(lease.id)) this.#toCheckpoint.unshift(lease.id)
@@ -153,8 +157,7 @@ export class Lessor {
    * before it has applied its predecessor's last entries.
    */
   #inherit(lease: Lease): void {
-    const { appliesEarlierTerm, clock } = this.#options
-    if (appliesEarlierTerm()) this.#expiry.inherit(lease, clock.monotonicMs())
+    if (this.#options.appliesEarlierTerm()) this.#expiry.inherit(lease, this.#time.nowMs())
   }
 
   onRevoked(id: bigint): void {
@@ -184,7 +187,7 @@ export class Lessor {
         if (proposed !== undefined) this.#forgetCheckpoint(proposed)
         continue
       }
-      const renewed = this.#expiry.renew(id, clock.monotonicMs())
+      const renewed = this.#expiry.renew(id, this.#time.nowMs())
       if (!confirmed && (renewed === 'unknown' || appliesEarlierTerm() || this.#options.mayBeRevoked(id))) {
         // A new leader may not have applied the grant yet, and a lagging leader may not have applied the revoke.
         await this.#quorum.confirmNow()
@@ -224,7 +227,7 @@ export class Lessor {
 
   /** Returns undefined if this member is not the primary or the lease is unknown. */
   remainingMs(id: bigint): number | undefined {
-    return this.#expiry.remainingMs(id, this.#options.clock.monotonicMs())
+    return this.#expiry.remainingMs(id, this.#time.nowMs())
   }
 
   listByExpiry(): readonly bigint[] {
@@ -240,7 +243,7 @@ export class Lessor {
   }
 
   #queueExpired(): void {
-    for (const id of this.#expiry.expired(this.#options.clock.monotonicMs(), dueMax - this.#due.size)) this.#due.add(id)
+    for (const id of this.#expiry.expired(this.#time.nowMs(), dueMax - this.#due.size)) this.#due.add(id)
     if (this.#due.size > 0) {
       this.#expiring ??= { span: this.#options.tracer?.start('lease.expire', { always: true }), leases: 0 }
     }
@@ -286,11 +289,11 @@ export class Lessor {
   #findCheckpoints(): void {
     for (const id of this.#checkpointing.keys()) if (!this.#options.leases.exists(id)) this.#checkpointing.delete(id)
     if (!this.#expiry.primary || this.#toCheckpoint.length > 0) return
-    this.#toCheckpoint = this.#expiry.findCheckpointCandidates(this.#options.clock.monotonicMs())
+    this.#toCheckpoint = this.#expiry.findCheckpointCandidates(this.#time.nowMs())
   }
 
   #checkpointNext(): void {
-    const nowMs = this.#options.clock.monotonicMs()
+    const nowMs = this.#time.nowMs()
     const checkpoints = this.#toCheckpoint.splice(0, checkpointsPerScanMax).flatMap((id) => {
       const remainingTtl = Math.ceil((this.#expiry.remainingMs(id, nowMs) ?? 0) / 1000)
       return remainingTtl > 0 ? [{ id, remainingTtl }] : []
