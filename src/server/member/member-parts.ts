@@ -1,6 +1,7 @@
 /** The components on which a member's services are built. Each service picks the ones that it uses. */
 
 import type { Clock } from '../../platform/io/clock.ts'
+import type { Files } from '../../platform/io/files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Tracer } from '../../platform/telemetry/tracing.ts'
 import type { Resources } from '../../resources/resources.ts'
@@ -25,6 +26,7 @@ export interface MemberParts {
   readonly memberId: bigint
   readonly clusterId: bigint
   readonly clock: Clock
+  readonly files: Files
   /** Replaces `clock` for lease expiry, so that a test can skip time without causing timeouts. */
   readonly leaseClock?: Clock
   readonly logger: Logger

@@ -2,27 +2,24 @@
  * Auto-compaction, with the intervals of etcd's `v3compactor`.
  *
  * In `periodic` mode the interval is the period, capped at one hour. The revision is sampled ten times per interval.
- * Compaction goes to the revision sampled about one period ago, first one period after startup and then once per
- * interval. A failed compaction is retried at the next sample. `revision` mode keeps a fixed number of revisions and
- * checks every five minutes.
+ * Compaction goes to the newest sample that is one period old, as soon as there is one and then once per interval. A
+ * failed compaction is retried at the next sample. `revision` mode keeps a fixed number of revisions and checks every five
+ * minutes.
  *
  * Every member samples but only the leader compacts, so a leader change causes no delay. A revision that the previous
  * leader already compacted counts as success.
  */
 import type { RequestError } from '../../../base/errors.ts'
-import type { Clock, Timer } from '../../../platform/io/clock.ts'
-import type { Logger } from '../../../platform/telemetry/log.ts'
+import type { Timer } from '../../../platform/io/clock.ts'
+import { RevisionSamples, type RevisionSamplesOptions } from './revision-samples.ts'
 
 export type AutoCompaction =
   | { readonly mode: 'off' }
   | { readonly mode: 'periodic'; readonly periodMs: number }
   | { readonly mode: 'revision'; readonly revisions: number }
 
-export interface CompactorOptions {
+export interface CompactorOptions extends RevisionSamplesOptions {
   readonly policy: AutoCompaction
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly revision: () => number
   /** The highest revision that may be compacted at the moment. Unlimited by default. */
   readonly limit?: () => number
   readonly compact: (revision: number, finish: (error: RequestError | undefined) => void) => void
@@ -31,16 +28,16 @@ export interface CompactorOptions {
 const hourMs = 3_600_000
 const revisionCheckMs = 5 * 60_000
 const samplesPerInterval = 10
+/** One early sample lets a member compact even if it never runs for a whole sample interval. */
+const firstSampleMs = 10_000
 
 export class AutoCompactor {
   readonly #options: CompactorOptions
-  #timer: Timer | undefined
+  readonly #timers: Timer[] = []
   #leading = false
-  /** Sampled revisions, oldest first. */
-  readonly #samples: number[] = []
-  /** When the last compaction succeeded, or this member started. */
-  #lastMs = 0
-  #hasCompacted = false
+  #samples: RevisionSamples | undefined
+  /** When the last compaction succeeded. */
+  #lastMs = Number.NEGATIVE_INFINITY
   #running = false
   #lastRevision = 0
 
@@ -50,38 +47,40 @@ export class AutoCompactor {
 
   start(): void {
     const { policy, clock, revision } = this.#options
-    this.#lastMs = clock.monotonicMs()
     if (policy.mode === 'periodic') {
-      const { periodMs } = policy
-      const intervalMs = Math.min(periodMs, hourMs)
+      const intervalMs = Math.min(policy.periodMs, hourMs)
       const sampleMs = intervalMs / samplesPerInterval
-      const maxSamples = Math.floor(periodMs / sampleMs) + 1
-      this.#samples.push(revision())
-      this.#timer = clock.every(sampleMs, () => this.#onSample({ periodMs, intervalMs, maxSamples }))
+      const onSample = (): void => this.#onSample(intervalMs)
+      this.#samples = new RevisionSamples(this.#options, policy.periodMs)
+      this.#samples.start()
+      this.#timers.push(clock.every(sampleMs, onSample))
+      if (sampleMs > firstSampleMs) this.#timers.push(clock.setTimer(firstSampleMs, onSample))
     } else if (policy.mode === 'revision') {
-      this.#timer = clock.every(revisionCheckMs, () => {
+      const check = (): void => {
         if (this.#leading) this.#compactTo(revision() - policy.revisions)
-      })
+      }
+      this.#timers.push(clock.every(revisionCheckMs, check))
     }
   }
 
   stop(): void {
-    this.#timer?.cancel()
+    for (const timer of this.#timers) timer.cancel()
+  }
+
+  /** Saves the samples for the next start. Call it after `stop`. */
+  async close(): Promise<void> {
+    await this.#samples?.close()
   }
 
   onLeader(isLeader: boolean): void {
     this.#leading = isLeader
   }
 
-  #onSample({ periodMs, intervalMs, maxSamples }: { periodMs: number; intervalMs: number; maxSamples: number }): void {
-    const { clock, revision } = this.#options
-    const [oldest] = this.#samples
+  #onSample(intervalMs: number): void {
+    const expired = this.#samples?.sample()
     // Allow half a sample interval of slack, so that a slightly early timer does not cause a delay of a whole sample.
-    const sinceMs = clock.monotonicMs() - this.#lastMs + intervalMs / samplesPerInterval / 2
-    const due = sinceMs >= (this.#hasCompacted ? intervalMs : periodMs)
-    if (this.#leading && due && oldest !== undefined) this.#compactTo(oldest)
-    this.#samples.push(revision())
-    if (this.#samples.length > maxSamples) this.#samples.shift()
+    const sinceMs = this.#options.clock.monotonicMs() - this.#lastMs + intervalMs / samplesPerInterval / 2
+    if (this.#leading && sinceMs >= intervalMs && expired !== undefined) this.#compactTo(expired)
   }
 
   #compactTo(wanted: number): void {
@@ -100,7 +99,6 @@ export class AutoCompactor {
       }
       this.#lastRevision = revision
       this.#lastMs = clock.monotonicMs()
-      this.#hasCompacted = true
       const took = `${Math.round(this.#lastMs - startedMs)}ms`
       logger.info(`completed auto ${policy.mode} compaction`, { ...logFields, took })
     })

@@ -22,6 +22,7 @@ type BackgroundParts = Pick<
   | 'bulkJobs'
   | 'memberId'
   | 'clock'
+  | 'files'
   | 'logger'
   | 'resources'
   | 'memoryBudget'
@@ -74,7 +75,7 @@ export class BackgroundTasks {
 
   /** Resolves once no background task uses the engine. */
   async close(): Promise<void> {
-    await Promise.all([this.#reclaimer.stop(), this.scrubber.close()])
+    await Promise.all([this.#reclaimer.stop(), this.#compactor.close(), this.scrubber.close()])
   }
 
   onLeader(isLeader: boolean): void {
@@ -165,11 +166,13 @@ function createSpaceQuota(parts: BackgroundParts, isLeader: () => boolean, memor
 }
 
 function createCompactor(
-  { config, clock, machine, consensus, logger }: BackgroundParts,
+  { config, clock, files, machine, consensus, logger }: BackgroundParts,
   limit: () => number,
 ): AutoCompactor {
   return new AutoCompactor({
     policy: config.autoCompaction,
+    files,
+    directory: machine.engine.directory,
     clock,
     logger,
     revision: () => machine.store.revision,
