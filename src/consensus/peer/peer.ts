@@ -108,6 +108,11 @@ export class Peer {
     this.#movedUrls = urls
   }
 
+  /** Like `setMovedUrls`, but URLs that the peer has announced take precedence. */
+  suggestUrls(urls: readonly string[]): void {
+    if (this.#movedUrls.length === 0) this.#movedUrls = urls
+  }
+
   reconnect(reason: string): void {
     for (const kind of streamKinds) this.#streams[kind].reconnect(reason)
   }

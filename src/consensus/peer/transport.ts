@@ -125,6 +125,11 @@ export class PeerTransport<M> {
     return this.#incoming.count === 0 && [...this.#peers.values()].some((peer) => peer.activeSinceMs !== undefined)
   }
 
+  /** Adds URLs to dial if a peer's registered ones fail. The handshake verifies which member responds there. */
+  suggestUrls(id: bigint, urls: readonly string[]): void {
+    this.#peers.get(id)?.suggestUrls(urls)
+  }
+
   /** Announces URLs that peers should dial if the registered ones fail. */
   announceMove(urls: readonly string[]): void {
     this.#movedUrls = urls

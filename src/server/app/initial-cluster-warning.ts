@@ -21,7 +21,8 @@ export function warnOfOtherMembers(
     members: formatInitialCluster(members),
     'data-dir': dataDir,
     advice:
-      "change the members with 'keelsonctl member', or use an empty data directory for a new cluster; " +
+      "if the members have moved, keep their data and run 'keelsonctl member update' once they have connected; " +
+      "otherwise change the members with 'keelsonctl member', or use an empty data directory for a new cluster; " +
       'if the members were changed on purpose, update or remove the flag',
   })
 }

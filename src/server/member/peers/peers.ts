@@ -25,7 +25,7 @@ import { historyHandlers } from '../history/handlers.ts'
 import { peerLimits } from '../limits.ts'
 import type { Member } from '../member.ts'
 import { isRepairSnapshot, repairHandlers } from '../repair/sources.ts'
-import type { MemberIdentity } from '../start/bootstrap.ts'
+import type { InitialMember, MemberIdentity } from '../start/bootstrap.ts'
 import { countChunks, startSnapshotSendSpan } from '../tracing/snapshot-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
 import { memberChangeHandlers } from './member-change-handlers.ts'
@@ -67,6 +67,8 @@ export interface PeersOptions {
   readonly peerUrls: () => readonly string[]
   /** This member's URLs according to its flags. */
   readonly advertisedUrls: readonly string[]
+  /** Where to look for peers that have moved together with this member. */
+  readonly initialCluster?: readonly InitialMember[]
   /** Returns the current member, or undefined while it is being replaced. */
   readonly member: () => Member | undefined
   readonly versions: () => unknown
@@ -92,6 +94,7 @@ export class Peers implements PeerLink {
   readonly transport: PeerTransport<PeerStreamMessage>
   readonly #options: PeersOptions
   #known = new Set<bigint>()
+  #others: readonly MemberRow[] = []
   readonly #sending = new Set<bigint>()
   readonly #roundTrips = new RoundTrips()
   readonly #reachabilityTimer: Timer
@@ -137,6 +140,10 @@ export class Peers implements PeerLink {
       logger,
       advertisedUrls: options.advertisedUrls,
       registeredUrls: options.peerUrls,
+      initialCluster: options.initialCluster ?? [],
+      peers: () => this.#others,
+      isConnected: (id) => this.connectivity.isConnected(id),
+      suggest: (id, urls) => this.transport.suggestUrls(id, urls),
       isOneWay: () => this.transport.isOneWay,
       announce: (urls) => this.transport.announceMove(urls),
     })
@@ -168,7 +175,8 @@ export class Peers implements PeerLink {
   setMembers(members: readonly MemberRow[]): void {
     const current = new Set(members.map(({ id }) => id))
     for (const id of this.#known) if (!current.has(id)) this.#removeSoon(id)
-    for (const { id, peerUrls } of members) if (!this.#isSelf(id)) this.transport.setPeer(id, peerUrls)
+    this.#others = members.filter(({ id }) => !this.#isSelf(id))
+    for (const { id, peerUrls } of this.#others) this.transport.setPeer(id, peerUrls)
     this.#known = current
   }
 

@@ -2,14 +2,19 @@
  * Detects that this member can connect to its peers, but no peer can connect to it. The usual cause is a restart at a
  * new address without `member update`. etcd keeps working then, because its members read from connections that they
  * open themselves. To match that, the member announces its new URLs to its peers.
+ *
+ * If the peers have moved too, the announcement reaches none of them. A member that has moved therefore also dials its
+ * missing peers at their URLs in `--initial-cluster`. Other members ignore that flag, because it is often outdated.
  */
 
 import { hexId } from '../../../base/bytes.ts'
 import { canonicalUrl } from '../../../platform/io/canonical-url.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import type { InitialMember } from '../start/bootstrap.ts'
 
 /** A working peer connects within this many checks: it redials every second, and when this member connects to it. */
 const checksUntilUnreachable = 3
+const checksUntilIsolated = 10
 const checksBetweenWarnings = 60
 export const reachabilityCheckMs = 1_000
 
@@ -20,6 +25,12 @@ export interface ReachabilityOptions {
   readonly advertisedUrls: readonly string[]
   /** From the cluster's member list. */
   readonly registeredUrls: () => readonly string[]
+  readonly initialCluster: readonly InitialMember[]
+  /** The other members in the cluster's member list. */
+  readonly peers: () => readonly (InitialMember & { readonly id: bigint })[]
+  readonly isConnected: (id: bigint) => boolean
+  /** Dials a peer at these URLs in addition to the registered ones. */
+  readonly suggest: (id: bigint, urls: readonly string[]) => void
   readonly isOneWay: () => boolean
   /** Asks the peers to dial these URLs in addition to the registered ones. */
   readonly announce: (urls: readonly string[]) => void
@@ -28,6 +39,7 @@ export interface ReachabilityOptions {
 export class Reachability {
   readonly #options: ReachabilityOptions
   #oneWayChecks = 0
+  #missingPeerChecks = 0
   #checksUntilWarning = 0
   #hasAnnounced = false
 
@@ -40,13 +52,39 @@ export class Reachability {
     const { advertisedUrls, registeredUrls, isOneWay, announce } = this.#options
     this.#oneWayChecks = isOneWay() ? this.#oneWayChecks + 1 : 0
     const isUnreachable = this.#oneWayChecks >= checksUntilUnreachable
-    if (!isUnreachable && !this.#hasAnnounced) return
-    const registered = registeredUrls().map(canonicalUrl)
-    const unregistered = advertisedUrls.filter((url) => !registered.includes(canonicalUrl(url)))
+    const hasMovedWithPeers = this.#searchMovedPeers()
+    if (!isUnreachable && !hasMovedWithPeers && !this.#hasAnnounced) return
+    const unregistered = withoutUrls(advertisedUrls, registeredUrls())
     const hasMoved = unregistered.length > 0
     if (hasMoved !== this.#hasAnnounced) announce(unregistered)
     this.#hasAnnounced = hasMoved
     if ((hasMoved || isUnreachable) && this.#checksUntilWarning-- === 0) this.#warn(hasMoved)
+  }
+
+  /** Returns true if this member has moved, and `--initial-cluster` says that a missing peer has moved too. */
+  #searchMovedPeers(): boolean {
+    const { advertisedUrls, registeredUrls, initialCluster, peers, isConnected, suggest, logger } = this.#options
+    const missing = peers().filter(({ id }) => !isConnected(id))
+    this.#missingPeerChecks = missing.length > 0 ? this.#missingPeerChecks + 1 : 0
+    if (this.#missingPeerChecks < checksUntilUnreachable) return false
+    if (withoutUrls(advertisedUrls, registeredUrls()).length === 0) return false
+    if (missing.length === peers().length && this.#missingPeerChecks % checksBetweenWarnings === checksUntilIsolated) {
+      logger.warn('this member advertises unregistered peer URLs and cannot connect to any peer', {
+        'registered-peer-urls': registeredUrls(),
+        'advertised-peer-urls': advertisedUrls,
+        advice:
+          'if all members have moved, keep their data and restart each with an --initial-cluster that lists every ' +
+          "member's name and new peer URL; see the runbook 'All addresses changed'",
+      })
+    }
+    let hasSuggested = false
+    for (const { id, name, peerUrls } of missing) {
+      const urls = withoutUrls(initialCluster.find((listed) => listed.name === name)?.peerUrls ?? [], peerUrls)
+      if (urls.length === 0) continue
+      suggest(id, urls)
+      hasSuggested = true
+    }
+    return hasSuggested
   }
 
   #warn(hasMoved: boolean): void {
@@ -61,4 +99,9 @@ export class Reachability {
         : `check --listen-peer-urls, firewalls and DNS; if this member has moved, run: ${update}NEW_URL`,
     })
   }
+}
+
+function withoutUrls(urls: readonly string[], excluded: readonly string[]): string[] {
+  const canonical = excluded.map(canonicalUrl)
+  return urls.filter((url) => !canonical.includes(canonicalUrl(url)))
 }
