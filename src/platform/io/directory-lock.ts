@@ -3,7 +3,7 @@
  *
  * The first is a kernel lock on `lock.flock`, held for the life of the process (`file-lock.ts`). It excludes processes
  * that cannot see each other, such as those in different containers or on different machines that share a volume. The
- * file is never deleted, because deleting it could discard a lock that another process has just acquired.
+ * holder deletes the file just before it releases the lock.
  *
  * The second is a PID file, for operators and for releases that do not use the kernel lock:
  * 1. After taking the kernel lock, the process creates `lock.<pid>.<start>.<boot>`.
@@ -61,10 +61,17 @@ export async function lockDirectory(
 ): Promise<DirectoryLock> {
   const kernel = await acquireKernelLock(files, directory, processes)
   try {
+    const identity = await files.identify?.(directory)
     const ownPath = await acquirePidFile(files, directory, processes)
     const release = async (): Promise<void> => {
-      await removeIfExists(files, ownPath)
-      await releaseKernelLock(kernel)
+      try {
+        // The lock files of a new directory at this path belong to another process.
+        if ((await files.identify?.(directory)) !== identity) return
+        await removeIfExists(files, ownPath)
+        await removeIfExists(files, join(directory, kernelLockName))
+      } finally {
+        await releaseKernelLock(kernel)
+      }
     }
     const limitation = kernel instanceof FileLocksUnsupported ? kernel.message : undefined
     return { limitation, release, [Symbol.asyncDispose]: release }

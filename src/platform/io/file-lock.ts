@@ -9,6 +9,7 @@
 import { spawn } from 'node:child_process'
 import fs from 'node:fs'
 import { promisify } from 'node:util'
+import { identifyOpenFile, identifyPath } from './file-identity.ts'
 import { errorCode, type FileLock, FileLocksUnsupported } from './files.ts'
 
 const openFd = promisify(fs.open)
@@ -20,11 +21,13 @@ export async function lockFile(path: string): Promise<FileLock | undefined> {
   const fd = await openFd(path, fs.constants.O_RDWR | fs.constants.O_CREAT, 0o600)
   let locked = false
   try {
-    locked = await flock(fd)
+    if (!(await flock(fd))) return undefined
+    // The previous holder may have deleted the file after it was opened here. A lock on that file excludes no process.
+    locked = (await identifyOpenFile(fd)) === (await identifyPath(path))
   } finally {
     if (!locked) await closeFd(fd)
   }
-  return locked ? { release: () => closeFd(fd) } : undefined
+  return locked ? { release: () => closeFd(fd) } : lockFile(path)
 }
 
 /** The descriptor number in the child: the first after stdin, stdout and stderr. */

@@ -69,7 +69,7 @@ export interface Files {
    */
   identify?(path: string): Promise<string | undefined>
   /**
-   * Locks a file, creating it if necessary. The file must not be moved or deleted. Returns undefined if the lock is
+   * Locks a file, creating it if necessary. Only the holder may delete the file. Returns undefined if the lock is
    * held by a process in any container on this machine or, on a network file system, on any machine.
    * @throws FileLocksUnsupported
    */

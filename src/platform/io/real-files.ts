@@ -10,6 +10,7 @@
 import fs from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { promisify } from 'node:util'
+import { identifyPath } from './file-identity.ts'
 import { lockFile } from './file-lock.ts'
 import { errorCode, type FileOpenOptions, type FileStat, type Files, type OpenFile } from './files.ts'
 
@@ -41,15 +42,7 @@ export const realFiles: Files = {
     }
   },
 
-  async identify(path) {
-    try {
-      const { dev, ino } = await fs.promises.stat(path, { bigint: true })
-      return `${dev}:${ino}`
-    } catch (error) {
-      if (errorCode(error) === 'ENOENT' || errorCode(error) === 'ENOTDIR') return undefined
-      throw error
-    }
-  },
+  identify: identifyPath,
 
   async makeDirectory(path) {
     const first = await mkdir(path, { recursive: true, mode: 0o700 })

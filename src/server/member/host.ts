@@ -46,7 +46,7 @@ import { isRepairSnapshot } from './repair/sources.ts'
 import type { RepairStatus } from './repair/status.ts'
 import { RepairTracker } from './repair/tracker.ts'
 import type { MemberIdentity } from './start/bootstrap.ts'
-import { type DataDirectory, lockDataDirectory } from './start/data-directory.ts'
+import { type LockedDataDirectory, lockDataDirectory } from './start/data-directory.ts'
 import { prepareStart, type StartConfig, type StartSources } from './start/prepare-start.ts'
 import { checkSameCluster } from './start/same-cluster.ts'
 import { countChunks, startSnapshotInstallSpan } from './tracing/snapshot-spans.ts'
@@ -101,7 +101,7 @@ function snapshotLogFields({ snapshot, from }: Message) {
 export class Host implements MemberPort {
   readonly resources = new Resources(setImmediate)
   readonly #options: HostOptions
-  readonly #directory: DataDirectory
+  readonly #directory: LockedDataDirectory
   readonly #copies: StateCopies
   readonly #bulkJobs: BulkJobs
   #member: Member | undefined
@@ -126,7 +126,7 @@ export class Host implements MemberPort {
     this.#onPublished = resolve
   })
 
-  private constructor(options: HostOptions, directory: DataDirectory) {
+  private constructor(options: HostOptions, directory: LockedDataDirectory) {
     this.#options = options
     this.#directory = directory
     this.#repairs = new RepairTracker(options, directory.member)
@@ -148,10 +148,11 @@ export class Host implements MemberPort {
         reason: directory.limitation,
       })
     }
-    const host = new Host(options, directory)
+    const host = new Host({ ...options, files: directory.files }, directory)
     try {
       await removeLeftoverCopies(files, directory.member)
       await host.#openOrRepair()
+      await host.#releaseOuterLock()
       return host
     } catch (error) {
       await host.#peers?.close()
@@ -191,6 +192,14 @@ export class Host implements MemberPort {
       signal?.removeEventListener('abort', abortTransfer)
       this.#fetch = undefined
     }
+  }
+
+  /** Keeps the lock unless RocksDB's lock takes its place. See `data-directory.ts`. */
+  async #releaseOuterLock(): Promise<void> {
+    if (this.#member?.machine.engine.kind !== 'rocksdb') return
+    await this.#directory
+      .setOuterLock(false)
+      .catch((error: unknown) => this.#options.logger.warn('cannot remove the lock files', { error }))
   }
 
   get repairStatus(): RepairStatus {
@@ -357,6 +366,7 @@ export class Host implements MemberPort {
       secret: this.#options.peerSecret,
       peerUrls: () => this.#member?.machine.membership.member(identity.memberId)?.peerUrls ?? config.advertisePeerUrls,
       advertisedUrls: config.advertisePeerUrls,
+      initialCluster: config.managed ? [] : config.initialCluster,
       member: () => this.#member,
       versions: () => ({
         etcdserver: config.serverVersion,
@@ -410,12 +420,14 @@ export class Host implements MemberPort {
     this.#receiving = true
     const span = startSnapshotInstallSpan(message, this.#options.tracer)
     try {
+      await this.#directory.setOuterLock(true)
       await this.#install(message, span === undefined ? chunks : countChunks(chunks, span))
       span?.end()
     } catch (error) {
       span?.end(toError(error))
       throw error
     } finally {
+      await this.#releaseOuterLock()
       this.#receiving = false
     }
   }

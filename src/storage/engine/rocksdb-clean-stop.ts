@@ -15,11 +15,11 @@
  *
  *   | crc32c u32le of the rest | JSON of a `StopRecord` |
  */
-import { stat, writeFile } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32c } from '../../base/crc32c.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { errorCode, isDataLoss } from '../../platform/io/files.ts'
+import { errorCode, type Files, isDataLoss } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import type { LastStop } from './engine.ts'
 import { findHole } from './rocksdb-log.ts'
@@ -72,7 +72,7 @@ export class CleanStop {
    * must have finished.
    * @returns the reason why there is no record, or undefined
    */
-  async record(appliedIndex: number, close: () => Promise<void>): Promise<string | undefined> {
+  async record(disk: Files, appliedIndex: number, close: () => Promise<void>): Promise<string | undefined> {
     try {
       const filesBeforeClose = await inspectFiles(this.#directory, { checksums: false })
       await close()
@@ -83,7 +83,8 @@ export class CleanStop {
       const record: StopRecord = { version: formatVersion, appliedIndex, files: fingerprints }
       const bytes = Buffer.concat([Buffer.alloc(crcBytes), Buffer.from(JSON.stringify(record))])
       bytes.writeUInt32LE(crc32c(bytes, 0, crcBytes))
-      await writeFile(join(this.#directory, cleanStopFileName), bytes, { mode: 0o600 })
+      const file = await disk.open(join(this.#directory, cleanStopFileName), { mode: 'create' })
+      await file.write([bytes], 0).finally(() => file.close())
       return undefined
     } catch (error) {
       return errorMessage(error)

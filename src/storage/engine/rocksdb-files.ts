@@ -32,3 +32,14 @@ export const fileFormat = 'rocksdb-6.17/1'
 export function isCopiedFileName(name: string): boolean {
   return ['CURRENT', checkpointFileName].includes(name) || isManifestName(name) || /^\d{6,15}\.(?:sst|log)$/.test(name)
 }
+
+/**
+ * Returns a MANIFEST under which the database ran after the one that CURRENT names. Only copying an older database over
+ * a newer one leaves both. An interrupted open also leaves a later MANIFEST, but no log after it.
+ */
+export function findOverriddenManifest(names: readonly string[], current: string): string | undefined {
+  if (!names.includes(current)) return undefined
+  const numberOf = (name: string): number => Number(name.slice('MANIFEST-'.length))
+  const lastLog = names.reduce((last, name) => Math.max(last, parseLogNumber(name) ?? 0), 0)
+  return names.find((name) => isManifestName(name) && numberOf(name) > numberOf(current) && numberOf(name) < lastLog)
+}

@@ -9,6 +9,7 @@
  */
 import { setImmediate as eventLoopTurn, setTimeout as pause } from 'node:timers/promises'
 import { assert } from '../../base/assert.ts'
+import { type PinnedDirectory, pinDirectory } from '../../platform/io/pinned-directory.ts'
 import { assertValidKey, type EngineWrite } from './engine.ts'
 import type {
   BatchContext,
@@ -52,6 +53,7 @@ export class RocksDbHandle {
   readonly #binding: RocksDbBinding
   readonly #database: DatabaseContext
   readonly #directory: string
+  readonly #pin: PinnedDirectory | undefined
   readonly #cursors = new Set<NativeCursor>()
   #state: 'opening' | 'open' | 'closing' | 'closed' = 'opening'
   #running = 0
@@ -60,7 +62,8 @@ export class RocksDbHandle {
   #batch: BatchContext | undefined
   readonly #keys = new KeyScratchBuffers()
 
-  private constructor(binding: RocksDbBinding, directory: string) {
+  private constructor(binding: RocksDbBinding, directory: string, pin: PinnedDirectory | undefined) {
+    this.#pin = pin
     this.#binding = binding
     this.#directory = directory
     this.#database = binding.db_init()
@@ -68,9 +71,14 @@ export class RocksDbHandle {
 
   /** @throws RocksDB's error, untranslated */
   static async open(binding: RocksDbBinding, directory: string, options: OpenOptions): Promise<RocksDbHandle> {
-    const handle = new RocksDbHandle(binding, directory)
+    // RocksDB creates and deletes files by path, and its close deletes every table file that it does not know.
+    const pin = options.readOnly ? undefined : await pinDirectory(directory)
+    const handle = new RocksDbHandle(binding, directory, pin)
     await new Promise<void>((resolve, reject) => {
-      binding.db_open(handle.#database, directory, options, settle(resolve, reject))
+      binding.db_open(handle.#database, pin?.path ?? directory, options, settle(resolve, reject))
+    }).catch((error: unknown) => {
+      pin?.release()
+      throw handle.#withOrdinaryPath(error)
     })
     handle.#state = 'open'
     return handle
@@ -210,8 +218,15 @@ export class RocksDbHandle {
     const done = closed.then(() => {
       this.#running--
       this.#state = 'closed'
+      this.#pin?.release()
     })
     await (failed ? Promise.race([done, pause(failedCloseMs, undefined, { ref: false })]) : done)
+  }
+
+  #withOrdinaryPath(error: unknown): unknown {
+    if (error instanceof Error && this.#pin !== undefined)
+      error.message = error.message.replaceAll(this.#pin.path, () => this.#directory)
+    return error
   }
 
   #mustBeOpen(): void {
@@ -224,6 +239,8 @@ export class RocksDbHandle {
     this.#running++
     try {
       return await new Promise<T>(start)
+    } catch (error) {
+      throw this.#withOrdinaryPath(error)
     } finally {
       this.#running--
       if (this.#running === 0) this.#idle?.()

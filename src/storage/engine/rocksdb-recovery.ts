@@ -7,6 +7,7 @@
  */
 import { appendFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { Files } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { damageError, findFault } from './damage.ts'
 import { findHole, type LogHole, truncateAtHole } from './rocksdb-log.ts'
@@ -40,7 +41,7 @@ export async function recoverDatabase(directory: string): Promise<void> {
   })
   if (fault !== undefined) throw damageError(directory, fault)
   if (hole !== undefined) await truncateAtHole(hole)
-  if (verifyBlocks || starts === 0) await forgetUncleanStarts(directory)
+  if (verifyBlocks || starts === 0) await forgetUncleanStarts(realFiles, directory)
   await appendFile(path, '.', { mode: 0o600 })
 }
 
@@ -50,8 +51,8 @@ async function rejectNewerTable(directory: string, name: string): Promise<void> 
   if (version !== undefined) throw newerFormatError(directory, `${name} has format version ${version}`)
 }
 
-export function forgetUncleanStarts(directory: string): Promise<void> {
-  return realFiles.remove(join(directory, uncleanStartsName))
+export function forgetUncleanStarts(files: Files, directory: string): Promise<void> {
+  return files.remove(join(directory, uncleanStartsName))
 }
 
 async function countUncleanStarts(path: string): Promise<number> {

@@ -14,7 +14,8 @@ import { defined } from '../../base/assert.ts'
 import { noteBufferGarbage } from '../../base/buffer-garbage.ts'
 import { toError } from '../../base/error-message.ts'
 import { openFileBudget } from '../../platform/io/file-limit.ts'
-import { isDataLoss } from '../../platform/io/files.ts'
+import { type Files, isDataLoss } from '../../platform/io/files.ts'
+import { guardDirectory } from '../../platform/io/guarded-files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { CheckpointFile, type CheckpointStorage } from './checkpoint-file.ts'
 import { DamageLatch, damageError } from './damage.ts'
@@ -184,6 +185,7 @@ class RocksDbEngine implements Engine {
   #reasonToCount: string | undefined
   readonly #readErrors: ReadErrors
   readonly #handle: RocksDbHandle
+  readonly #files: Files
   readonly #reads = new ReadBatcher((keys) => this.#readRound(keys))
   /** True if the rows of the last round were large. The next round's probably are too. */
   #readsLargeRows = false
@@ -199,6 +201,7 @@ class RocksDbEngine implements Engine {
 
   constructor(handle: RocksDbHandle, directory: string, name: Buffer, cleanStop?: CleanStop, identity?: string) {
     this.#handle = handle
+    this.#files = guardDirectory(realFiles, directory, identity)
     this.#cleanStop = cleanStop
     this.lastStop = cleanStop?.lastStop ?? { unproven: 'the database is a copy' }
     this.directory = directory
@@ -218,7 +221,7 @@ class RocksDbEngine implements Engine {
     })
     const findDamagedTable = () => this.liveFiles.findDamagedTable()
     this.#backgroundErrors = new BackgroundErrors({ directory, handle, findDamagedTable, fail })
-    this.checkpointStorage = new CheckpointFile(realFiles, directory, {
+    this.checkpointStorage = new CheckpointFile(this.#files, directory, {
       owner: name,
       onSyncFailed: (error) => this.#fail(writeFailedError(directory, error.message, error)),
     })
@@ -376,7 +379,7 @@ class RocksDbEngine implements Engine {
       (this.#failure ?? this.damage.first)?.message ??
       this.#reasonToCount ??
       (isFlushing() ? 'a flush was not finished in time' : undefined)
-    const reason = obstacle ?? (await cleanStop.record(appliedIndex, () => this.close()))
+    const reason = obstacle ?? (await cleanStop.record(this.#files, appliedIndex, () => this.close()))
     await this.close()
     return reason
   }
@@ -386,7 +389,7 @@ class RocksDbEngine implements Engine {
       const failed = this.failure !== undefined || (this.#backgroundErrors.count > 0 && this.damage.first === undefined)
       await this.#handle.close({ failed })
       // A file that remains, as on a disk that has become read-only, costs a verification at most.
-      if (this.#cleanStop !== undefined) await Promise.allSettled([forgetUncleanStarts(this.directory)])
+      if (this.#cleanStop !== undefined) await Promise.allSettled([forgetUncleanStarts(this.#files, this.directory)])
     })
     return this.#closed
   }

@@ -142,7 +142,7 @@ function isCompleteAlone(
 }
 
 /** @param headers receives each intact header by path, even if the call fails */
-async function readSegments(
+export async function readSegments(
   files: Files,
   directory: string,
   names: readonly string[],

@@ -1,15 +1,20 @@
 /**
  * Locks and lays out the data directory.
  *
- *   DATA/lock.*               identifies the process that uses the directory
+ *   DATA/lock.*               the outer lock, which restores and release 0.3 also take
+ *   DATA/member/lock.*        the member's lock, held for as long as the directory is in use
  *   DATA/member/state/        the storage engine
  *   DATA/member/wal/          the WAL, unless `--wal-dir` is set
  *   DATA/member.restoring/    becomes `member` when a restore completes; blocks startup until then
+ *
+ * etcd's tools expect DATA to be empty once `member` is moved away, even after a crash. A member therefore gives up the
+ * outer lock while RocksDB has the state open: RocksDB's own lock then excludes 0.3, and `member` excludes a restore.
  */
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { errorMessage } from '../../../base/error-message.ts'
 import { type DirectoryLock, lockDirectory } from '../../../platform/io/directory-lock.ts'
 import type { Files } from '../../../platform/io/files.ts'
+import { guardDirectory } from '../../../platform/io/guarded-files.ts'
 
 /** The subdirectory in which a restore is built. It is renamed to `member` when complete. */
 export const restoreStagingName = 'member.restoring'
@@ -24,6 +29,16 @@ export interface DataDirectory {
   release(): Promise<void>
 }
 
+export interface LockedDataDirectory extends DataDirectory {
+  /** Files that never change a new directory at the path of this one. */
+  readonly files: Files
+  /**
+   * Takes or releases the outer lock, which is held at first. Calls must not overlap.
+   * @throws DirectoryLocked
+   */
+  setOuterLock(isHeld: boolean): Promise<void>
+}
+
 function cannotAccess(cause: unknown): Error {
   return new Error(`cannot access data directory: ${errorMessage(cause)}`, { cause })
 }
@@ -33,7 +48,7 @@ function cannotAccess(cause: unknown): Error {
  * @throws DirectoryLocked with the pid of the lock holder; Error if the directory is inaccessible or a restore into it
  * was interrupted
  */
-export async function lockDataDirectory(files: Files, path: string, walDir: string): Promise<DataDirectory> {
+export async function lockDataDirectory(files: Files, path: string, walDir: string): Promise<LockedDataDirectory> {
   const member = join(path, 'member')
   const wal = walDir === '' ? join(member, 'wal') : walDir
   try {
@@ -43,22 +58,32 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
     throw cannotAccess(cause)
   }
   const locks: DirectoryLock[] = []
+  let outer: DirectoryLock | undefined
+  const setOuterLock = async (isHeld: boolean): Promise<void> => {
+    const previous = outer
+    outer = isHeld ? (previous ?? (await lockDirectory(files, path))) : undefined
+    if (!isHeld) await previous?.release()
+  }
   const release = async (): Promise<void> => {
     for (const lock of locks.splice(0)) await lock.release()
+    await setOuterLock(false)
   }
   try {
-    locks.push(await lockDirectory(files, path))
+    await setOuterLock(true)
     await rejectUnfinishedRestore(files, path, walDir)
     await files.makeDirectory(member).catch((cause: unknown) => {
       throw cannotAccess(cause)
     })
-    if (walDir !== '') {
+    locks.push(await lockDirectory(files, member))
+    let guarded = guardDirectory(files, member, await files.identify?.(member))
+    if (walDir !== '' && resolve(walDir) !== resolve(member)) {
       // A separate WAL directory needs its own lock, because two data directories could point to it.
       await files.makeDirectory(walDir)
       locks.push(await lockDirectory(files, walDir))
+      guarded = guardDirectory(guarded, walDir, await files.identify?.(walDir))
     }
     const limitation = locks.find((lock) => lock.limitation !== undefined)?.limitation
-    return { path, limitation, member, wal, release }
+    return { path, limitation, member, wal, files: guarded, setOuterLock, release }
   } catch (error) {
     await release()
     throw error

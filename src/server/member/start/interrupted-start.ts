@@ -14,7 +14,7 @@ import type { DataDirectory } from './data-directory.ts'
 import { StartupError } from './startup-error.ts'
 
 /** A WAL with only its first write and the zeros after it is smaller than this. */
-const maxInitialWalBytes = 1 << 20
+export const maxInitialWalBytes = 1 << 20
 
 /**
  * Removes a WAL that contains only the member identity, if the state shows that the bootstrap record should have

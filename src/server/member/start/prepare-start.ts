@@ -26,6 +26,8 @@ import { requireCompleteEtcdData } from './incomplete-etcd-data.ts'
 import { type InitialLog, initializeMember, walStagingName } from './initialize-member.ts'
 import { rejectMissingWal, removeUnfinishedLog } from './interrupted-start.ts'
 import { type JoinInfo, type JoinOptions, joinCluster, writeJoinState } from './join.ts'
+import { forgetKnownBackups, recordKnownBackups } from './known-backups.ts'
+import { rejectMixedData } from './mixed-data.ts'
 import { removeWalDirClaim } from './restore-directories.ts'
 import { hasNoVoter } from './without-voter.ts'
 
@@ -77,7 +79,9 @@ export interface PrepareOptions extends Omit<StartOptions, 'config'>, StartSourc
 export async function prepareStart(options: PrepareOptions): Promise<{ readonly bootstrapped: boolean }> {
   const { files, directory, backup } = options
   const etcd = await findEtcdData(files, directory)
-  if (!(await hasLog(files, directory, etcd)) || (await removeUnfinishedLog(files, directory))) {
+  const isMember = await hasLog(files, directory, etcd)
+  if (isMember) await rejectMixedData(files, directory, etcd)
+  if (!isMember || (await removeUnfinishedLog(files, directory))) {
     const hasEtcdLog = etcd !== undefined && etcd.log.length > 0
     await rejectMissingWal(files, directory, { rebuilt: hasEtcdLog || backup !== undefined })
     const toImport = await requireCompleteEtcdData(files, directory, etcd)
@@ -86,8 +90,12 @@ export async function prepareStart(options: PrepareOptions): Promise<{ readonly 
         `--follow needs an empty data directory, but ${directory.path} holds etcd's data: choose another --data-dir`,
       )
     }
-    return toImport === undefined ? bootstrap(options) : importFromEtcd(options, toImport)
+    await forgetKnownBackups(files, directory.member)
+    const result = await (toImport === undefined ? bootstrap(options) : importFromEtcd(options, toImport))
+    await recordKnownBackups(files, directory.member)
+    return result
   }
+  await recordKnownBackups(files, directory.member)
   if (etcd !== undefined) {
     await moveEtcdLogAside(files, directory.wal)
     await warnOfStaleDatabase(options, etcd)

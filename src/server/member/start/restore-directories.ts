@@ -13,6 +13,9 @@ import { isLockName } from '../../../platform/io/directory-lock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { restoreStagingName } from './data-directory.ts'
 
+/** The entries that a file system puts in the root of a volume, and the certificates of `--auto-tls`. */
+const unrelatedNames = ['lost+found', '.snapshot', '.snapshots', '.zfs', 'fixtures']
+
 export interface RestoreDirectories {
   readonly files: Files
   readonly dataDir: string
@@ -27,7 +30,7 @@ export interface RestoreDirectories {
 export async function checkEmptyDataDir({ files, dataDir }: RestoreDirectories): Promise<boolean> {
   const found = await files.stat(dataDir)
   if (found === undefined) return false
-  const names = found.isDirectory ? await listWithoutLocks(files, dataDir) : [dataDir]
+  const names = found.isDirectory ? await listData(files, dataDir) : [dataDir]
   if (names.every((name) => name === restoreStagingName)) return true
   throw new Error(`data-dir ${JSON.stringify(dataDir)} not empty or could not be read`)
 }
@@ -35,7 +38,7 @@ export async function checkEmptyDataDir({ files, dataDir }: RestoreDirectories):
 /** Like `checkEmptyDataDir`, for a separate WAL directory. */
 export async function checkEmptyWalDir({ files, dataDir, walDir }: RestoreDirectories): Promise<boolean> {
   if (walDir === '' || (await files.stat(walDir)) === undefined) return false
-  const names = await listWithoutLocks(files, walDir)
+  const names = await listData(files, walDir)
   if (names.length === 0 || names.includes(claimFileName(dataDir))) return true
   throw new Error(`wal-dir ${JSON.stringify(walDir)} exists`)
 }
@@ -60,16 +63,16 @@ export async function removeWalDirClaim({ files, dataDir, walDir }: RestoreDirec
   await files.syncDirectory(walDir)
 }
 
-/** Removes a directory's contents, except for lock files. */
+/** Removes a directory's contents, except for lock files and unrelated entries. */
 export async function clearDirectory(files: Files, directory: string, except: readonly string[] = []): Promise<void> {
-  for (const name of await listWithoutLocks(files, directory)) {
+  for (const name of await listData(files, directory)) {
     if (!except.includes(name)) await files.remove(join(directory, name))
   }
 }
 
 /** Ignores lock files. A lock is either held, which `lockDirectory` detects, or was left by a dead restore. */
-async function listWithoutLocks(files: Files, directory: string): Promise<string[]> {
-  return (await files.list(directory)).filter((name) => !isLockName(name))
+async function listData(files: Files, directory: string): Promise<string[]> {
+  return (await files.list(directory)).filter((name) => !isLockName(name) && !unrelatedNames.includes(name))
 }
 
 function claimFileName(dataDir: string): string {

@@ -1,0 +1,38 @@
+/** Gives native code a path that keeps leading to the same directory, even after another one has taken its name. */
+import fs from 'node:fs'
+import { promisify } from 'node:util'
+import { identifyOpenFile, identifyPath } from './file-identity.ts'
+
+export interface PinnedDirectory {
+  /** The directory's ordinary path on a system without `/proc`. */
+  readonly path: string
+  /** Call once, when nothing uses `path` any more. */
+  release(): void
+}
+
+/** All pins of a directory share one path, because RocksDB recognizes its own process's locks by their paths. */
+const pins = new Map<string, { readonly fd: number; users: number }>()
+
+export async function pinDirectory(directory: string): Promise<PinnedDirectory> {
+  const fd = await promisify(fs.open)(directory, 'r')
+  let isKept = false
+  try {
+    const identity = await identifyOpenFile(fd)
+    if ((await identifyPath(descriptorPath(fd))) !== identity) return { path: directory, release: () => undefined }
+    const pin = pins.get(identity) ?? { fd, users: 0 }
+    pins.set(identity, pin)
+    isKept = pin.users++ === 0
+    const release = (): void => {
+      if (--pin.users > 0) return
+      pins.delete(identity)
+      fs.closeSync(pin.fd)
+    }
+    return { path: descriptorPath(pin.fd), release }
+  } finally {
+    if (!isKept) fs.closeSync(fd)
+  }
+}
+
+function descriptorPath(fd: number): string {
+  return `/proc/self/fd/${fd}`
+}
