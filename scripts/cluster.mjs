@@ -12,6 +12,6 @@ const members = [
 
 const hint = `
   Three members: etcdctl --endpoints 127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379 endpoint status -w table
-  Kill one (its pid is in the name of a file lock.* in its data directory) and the others keep serving. Ctrl-C stops all.
+  Kill one (its pid is in the name of a file member/lock.* in its data directory) and the others keep serving. Ctrl-C stops all.
 `
 await runMembers('cluster', members, hint)

@@ -39,7 +39,7 @@ const hint = `
     node dist/cli/keelsonctl.js --endpoints 127.0.0.1:23201 top
 
   Kill a speaker, then its whole region, and write again; a member's pid is in the name of a file lock.* in
-  keelson-data/regions/NAME. Ctrl-C stops all.
+  keelson-data/regions/NAME/member. Ctrl-C stops all.
 `
 
 async function delay({ region, peer, listenPeer }) {

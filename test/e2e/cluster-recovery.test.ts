@@ -60,7 +60,10 @@ test('a snapshot interrupted by a broken connection is resent and leaves no part
   await process.waitForLine(({ msg }) => msg === 'applied database snapshot')
   await process.waitForLine(({ msg }) => msg === 'ready to serve client requests')
   await cluster.assertConsistent()
-  assert.deepEqual(await readdir(join(behind.dataDir, 'member')), ['state', 'wal'])
+  assert.deepEqual(
+    (await readdir(join(behind.dataDir, 'member'))).filter((name) => !/^(lock|known)\./.test(name)),
+    ['state', 'wal'],
+  )
 })
 
 test('--force-new-cluster: the last surviving member continues alone, and others can join it', async () => {

@@ -64,6 +64,25 @@ test('a member at a new peer address serves and suggests `member update`', async
   await put(moved, 'k')
 })
 
+test('members that have all moved find each other through --initial-cluster', async () => {
+  await using cluster = await startCluster({ members: 2 })
+  const moves: { member: ClusterMember; url: string }[] = []
+  for (const member of [...cluster.members]) moves.push({ member, url: (await cluster.newMember()).peerUrl })
+  await put(cluster.member(0), 'before')
+  await Promise.all(moves.map(({ member }) => member.kill()))
+  const initialCluster = `--initial-cluster=${moves.map(({ member, url }) => `${member.name}=${url}`)}`
+  await Promise.all(
+    moves.map(({ member, url }) =>
+      member.start([`--listen-peer-urls=${url}`, `--initial-advertise-peer-urls=${url}`, initialCluster]),
+    ),
+  )
+  for (const { member, url } of moves) {
+    await member.running.waitForLine(({ advice }) => String(advice).includes(`member update ${member.idHex}`))
+    await eventually('the update', () => member.client.call(methods.memberUpdate, { id: member.id, peerUrls: [url] }))
+    await put(member, 'after')
+  }
+})
+
 test('a second copy of a running member is named as such and rejected', async () => {
   await using cluster = await startCluster({ members: 2 })
   const [other, original] = [cluster.member(0), cluster.member(1)]

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { SimulatedDisk } from '../../../test/support/simulated/disk.ts'
@@ -46,7 +46,7 @@ test("lockDirectory: a second process gets the holder's PID, and succeeds after 
   const lock = await lockDirectory(realFiles, directory)
   assert.equal((await readdir(directory)).length, 2, 'the name of the killed process is gone')
   await lock.release()
-  assert.deepEqual(await readdir(directory), ['lock.flock'])
+  assert.deepEqual(await readdir(directory), [])
 })
 
 test('lockDirectory: excludes a process that cannot see the holder, until the holder exits', async () => {
@@ -105,7 +105,7 @@ test('lockDirectory: ignores a PID that was reused or predates a reboot', async 
   await writeFile(join(directory, 'lock.txt'), 'not ours')
   const lock = await lockDirectory(realFiles, directory)
   await lock.release()
-  assert.deepEqual(await readdir(directory), ['lock.flock', 'lock.txt'])
+  assert.deepEqual(await readdir(directory), ['lock.txt'])
 })
 
 test('realProcesses: distinguishes this process from another with the same PID', () => {
@@ -144,4 +144,14 @@ test('lockDirectory: two contenders never both succeed in any interleaving, even
       if (outcome.status === 'rejected') assert.ok(outcome.reason instanceof DirectoryLocked, String(outcome.reason))
     }
   }
+})
+
+test('lockDirectory: a release leaves the lock of a new directory at the same path alone', async () => {
+  const directory = await mkdtemp(join(root, 'replaced-'))
+  const old = await lockDirectory(realFiles, directory)
+  await rename(directory, `${directory}.old`)
+  await mkdir(directory)
+  await using _current = await lockDirectory(realFiles, directory)
+  await old.release()
+  assert.equal((await readdir(directory)).length, 2)
 })

@@ -197,7 +197,7 @@ test('a received snapshot is installed together with its log, or not at all', as
           want,
         )
       })
-      assert.deepEqual(await files.list(`${dataDir}/member`), ['state', 'wal'])
+      assert.deepEqual(await files.list(`${dataDir}/member`), ['known.none.none', 'state', 'wal'])
     },
   })
 })

@@ -39,6 +39,13 @@ static int has_order(void) {
 
 /* Names of locks are no part of what is kept. */
 static void before_change(const char *path) {
+  /* RocksDB reaches its directory through a descriptor. */
+  char link[64], directory[4096] = "";
+  int fd;
+  if (sscanf(path, "/proc/self/fd/%d/", &fd) == 1) {
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    if (readlink(link, directory, sizeof directory - 2) > 0) path = strcat(directory, "/");
+  }
   pthread_mutex_lock(&lock);
   if (has_order() && strncmp(path, below, strlen(below)) == 0 && strstr(path, "/lock.") == NULL) {
     if (--left == 0) {

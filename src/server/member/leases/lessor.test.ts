@@ -16,8 +16,16 @@ function setUp({ checkpoints = false } = {}) {
   let expired = 0
   const confirmLeader: LessorOptions['confirmLeader'] = () => Promise.resolve()
   const leadership = { confirmLeader, appliesEarlierTerm: false, unappliedRevokes: new Set<bigint>() }
+  /** Time in which no timer ran, and the part of it in which the thread was busy. */
+  const blocked = { ms: 0, busyMs: 0 }
   const lessor = new Lessor({
-    clock,
+    clock: {
+      monotonicMs: () => clock.monotonicMs() + blocked.ms,
+      busyMs: () => blocked.busyMs,
+      wallMs: () => clock.wallMs(),
+      setTimer: (ms, run) => clock.setTimer(ms, run),
+      every: (ms, run) => clock.every(ms, run),
+    },
     leases,
     electionTimeoutMs: 1_000,
     checkpoints,
@@ -48,7 +56,7 @@ function setUp({ checkpoints = false } = {}) {
       finish(undefined)
       return [request.value.id]
     })
-  return { clock, leases, lessor, grant, apply, open, leadership, expired: () => expired }
+  return { clock, blocked, leases, lessor, grant, apply, open, leadership, expired: () => expired }
 }
 
 test('the primary revokes a lease within a second after it expires, and not before', () => {
@@ -60,6 +68,38 @@ test('the primary revokes a lease within a second after it expires, and not befo
   clock.advance(1_000)
   assert.deepEqual(apply(), [7n])
   assert.equal(expired(), 1)
+})
+
+test('a suspension of the primary does not count against a lease', () => {
+  const { clock, blocked, lessor, grant, apply } = setUp()
+  lessor.onLeader(true)
+  grant(7n, 10)
+  clock.advance(4_000)
+  blocked.ms += 60_000
+  assert.equal(lessor.remainingMs(7n), 6_000)
+  clock.advance(5_999)
+  assert.deepEqual(apply(), [])
+  clock.advance(1)
+  assert.deepEqual(apply(), [7n])
+})
+
+test('a busy primary expires leases on time', () => {
+  const { clock, blocked, lessor, grant, apply } = setUp()
+  lessor.onLeader(true)
+  grant(7n, 10)
+  Object.assign(blocked, { ms: 9_500, busyMs: 9_500 })
+  clock.advance(500)
+  assert.deepEqual(apply(), [7n])
+})
+
+test('a renewal after a suspension needs a new confirmation of the leader', async () => {
+  const { blocked, lessor, grant, leadership } = setUp()
+  lessor.onLeader(true)
+  grant(7n, 10)
+  await lessor.renew(7n)
+  blocked.ms += 60_000
+  leadership.confirmLeader = () => Promise.reject(new RequestError('NoLeader'))
+  await assert.rejects(lessor.renew(7n), { reason: 'NoLeader' })
 })
 
 test('a follower never expires a lease', () => {

@@ -20,7 +20,7 @@ export const reachabilityCheckMs = 1_000
 
 export interface ReachabilityOptions {
   readonly memberId: bigint
-  readonly logger: Logger
+  readonly logger: Pick<Logger, 'warn'>
   /** From `--initial-advertise-peer-urls`. */
   readonly advertisedUrls: readonly string[]
   /** From the cluster's member list. */

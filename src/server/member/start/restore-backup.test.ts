@@ -150,7 +150,7 @@ test('each member of the new cluster gets the same state and a fresh membership'
     assert.deepEqual([restored[i]?.revision, restored[i]?.rows], [9, kept.length])
   }
   assert.deepEqual(states[0]?.rows, states[1]?.rows)
-  assert.deepEqual(await readdir(a.dataDir), ['lock.flock', 'member'])
+  assert.deepEqual(await readdir(a.dataDir), ['member'])
 })
 
 test('a bumped revision is marked as compacted, and the first start performs the compaction', async () => {
@@ -257,6 +257,16 @@ test("a repeated restore removes its own partial log, but not another restore's"
   await assert.rejects(restore('/two'), { message: 'wal-dir "/wal" exists' })
 })
 
+test('lost+found neither blocks a restore nor is removed by a failed one', async () => {
+  const [dataDir, walDir] = [join(directory, 'volume'), join(directory, 'wal-volume')]
+  for (const volume of [dataDir, walDir]) await mkdir(join(volume, 'lost+found'), { recursive: true })
+  const openState = () => Promise.reject(new Error('no backup'))
+  await assert.rejects(restoreBackup(optionsFor('a', { dataDir, walDir, openState })), /no backup/)
+  await restoreBackup(optionsFor('a', { dataDir, walDir }))
+  assert.deepEqual(await readdir(dataDir), ['lost+found', 'member'])
+  assert.ok((await readdir(walDir)).includes('lost+found'))
+})
+
 test('an interrupted restore blocks startup, and the next restore cleans it up', async () => {
   const dataDir = join(directory, 'interrupted')
   await mkdir(join(dataDir, 'member.restoring', 'state'), { recursive: true })
@@ -264,9 +274,9 @@ test('an interrupted restore blocks startup, and the next restore cleans it up',
     lockDataDirectory(realFiles, dataDir, ''),
     /member\.restoring was left by an interrupted restore/,
   )
-  assert.deepEqual(await readdir(dataDir), ['lock.flock', 'member.restoring'])
+  assert.deepEqual(await readdir(dataDir), ['member.restoring'])
   await restoreBackup(optionsFor('a', { dataDir }))
-  assert.deepEqual(await readdir(dataDir), ['lock.flock', 'member'])
+  assert.deepEqual(await readdir(dataDir), ['member'])
   await (await lockDataDirectory(realFiles, dataDir, '')).release()
 })
 
