@@ -69,12 +69,15 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
     await setOuterLock(false)
   }
   try {
+    // The member's lock comes first, so that a second process fails before it creates any file.
+    const hasMember = (await files.stat(member))?.isDirectory === true
+    if (hasMember) locks.push(await lockDirectory(files, member))
     await setOuterLock(true)
     await rejectUnfinishedRestore(files, path, walDir)
     await files.makeDirectory(member).catch((cause: unknown) => {
       throw cannotAccess(cause)
     })
-    locks.push(await lockDirectory(files, member))
+    if (!hasMember) locks.push(await lockDirectory(files, member))
     let guarded = guardDirectory(files, member, await files.identify?.(member))
     if (walDir !== '' && resolve(walDir) !== resolve(member)) {
       // A separate WAL directory needs its own lock, because two data directories could point to it.
