@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { SimulatedDisk } from '../../../test/support/simulated/disk.ts'
@@ -85,7 +85,7 @@ test('lockDirectory: respects an older release that created only a PID file', as
   await writeFile(join(directory, older), '')
   const processes = processOf(process.pid, new Set([process.ppid]))
   await assert.rejects(lockDirectory(realFiles, directory, processes), { name: 'DirectoryLocked', pid: process.ppid })
-  await rm(join(directory, older))
+  await (await lockDirectory(realFiles, directory, processes, { trustsKernelLock: true })).release()
   await (await lockDirectory(realFiles, directory, processes)).release()
 })
 

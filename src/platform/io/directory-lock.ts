@@ -52,17 +52,20 @@ export function isLockName(name: string): boolean {
 
 /**
  * Locks an existing directory until `release` is called or the process exits.
+ * @param options.trustsKernelLock ignore other PID files if the kernel lock is free, as in a copy of a directory in use
  * @throws DirectoryLocked with the holder's PID, which may be this process's own
  */
 export async function lockDirectory(
   files: Files,
   directory: string,
   processes: Processes = realProcesses,
+  { trustsKernelLock = false } = {},
 ): Promise<DirectoryLock> {
   const kernel = await acquireKernelLock(files, directory, processes)
   try {
     const identity = await files.identify?.(directory)
-    const ownPath = await acquirePidFile(files, directory, processes)
+    const isAlone = trustsKernelLock && !(kernel instanceof FileLocksUnsupported)
+    const ownPath = await acquirePidFile(files, directory, isAlone ? { ...processes, isAlive: () => false } : processes)
     const release = async (): Promise<void> => {
       try {
         // The lock files of a new directory at this path belong to another process.

@@ -15,6 +15,7 @@ import { errorMessage } from '../../../base/error-message.ts'
 import { type DirectoryLock, lockDirectory } from '../../../platform/io/directory-lock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { guardDirectory } from '../../../platform/io/guarded-files.ts'
+import { realProcesses } from '../../../platform/io/processes.ts'
 
 /** The subdirectory in which a restore is built. It is renamed to `member` when complete. */
 export const restoreStagingName = 'member.restoring'
@@ -58,8 +59,12 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
     throw cannotAccess(cause)
   }
   const locks: DirectoryLock[] = []
+  const lockMember = () => lockDirectory(files, member, realProcesses, { trustsKernelLock: true })
+  let identity: string | undefined
   let outer: DirectoryLock | undefined
   const setOuterLock = async (isHeld: boolean): Promise<void> => {
+    if (isHeld && identity !== undefined && identity !== (await files.identify?.(member)))
+      throw new Error(`${member} was deleted or replaced while this member was running`)
     const previous = outer
     outer = isHeld ? (previous ?? (await lockDirectory(files, path))) : undefined
     if (!isHeld) await previous?.release()
@@ -71,14 +76,15 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
   try {
     // The member's lock comes first, so that a second process fails before it creates any file.
     const hasMember = (await files.stat(member))?.isDirectory === true
-    if (hasMember) locks.push(await lockDirectory(files, member))
+    if (hasMember) locks.push(await lockMember())
     await setOuterLock(true)
     await rejectUnfinishedRestore(files, path, walDir)
     await files.makeDirectory(member).catch((cause: unknown) => {
       throw cannotAccess(cause)
     })
-    if (!hasMember) locks.push(await lockDirectory(files, member))
-    let guarded = guardDirectory(files, member, await files.identify?.(member))
+    if (!hasMember) locks.push(await lockMember())
+    identity = await files.identify?.(member)
+    let guarded = guardDirectory(files, member, identity)
     if (walDir !== '' && resolve(walDir) !== resolve(member)) {
       // A separate WAL directory needs its own lock, because two data directories could point to it.
       await files.makeDirectory(walDir)

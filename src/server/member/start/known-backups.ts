@@ -13,13 +13,20 @@ import { etcdDatabasePath } from './import-etcd-data.ts'
 
 const recordPrefix = 'known.'
 const absent = 'none'
+const unreadable = 'unreadable'
 
 /** Returns the paths whose data has appeared or changed since `recordKnownBackups`. */
 export async function findNewBackups(files: Files, member: string): Promise<string[]> {
   const known = (await findRecord(files, member))?.slice(recordPrefix.length).split('.')
   if (known === undefined) return []
   const places = await inspectPlaces(files, member)
-  return places.filter(({ content }, i) => content !== absent && content !== known[i]).map(({ path }) => path)
+  return places.filter(({ content }, i) => isNew(content, known[i])).map(({ path }) => path)
+}
+
+/** Damage or a change of permissions must not stop a member that does not need the file. */
+function isNew(content: string, known: string | undefined): boolean {
+  if (content === unreadable) return known === absent
+  return content !== absent && content !== known && known !== unreadable
 }
 
 /** Does nothing if there is a record. */
@@ -58,9 +65,7 @@ async function hashLastRevision(files: Files, database: string): Promise<string>
       .finally(() => file.close())
     return last === undefined ? absent : crc32c(last.value, crc32c(last.key)).toString(16)
   } catch (error) {
-    // Damage to a file that the member does not need must not stop it.
-    if (error instanceof BoltCorruptError || isDataLoss(error)) return absent
-    if (errorCode(error) === 'EACCES') return 'unreadable'
+    if (error instanceof BoltCorruptError || isDataLoss(error) || errorCode(error) === 'EACCES') return unreadable
     throw error
   }
 }

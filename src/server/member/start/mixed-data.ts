@@ -26,18 +26,22 @@ export async function rejectMixedData(
   etcd: EtcdData | undefined,
 ): Promise<void> {
   const { member, wal } = directory
-  const reject = (evidence: string, alternative = ''): never => {
-    const old = dirname(wal) === member ? member : `${member} and ${wal}`
+  const old = dirname(wal) === member ? member : `${member} and ${wal}`
+  const toRestore =
+    `To restore the cluster, move ${old} away and run 'keelsonctl snapshot restore FILE --data-dir ${directory.path}' ` +
+    "with the member's flags, on every member and from the same file"
+  const added = [...(await findNewEtcdLog(files, wal, etcd)), ...(await findNewBackups(files, member))].join(' and ')
+  if (added !== '') {
     throw new Error(
-      `a restore or an older copy was copied over this member's data: ${evidence}. Move ${old} out of the way, and ` +
-        `restore again with 'keelsonctl snapshot restore FILE --data-dir ${directory.path}' and this member's flags${alternative}`,
+      `a backup was copied over this member's data, and would be ignored. To keep the current data, move ${added} away. ${toRestore}`,
     )
   }
-  const added = [...(await findNewEtcdLog(files, wal, etcd)), ...(await findNewBackups(files, member))]
-  if (added.length > 0)
-    reject(`it did not write ${added.join(' and ')}`, '. To keep the old data instead, remove what was added')
   const evidence = (await findMixedState(files, member)) ?? (await findRestoredLog(files, directory))
-  if (evidence !== undefined) reject(evidence)
+  if (evidence === undefined) return
+  throw new Error(
+    `a restore or an older copy was copied over this member's data: ${evidence}. If the other members are healthy, ` +
+      `replace this one with 'keelsonctl member remove' and 'member add'. ${toRestore}`,
+  )
 }
 
 /** An import moves etcd's log aside before the member first runs, so only an interrupted import leaves both logs. */

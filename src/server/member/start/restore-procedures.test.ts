@@ -96,10 +96,12 @@ for (const { from, to = 'member', ...old } of copies) {
   })
 }
 
-test("an imported member restarts with etcd's files, and after each of them is deleted", async (t) => {
+test("an imported member restarts with etcd's files, and after they are damaged or deleted", async (t) => {
   const config = newMember(t, 'memory')
   await cp(join(restored, 'etcd'), config.dataDir, { recursive: true })
   await run(config, (host) => put(host, 'k', 'new'))
+  await run(config, keysOf)
+  await writeFile(join(config.dataDir, databasePath), Buffer.alloc(16_384, 1))
   for (const name of ['nothing', 'member/wal/etcd', databasePath]) {
     await rm(join(config.dataDir, name), { recursive: true, force: true })
     assert.deepEqual(await run(config, keysOf), ['k=new@3'])
