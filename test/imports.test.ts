@@ -93,6 +93,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   ],
   // C-Raft plugs a consensus core into the member, which does not depend on it.
   'server/regions': [member, raft, wal, cluster, api, config, io, telemetry],
+  // The offline recovery applies a member's log, and its region's, to the rows that it can read.
+  'server/salvage': [member, 'server/regions', config, raft, wal, engine, mvcc, cluster, etcdDatabase, io],
   // A replica plugs into the member, which does not depend on it, and calls the other cluster as a client.
   'server/replica': [
     ...[member, config, mvcc, 'state/auth', cluster, etcdDatabase, engine, api, io, telemetry],
@@ -116,7 +118,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // The offline snapshot commands read and write data directories through the member's code, and `archive revert` plans
   // its transactions with the API's.
   'tools/keelsonctl': [
-    ...['client', archive, backup, doctor, follower, keyFiles, scraping, 'kubernetes/controller'],
+    ...['client', archive, backup, doctor, follower, keyFiles, scraping, 'kubernetes/controller', 'server/salvage'],
     ...[api, config, member, mvcc, cluster, etcdDatabase, etcdFiles, commandLine, io, tls, telemetry],
   ],
   'tools/proxy-programs': [

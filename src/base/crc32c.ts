@@ -74,3 +74,16 @@ function makeTables(): [Table, Table, Table, Table, Table, Table, Table, Table] 
   const seventh = next(sixth)
   return [first, second, third, fourth, fifth, sixth, seventh, next(seventh)]
 }
+
+/** Returns the seed with which `bytes` have the checksum `crc`, by running the computation backwards bit by bit. */
+export function findCrc32cSeed(bytes: Uint8Array, crc: number): number {
+  let state = ~crc
+  for (const byte of bytes.toReversed()) {
+    for (let bit = 0; bit < 8; bit++) state = state < 0 ? ((state ^ polynomial) << 1) | 1 : state << 1
+    state ^= byte
+  }
+  return ~state >>> 0
+}
+
+/** The checksum of any bytes that end with their own checksum. */
+export const crcResidue = 0x4867_4bc7

@@ -20,6 +20,9 @@ import { StartupError } from '../member/start/startup-error.ts'
 import { deriveRegions, initialMemberPlacement } from './layout.ts'
 import { firstLocalLog, type LocalLog } from './tiers/local-group.ts'
 
+/** The directory of the region's log, inside the WAL directory. */
+export const regionLogName = 'region'
+
 export interface OpenedPlacement {
   readonly placement: Placement
   readonly wal: Wal
@@ -86,7 +89,7 @@ async function openLocalLog(
   { founders, region }: Placement,
   hasServed: boolean,
 ): Promise<Omit<OpenedPlacement, 'placement'>> {
-  const options = { ...walOptions(parts.options), directory: join(parts.options.directory.wal, 'region') }
+  const options = { ...walOptions(parts.options), directory: join(parts.options.directory.wal, regionLogName) }
   if (!(await Wal.exists(options.files, options.directory))) {
     const lost = `the log of region ${region} is missing from ${options.directory}: restore it, or remove this member and add it again`
     if (hasServed) throw new StartupError('dataLost', lost)
@@ -111,7 +114,7 @@ export function toSnapshotMarker(snapshot: Snapshot): SnapshotMarker {
   return { index: snapshot.index, term: snapshot.term, data: SnapshotMark.encode(snapshot) }
 }
 
-function fromSnapshotMarker(mark: SnapshotMarker): Snapshot {
+export function fromSnapshotMarker(mark: SnapshotMarker): Snapshot {
   const { confState, ...rest } = SnapshotMark.decode(mark.data)
   return confState === undefined ? emptySnapshot : { ...rest, confState }
 }

@@ -15,10 +15,10 @@ import type { Files, OpenFile } from '../../platform/io/files.ts'
 import { iterateSnapshot, type RowsSnapshot, SortedRows } from './sorted-rows.ts'
 import { newerFormatError, StorageError } from './storage-error.ts'
 
-const fileHeader = Buffer.from('keelson state dump 1\n')
+export const fileHeader = Buffer.from('keelson state dump 1\n')
 const newerHeaderPattern = /^keelson state dump [2-9](?=\n)/
-const lengthsBytes = 8
-const crcBytes = 4
+export const lengthsBytes = 8
+export const crcBytes = 4
 /**
  * Rows are written in slices of about this size. Each takes under a millisecond, and the event loop runs between
  * slices.
@@ -106,8 +106,7 @@ async function readRows(
 ): Promise<SortedRows> {
   const rows = new SortedRows()
   let bytes = await readMore(file, Buffer.alloc(0), 0)
-  const newerHeader = newerHeaderPattern.exec(bytes.toString('latin1', 0, fileHeader.length))
-  if (newerHeader !== null) throw newerFormatError(directory, newerHeader[0])
+  rejectNewerDump(bytes, directory)
   if (!bytes.subarray(0, fileHeader.length).equals(fileHeader)) throw damage(0, 'invalid file header')
   let crc = crc32c(fileHeader)
   let at = fileHeader.length
@@ -138,8 +137,14 @@ async function readRows(
   }
 }
 
+/** @throws StorageError `Unsupported` if the file starts with the header of a later format */
+export function rejectNewerDump(bytes: Buffer, directory: string): void {
+  const newerHeader = newerHeaderPattern.exec(bytes.toString('latin1', 0, fileHeader.length))
+  if (newerHeader !== null) throw newerFormatError(directory, newerHeader[0])
+}
+
 /** The size of the record at `at`, or the minimum size if its length fields have not been read yet. */
-function recordSize(bytes: Buffer, at: number): number {
+export function recordSize(bytes: Buffer, at: number): number {
   if (at + lengthsBytes > bytes.length) return lengthsBytes + crcBytes
   const keyBytes = bytes.readUInt32LE(at)
   return lengthsBytes + keyBytes + (keyBytes === 0 ? 0 : bytes.readUInt32LE(at + 4)) + crcBytes

@@ -44,8 +44,7 @@ export class FieldReader {
 const snappyRatioMax = 22
 
 /**
- * Decompresses a block in Snappy's raw format: its length, then literals and copies of earlier output. Only the index
- * of a table needs this, so it need not be fast.
+ * Decompresses a block in Snappy's raw format: its length, then literals and copies of earlier output.
  * @throws Error if the block is malformed
  */
 export function decompressSnappy(block: Buffer): Buffer {

@@ -71,7 +71,10 @@ function readFragment(bytes: Buffer, at: number, leftInBlock: number): { kind: n
 
 /** RocksDB masks stored checksums, so that a checksum over data that contains checksums is not degenerate. */
 export function maskedCrc(bytes: Buffer, start: number, end: number): number {
-  const crc = crc32c(bytes, 0, start, end)
+  return maskCrc(crc32c(bytes, 0, start, end))
+}
+
+export function maskCrc(crc: number): number {
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0
 }
 

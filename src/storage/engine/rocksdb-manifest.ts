@@ -56,6 +56,7 @@ export class Manifest {
   /** The offset after the last edit that has been read. */
   bytes = 0
   readonly #directory: string
+  readonly #sequences = new Map<string, { readonly first: number; readonly last: number }>()
 
   constructor(directory: string, name: string) {
     this.#directory = directory
@@ -87,6 +88,11 @@ export class Manifest {
     }
   }
 
+  /** The lowest and the highest sequence number in a table file. Unbounded if the file is not live. */
+  sequencesOf(table: string): { readonly first: number; readonly last: number } {
+    return this.#sequences.get(table) ?? { first: 0, last: Number.POSITIVE_INFINITY }
+  }
+
   #apply(edit: FieldReader): void {
     let isFlush = false
     while (edit.bytesLeft > 0) {
@@ -115,7 +121,7 @@ export class Manifest {
         case tags.deletedFile:
           // An edit that moves a file to another level deletes it first, then adds it.
           edit.varint() // the level
-          this.tables.delete(tableName(edit.varint()))
+          this.#deleteTable(tableName(edit.varint()))
           break
         case tags.newFile:
           this.#addTable(edit)
@@ -128,6 +134,11 @@ export class Manifest {
     }
   }
 
+  #deleteTable(name: string): void {
+    this.tables.delete(name)
+    this.#sequences.delete(name)
+  }
+
   #addTable(edit: FieldReader): void {
     edit.varint() // the level
     const number = edit.varint()
@@ -135,8 +146,7 @@ export class Manifest {
     this.tables.set(tableName(number), edit.varint())
     edit.lengthPrefixed() // the smallest key
     edit.lengthPrefixed() // the largest key
-    edit.varint() // the smallest sequence number
-    edit.varint() // the largest sequence number
+    this.#sequences.set(tableName(number), { first: edit.varint(), last: edit.varint() })
     while (edit.varint() !== endOfCustomFields) edit.lengthPrefixed()
   }
 }

@@ -18,17 +18,17 @@ import { decompressSnappy, FieldReader } from './rocksdb-coding.ts'
 import { maskedCrc } from './rocksdb-log.ts'
 
 const footerBytes = 53
-const trailerBytes = 5
+export const trailerBytes = 5
 const crc32cChecksumType = 1
 const versionOffset = 41
 const writtenVersion = 4
 /** RocksDB 6.17 also reads version 5, which differs only inside the filter block. */
 const readableVersions = [writtenVersion, 5]
 const magic = Buffer.from('f7cff485b741e288', 'hex')
-const snappyCompression = 1
+export const snappyCompression = 1
 const readBytes = 1 << 20
 
-interface Handle {
+export interface Handle {
   readonly offset: number
   readonly size: number
 }
@@ -103,6 +103,14 @@ function readHandle(fields: FieldReader): Handle {
   return { offset: fields.varint(), size: fields.varint() }
 }
 
+/** @throws Error if the footer or the index is damaged */
+export async function readDataHandles(file: OpenFile, bytes: number): Promise<Iterable<Handle>> {
+  const footerAt = bytes - footerBytes
+  const { indexes } = await readFooter(file, footerAt)
+  if (indexes === undefined) throw new Error('its footer is invalid')
+  return decodeIndex(Buffer.from(await new BlockReader(file, footerAt).readContents(indexes.index)))
+}
+
 /** Each entry is | shared key length | rest of the key length | value length | rest of the key | handle |. */
 function* decodeMetaIndex(block: Buffer): Generator<Handle> {
   for (const entries = readEntries(block); entries.bytesLeft > 0; ) {
@@ -123,7 +131,7 @@ function* decodeIndex(block: Buffer): Generator<Handle> {
 }
 
 /** A block's entries are followed by | restart offset u32le ... | number of restart offsets u32le |. */
-function readEntries(block: Buffer): FieldReader {
+export function readEntries(block: Buffer): FieldReader {
   const end = block.length < 4 ? -1 : block.length - 4 - 4 * block.readUInt32LE(block.length - 4)
   if (end < 0) throw new Error('its index has an unknown format')
   return new FieldReader(block.subarray(0, end))

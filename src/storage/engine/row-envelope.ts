@@ -13,7 +13,7 @@
  *   | value | key | note | key length u16le | note length u16le | ff ff | crc32c u32le of all preceding bytes |
  */
 import { assert } from '../../base/assert.ts'
-import { crc32c } from '../../base/crc32c.ts'
+import { crc32c, crcResidue } from '../../base/crc32c.ts'
 import type { Row } from './engine.ts'
 
 /** The size of the key length and checksum fields. */
@@ -102,9 +102,6 @@ class OpenedRow implements Row {
     this.value = value
   }
 }
-
-/** The checksum of any bytes that end with their own checksum. Comparing with it needs no view of a part of the row. */
-const crcResidue = 0x4867_4bc7
 
 /** Verifies a sealed row and returns views of its key and value, or undefined if it is corrupt. */
 export function unsealRow(sealed: Buffer): Row | undefined {

@@ -1,10 +1,11 @@
 import { RequestError } from '../../base/errors.ts'
-import { storeFlags, storeHelp } from '../../operations/backup/snapshot-store.ts'
+import { storeHelp } from '../../operations/backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { integer } from '../../platform/command-line/flags.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { withSnapshotFile } from './shared/snapshot-file.ts'
+import { directoryHelp, sourceFlags } from './shared/snapshot-source.ts'
 
 export const snapshotHashKv = command({
   name: 'hashkv',
@@ -13,9 +14,11 @@ export const snapshotHashKv = command({
   description: `Computes the same hash as 'endpoint hashkv' from a file written by 'snapshot save'. Equal hashes at the same revision mean
 equal keys with equal histories. Prints the hash, hash revision and compact revision. Does not need a server.
 
+${directoryHelp}
+
 ${storeHelp}`,
   takesFile: true,
-  flags: { ...storeFlags, rev: integer('maximum revision to hash (default: latest revision)') },
+  flags: { ...sourceFlags, rev: integer('maximum revision to hash (default: latest revision)') },
   async run({ session, args, flags }) {
     session.rejectFormats('fields', 'protobuf')
     const path = singleArgument(args, 'snapshot hashkv requires exactly one argument')

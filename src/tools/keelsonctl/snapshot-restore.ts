@@ -1,5 +1,5 @@
 import { hexId } from '../../base/bytes.ts'
-import { type LocalCopy, openLocalCopy, storeFlags, storeHelp } from '../../operations/backup/snapshot-store.ts'
+import { type LocalCopy, storeHelp } from '../../operations/backup/snapshot-store.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, type FlagSpec, integer, text } from '../../platform/command-line/flags.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
@@ -10,6 +10,7 @@ import { parseInitialCluster } from '../../server/config/initial-cluster.ts'
 import { parseUrls } from '../../server/config/urls.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
+import { directoryHelp, openSource, sourceFlags } from './shared/snapshot-source.ts'
 
 const defaultName = 'default'
 const defaultPeerUrl = 'http://localhost:2380'
@@ -35,10 +36,12 @@ Keys and their revisions, leases, users, roles and alarms come from the snapshot
 For a multi-member cluster, run the command once per member with the same file, --initial-cluster and token, and start each
 member with its --name and --data-dir. The file's SHA-256 is verified first, and the directory is created atomically.
 
+${directoryHelp}
+
 ${storeHelp}`,
   takesFile: true,
   flags: {
-    ...storeFlags,
+    ...sourceFlags,
     name: text('Human-readable name for this member', defaultName),
     'data-dir': text('Path to the output data directory (default <name>.etcd)'),
     'wal-dir': text('Path to the WAL directory (use --data-dir if none given)'),
@@ -81,7 +84,7 @@ ${storeHelp}`,
         clock: realClock,
         openState: async () => {
           const checked = !flags['skip-hash-check']
-          copy = await openLocalCopy(path, flags, session.environment)
+          copy = await openSource(path, flags, session)
           const { openSnapshotDatabase } = await import('../../state/etcd-database/open-snapshot.ts')
           const file = await SnapshotFile.open(copy.path, (bytes) => progress.add(bytes))
           progress.setTotal(checked ? file.databaseBytes * 2 : file.databaseBytes)

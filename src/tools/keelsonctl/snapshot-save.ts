@@ -1,4 +1,6 @@
-import type { Snapshot } from '../../client/index.ts'
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { buffer } from 'node:stream/consumers'
 import { digestBytes } from '../../client/snapshot.ts'
 import {
   hashSnapshot,
@@ -6,15 +8,19 @@ import {
   openSnapshotStore,
   type SnapshotStore,
   snapshotFileChunks,
-  storeFlags,
   storeHelp,
 } from '../../operations/backup/snapshot-store.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
-import { integer } from '../../platform/command-line/flags.ts'
+import { integer, text } from '../../platform/command-line/flags.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { Interrupt } from './shared/interrupt.ts'
+import type { Session } from './shared/session.ts'
+import { directoryHelp, rejectDirectoryFlags, snapshotDirectory, sourceFlags } from './shared/snapshot-source.ts'
+
+/** Yields a database without its digest. The other fields are complete once it has been read. */
+type Snapshot = Parameters<typeof snapshotFileChunks>[0] & { readonly version: string }
 
 /** The placeholder in a name for the time of the snapshot. */
 const timePlaceholder = '{time}'
@@ -29,6 +35,9 @@ export const snapshotSave = command({
 The file is written as <filename>.part, verified, synced and renamed, so <filename> is never incomplete. Its last 32
 bytes are the SHA-256 of the preceding bytes. --command-timeout applies only if it is set explicitly.
 
+With --data-dir, the snapshot is made from files, without a server.
+${directoryHelp}
+
 ${storeHelp} An S3 object is also written atomically, and is read back.
 
 ${timePlaceholder} in the name is replaced by the time in UTC, such as 20260131T235959Z. With --keep, the snapshot is first read back,
@@ -36,7 +45,8 @@ and then the oldest snapshots whose names differ only in the time are deleted:
 
   keelsonctl snapshot save 's3://backups/keelson-${timePlaceholder}.db' --keep 28`,
   flags: {
-    ...storeFlags,
+    ...sourceFlags,
+    'data-dir': text('Read this data directory instead of calling a member'),
     keep: integer(`Number of snapshots to keep among those that differ only in ${timePlaceholder}; 0 keeps all`),
   },
   async run({ session, args, flags, given }) {
@@ -47,22 +57,26 @@ and then the oldest snapshots whose names differ only in the time are deleted:
     if (keep > 0 && (after === undefined || after.includes('/'))) {
       throw badArguments(`--keep needs ${timePlaceholder} in the last part of the name, to tell snapshots apart`)
     }
-    const endpoints = await session.endpoints()
-    if (endpoints.length > 1) {
-      const all = endpoints.join(' ')
-      throw saveFailure(`snapshot must be requested to one selected node, not multiple [${all}]`)
+    const isOffline = given.has('data-dir')
+    if (!isOffline) {
+      rejectDirectoryFlags(flags)
+      await requireOneEndpoint(session)
     }
     const store = await openSnapshotStore(pattern, flags, session.environment)
     const name = pattern.replace(timePlaceholder, formatTimestamp(new Date()))
     const timeoutMs = given.has('command-timeout') ? session.globals['command-timeout'] : undefined
+    await using copy = isOffline ? await snapshotDirectory(flags['data-dir'], flags, session) : undefined
     using interrupt = new Interrupt()
     const { signal } = interrupt
-    const snapshot = (await session.client()).maintenance.snapshot({ timeoutMs, signal })
+    const snapshot =
+      copy !== undefined
+        ? await readSnapshotFile(copy.path, signal)
+        : (await session.client()).maintenance.snapshot({ timeoutMs, signal })
     /** Adds a description of the current step to any error. */
-    const runStep = <T>(text: string, done: Promise<T>): Promise<T> =>
+    const runStep = <T>(step: string, done: Promise<T>): Promise<T> =>
       done.catch((cause: Error) => {
-        if (signal.aborted) throw new Failure(interrupt.exitCode, `could not ${text}: interrupted`)
-        throw saveFailure(`could not ${text}: ${cause.message}`, { cause })
+        if (signal.aborted) throw new Failure(interrupt.exitCode, `could not ${step}: interrupted`)
+        throw saveFailure(`could not ${step}: ${cause.message}`, { cause })
       })
 
     await runStep(`save ${name}`, storeSnapshot(snapshot, store, name))
@@ -77,8 +91,25 @@ and then the oldest snapshots whose names differ only in the time are deleted:
   },
 })
 
-function saveFailure(text: string, options?: ErrorOptions): Failure {
-  return new Failure(ExitCode.Interrupted, text, options)
+async function requireOneEndpoint(session: Session): Promise<void> {
+  const endpoints = await session.endpoints()
+  if (endpoints.length > 1)
+    throw saveFailure(`snapshot must be requested to one selected node, not multiple [${endpoints.join(' ')}]`)
+}
+
+async function readSnapshotFile(path: string, signal: AbortSignal): Promise<Snapshot> {
+  const { size } = await stat(path)
+  const end = size - digestBytes
+  return {
+    version: '',
+    bytes: size,
+    digest: await buffer(createReadStream(path, { start: end })),
+    [Symbol.asyncIterator]: () => createReadStream(path, { end: end - 1, signal })[Symbol.asyncIterator](),
+  }
+}
+
+function saveFailure(message: string, options?: ErrorOptions): Failure {
+  return new Failure(ExitCode.Interrupted, message, options)
 }
 
 /** Formats a timestamp that sorts chronologically. */

@@ -1,10 +1,11 @@
 import { formatByteSize } from '../../base/format-size.ts'
-import { storeFlags, storeHelp } from '../../operations/backup/snapshot-store.ts'
+import { storeHelp } from '../../operations/backup/snapshot-store.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { field } from './shared/fields.ts'
 import type { Report } from './shared/session.ts'
 import { withSnapshotFile } from './shared/snapshot-file.ts'
+import { directoryHelp, sourceFlags } from './shared/snapshot-source.ts'
 
 interface SnapshotStatus {
   /** The CRC-32C of all buckets, as computed by etcdutl. Useful for telling files apart. */
@@ -23,9 +24,11 @@ export const snapshotStatus = command({
   description: `Reads a whole Keelson or etcd snapshot file and verifies its SHA-256. Prints its hash, revision, number of keys, size
 and storage version, as 'etcdutl snapshot status' does. Does not need a server.
 
+${directoryHelp}
+
 ${storeHelp}`,
   takesFile: true,
-  flags: storeFlags,
+  flags: sourceFlags,
   async run({ session, args, flags }) {
     session.rejectFormats('protobuf')
     const path = singleArgument(args, 'snapshot status requires exactly one argument')

@@ -14,7 +14,6 @@
 
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../base/errors.ts'
 import { decodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
 import { emptyConfState, toConfChangeV2 } from '../../../consensus/raft/conf-state.ts'
 import { type Entry, isConfChange, noData } from '../../../consensus/raft/entry.ts'
@@ -23,13 +22,13 @@ import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { type OpenedWal, Wal } from '../../../storage/wal/wal.ts'
 import { openStateEngine, type StartOptions, stateMachineOptions, walOptions } from '../open-member.ts'
 import { isRegionMember } from '../regions-port.ts'
-import { StateMachine } from '../state/state-machine.ts'
+import type { StateMachine } from '../state/state-machine.ts'
 import { stateDirectories } from '../transfer/incoming-state.ts'
-import { decodeIdentity, loadStorage } from './bootstrap.ts'
+import { decodeIdentity, loadStorage, type OpenedLog } from './bootstrap.ts'
 import { skipRevisions } from './import-backup.ts'
 import type { JoinOptions } from './join.ts'
+import { openOfflineMachine } from './offline-machine.ts'
 import { checkClusterIsDown } from './running-cluster.ts'
-import { rejectOlderServer } from './startup-error.ts'
 
 /** `skipRevisions` bumps the revision, so that clients cannot mistake new revisions for lost ones. */
 export type ForceNewClusterMode = 'keepRevisions' | 'skipRevisions'
@@ -58,37 +57,9 @@ export async function runForceNewCluster(options: ForceNewClusterOptions, mode: 
   const engine = await openStateEngine(options, stateDirectories(directory.member).current)
   const log = await Wal.open({ ...walOptions(options), ...((await isRegionMember(engine)) && { fastPath: true }) })
   const { memberId } = decodeIdentity(log.metadata)
-  const noop = (): undefined => undefined
-  const checkVersion = (): void => rejectOlderServer(options.config.serverVersion, machine.membership)
-  // No requests wait for these entries, and the Raft configuration is replaced at the end anyway.
-  const machine: StateMachine = await StateMachine.open({
-    engine,
-    ...stateMachineOptions(options, options.resources),
-    hooks: {
-      take: noop,
-      applyConfChange: () => machine.confState,
-      overQuota: () => false,
-      onQuotaExceeded: () => new RequestError('QuotaExceeded'),
-      onQuotaChanged: () => undefined,
-      onCompacted: noop,
-      onTerm: noop,
-      onLeaseGranted: noop,
-      onLeaseRevoked: noop,
-      onConfChange: noop,
-      onClusterVersion: checkVersion,
-      onDowngrade: noop,
-      onAuthApplied: noop,
-      onUsersReplaced: noop,
-      onReplicaState: noop,
-      onCopied: noop,
-      onDiskFailure: onFatal,
-      onCheckpointFailed: noop,
-      onBackendCommit: noop,
-      onApplied: noop,
-    },
-  })
+  const machineOptions = { engine, ...stateMachineOptions(options, options.resources) }
+  const machine = await openOfflineMachine(machineOptions, options.config.serverVersion, onFatal)
   await loadStorage(engine, log) // runs the same checks as a normal start
-  checkVersion()
   const committed = log.entries.filter(({ index }) => index <= log.hardState.commit)
   const { membership } = machine
   const knowsOwnRemoval = membership.isRemoved(memberId) || committed.some((entry) => isRemovalOf(memberId, entry))
@@ -147,7 +118,11 @@ async function forceNewCluster(
 }
 
 /** Returns the fast path slots that continue the log. This member's fast votes may have committed them. */
-function votedEntries({ entries, snapshot, slots }: OpenedWal): Entry[] {
+export function votedEntries({
+  entries,
+  snapshot,
+  slots,
+}: Omit<OpenedLog, 'hardState'> & Pick<OpenedWal, 'slots'>): Entry[] {
   const { term, index: lastIndex } = entries.at(-1) ?? snapshot
   const voted: Entry[] = []
   for (let index = lastIndex + 1; ; index++) {

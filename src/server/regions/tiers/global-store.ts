@@ -32,6 +32,12 @@ export function encodeWrite(write: Partial<Message>, { leadingRegion, leader }: 
   return GlobalWrite.encode({ content, vote: write.vote, base: write.snapshot?.index, decided, leadingRegion, leader })
 }
 
+/** Returns the entries, slots, snapshot and commit index of a write. */
+export function decodeWrite(write: Buffer): Message {
+  const { content } = GlobalWrite.decode(write)
+  return peerCodec.decode(content, 0, content.length)
+}
+
 /** Returns the index of the snapshot in a write, or 0. The entries up to it are committed, but are not in the write. */
 export function readBaseIndex(write: Buffer): Index {
   return GlobalWrite.decode(write).base

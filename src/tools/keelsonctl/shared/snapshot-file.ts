@@ -1,19 +1,19 @@
 /** Opens snapshot files for the `snapshot` commands. The server's modules are loaded only when needed. */
 
-import { openLocalCopy, type StoreFlags } from '../../../operations/backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import type { SnapshotFile } from '../../../storage/etcd-files/snapshot-file.ts'
 import type { Session } from './session.ts'
+import { openSource, type SourceFlags } from './snapshot-source.ts'
 
 /** Runs `use` on the named snapshot. Errors are wrapped in a Failure that names the snapshot. */
 export async function withSnapshotFile<T>(
   name: string,
-  flags: StoreFlags,
+  flags: SourceFlags,
   session: Session,
   use: (file: SnapshotFile) => Promise<T>,
 ): Promise<T> {
   try {
-    await using copy = await openLocalCopy(name, flags, session.environment)
+    await using copy = await openSource(name, flags, session)
     const { SnapshotFile } = await import('../../../storage/etcd-files/snapshot-file.ts')
     return await use(await SnapshotFile.open(copy.path))
   } catch (cause) {

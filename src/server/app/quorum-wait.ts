@@ -1,0 +1,47 @@
+/**
+ * Decides when a restarted member opens its client ports although it does not serve yet, so that an operator can inspect
+ * it and save its data.
+ *
+ * A closed port is the only signal that every client and load balancer understands. The ports therefore stay closed while
+ * the other members may be serving, as when only this member's peer links are broken.
+ */
+import { connect } from 'node:net'
+import { isPeerUrl, parsePeerUrl } from '../../consensus/peer/peer-url.ts'
+import { type Clock, sleep } from '../../platform/io/clock.ts'
+import { lookup } from '../../platform/io/dns/lookup.ts'
+import type { Host } from '../member/host.ts'
+
+/** Long enough for an election, so that an ordinary restart never opens the ports early. */
+const waitElectionTimeouts = 4
+const connectTimeoutMs = 2_000
+
+/** Resolves to true once the cluster appears to have no quorum, or to false once `signal` has aborted. */
+export async function waitForLostQuorum(host: Host, clock: Clock, signal: AbortSignal): Promise<boolean> {
+  const waitMs = waitElectionTimeouts * host.limits.electionTimeoutMs
+  for (;;) {
+    await sleep(clock, waitMs, signal)
+    if (signal.aborted) return false
+    const members = host.running?.machine.membership.members() ?? []
+    const hasServed = members.some(({ id, clientUrls }) => id === host.memberId && clientUrls.length > 0)
+    if (!hasServed || host.hasLeader()) continue
+    const voters = members.filter(({ isLearner }) => !isLearner)
+    const others = voters.filter(({ id }) => id !== host.memberId)
+    const listening = await Promise.all(others.map(({ clientUrls }) => isListening(clientUrls)))
+    if (listening.filter(Boolean).length <= voters.length / 2 && !host.hasLeader()) return !signal.aborted
+  }
+}
+
+async function isListening(urls: readonly string[]): Promise<boolean> {
+  return (await Promise.all(urls.filter(isPeerUrl).map(acceptsConnection))).includes(true)
+}
+
+function acceptsConnection(url: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ ...parsePeerUrl(url).address, lookup, timeout: connectTimeoutMs }).unref()
+    const finish = (accepts: boolean) => (): void => {
+      socket.destroy()
+      resolve(accepts)
+    }
+    socket.once('connect', finish(true)).once('timeout', finish(false)).on('error', finish(false))
+  })
+}

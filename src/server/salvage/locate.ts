@@ -1,0 +1,37 @@
+import { dirname, join, resolve } from 'node:path'
+import { quoteShellWord } from '../../base/shell-word.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
+import { detectEngineKind, type EngineKind } from '../../storage/engine/open.ts'
+import { stateDirectories } from '../member/transfer/incoming-state.ts'
+
+export interface SourceLocation {
+  readonly kind: EngineKind
+  readonly state: string
+  readonly wal: string
+  /** A complete snapshot that the member had received, but not installed. */
+  readonly received: string | undefined
+}
+
+/**
+ * @param path a data directory, its `member`, or a state directory, under any name
+ * @throws Error if there is no state
+ */
+export async function locateSource(path: string): Promise<SourceLocation> {
+  if ((await realFiles.stat(path))?.isDirectory !== true) throw new Error('it is not a directory')
+  const members = [join(path, 'member'), path]
+  const states = members.map((member) => stateDirectories(member)).flatMap(({ current, next }) => [current, next])
+  for (const state of [...states, path].map((each) => resolve(each))) {
+    const kind = await detectEngineKind(state)
+    if (kind === undefined) continue
+    const { next } = stateDirectories(dirname(state))
+    const received = next !== state && (await detectEngineKind(next)) !== undefined ? next : undefined
+    return { kind, state, wal: join(dirname(state), 'wal'), received }
+  }
+  for (const database of members.map((member) => join(member, 'snap/db'))) {
+    if ((await realFiles.stat(database)) === undefined) continue
+    throw new Error(
+      `it holds etcd's data: run keelsonctl snapshot restore ${quoteShellWord(database)} --skip-hash-check`,
+    )
+  }
+  throw new Error("it holds no state: name a member's data directory, or its member/state")
+}

@@ -1,0 +1,56 @@
+/** Names the keys of lost rows. Rows are stored by revision, so a key's name is usually lost with its value. */
+import { join } from 'node:path'
+import { keyFromBytes } from '../../base/bytes.ts'
+import { formatKey } from '../../base/format-key.ts'
+import { readFileAroundErrors } from '../../platform/io/bad-sectors.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
+import { IndexCheckpointReader } from '../../state/mvcc/index-checkpoint.ts'
+import { KeyIndex, newestRecord } from '../../state/mvcc/key-index.ts'
+import { CheckpointFile } from '../../storage/engine/checkpoint-file.ts'
+import { findFault } from '../../storage/engine/damage.ts'
+import { revisionKey } from '../../storage/engine/keyspace.ts'
+import { FieldReader } from '../../storage/engine/rocksdb-coding.ts'
+import type { StateMachine } from '../member/state/state-machine.ts'
+
+/** A revision row is a `KeyValue`, which starts with its key. */
+const keyTag = 0x0a
+const keysPerRead = 64
+
+/** Returns one line for each key that the remains of its row or the index checkpoint in `directory` can name. */
+export async function describeLostKeys(
+  machine: StateMachine,
+  directory: string,
+  damagedValues: readonly Buffer[],
+): Promise<string[]> {
+  const lines = new Map<string, string>()
+  for (const value of damagedValues.filter((each) => each[0] === keyTag)) {
+    // A row whose key is cut off appears only in the counts.
+    await findFault(async () => {
+      const key = keyFromBytes(new FieldReader(value.subarray(1)).lengthPrefixed())
+      lines.set(key, `missing: a revision of ${formatKey(key)} (the name is from the damaged row)`)
+    })
+  }
+  for await (const { key, revision } of findInCheckpoint(machine, directory))
+    lines.set(key, `missing: revision ${revision} of ${formatKey(key)}`)
+  return [...lines.values()]
+}
+
+/** Yields the keys whose newest row in the checkpoint is missing. */
+async function* findInCheckpoint({ engine, store }: StateMachine, directory: string) {
+  const index = new KeyIndex()
+  const reader = new IndexCheckpointReader(index)
+  const owner = await readFileAroundErrors(realFiles, join(directory, 'IDENTITY'))
+  const checkpoint = new CheckpointFile(realFiles, directory, { owner, onSyncFailed: () => undefined })
+  if ((await checkpoint.read((block) => reader.readBlock(block))) !== 'whole') return
+  for (let first = 0; first < index.slots.highWaterMark; first += keysPerRead) {
+    const rows = Array.from({ length: Math.min(keysPerRead, index.slots.highWaterMark - first) }, (_, i) => {
+      const slot = first + i
+      const [revision, isLive] = [index.mainRevisionOf(slot, newestRecord), index.versionOf(slot, newestRecord) > 0]
+      const mayBeCompacted = isLive ? store.compactRevision > reader.revision : store.compactRevision >= revision
+      const rowKey = revisionKey(revision, index.subRevisionOf(slot, newestRecord), !isLive)
+      return { key: index.slots.keyOf(slot), revision, rowKey, mayBeCompacted }
+    }).filter(({ mayBeCompacted }) => !mayBeCompacted)
+    const values = await engine.getMany(rows.map(({ rowKey }) => rowKey))
+    yield* rows.filter((_, i) => values[i] === undefined)
+  }
+}

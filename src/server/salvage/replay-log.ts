@@ -1,0 +1,83 @@
+/** Applies all of a log that can be read. Like `--force-new-cluster`, it treats the log's end as committed. */
+import { join } from 'node:path'
+import { hexId } from '../../base/bytes.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
+import { WalCorruptError } from '../../storage/wal/errors.ts'
+import { listSegments, readLog } from '../../storage/wal/reader.ts'
+import { type SalvagedRecord, salvageLog } from '../../storage/wal/salvage.ts'
+import { decodeIdentity } from '../member/start/bootstrap.ts'
+import type { StateMachine } from '../member/state/state-machine.ts'
+import { fromSnapshotMarker, regionLogName } from '../regions/start.ts'
+import { decodeWrite } from '../regions/tiers/global-store.ts'
+import { LogTail } from './log-tail.ts'
+
+export interface Replayed {
+  /** True if the log connects to the state, and every entry that it is known to have had was applied. */
+  readonly isComplete: boolean
+  readonly warnings: readonly string[]
+}
+
+/** @throws Error if the log belongs to another cluster, or has an entry of a newer release */
+export async function replayLog(machine: StateMachine, directory: string, signal: AbortSignal): Promise<Replayed> {
+  if ((await listSegments(realFiles, directory)).length === 0) {
+    const remedy = 'If the member ran with --wal-dir, pass that directory as --source-wal-dir'
+    return { isComplete: false, warnings: [`${directory} has no log, so the last writes may be missing. ${remedy}`] }
+  }
+  const warnings: string[] = []
+  const stateIndex = machine.appliedIndex
+  const tail = new LogTail({ index: stateIndex, term: machine.appliedTerm })
+  let lastIndex = 0
+  let endsInGap = false
+  for (const log of [salvageLog(realFiles, directory), readRegionLog(join(directory, regionLogName))]) {
+    for await (const records of log) {
+      for (const record of records) {
+        signal.throwIfAborted()
+        if (record.kind === 'header') rejectOtherCluster(machine, record.metadata, directory)
+        if (record.kind === 'gap') warnings.push(record.what)
+        endsInGap = record.kind === 'gap'
+        const committed = tail.add(record)
+        if (committed.length > 0) await machine.apply(committed)
+      }
+    }
+    lastIndex = Math.max(lastIndex, tail.lastIndex)
+  }
+  await machine.apply(tail.uncommitted())
+  const reached = machine.appliedIndex
+  if (lastIndex > reached) {
+    warnings.push(`the writes in log entries ${reached + 1} to ${lastIndex} are missing: entry ${reached + 1} is lost`)
+  } else if (lastIndex < stateIndex || endsInGap) {
+    warnings.push(`the log is readable only up to entry ${lastIndex}, so writes after entry ${reached} may be missing`)
+  } else if (warnings.length > 0) warnings.push('the damaged parts of the log were not needed')
+  return { isComplete: stateIndex <= lastIndex && lastIndex <= reached, warnings }
+}
+
+function rejectOtherCluster({ membership }: StateMachine, metadata: Buffer, directory: string): void {
+  const { clusterId } = decodeIdentity(metadata)
+  if (clusterId === membership.clusterId) return
+  throw new Error(
+    `the log in ${directory} belongs to cluster ${hexId(clusterId)}, but the state to ${hexId(membership.clusterId)}: ` +
+      "pass the member's own log, or an empty directory, as --source-wal-dir",
+  )
+}
+
+/** With C-Raft, an entry reaches the ordinary log only once it is committed. Until then, it is in the region's log. */
+async function* readRegionLog(directory: string): AsyncGenerator<SalvagedRecord[]> {
+  if ((await listSegments(realFiles, directory)).length === 0) return
+  const log = await readLog(realFiles, directory).catch((error: unknown) => {
+    if (error instanceof WalCorruptError) return error
+    throw error
+  })
+  if (log instanceof WalCorruptError)
+    return yield [{ kind: 'gap', what: `${log.file} is damaged at byte ${log.offset}` }]
+  for (const { data } of [
+    fromSnapshotMarker(log.state.snapshot),
+    ...log.entries.filter(({ type }) => type === 'normal'),
+  ]) {
+    if (data.length === 0) continue
+    const { snapshot, entries, slots, term, vote, commit } = decodeWrite(data)
+    if (snapshot !== undefined) yield [{ kind: 'snapshot', mark: snapshot }]
+    yield entries.map((entry) => ({ kind: 'entry', entry }))
+    yield slots.map((slot) => ({ kind: 'slot', slot }))
+    yield [{ kind: 'hardState', hardState: { term, vote, commit } }]
+  }
+}
