@@ -184,6 +184,10 @@ export const errorTable = {
     code: Code.Unavailable,
     text: 'keelson: the disk of this member is not responding: try another member',
   },
+  NoQuorum: {
+    code: Code.Unavailable,
+    text: 'keelson: this member has had no quorum since its start: it serves only endpoint status, member list --consistency=s and snapshot save',
+  },
   /** The request needs data that is damaged on this member. */
   StateDamaged: { code: Code.Unavailable, text: 'keelson: the state of this member is damaged: try another member' },
   HistoryDiffers: {

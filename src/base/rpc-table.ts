@@ -49,6 +49,8 @@ export interface RpcProperties {
   readonly recovery: MethodRecovery
   /** When a learner serves the method. By default, a learner rejects it. */
   readonly onLearner?: 'always' | 'ifSerializable'
+  /** A member that restarted without a quorum serves the method, unless the request is linearizable. */
+  readonly withoutQuorum?: true
   /** A stream that a stopping member lets finish. Other streams are closed. */
   readonly isFinite?: true
   /**
@@ -86,7 +88,7 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
   '/etcdserverpb.Auth/AuthEnable':           { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/etcdserverpb.Auth/AuthDisable':          { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/etcdserverpb.Auth/AuthStatus':           { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
-  '/etcdserverpb.Auth/Authenticate':         { kind: 'admin', isReadOnly: false, recovery: 'repeat' },
+  '/etcdserverpb.Auth/Authenticate':         { kind: 'admin', isReadOnly: false, recovery: 'repeat', withoutQuorum: true },
   '/etcdserverpb.Auth/UserAdd':              { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/etcdserverpb.Auth/UserGet':              { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
   '/etcdserverpb.Auth/UserList':             { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
@@ -104,7 +106,7 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
   '/etcdserverpb.Cluster/MemberAdd':     { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/etcdserverpb.Cluster/MemberRemove':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/etcdserverpb.Cluster/MemberUpdate':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },
-  '/etcdserverpb.Cluster/MemberList':    { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
+  '/etcdserverpb.Cluster/MemberList':    { kind: 'read',  isReadOnly: true,  recovery: 'repeat', withoutQuorum: true },
   '/etcdserverpb.Cluster/MemberPromote': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
 
   '/etcdserverpb.KV/Range':       { kind: 'read',  isReadOnly: true,  recovery: 'repeat', onLearner: 'ifSerializable', underOverload: 'refusable' },
@@ -121,11 +123,11 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
   '/etcdserverpb.Lease/LeaseLeases':     { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
 
   '/etcdserverpb.Maintenance/Alarm':      { kind: 'admin', isReadOnly: false, recovery: 'repeat' },
-  '/etcdserverpb.Maintenance/Status':     { kind: 'read',  isReadOnly: true,  recovery: 'repeat', onLearner: 'always' },
+  '/etcdserverpb.Maintenance/Status':     { kind: 'read',  isReadOnly: true,  recovery: 'repeat', onLearner: 'always', withoutQuorum: true },
   '/etcdserverpb.Maintenance/Defragment': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/etcdserverpb.Maintenance/Hash':       { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
   '/etcdserverpb.Maintenance/HashKV':     { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
-  '/etcdserverpb.Maintenance/Snapshot':   { kind: 'admin', isReadOnly: true,  recovery: 'download', onLearner: 'always', isFinite: true },
+  '/etcdserverpb.Maintenance/Snapshot':   { kind: 'admin', isReadOnly: true,  recovery: 'download', onLearner: 'always', isFinite: true, withoutQuorum: true },
   '/etcdserverpb.Maintenance/MoveLeader': { kind: 'admin', isReadOnly: false, recovery: 'repeat' },
   '/etcdserverpb.Maintenance/Downgrade':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },
 
@@ -155,7 +157,7 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
   '/keelson.quota.Quotas/QuotaList':   { kind: 'read',  isReadOnly: true,  recovery: 'repeat', onLearner: 'ifSerializable' },
   '/keelson.quota.Quotas/QuotaRemove': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
 
-  '/keelson.admin.Regions/RegionList':    { kind: 'read',  isReadOnly: true,  recovery: 'wait', onLearner: 'always' },
+  '/keelson.admin.Regions/RegionList':    { kind: 'read',  isReadOnly: true,  recovery: 'wait', onLearner: 'always', withoutQuorum: true },
   '/keelson.admin.Regions/RegionAdd':     { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/keelson.admin.Regions/RegionPromote': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/keelson.admin.Regions/RegionRemove':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },

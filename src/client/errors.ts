@@ -122,6 +122,7 @@ export function isTransient(error: unknown): boolean {
  * connection to send it on, or the server refused the stream.
  */
 export function wasNeverProcessed(error: unknown): boolean {
+  if (hasReason(error, 'Overloaded') || hasReason(error, 'NoQuorum')) return true
   if (!(error instanceof RpcError) || error.code !== Code.Unavailable) return false
   // A refused stream was never processed (RFC 9113 8.7). This happens to a request that races with the server's GOAWAY.
   const texts = [

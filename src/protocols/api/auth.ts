@@ -20,7 +20,10 @@ const nameBytesMax = 32_768
 /** A call for an auth change, whose response has only a header. */
 type AuthChangeCall = UnaryCall<{ readonly header: ResponseHeaderInit }>
 
-export function authHandlers(backend: MemberPort): Handlers<typeof AuthService> {
+export function authHandlers(
+  backend: MemberPort,
+  admission?: { readonly awaitsQuorum: boolean },
+): Handlers<typeof AuthService> {
   const change = (request: Extract<CommandRequest, { case: AuthChange }>, call: AuthChangeCall): void => {
     backend.propose(request, call, (error, result) => {
       if (result === undefined) call.fail(error)
@@ -39,7 +42,7 @@ export function authHandlers(backend: MemberPort): Handlers<typeof AuthService> 
     },
 
     authenticate({ name, password }, call) {
-      backend.auth.authenticate(name, password, call).then(
+      backend.auth.authenticate(name, password, call, admission?.awaitsQuorum ? 'member' : 'cluster').then(
         (token) => call.reply({ header: header(backend), token }),
         (error: unknown) => call.fail(error),
       )

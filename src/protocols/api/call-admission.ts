@@ -21,6 +21,8 @@ const maxChecksWithoutLeader = 3
 type OpenStream = ResponseStream<never>
 
 export class CallAdmission implements CallInterceptor {
+  /** True while the client ports are open only for the methods marked `withoutQuorum`. */
+  awaitsQuorum = false
   readonly #backend: MemberPort
   readonly #observer: Pick<Observer, 'onClientRequest'>
   readonly #leaderLossMonitor: LeaderLossMonitor
@@ -40,6 +42,7 @@ export class CallAdmission implements CallInterceptor {
 
   unary(definition: MethodDefinition, request: unknown, call: CallContext): RequestError | undefined {
     if (this.#stopped) return new RequestError('Stopped')
+    if (this.awaitsQuorum && needsQuorum(definition, request, call)) return noQuorumError(definition)
     if (!this.#isCapable()) return new RequestError('NotCapable')
     if (this.#backend.isLearner && !learnerServes(definition, request))
       return new RequestError('NotSupportedForLearner')
@@ -48,6 +51,7 @@ export class CallAdmission implements CallInterceptor {
 
   stream(definition: MethodDefinition, stream: OpenStream): RequestError | undefined {
     if (this.#stopped) return new RequestError('Stopped')
+    if (this.awaitsQuorum && needsQuorum(definition, {}, stream)) return noQuorumError(definition)
     if (!this.#isCapable()) return new RequestError('NotCapable')
     if (this.#backend.isLearner && rpcTable.get(definition.path)?.onLearner !== 'always')
       return new RequestError('NotSupportedForLearner')
@@ -94,6 +98,16 @@ export class CallAdmission implements CallInterceptor {
     }
     return this.#capable
   }
+}
+
+function needsQuorum({ path }: MethodDefinition, request: unknown, call: CallContext): boolean {
+  if (rpcTable.get(path)?.withoutQuorum !== true || requiresLeader(call)) return true
+  return (request as { readonly linearizable?: boolean }).linearizable === true
+}
+
+/** etcd's Go client sends a write to another member only after the text of `Overloaded`. */
+function noQuorumError({ path }: MethodDefinition): RequestError {
+  return new RequestError(rpcTable.get(path)?.isReadOnly ? 'NoQuorum' : 'Overloaded')
 }
 
 function learnerServes(definition: MethodDefinition, request: unknown): boolean {

@@ -105,8 +105,8 @@ export interface AuthPort {
   recheck(identity: Identity | undefined, needs: readonly RequiredPermission[]): RequestError | undefined
   /** Checks a password against local state, so it needs no quorum. Rejects if the password is wrong. */
   verifyPassword(user: string, password: string, call: Call): Promise<void>
-  /** Checks the password and returns a token. */
-  authenticate(user: string, password: string, call: Call): Promise<string>
+  /** Checks the password and returns a token. A token for only this `member` needs no quorum. */
+  authenticate(user: string, password: string, call: Call, scope?: 'cluster' | 'member'): Promise<string>
   /** Returns the hash in base64, as commands carry it. */
   hashPassword(password: string, call: Call): Promise<string>
   /** Each of the following throws a RequestError if the caller lacks permission. */

@@ -49,6 +49,8 @@ export interface Services {
   readonly explorerCalls: Readonly<ExplorerCallCounts>
   /** Sets the grpc.health.v1 status. False means that the member is up but should not receive requests. */
   setServing(serving: boolean): void
+  /** Until `setServing(true)`, admits only the calls that inspect the member or save its data. */
+  awaitQuorum(): void
   /**
    * Prepares for shutdown. Long-lived streams close with `server stopped` so that their clients move to another member,
    * new calls are rejected, and calls in flight continue.
@@ -84,7 +86,7 @@ export function createServices(
     hostService(LeaseService, lease, admission),
     hostService(ClusterService, clusterHandlers(backend), admission),
     hostService(MaintenanceService, withMaintenanceAuth(backend, maintenanceHandlers(backend)), admission),
-    hostService(AuthService, authHandlers(backend), admission),
+    hostService(AuthService, authHandlers(backend, admission), admission),
     hostService(LockService, lockHandlers(kv, lockQueue), admission),
     hostService(ElectionService, electionHandlers(backend, lockQueue), admission),
     hostService(ExplorerService, explorerHandlers({ backend, timers, times }, explorerCalls), admission),
@@ -97,7 +99,11 @@ export function createServices(
   return {
     hosted: startSpan === undefined ? hosted : tracedServices(hosted, startSpan),
     explorerCalls,
+    awaitQuorum: () => {
+      admission.awaitsQuorum = true
+    },
     setServing: (serving) => {
+      if (serving) admission.awaitsQuorum = false
       health.setServing(serving)
       lockQueue.setOpen(serving)
     },

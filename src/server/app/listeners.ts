@@ -3,10 +3,12 @@ import type { RequestListener, ServerResponse } from 'node:http'
 import { isSecureScheme } from '../../base/address.ts'
 import { defined } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
+import { errorTable } from '../../base/errors.ts'
 import { connectionLimits } from '../../platform/io/connection-limit.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { metricsContentType } from '../../platform/telemetry/metrics.ts'
 import type { Services } from '../../protocols/api/services.ts'
+import { sendText } from '../../protocols/http/reply.ts'
 import { ClientPort, canReusePort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
 import type { Url } from '../config/urls.ts'
 import type { ClientTls } from '../tls-policy/client-tls.ts'
@@ -16,6 +18,12 @@ import type { ProcessContext } from './process-context.ts'
 /** How long shutdown waits for in-flight requests. The whole shutdown should take less than five seconds. */
 const drainMs = 3_000
 
+interface BoundUrl {
+  readonly url: Url
+  readonly address: ListenAddress
+  readonly traffic: string
+}
+
 export class Listeners {
   readonly #context: ProcessContext
   readonly #services: Services
@@ -24,10 +32,15 @@ export class Listeners {
   readonly #metrics: ClientPort
   readonly #clients: readonly { readonly port: ClientPort; readonly urls: readonly Url[]; readonly traffic: string }[]
   /** A repair can stop a member that is still starting, and the next one needs the same ports. */
-  #binding: Promise<ListenAddress[]> | undefined
+  #binding: Promise<BoundUrl[]> | undefined
+  #isServing = false
+  #isStopped = false
 
   constructor(context: ProcessContext, handlers: Handlers, memberId: bigint) {
-    const { services, grpc, metrics, client, plain } = handlers
+    const { services, grpc, metrics } = handlers
+    // The gateway's calls pass the same admission as gRPC calls.
+    const client = { ...handlers.client, http: this.#onceServing(handlers.client.http, /^\/v3(?:\/[a-z]+)+$/) }
+    const plain = this.#onceServing(handlers.plain)
     const { config, logger } = context
     if (config.socketReusePort && !canReusePort()) {
       throw new Error(`--socket-reuse-port needs Node.js 22.12 or newer, this is ${process.versions.node}`)
@@ -55,31 +68,54 @@ export class Listeners {
   async serveMetrics(): Promise<void> {
     const { config, tls, logger } = this.#context
     for (const url of config.listenMetricsUrls) {
-      await listen(this.#metrics, url, tls.metrics, 'metrics', logger, this.#logFields)
+      logServing(logger, 'metrics', url, await listen(this.#metrics, url, tls.metrics), this.#logFields)
     }
   }
 
   /** @returns the bound addresses, those of `--listen-client-urls` first */
-  serveClients(): Promise<ListenAddress[]> {
-    this.#binding ??= this.#bindClients()
-    return this.#binding
-  }
-
-  async #bindClients(): Promise<ListenAddress[]> {
-    const { tls, logger } = this.#context
-    const bound: ListenAddress[] = []
+  async serveClients(): Promise<ListenAddress[]> {
+    if (this.#isStopped) return []
+    const { logger } = this.#context
+    this.#isServing = true
     this.#services.setServing(true)
     this.#console.start()
+    this.#binding ??= this.#bindClients()
+    const bound = await this.#binding
+    for (const { url, address, traffic } of bound) {
+      logServing(logger, 'client', url, address, this.#logFields)
+      logger.info('ready to serve client requests')
+      const what = { traffic, address: url.path || `${url.host}:${url.port}` }
+      if (isSecureScheme(url.scheme)) logger.info('serving client traffic securely', what)
+      else logger.info('serving client traffic insecurely; this is strongly discouraged!', what)
+    }
+    return bound.map(({ address }) => address)
+  }
+
+  /** Opens the client ports before `serveClients`, for the calls that need no quorum. */
+  async serveWithoutQuorum(): Promise<void> {
+    if (this.#isStopped) return
+    this.#services.awaitQuorum()
+    this.#binding ??= this.#bindClients()
+    await this.#binding
+    this.#context.logger.warn('no quorum: serving only endpoint status, member list and snapshot save', {
+      advice: 'start the other members. If they are lost, save a snapshot, then restart with --force-new-cluster',
+    })
+  }
+
+  async #bindClients(): Promise<BoundUrl[]> {
+    const bound: BoundUrl[] = []
     for (const { port, urls, traffic } of this.#clients) {
-      for (const url of urls) {
-        bound.push(await listen(port, url, tls.client, 'client', logger, this.#logFields))
-        logger.info('ready to serve client requests')
-        const what = { traffic, address: url.path || `${url.host}:${url.port}` }
-        if (isSecureScheme(url.scheme)) logger.info('serving client traffic securely', what)
-        else logger.info('serving client traffic insecurely; this is strongly discouraged!', what)
-      }
+      for (const url of urls) bound.push({ url, traffic, address: await listen(port, url, this.#context.tls.client) })
     }
     return bound
+  }
+
+  /** Until the member serves, a probe must fail as it does on a closed port. */
+  #onceServing(listener: RequestListener, exceptPaths?: RegExp): RequestListener {
+    return (request, response) => {
+      if (this.#isServing || exceptPaths?.test(request.url ?? '')) listener(request, response)
+      else sendText(response, 503, `${errorTable.NoQuorum.text}\n`)
+    }
   }
 
   stopMetrics(): Promise<void> {
@@ -87,7 +123,7 @@ export class Listeners {
   }
 
   async stopClients(): Promise<void> {
-    this.#binding ??= Promise.resolve([])
+    this.#isStopped = true
     await Promise.allSettled([this.#binding])
     // Requests that arrive while the ports drain are still served, because a client cannot safely retry a rejected
     // write.
@@ -140,7 +176,8 @@ export class EarlyProbes {
 
   async #listen(): Promise<void> {
     const { config, tls, logger } = this.#context
-    for (const url of config.listenMetricsUrls) await listen(this.#port, url, tls.metrics, 'metrics', logger, {})
+    for (const url of config.listenMetricsUrls)
+      logServing(logger, 'metrics', url, await listen(this.#port, url, tls.metrics), {})
   }
 }
 
@@ -156,19 +193,20 @@ const respondNotFound: RequestListener = (_request, response) => {
   response.writeHead(404, { 'content-type': 'text/plain; charset=utf-8' }).end('404 page not found\n')
 }
 
-async function listen(
-  port: ClientPort,
-  url: Url,
-  tls: ClientTls | undefined,
-  what: 'client' | 'metrics',
-  logger: Logger,
-  logFields: { readonly [key: string]: unknown },
-): Promise<ListenAddress> {
-  const bound = await port.listen(
+function listen(port: ClientPort, url: Url, tls: ClientTls | undefined): Promise<ListenAddress> {
+  return port.listen(
     url.path === '' ? { host: url.host, port: url.port } : { path: url.path },
     isSecureScheme(url.scheme) ? defined(tls, 'a secure URL has a TLS configuration') : undefined,
   )
+}
+
+function logServing(
+  logger: Logger,
+  what: 'client' | 'metrics',
+  url: Url,
+  bound: ListenAddress,
+  logFields: { readonly [key: string]: unknown },
+): void {
   const address = 'path' in bound ? bound.path : `${bound.host}:${bound.port}`
   logger.info(`now serving ${what}`, { ...logFields, address: url.text, bound: address })
-  return bound
 }

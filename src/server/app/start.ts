@@ -15,6 +15,7 @@ import { warnOfOtherMembers } from './initial-cluster-warning.ts'
 import { EarlyProbes, Listeners } from './listeners.ts'
 import { connectMetrics } from './metrics/connect-metrics.ts'
 import { hostOptions, openProcessContext, type ProcessContext, type RunningComponent } from './process-context.ts'
+import { waitForLostQuorum } from './quorum-wait.ts'
 import { checkFollowFlag, removeDownloads } from './replica.ts'
 import type { ShutdownSignals } from './shutdown-signals.ts'
 
@@ -79,9 +80,13 @@ export async function start(startOptions: StartOptions): Promise<void> {
   const listeners = new Listeners(context, handlers, host.memberId)
   started.push({ name: 'the metrics listeners', stop: () => listeners.stopMetrics() })
   started.push({ name: clientListeners, stop: () => listeners.stopClients() })
+  const waiting = new AbortController()
+  started.push({ name: 'the wait for a quorum', stop: async () => waiting.abort() })
   await listeners.serveMetrics()
   const [peerAddress] = await host.start()
   if (peerAddress !== undefined) embedding?.onPeerPort(host, peerAddress.port)
+  void host.published.then(() => waiting.abort()) // never rejects
+  if (await waitForLostQuorum(host, options.clock, waiting.signal)) await listeners.serveWithoutQuorum()
   await host.published
   if (config.featureGates.InitialCorruptCheck)
     await runInitialCorruptCheck(host, logger).catch((error: unknown) => rethrowUnlessDamaged(host, error))

@@ -1,6 +1,7 @@
 /** The `member` commands. */
 import { hexId } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { hasReason, isUnavailable } from '../../client/errors.ts'
 import {
   ClusterService,
   type Member,
@@ -70,9 +71,9 @@ const list = command({
   description: `Lists all members in the cluster.
 The simple format shows ID, status, name, peer addresses, client addresses and whether the member is a learner.`,
   flags: { consistency: getFlags.consistency },
-  async run({ session, flags }) {
+  async run({ session, flags, given }) {
     const request = { linearizable: !isSerializable(flags.consistency) }
-    const response = await session.call(methods.memberList, request)
+    const response = await (given.has('consistency') ? session.call(methods.memberList, request) : listMembers(session))
     await session.print({
       simple: () => response.members.map((member) => `${escapeForTerminal(memberCells(member).join(', '))}\n`),
       json: () => membersJson(response, session.globals.hex),
@@ -86,6 +87,19 @@ The simple format shows ID, status, name, peer addresses, client addresses and w
     })
   },
 })
+
+/** Prefers a linearizable list, but accepts that of a member that restarted without a quorum. */
+async function listMembers(session: Session): Promise<MemberListResponse> {
+  const triesMax = (await session.endpoints()).length
+  try {
+    return await (await session.client()).call(methods.memberList, { linearizable: true }, { triesMax })
+  } catch (error) {
+    if (!isUnavailable(error)) throw error
+    const hasNoQuorum = hasReason(error, 'NoQuorum')
+    if (hasNoQuorum) session.printStderr('Warning: the member has no quorum, so its list may be outdated')
+    return session.call(methods.memberList, { linearizable: !hasNoQuorum })
+  }
+}
 
 const promote = command({
   name: 'promote',

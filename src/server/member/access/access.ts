@@ -8,6 +8,7 @@
  * applied.
  */
 
+import { randomInt } from 'node:crypto'
 import { openEnd } from '../../../base/bytes.ts'
 import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
@@ -30,6 +31,7 @@ import { type AuthStore, type Caller, rootName } from '../../../state/auth/auth-
 import type { Range } from '../../../state/auth/grants.ts'
 import { checkLeasePermission, checkTxnPermission } from '../../../state/auth/permission-checks.ts'
 import { exceedsAuthRowLimit } from '../../../state/auth/row-limit.ts'
+import { SimpleTokens } from '../../../state/auth/simple-tokens.ts'
 import type { Now, TokenProvider } from '../../../state/auth/tokens.ts'
 import type { Alarms } from '../../../state/cluster/alarms.ts'
 import type { Leases } from '../../../state/lease/leases.ts'
@@ -70,6 +72,11 @@ export interface AccessOptions extends AccessConfig {
 export class Access implements AuthPort {
   readonly #options: AccessOptions
   readonly #auth: AuthStore
+  /**
+   * Logins without a quorum. This member may not know of a changed password, so other members must not accept the tokens,
+   * as they would a JWT. The tokens become invalid with any change to the users or roles.
+   */
+  #local: { readonly tokens: SimpleTokens; readonly revision: number } | undefined
 
   constructor(options: AccessOptions) {
     this.#options = options
@@ -96,7 +103,7 @@ export class Access implements AuthPort {
     if (!this.#auth.enabled) return undefined
     const token = readToken(call)
     if (token !== undefined) {
-      const caller = this.#options.tokens.identify(token, this.#now(), this.#auth.revision)
+      const caller = this.#identifyByToken(token)
       if (caller !== undefined) return caller
       this.#options.logger.warn('invalid auth token', traceIds(call.span))
       throw new RequestError('InvalidAuthToken')
@@ -109,7 +116,14 @@ export class Access implements AuthPort {
     if (!this.#auth.enabled) return undefined
     const token = readToken(call)
     if (token === undefined) return this.#identifyByCertificate(call)?.username
-    return this.#options.tokens.identify(token, this.#now(), this.#auth.revision)?.username
+    return this.#identifyByToken(token)?.username
+  }
+
+  #identifyByToken(token: string): Caller | undefined {
+    const { revision } = this.#auth
+    const caller = this.#options.tokens.identify(token, this.#now(), revision)
+    if (caller !== undefined || this.#local?.revision !== revision) return caller
+    return this.#local.tokens.identify(token, this.#now(), revision)
   }
 
   #identifyByCertificate(call: CallOrigin): Caller | undefined {
@@ -388,7 +402,8 @@ export class Access implements AuthPort {
     return Buffer.from(hash).toString('base64')
   }
 
-  async authenticate(user: string, password: string, call: Call): Promise<string> {
+  async authenticate(user: string, password: string, call: Call, scope?: 'cluster' | 'member'): Promise<string> {
+    if (scope === 'member') return this.#authenticateLocally(user, password, call)
     const { tokens, logger } = this.#options
     await this.#catchUp()
     for (;;) {
@@ -407,6 +422,17 @@ export class Access implements AuthPort {
       if (checked === this.#auth.revision) return tokens.issue({ user, prefix, index, revision }, this.#now())
       logger.info('revision when password checked became stale; retrying')
     }
+  }
+
+  async #authenticateLocally(user: string, password: string, call: Call): Promise<string> {
+    await this.verifyPassword(user, password, call)
+    const { revision } = this.#auth
+    if (this.#local?.revision !== revision) this.#local = { tokens: new SimpleTokens(0, randomInt), revision }
+    const { tokens } = this.#local
+    const login = { user, prefix: tokens.newPrefix(), index: 0, revision }
+    tokens.expire(this.#now())
+    tokens.recordLogin(login, this.#now())
+    return tokens.issue(login)
   }
 
   async verifyPassword(user: string, password: string, call: Call): Promise<void> {
