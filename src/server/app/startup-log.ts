@@ -1,6 +1,7 @@
 /** Startup log lines. They match etcd's, except that `--log-format=text` uses shorter ones. */
 import { BrokenInvariant } from '../../base/assert.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
+import { quoteShellWord } from '../../base/shell-word.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { errorText } from '../../platform/telemetry/log-format.ts'
 import type { Config } from '../config/config.ts'
@@ -9,7 +10,7 @@ import { urlStrings } from '../config/urls.ts'
 import { keelsonVersion } from '../config/version.ts'
 import { MemoryBudget, type MemoryLimits, minimumMemoryBytes } from '../member/background/memory-budget.ts'
 import { adviceFor, RepairImpossible, replacementAdvice } from '../member/repair/status.ts'
-import { isDataLost } from '../member/start/startup-error.ts'
+import { exitCodeForError, isDataLost, isUnknownFormat, startupExitCodes } from '../member/start/startup-error.ts'
 
 /** Logs all settings. The text format shows only the main ones, and the full set at debug level. */
 export function logStart({ log: { format }, effective }: Config, logger: Logger): void {
@@ -57,10 +58,17 @@ export function logFailedStart(config: Config, logger: Logger, error: unknown): 
 }
 
 /** The commands for a member that exits because its data is unusable, or undefined for any other error. */
-export function adviseOnLostData({ name, advertisePeerUrls }: Config, error: unknown): string | undefined {
-  const peerUrls = urlStrings(advertisePeerUrls)
-  if (error instanceof RepairImpossible) return adviceFor(error.obstacle, name, peerUrls)
-  return isDataLost(error) ? replacementAdvice(name, peerUrls) : undefined
+export function adviseOnLostData(config: Config, error: unknown): string | undefined {
+  const { name, dataDir, walDir } = config
+  const peerUrls = urlStrings(config.advertisePeerUrls)
+  const walFlag = walDir === '' ? '' : ` --source-wal-dir ${quoteShellWord(walDir)}`
+  const save = `save the intact data, run: keelsonctl snapshot save --data-dir ${quoteShellWord(dataDir)}${walFlag} saved.db`
+  if (error instanceof RepairImpossible) return `${adviceFor(error.obstacle, name, peerUrls)}. To ${save}`
+  if (isDataLost(error)) return `${replacementAdvice(name, peerUrls)}. To ${save}`
+  const code = exitCodeForError(error)
+  if (code === startupExitCodes.removed || code === startupExitCodes.wrongCluster)
+    return `to join the cluster as a new member, start with an empty data directory and --join PEER_URL. To ${save}`
+  return isUnknownFormat(error) ? `if no other release has run here, the file is damaged. To ${save}` : undefined
 }
 
 function isProgrammingError(error: Error): boolean {

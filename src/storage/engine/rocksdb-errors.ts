@@ -64,7 +64,8 @@ export function translateWriteError(error: unknown, directory: string): unknown 
 export function notWritableError(directory: string, cause: Error): StorageError {
   const text =
     `cannot write to ${directory} (${cause.message}): ` +
-    `it must be owned by the user running this process (uid ${process.getuid?.() ?? 'unknown'}) and have free space`
+    `it must be owned by the user running this process (uid ${process.getuid?.() ?? 'unknown'}) and have free space. ` +
+    "Check that with 'ls -ln' and 'df', and change the owner with 'chown -R'"
   return new StorageError('NotWritable', directory, text, cause)
 }
 

@@ -42,15 +42,7 @@ export function writeFailedError(directory: string, reason: string, cause?: unkn
   return new StorageError('WriteFailed', directory, text, cause)
 }
 
-/** Recovery instructions appended to errors after which `directory` can no longer be trusted. */
-export function rebuildAdvice(directory: string): string {
-  return (
-    `To repair: stop the member and keep ${directory}, in case it is the only copy. In a multi-member cluster, remove the member ` +
-    'and add it again with an empty data directory. Restore a single-member cluster from a snapshot.'
-  )
-}
-
 export function newerFormatError(directory: string, what: string): StorageError {
-  const text = `the state in ${directory} was written by a newer version (${what}): use that version to open it. If there is none, the file is damaged. ${rebuildAdvice(directory)}`
+  const text = `the state in ${directory} was written by a newer version (${what}): use that version to open it. If there is none, the file is damaged`
   return new StorageError('Unsupported', directory, text)
 }

@@ -23,7 +23,7 @@ export interface RepairStatus {
   readonly repairs: number
 }
 
-const restoreCommand = "restore a backup with 'keelsonctl snapshot restore'"
+const restoreCommand = "restore a backup or this data directory with 'keelsonctl snapshot restore'"
 
 export const waitingAdvice =
   'start the other members, and the repair begins by itself. After an I/O error that has passed, restart this member. ' +

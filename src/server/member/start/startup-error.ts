@@ -8,6 +8,7 @@ import { LogRolledBack } from '../../../consensus/raft/follower.ts'
 import { encodeVersion, supportedLevel } from '../../../state/cluster/protocol-level.ts'
 import { isCompatibleWithCluster } from '../../../state/cluster/versions.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
+import { StorageError } from '../../../storage/engine/storage-error.ts'
 import { WalCorruptError, WalFormatError } from '../../../storage/wal/errors.ts'
 import { HistoryDiverged } from '../history/divergence-marker.ts'
 import type { StateMachine } from '../state/state-machine.ts'
@@ -61,6 +62,10 @@ export function rejectMissingProposalTable({ lacksProposalTable: lacksProposals,
 export function isDataLost(error: unknown): boolean {
   if (error instanceof WalCorruptError) return !(error instanceof WalFormatError)
   return isStateDamage(error) || exitCodeForError(error) === startupExitCodes.dataLost
+}
+
+export function isUnknownFormat(error: unknown): boolean {
+  return error instanceof StorageError ? error.failure === 'Unsupported' : error instanceof WalFormatError
 }
 
 export function exitCodeForError(error: unknown): number {
