@@ -6,6 +6,8 @@
  * are no faster, and tables indexed by two bytes overflow the L1 cache and halve the throughput.
  */
 
+const polynomial = 0x82f63b78
+
 type Table = Int32Array
 
 /** Returns the checksum of `bytes`, continuing from `seed`. */
@@ -62,7 +64,7 @@ function makeTables(): [Table, Table, Table, Table, Table, Table, Table, Table] 
   const first = new Int32Array(256)
   for (let byte = 0; byte < 256; byte++) {
     let remainder = byte
-    for (let bit = 0; bit < 8; bit++) remainder = remainder & 1 ? (remainder >>> 1) ^ 0x82f63b78 : remainder >>> 1
+    for (let bit = 0; bit < 8; bit++) remainder = remainder & 1 ? (remainder >>> 1) ^ polynomial : remainder >>> 1
     first[byte] = remainder
   }
   const next = (table: Table): Table => table.map((value) => (value >>> 8) ^ (first[value & 255] as number))

@@ -9,6 +9,7 @@ import { connect } from 'node:net'
 import { isPeerUrl, parsePeerUrl } from '../../consensus/peer/peer-url.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import { lookup } from '../../platform/io/dns/lookup.ts'
+import type { MemberInfo } from '../../protocols/api/member-port.ts'
 import type { Host } from '../member/host.ts'
 
 /** Long enough for an election, so that an ordinary restart never opens the ports early. */
@@ -24,11 +25,18 @@ export async function waitForLostQuorum(host: Host, clock: Clock, signal: AbortS
     const members = host.running?.machine.membership.members() ?? []
     const hasServed = members.some(({ id, clientUrls }) => id === host.memberId && clientUrls.length > 0)
     if (!hasServed || host.hasLeader()) continue
-    const voters = members.filter(({ isLearner }) => !isLearner)
-    const others = voters.filter(({ id }) => id !== host.memberId)
-    const listening = await Promise.all(others.map(({ clientUrls }) => isListening(clientUrls)))
-    if (listening.filter(Boolean).length <= voters.length / 2 && !host.hasLeader()) return !signal.aborted
+    if (!(await othersMayServe(members, host.memberId)) && !host.hasLeader()) return !signal.aborted
   }
+}
+
+/** True if a majority of the voters, without `self`, accepts connections from clients. */
+export async function othersMayServe(
+  members: readonly Pick<MemberInfo, 'id' | 'isLearner' | 'clientUrls'>[],
+  self: bigint,
+): Promise<boolean> {
+  const voters = members.filter(({ isLearner }) => !isLearner)
+  const listening = await Promise.all(voters.map(({ id, clientUrls }) => id !== self && isListening(clientUrls)))
+  return listening.filter(Boolean).length > voters.length / 2
 }
 
 async function isListening(urls: readonly string[]): Promise<boolean> {

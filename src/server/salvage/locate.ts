@@ -7,7 +7,8 @@ import { stateDirectories } from '../member/transfer/incoming-state.ts'
 export interface SourceLocation {
   readonly kind: EngineKind
   readonly state: string
-  readonly wal: string
+  /** Undefined for a state that was set aside, because the log next to it may belong to another history. */
+  readonly wal: string | undefined
   /** A complete snapshot that the member had received, but not installed. */
   readonly received: string | undefined
 }
@@ -23,9 +24,9 @@ export async function locateSource(path: string): Promise<SourceLocation> {
   for (const state of [...states, path].map((each) => resolve(each))) {
     const kind = await detectEngineKind(state)
     if (kind === undefined) continue
-    const { next } = stateDirectories(dirname(state))
+    const { current, next } = stateDirectories(dirname(state))
     const received = next !== state && (await detectEngineKind(next)) !== undefined ? next : undefined
-    return { kind, state, wal: join(dirname(state), 'wal'), received }
+    return { kind, state, wal: state === current ? join(dirname(state), 'wal') : undefined, received }
   }
   for (const database of members.map((member) => join(member, 'snap/db'))) {
     if ((await realFiles.stat(database)) === undefined) continue

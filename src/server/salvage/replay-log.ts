@@ -18,10 +18,14 @@ export interface Replayed {
 }
 
 /** @throws Error if the log belongs to another cluster, or has an entry of a newer release */
-export async function replayLog(machine: StateMachine, directory: string, signal: AbortSignal): Promise<Replayed> {
-  if ((await listSegments(realFiles, directory)).length === 0) {
-    const remedy = 'If the member ran with --wal-dir, pass that directory as --source-wal-dir'
-    return { isComplete: false, warnings: [`${directory} has no log, so the last writes may be missing. ${remedy}`] }
+export async function replayLog(
+  machine: StateMachine,
+  directory: string | undefined,
+  signal: AbortSignal,
+): Promise<Replayed> {
+  if (directory === undefined || (await listSegments(realFiles, directory)).length === 0) {
+    const remedy = "If you have this state's WAL directory, pass it as --source-wal-dir"
+    return { isComplete: false, warnings: [`there is no log, so the last writes may be missing. ${remedy}`] }
   }
   const warnings: string[] = []
   const stateIndex = machine.appliedIndex
