@@ -9,7 +9,6 @@ import { AuthService } from '../../src/generated/etcdserverpb/auth.ts'
 import { methods } from '../support/client.ts'
 import { type ClusterMember, startCluster } from '../support/cluster.ts'
 import { damageTables, fillStore } from '../support/large-store.ts'
-import { enableCRaft, splitIntoRegions } from '../support/regions.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 
@@ -60,8 +59,7 @@ test("a directory in use gives the member's own snapshot, and damaged rows need 
 test("a region's log supplies the entries that the state and the ordinary log lack", async (t) => {
   await using cluster = await startCluster({
     members: 1,
-    args: ['--storage-engine=memory'],
-    prepare: (created) => enableCRaft(splitIntoRegions(created)),
+    args: ['--storage-engine=memory', '--enable-c-raft', '--c-raft-cluster=east'],
   })
   const member = cluster.member(0)
   for (const key of ['a', 'b', 'c']) await member.client.put(key, 'value')
