@@ -119,7 +119,7 @@ export function isTransient(error: unknown): boolean {
 
 /**
  * True if the server certainly did not process the request, so that even a write can be retried: either gRPC had no
- * connection to send it on, or the server refused the stream.
+ * connection to send it on, or the server refused the stream or did not admit the call.
  */
 export function wasNeverProcessed(error: unknown): boolean {
   if (hasReason(error, 'Overloaded') || hasReason(error, 'NoQuorum')) return true

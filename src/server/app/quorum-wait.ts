@@ -7,25 +7,36 @@
  */
 import { connect } from 'node:net'
 import { isPeerUrl, parsePeerUrl } from '../../consensus/peer/peer-url.ts'
-import { type Clock, sleep } from '../../platform/io/clock.ts'
+import { sleep } from '../../platform/io/clock.ts'
 import { lookup } from '../../platform/io/dns/lookup.ts'
 import type { MemberInfo } from '../../protocols/api/member-port.ts'
-import type { Host } from '../member/host.ts'
+import type { Host, HostOptions } from '../member/host.ts'
 
 /** Long enough for an election, so that an ordinary restart never opens the ports early. */
 const waitElectionTimeouts = 4
 const connectTimeoutMs = 2_000
 
 /** Resolves to true once the cluster appears to have no quorum, or to false once `signal` has aborted. */
-export async function waitForLostQuorum(host: Host, clock: Clock, signal: AbortSignal): Promise<boolean> {
+export async function waitForLostQuorum(
+  host: Host,
+  { clock, logger }: Pick<HostOptions, 'clock' | 'logger'>,
+  signal: AbortSignal,
+): Promise<boolean> {
   const waitMs = waitElectionTimeouts * host.limits.electionTimeoutMs
-  for (;;) {
+  for (let hasWarned = false; ; ) {
     await sleep(clock, waitMs, signal)
     if (signal.aborted) return false
     const members = host.running?.machine.membership.members() ?? []
     const hasServed = members.some(({ id, clientUrls }) => id === host.memberId && clientUrls.length > 0)
     if (!hasServed || host.hasLeader()) continue
-    if (!(await othersMayServe(members, host.memberId)) && !host.hasLeader()) return !signal.aborted
+    const mayServe = await othersMayServe(members, host.memberId)
+    if (signal.aborted || host.hasLeader()) continue
+    if (!mayServe) return true
+    if (hasWarned) continue
+    hasWarned = true
+    logger.warn('this member has no leader although a majority is running, so its client port stays closed', {
+      advice: "check the peer links. 'keelsonctl snapshot save --data-dir DIR FILE' saves its data",
+    })
   }
 }
 

@@ -85,8 +85,9 @@ export async function start(startOptions: StartOptions): Promise<void> {
   await listeners.serveMetrics()
   const [peerAddress] = await host.start()
   if (peerAddress !== undefined) embedding?.onPeerPort(host, peerAddress.port)
-  void host.published.then(() => waiting.abort()) // never rejects
-  if (await waitForLostQuorum(host, options.clock, waiting.signal)) await listeners.serveWithoutQuorum()
+  const published = host.published.then(() => waiting.abort())
+  if (await Promise.race([published, waitForLostQuorum(host, options, waiting.signal)]))
+    await listeners.serveWithoutQuorum()
   await host.published
   if (config.featureGates.InitialCorruptCheck)
     await runInitialCorruptCheck(host, logger).catch((error: unknown) => rethrowUnlessDamaged(host, error))

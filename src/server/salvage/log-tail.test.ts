@@ -26,6 +26,7 @@ const cases: readonly (readonly [string, SalvagedRecord[], string])[] = [
   ['the log continues across a gap within a term', [entry(6, 2), gap, entry(7, 2)], '6@2 7@2'],
   ['a gap that may hide a replacement ends the log', [entry(6, 2), gap, entry(7, 3), entry(8, 3)], '6@2'],
   ['the end of an older copy of the log is ignored', [entry(5, 1), entry(6, 1)], ''],
+  ['a fast vote does not stand in for a lost entry', [slot(6, 2), gap, entry(7, 2)], ''],
   ['consecutive fast votes of the last term count', [entry(6, 2), slot(7, 2), slot(8, 1), slot(9, 2)], '6@2 7@2'],
 ]
 

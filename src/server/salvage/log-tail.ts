@@ -56,6 +56,8 @@ export class LogTail {
   uncommitted(): LogEntry[] {
     // A log that was copied before the state can end with entries that a later leader has replaced.
     const entries = this.#pending.every(({ term }) => term >= this.#base.term) ? this.#pending : []
+    // A vote says nothing about an index whose entry is lost, because another proposal may have won it.
+    if (this.#isAfterGap || this.lastIndex > this.#base.index + entries.length) return entries
     return [...entries, ...votedEntries({ entries, snapshot: this.#base, slots: [...this.#slots.values()] })]
   }
 

@@ -123,12 +123,15 @@ function summarize({ machine, copied, replayed }: Rebuilt, { received }: SourceL
   const warnings = [...copied.warnings, ...replayed.warnings]
   if (received !== undefined) warnings.push(`${received} may hold a newer state: try it as the source too`)
   if (machine.membership.members().length > 1) warnings.push('other members of the cluster may have newer writes')
+  const entriesReplayed = machine.appliedIndex - copied.appliedIndex
+  if (losses.length > 0 && entriesReplayed > 0)
+    warnings.push(`${entriesReplayed} log entries were applied without the lost keys, so their results may differ`)
   if (losses.length > 0 && !machine.auth.enabled) warnings.push('authentication is off in the recovered data')
   return {
     revision: machine.store.revision,
     index: machine.appliedIndex,
     term: machine.appliedTerm,
-    entriesReplayed: machine.appliedIndex - copied.appliedIndex,
+    entriesReplayed,
     warnings,
     losses,
     fileChunks: () => fileChunks(machine),

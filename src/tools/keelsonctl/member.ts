@@ -1,7 +1,6 @@
 /** The `member` commands. */
 import { hexId } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { hasReason, isUnavailable } from '../../client/errors.ts'
 import {
   ClusterService,
   type Member,
@@ -19,6 +18,7 @@ import { parseUrl } from '../../server/config/urls.ts'
 import { getFlags, isSerializable } from './get.ts'
 import { memberIdRemedy, parseArgument, singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'
+import { listMembers } from './shared/endpoints.ts'
 import { field, headerFields, idField } from './shared/fields.ts'
 import { type Json, omitZeroValues } from './shared/json.ts'
 import { headerJson } from './shared/messages.ts'
@@ -87,19 +87,6 @@ The simple format shows ID, status, name, peer addresses, client addresses and w
     })
   },
 })
-
-/** Prefers a linearizable list, but accepts that of a member that restarted without a quorum. */
-async function listMembers(session: Session): Promise<MemberListResponse> {
-  const triesMax = (await session.endpoints()).length
-  try {
-    return await (await session.client()).call(methods.memberList, { linearizable: true }, { triesMax })
-  } catch (error) {
-    if (!isUnavailable(error)) throw error
-    const hasNoQuorum = hasReason(error, 'NoQuorum')
-    if (hasNoQuorum) session.printStderr('Warning: the member has no quorum, so its list may be outdated')
-    return session.call(methods.memberList, { linearizable: !hasNoQuorum })
-  }
-}
 
 const promote = command({
   name: 'promote',

@@ -10,7 +10,10 @@ interface Cursor {
 }
 
 /** Merges sorted runs into the newest write of each key, and omits the deleted keys. */
-export async function* mergeRuns(runs: readonly Run[]): AsyncGenerator<RowVersion[]> {
+export async function* mergeRuns(
+  runs: readonly Run[],
+  onOverwritten?: (older: RowVersion, newest: RowVersion) => void,
+): AsyncGenerator<RowVersion[]> {
   // Sorted with the next row last. Few tables overlap, so a cursor nearly always returns to the end.
   const cursors: Cursor[] = []
   const advance = (run: Run, rest: Cursor['rest']): boolean => {
@@ -24,11 +27,14 @@ export async function* mergeRuns(runs: readonly Run[]): AsyncGenerator<RowVersio
   }
   for (const run of runs) await refill(run)
   const chunker = new RowChunker()
-  let lastKey: Buffer = Buffer.alloc(0)
+  let newest: RowVersion | undefined
   for (let cursor = cursors.pop(); cursor !== undefined; cursor = cursors.pop()) {
     const { run, rest, row } = cursor
-    if (!row.key.equals(lastKey) && row.value !== undefined && chunker.add(row)) yield chunker.take()
-    lastKey = row.key
+    if (newest?.key.equals(row.key)) onOverwritten?.(row, newest)
+    else {
+      newest = row
+      if (row.value !== undefined && chunker.add(row)) yield chunker.take()
+    }
     if (!advance(run, rest)) await refill(run)
   }
   yield chunker.take()

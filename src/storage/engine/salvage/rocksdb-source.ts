@@ -5,10 +5,13 @@
  * The MANIFEST serves only to exclude obsolete files, which could bring deleted rows back, and to notice missing ones.
  */
 import { join } from 'node:path'
+import { keyFromBytes } from '../../../base/bytes.ts'
+import { formatKey } from '../../../base/format-key.ts'
 import { readFileAroundErrors } from '../../../platform/io/bad-sectors.ts'
 import { errorCode } from '../../../platform/io/files.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { findFault } from '../damage.ts'
+import { spaceOf } from '../keyspace.ts'
 import { isManifestName } from '../rocksdb-files.ts'
 import { liveLogs } from '../rocksdb-log.ts'
 import { Manifest } from '../rocksdb-manifest.ts'
@@ -58,6 +61,12 @@ async function readNewestManifest(directory: string, names: readonly string[]): 
   return fault === undefined && manifest.tables.size > 0 ? manifest : undefined
 }
 
+/** A merge resets sequence numbers. If only some of its inputs remain, one of them can wrongly win over its output. */
+function mayBeNewer({ key, sequence, table = 0, value }: RowVersion, winner: RowVersion): boolean {
+  if (sequence > 0 || table <= (winner.table ?? table) || value === undefined) return false
+  return spaceOf(key) !== 'revisions' && winner.value?.equals(value) !== true
+}
+
 async function closeAll(tables: readonly TableFile[]): Promise<void> {
   for (const { file } of tables) await file.close()
 }
@@ -79,7 +88,16 @@ class RocksDbSource implements StateSource {
 
   async *rows(findings: Findings): AsyncGenerator<RowVersion[]> {
     const tables = await this.#selectTables(findings)
-    yield* mergeRuns([...tables.map((table) => this.#readTable(table, findings)), [this.#log.rows].values()])
+    const runs = [...tables.map((table) => this.#readTable(table, findings)), [this.#log.rows].values()]
+    const names = new Set(tables.map(({ name }) => name))
+    const hasListedTables =
+      this.#manifest !== undefined && [...this.#manifest.tables.keys()].every((name) => names.has(name))
+    yield* mergeRuns(runs, (older, newest) => {
+      if (!hasListedTables && mayBeNewer(older, newest))
+        findings.faults.push(
+          `${spaceOf(older.key)}: the row ${formatKey(keyFromBytes(older.key.subarray(1)))} may be outdated`,
+        )
+    })
     findings.warnings.push(...this.#log.warnings)
     for (const { from, to, what } of this.#log.gaps) {
       // A merge erases sequence numbers, so only an up-to-date MANIFEST knows where the logs must start.
@@ -139,9 +157,11 @@ class RocksDbSource implements StateSource {
 
   async *#readTable(table: TableFile, findings: Findings): AsyncGenerator<RowVersion[]> {
     const faults: string[] = []
+    const number = Number.parseInt(table.name, 10)
     for await (const rows of readTableRows(table, { ...findings, faults })) {
       if (faults.length === 0)
         for (const { sequence } of rows) this.#lastFlushed = Math.max(this.#lastFlushed, sequence)
+      for (const row of rows) row.table = number
       yield rows
     }
     findings.faults.push(...faults)

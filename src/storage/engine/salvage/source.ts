@@ -11,6 +11,8 @@ export interface RowVersion {
   readonly note?: Buffer | undefined
   /** RocksDB resets it to 0 once the key has no older write. */
   readonly sequence: number
+  /** The number of the table file, if the row is from one. */
+  table?: number
 }
 
 export interface Findings {
