@@ -1,6 +1,7 @@
 /** Assembles the OpenTelemetry SDK's tracer provider. This module is loaded only when tracing is enabled. */
 import { resources, tracing } from '@opentelemetry/sdk-node'
 import { realClock, sleep } from '../io/clock.ts'
+import { EndedSpans } from './ended-spans.ts'
 import type { Logger } from './log.ts'
 import { logSdkProblems } from './sdk-log.ts'
 import { createTracer } from './sdk-tracer.ts'
@@ -19,10 +20,8 @@ const closeMs = 2_000
 export async function startProvider(options: TracingOptions, logger: Pick<Logger, 'warn'>): Promise<Tracing> {
   const { onDropped } = logSdkProblems(logger)
   const exporter = createSpanExporter(options.endpoint)
-  // `NodeSDK` would register a global provider, which conflicts with that of a program that embeds the server.
-  const provider = new tracing.BasicTracerProvider({
+  const ended = new EndedSpans({
     resource: await detectResource(options),
-    sampler: new tracing.AlwaysOnSampler(),
     spanProcessors: [new tracing.BatchSpanProcessor(exporter, batching)],
   })
   const close = async (): Promise<void> => {
@@ -30,10 +29,10 @@ export async function startProvider(options: TracingOptions, logger: Pick<Logger
     const timeout = sleep(realClock, closeMs, closed.signal).then(() => {
       throw new Error(`the collector did not accept the last spans within ${closeMs} ms`)
     })
-    await Promise.race([provider.shutdown(), timeout]).catch(onDropped)
+    await Promise.race([ended.shutdown(), timeout]).catch(onDropped)
     closed.abort()
   }
-  return { tracer: createTracer(provider.getTracer('keelson'), options.samplesPerMillion), close }
+  return { tracer: createTracer(ended, options.samplesPerMillion), close }
 }
 
 /** OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override the options. */

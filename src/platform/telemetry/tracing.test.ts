@@ -125,7 +125,7 @@ test('a frozen collector costs one batch and a full queue, and exports continue 
   const warnings: string[] = []
   const logger = { warn: (line: string) => void warnings.push(line) }
   const { tracer, close } = await startTracing({ ...options, endpoint: `127.0.0.1:${collector.port}` }, logger)
-  const [batch, queue, excess] = [512, 8_192, 1_000]
+  const [batch, queue, excess] = [512, 8_192, 1_024]
   for (let i = 0; i < batch + queue + excess; i++) tracer.start('early', { always: true })?.end()
   await eventually('the first batch arrives', () => collector.exported[0])
   assert.deepEqual(warnings, ['OpenTelemetry: maxQueueSize reached, dropping spans'])
