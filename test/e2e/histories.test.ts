@@ -24,12 +24,12 @@ test('members restored from different backups serve only once a majority agrees,
   const restore = async (member: ClusterMember): Promise<void> => {
     await member.kill()
     await rm(member.dataDir, { recursive: true })
-    const { code, stderr } = await runKeelsonctl([
+    const { status, stderr } = await runKeelsonctl([
       ...['snapshot', 'restore', backup(member === a ? 'newer' : 'older'), `--data-dir=${member.dataDir}`],
       ...[`--name=${member.name}`, `--initial-advertise-peer-urls=${member.peerUrl}`],
       `--initial-cluster=${initialCluster}`,
     ])
-    assert.equal(code, 0, stderr)
+    assert.equal(status, 0, stderr)
   }
   await Promise.all(cluster.members.map(restore))
 
