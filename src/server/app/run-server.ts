@@ -1,7 +1,6 @@
 import { join } from 'node:path'
 import { setYoungCollector } from '../../base/buffer-garbage.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { LogDiverged } from '../../consensus/raft/divergence.ts'
 import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { enableHardwareCrc } from '../../platform/io/hardware-crc.ts'
@@ -11,7 +10,7 @@ import { extendStartTimeout, reportToSystemd } from '../../platform/process/syst
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Config } from '../config/config.ts'
 import type { ManagedPod, Quarantine } from '../managed/managed-pod.ts'
-import { markDivergence } from '../member/history/divergence-marker.ts'
+import { markIfLogDiverged } from '../member/history/divergence-marker.ts'
 import { exitCodeForError, StartupError, startupExitCodes } from '../member/start/startup-error.ts'
 import { checkPlatform } from './check-platform.ts'
 import { tuneCompiler } from './compiler-tuning.ts'
@@ -93,7 +92,7 @@ async function runOnce(
       return { quarantine: { phase: SlotPhase.FOREIGN_DATA, reason: errorMessage(reason.error) } }
     }
     await pod?.recordFailure(reason.error)
-    if (reason.error instanceof LogDiverged) await keepState(config, reason.error, logger)
+    await keepDivergedState(config, reason.error, logger)
     const advice = adviseOnLostData(config, reason.error)
     const isExpected = advice !== undefined || exitCodeForError(reason.error) !== 1
     logger.fatal('stopping this member after a fatal error', {
@@ -118,8 +117,8 @@ async function runOnce(
 }
 
 /** A supervisor restarts the member, and the leader may by then replace its state with a snapshot. */
-function keepState({ dataDir }: Config, { message }: LogDiverged, logger: Logger): Promise<void> {
-  return markDivergence(realFiles, join(dataDir, 'member'), { reason: message, majority: [] }).catch((error: unknown) =>
+function keepDivergedState({ dataDir }: Config, failure: unknown, logger: Logger): Promise<void> {
+  return markIfLogDiverged(realFiles, join(dataDir, 'member'), failure).catch((error: unknown) =>
     logger.error('cannot mark the state as diverged', { error }),
   )
 }

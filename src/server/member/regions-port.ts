@@ -9,7 +9,7 @@ import type { ClusterPort, MemberInfo } from '../../protocols/api/member-port.ts
 import { Membership } from '../../state/cluster/membership.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
-import type { ScrubbedLog } from './scrub/scrubber.ts'
+import type { ScrubbedLog } from './scrub/verify-files.ts'
 import { StartupError } from './start/startup-error.ts'
 import type { ReceiverProgress } from './transfer/catch-up.ts'
 

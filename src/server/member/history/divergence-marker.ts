@@ -1,4 +1,5 @@
 /** `member/state/DIVERGED` marks a state that may hold the only copy of some writes, and is therefore never deleted. */
+import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
 import { readFields } from '../repair/records.ts'
@@ -28,6 +29,11 @@ const markerPath = (directory: string): string => divergenceMarkerPath(stateDire
 /** @param directory the directory that contains `state` */
 export function markDivergence(files: Files, directory: string, { reason, majority }: Divergence): Promise<void> {
   return replaceFile(files, markerPath(directory), `${JSON.stringify({ reason, majority: majority.map(String) })}\n`)
+}
+
+/** Marks the state if `failure`, which has stopped the member, is a conflict with the leader's log. */
+export async function markIfLogDiverged(files: Files, directory: string, failure: unknown): Promise<void> {
+  if (failure instanceof LogDiverged) await markDivergence(files, directory, { reason: failure.message, majority: [] })
 }
 
 /** Returns the marker only if it names a majority. */

@@ -13,11 +13,10 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import { damageError } from '../../../storage/engine/damage.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import type { WrittenSegment } from '../../../storage/wal/verify-segment.ts'
-import type { Wal } from '../../../storage/wal/wal.ts'
 import type { HistoryCheck } from '../history/history-check.ts'
 import { DirectoryCheck } from './directory-check.ts'
 import { noScrubRecord, readScrubRecord, type ScrubRecord, writeScrubRecord } from './scrub-record.ts'
-import { type ScrubbedFile, verifyFiles } from './verify-files.ts'
+import { type ScrubbedFile, type ScrubbedLog, verifyFiles } from './verify-files.ts'
 
 const MiB = 1024 * 1024
 const checkIntervalMs = 2_000
@@ -32,8 +31,6 @@ const logRepairWaitMs = 30_000
 const logRepairPollMs = 50
 const neededSegmentAdvice =
   'a damaged WAL segment is still needed: restore the quorum, and do not restart this member until then'
-
-export type ScrubbedLog = Pick<Wal, 'directory' | 'segments' | 'retire' | 'retiredIndex' | 'release'>
 
 export interface ScrubberOptions {
   readonly files: Files
