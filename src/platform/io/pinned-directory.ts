@@ -2,9 +2,10 @@
 import fs from 'node:fs'
 import { promisify } from 'node:util'
 import { identifyOpenFile, identifyPath } from './file-identity.ts'
+import { errorCode } from './files.ts'
 
 export interface PinnedDirectory {
-  /** The directory's ordinary path on a system without `/proc`. */
+  /** The directory's ordinary path on a system without a usable `/proc`. */
   readonly path: string
   /** Call once, when nothing uses `path` any more. */
   release(): void
@@ -18,7 +19,7 @@ export async function pinDirectory(directory: string): Promise<PinnedDirectory> 
   let isKept = false
   try {
     const identity = await identifyOpenFile(fd)
-    if ((await identifyPath(descriptorPath(fd))) !== identity) return { path: directory, release: () => undefined }
+    if (!(await leadsInto(descriptorPath(fd), identity))) return { path: directory, release: () => undefined }
     const pin = pins.get(identity) ?? { fd, users: 0 }
     pins.set(identity, pin)
     isKept = pin.users++ === 0
@@ -30,6 +31,16 @@ export async function pinDirectory(directory: string): Promise<PinnedDirectory> 
     return { path: descriptorPath(pin.fd), release }
   } finally {
     if (!isKept) fs.closeSync(fd)
+  }
+}
+
+/** A sandbox may deny access to `/proc`, or emulate links that a path cannot pass through. */
+async function leadsInto(path: string, identity: string): Promise<boolean> {
+  try {
+    return (await identifyPath(`${path}/.`)) === identity
+  } catch (error) {
+    if (errorCode(error) === undefined) throw error
+    return false
   }
 }
 
