@@ -41,10 +41,16 @@ test('members restored from different backups serve only once a majority agrees,
   }
   const { stdout } = await runKeelsonctl([`--endpoints=${a.clientUrl}`, 'doctor'])
   assert.match(stdout.replace(/\s+/g, ' '), /different histories: .*is at revision \d*3, \S+ is at revision \d*2/)
+  const listed = await runKeelsonctl([`--endpoints=${a.clientUrl}`, 'member', 'list'])
+  assert.match(listed.stdout + listed.stderr, new RegExp(`${c.peerUrl}.*data differs.*may be outdated`, 's'))
 
   await c.start()
   for (const member of cluster.members) assert.equal(await eventually('a read', () => read(member, 'k')), 'older')
   assert.deepEqual(await Promise.all(cluster.members.map(keptStates)), [['state.diverged.1'], [], []])
+  const kept = join(a.dataDir, 'member/state.diverged.1')
+  const saved = await runKeelsonctl(['snapshot', 'save', '--data-dir', kept, backup('kept')])
+  assert.equal(saved.status, 0, saved.stderr)
+  assert.match(saved.stderr, /has diverged.*up to revision \d*3 /s)
 })
 
 test('a wrong value is found at the start if it is recent, and otherwise by a scrub', async () => {

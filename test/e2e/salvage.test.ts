@@ -15,8 +15,8 @@ import { testDirectory } from '../support/temporary-directory.ts'
 const root = '--user=root:secret'
 
 async function ctl(...args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await runKeelsonctl(args)
-  assert.equal(code, 0, stderr)
+  const { status, stdout, stderr } = await runKeelsonctl(args)
+  assert.equal(status, 0, stderr)
   return stdout + stderr
 }
 
@@ -50,7 +50,7 @@ test("a directory in use gives the member's own snapshot, and damaged rows need 
   await member.ended()
   await damageTables(member)
   const failed = await runKeelsonctl([...save, file])
-  assert.deepEqual([failed.code, existsSync(file)], [1, false])
+  assert.deepEqual([failed.status, existsSync(file)], [1, false])
   assert.match(failed.stderr, /"large\/\d+".*--skip-damaged/s)
   assert.match(await ctl(...save, '--skip-damaged', file), /"large\/\d+".*up to revision 22 /s)
   assert.deepEqual((await hashOf(file)).slice(1), ['22', '20'])

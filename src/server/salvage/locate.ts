@@ -2,7 +2,7 @@ import { dirname, join, resolve } from 'node:path'
 import { quoteShellWord } from '../../base/shell-word.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { detectEngineKind, type EngineKind } from '../../storage/engine/open.ts'
-import { stateDirectories } from '../member/transfer/incoming-state.ts'
+import { divergenceMarkerPath, stateDirectories } from '../member/transfer/incoming-state.ts'
 
 export interface SourceLocation {
   readonly kind: EngineKind
@@ -11,6 +11,8 @@ export interface SourceLocation {
   readonly wal: string | undefined
   /** A complete snapshot that the member had received, but not installed. */
   readonly received: string | undefined
+  /** True if the member has found that this state differs from its peers'. */
+  readonly isDiverged: boolean
 }
 
 /**
@@ -26,7 +28,8 @@ export async function locateSource(path: string): Promise<SourceLocation> {
     if (kind === undefined) continue
     const { current, next } = stateDirectories(dirname(state))
     const received = next !== state && (await detectEngineKind(next)) !== undefined ? next : undefined
-    return { kind, state, wal: state === current ? join(dirname(state), 'wal') : undefined, received }
+    const isDiverged = (await realFiles.stat(divergenceMarkerPath(state))) !== undefined
+    return { kind, state, wal: state === current ? join(dirname(state), 'wal') : undefined, received, isDiverged }
   }
   for (const database of members.map((member) => join(member, 'snap/db'))) {
     if ((await realFiles.stat(database)) === undefined) continue

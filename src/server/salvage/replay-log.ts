@@ -23,7 +23,11 @@ export async function replayLog(
   directory: string | undefined,
   signal: AbortSignal,
 ): Promise<Replayed> {
-  if (directory === undefined || (await listSegments(realFiles, directory)).length === 0) {
+  if (directory === undefined) {
+    const warning = "only a directory named 'state' is combined with the log next to it, so later writes may be missing"
+    return { isComplete: false, warnings: [warning] }
+  }
+  if ((await listSegments(realFiles, directory)).length === 0) {
     const remedy = "If you have this state's WAL directory, pass it as --source-wal-dir"
     return { isComplete: false, warnings: [`there is no log, so the last writes may be missing. ${remedy}`] }
   }

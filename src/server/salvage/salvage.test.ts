@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { cp, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
+import { cp, mkdtemp, readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { flipBit } from '../../../test/support/flip-bit.ts'
@@ -60,14 +60,15 @@ function each(pattern: RegExp, change: (path: string) => Promise<void> = rm): Da
   }
 }
 
-async function salvage(engine: string, damages: readonly Damage[]) {
+async function salvage(engine: string, damages: readonly Damage[], subdirectory = '') {
   const [path, scratch] = [await mkdtemp(join(root, 'source')), await mkdtemp(join(root, 'scratch'))]
   await cp(join(root, engine), path, { recursive: true })
   for (const damage of damages) await damage(path)
   const changeTimes = async () =>
     Promise.all([path, ...(await filesIn(path, /./))].map(async (file) => (await stat(file)).ctimeMs))
   const untouched = await changeTimes()
-  await using salvaged = await salvageDirectory({ path, scratch, walDir: '', signal: new AbortController().signal })
+  const { signal } = new AbortController()
+  await using salvaged = await salvageDirectory({ path: join(path, subdirectory), scratch, walDir: '', signal })
   const file = join(scratch, 'snapshot')
   await writeFile(file, salvaged.fileChunks())
   assert.deepEqual(await changeTimes(), untouched)
@@ -114,6 +115,17 @@ test('a lost entry that the state lacks ends the recovery, with a warning', asyn
   const { warnings, ...found } = await salvage('rocksdb', [at(wal, 'key30'), each(engineLog)])
   assert.deepEqual(found, { keys: allKeys.slice(0, 30), losses: '' })
   assert.match(warnings, /the writes in log entries \d+ to \d+ are missing/)
+})
+
+test('a diverged state that was set aside is read without the log next to it, with a warning', async () => {
+  const kept = 'member/state.diverged.1'
+  const setAside: Damage = async (directory) => {
+    await rename(join(directory, 'member/state'), join(directory, kept))
+    await writeFile(join(directory, kept, 'DIVERGED'), '')
+  }
+  const { warnings, ...found } = await salvage('rocksdb', [each(engineLog, truncate), setAside], kept)
+  assert.deepEqual(found, { keys: allKeys.slice(0, 20), losses: '' })
+  assert.match(warnings, /state\.diverged\.1 has diverged from its cluster/)
 })
 
 const lossy: readonly (readonly [string, string, Damage, string[], RegExp])[] = [

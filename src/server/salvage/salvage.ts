@@ -119,8 +119,11 @@ async function discard({ machine }: Rebuilt): Promise<void> {
   await realFiles.remove(machine.engine.directory)
 }
 
-function summarize({ machine, copied, replayed }: Rebuilt, { received }: SourceLocation, losses: string[]): Salvaged {
+function summarize({ machine, copied, replayed }: Rebuilt, location: SourceLocation, losses: string[]): Salvaged {
+  const { state, received, isDiverged } = location
   const warnings = [...copied.warnings, ...replayed.warnings]
+  if (isDiverged)
+    warnings.push(`${state} has diverged from its cluster: each of the two may have writes that the other lacks`)
   if (received !== undefined) warnings.push(`${received} may hold a newer state: try it as the source too`)
   if (machine.membership.members().length > 1) warnings.push('other members of the cluster may have newer writes')
   const entriesReplayed = machine.appliedIndex - copied.appliedIndex

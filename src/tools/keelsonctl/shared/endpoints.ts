@@ -15,7 +15,7 @@ export async function resolveTargetEndpoints(session: Session, cluster: boolean)
   return members.flatMap(({ clientUrls }) => clientUrls)
 }
 
-/** Prefers a linearizable list, but accepts that of a member that restarted without a quorum. */
+/** Prefers a linearizable list, but accepts the local one of a member that needs an operator to serve again. */
 export async function listMembers(session: Session): Promise<MemberListResponse> {
   const { memberList } = ClusterService.methods
   const triesMax = (await session.endpoints()).length
@@ -23,10 +23,15 @@ export async function listMembers(session: Session): Promise<MemberListResponse>
     return await (await session.client()).call(memberList, { linearizable: true }, { triesMax })
   } catch (error) {
     if (!isUnavailable(error)) throw error
-    const hasNoQuorum = hasReason(error, 'NoQuorum')
-    if (hasNoQuorum) session.printStderr('Warning: the member has no quorum, so its list may be outdated')
-    return session.call(memberList, { linearizable: !hasNoQuorum })
+    const obstacle = describeLastingObstacle(error)
+    if (obstacle !== undefined) session.printStderr(`Warning: ${obstacle}, so its list may be outdated`)
+    return session.call(memberList, { linearizable: obstacle === undefined })
   }
+}
+
+function describeLastingObstacle(error: unknown): string | undefined {
+  if (hasReason(error, 'NoQuorum')) return 'the member has no quorum'
+  return hasReason(error, 'HistoryDiffers') ? "the member's data differs from its peers'" : undefined
 }
 
 /** Formats the time since `startMs` as a Go duration, with microsecond precision. */
