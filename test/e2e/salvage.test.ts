@@ -87,8 +87,7 @@ test('a member that restarts without a quorum serves only status, members and sn
     /permission denied/,
   )
 
-  const raw = survivor.connect()
-  t.after(() => raw.close())
+  using raw = survivor.connect()
   await assert.rejects(raw.call(methods.status, {}), /user name is empty/)
   await assert.rejects(
     raw.call(AuthService.methods.authenticate, { name: 'root', password: 'x' }),
