@@ -492,7 +492,6 @@ function createServices(parts: MemberParts, { options, disk, running }: Assembly
     files: options.files,
     directory: options.directory.member,
     linearize: () => running().confirmLeader(),
-    hashKv: (revision, compactRevision) => background.fullScans.hashKv(revision, compactRevision),
     onChange: () => running().onHistoryVerdict(),
     onOutvoted: () => options.onOutvoted?.(),
   })

@@ -39,8 +39,7 @@ export class FullScanOperations {
     return this.#timed('hash', async () => (await this.#hashCopy(async () => ({ kind: 'hash' }))) ?? hashEngine(engine))
   }
 
-  /** See `Store.hashKv`. */
-  async hashKv(revision: number, asCompactedTo?: number): Promise<HashKv> {
+  async hashKv(revision: number): Promise<HashKv> {
     const { machine } = this.#options
     await this.#drain()
     const offload: HashOffload = (createPlan) =>
@@ -48,7 +47,7 @@ export class FullScanOperations {
         const plan = await createPlan()
         return plan && { kind: 'hashKv', plan }
       })
-    return this.#timed('hashAtRevision', () => machine.store.hashKv(revision, asCompactedTo, offload))
+    return this.#timed('hashAtRevision', () => machine.store.hashKv(revision, undefined, offload))
   }
 
   async #hashCopy(createTask: () => Promise<BulkTask | undefined>): Promise<number | undefined> {

@@ -1,27 +1,23 @@
 /**
  * Both sides of the peer calls that compare two members' data. The bodies are JSON.
  *
- * Every reading follows a ReadIndex, so a difference is a violation of linearizability that a client could see too.
+ * Every reading follows a ReadIndex or names its revision, so a difference is a violation of linearizability that a client could see too.
  * Any failure of a call leaves its peer out of the result.
  */
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../base/errors.ts'
 import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
 import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
+import { hashPage, type PageHash, type PageRequest } from '../../../state/mvcc/hash-page.ts'
 import { hashSample, type KeySample } from '../../../state/mvcc/key-sample.ts'
-import type { FullScanOperations } from '../background/full-scan-operations.ts'
 import { memberRequestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
 import type { PeerCall } from '../peers/peer-link.ts'
 import { type Counters, findContradiction, readCounters } from './counters.ts'
 
-const fullHashTimeoutMs = 10 * 60_000
-
 export interface ComparisonOptions
   extends Pick<MemberParts, 'config' | 'regions' | 'memberId' | 'machine' | 'peers' | 'logger'> {
   readonly linearize: () => Promise<void>
-  readonly hashKv: FullScanOperations['hashKv']
 }
 
 /** One member's view of the voters. */
@@ -36,11 +32,6 @@ export interface Tally {
 
 interface Reading extends Counters {
   readonly hash: string
-}
-
-export interface HashPoint {
-  readonly revision: number
-  readonly compactRevision: number
 }
 
 export class Comparison {
@@ -102,20 +93,22 @@ export class Comparison {
     return witnesses
   }
 
-  /** Groups this member and the `others` that respond by the hash of all their revisions. This member's group is first. */
-  async groupByFullHash(
+  /** Groups this member and the `others` that respond by their hash of a page. This member's group is first. */
+  async groupByPage(
     others: readonly bigint[],
-  ): Promise<{ readonly revision: number; readonly groups: bigint[][] }> {
-    const { machine, memberId, linearize } = this.#options
-    await linearize()
-    const { revision, compactRevision } = machine.store
-    const point = { revision, compactRevision }
+    page: Omit<PageRequest, 'compactRevision'>,
+  ): Promise<{ readonly groups: bigint[][]; readonly next: PageHash['next'] }> {
+    const { machine, memberId } = this.#options
+    const request = { ...page, compactRevision: machine.store.compactRevision }
+    const timeoutMs = memberRequestTimeoutMs(this.#options)
     const ask = (id: bigint) =>
-      this.#call<number>(id, 'historyHash', point, fullHashTimeoutMs).catch((error: unknown) => this.skip(error, id))
-    const ids = [memberId, ...others]
-    const hashes = await Promise.all(ids.map((id) => (id === memberId ? this.hashAll(point) : ask(id))))
-    const distinct = [...new Set(hashes)].filter((hash) => hash !== undefined)
-    return { revision, groups: distinct.map((hash) => ids.filter((_, i) => hashes[i] === hash)) }
+      this.#call<PageHash>(id, 'historyHash', request, timeoutMs).catch((error: unknown) => this.skip(error, id))
+    const pages = await Promise.all([this.hashPage(request), ...others.map(ask)])
+    // `next` is compared too, because it reveals a row that is missing between two pages.
+    const results = pages.map((each) => each && JSON.stringify(each))
+    const distinct = [...new Set(results)].filter((result) => result !== undefined)
+    const groups = distinct.map((result) => [memberId, ...others].filter((_, i) => results[i] === result))
+    return { groups, next: pages[0].next }
   }
 
   /** Serves `historySample`. */
@@ -126,17 +119,13 @@ export class Comparison {
     return { ...counters, hash: await hashSample(machine.store.state, sample, counters.revision) }
   }
 
-  /** Serves `historyHash`. @throws RequestError Compacted if a later compaction may have deleted rows during the scan */
-  async hashAll({ revision, compactRevision }: HashPoint): Promise<number> {
-    const { machine, linearize, hashKv } = this.#options
-    const checkCompaction = (): void => {
-      if (machine.store.compactRevision !== compactRevision) throw new RequestError('Compacted')
-    }
-    await linearize()
-    checkCompaction()
-    const { hash } = await hashKv(revision, compactRevision)
-    checkCompaction()
-    return hash
+  /** Serves `historyHash`. */
+  async hashPage(request: PageRequest): Promise<PageHash> {
+    const { machine, linearize } = this.#options
+    const { store } = machine
+    if (store.revision < request.revision || store.compactRevision < request.compactRevision) await linearize()
+    if (store.state.log.flushedRevision < request.revision) await machine.drain()
+    return hashPage(store.state, request)
   }
 
   /** Logs why a comparison has no result. @throws the error if it is a bug */
@@ -156,7 +145,7 @@ export class Comparison {
     return hash === peer.hash ? undefined : `has other keys or values at revision ${peer.revision}`
   }
 
-  async #call<T>(id: bigint, name: PeerCall, request: KeySample | HashPoint, timeoutMs: number): Promise<T> {
+  async #call<T>(id: bigint, name: PeerCall, request: KeySample | PageRequest, timeoutMs: number): Promise<T> {
     const response = await this.#options.peers.call(id, name, Buffer.from(JSON.stringify(request)), timeoutMs)
     return JSON.parse(response.toString()) as T
   }

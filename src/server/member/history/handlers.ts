@@ -1,9 +1,9 @@
 import { RequestError } from '../../../base/errors.ts'
 import type { PeerRpc } from '../../../consensus/peer/handlers.ts'
+import type { PageRequest } from '../../../state/mvcc/hash-page.ts'
 import type { KeySample } from '../../../state/mvcc/key-sample.ts'
 import { toUnavailableError } from '../../../state/mvcc/store-closed.ts'
 import type { Member } from '../member.ts'
-import type { HashPoint } from './comparison.ts'
 import type { HistoryCheck } from './history-check.ts'
 
 /** @param member returns the running member, or throws */
@@ -25,6 +25,6 @@ export function historyHandlers(
   return {
     historySample: serve(({ comparison }, sample: KeySample) => comparison.read(sample)),
     historyTally: serve(async (history, sample: KeySample) => (await history.serveTally(sample)).map(String)),
-    historyHash: serve(({ comparison }, point: HashPoint) => comparison.hashAll(point)),
+    historyHash: serve(({ comparison }, page: PageRequest) => comparison.hashPage(page)),
   }
 }

@@ -13,6 +13,7 @@ import { type KeySample, sampleKeys } from '../../../state/mvcc/key-sample.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { Comparison, type ComparisonOptions } from './comparison.ts'
 import { type Divergence, HistoryDiverged, markDivergence } from './divergence-marker.ts'
+import { compareAllPages, type FullComparisonOptions } from './full-comparison.ts'
 
 /** Starts every log message about a difference. */
 export const differenceMessage = "this member's data differs"
@@ -96,18 +97,18 @@ export class HistoryCheck {
   }
 
   /** The last step of a scrub. Returns a description if this member's full hash differs and is not a majority's. */
-  async compareFullHashes(): Promise<string | undefined> {
+  async compareFullHashes(pace: FullComparisonOptions['pace']): Promise<string | undefined> {
     const { comparison } = this
-    const { leader } = this.#options.consensus
-    if (comparison.otherVoters.length === 0 || leader === 0n) return undefined
-    // Each member that is asked reads its whole store, so all are asked only to confirm a difference.
-    const found =
-      (await this.#findHashDifference(comparison.chooseWitnesses(leader))) &&
-      (await this.#findHashDifference(comparison.otherVoters))
-    if (found === undefined || this.#isStopped) return undefined
+    const { consensus, machine, logger } = this.#options
+    if (comparison.otherVoters.length === 0) return undefined
+    const { revision } = machine.store
+    const found = await compareAllPages({ comparison, revision, leader: () => consensus.leader, pace })
+    if (found === 'equal') this.hasOtherHash = false
+    if (found === 'unknown') logger.info('the scrub could not compare its hash with a majority')
+    if (typeof found === 'string' || this.#isStopped) return undefined
     this.hasOtherHash = true
     if (found.majority.length > 0 && !this.#raisesAlarm) this.#onOutvoted(found)
-    else this.#options.logger.error(`${differenceMessage} from a peer's`, { reason: found.reason })
+    else logger.error(`${differenceMessage} from a peer's`, { reason: found.reason })
     return found.reason
   }
 
@@ -115,19 +116,6 @@ export class HistoryCheck {
   get #raisesAlarm(): boolean {
     const { corruptCheckMs, compactHashCheckMs } = this.#options.config
     return corruptCheckMs > 0 || compactHashCheckMs > 0
-  }
-
-  async #findHashDifference(ids: readonly bigint[]): Promise<Divergence | undefined> {
-    const { comparison } = this
-    const hashed = await comparison.groupByFullHash(ids).catch((error: unknown) => comparison.skip(error))
-    const [own = [], ...others] = hashed?.groups ?? []
-    if (comparison.isMajority(own)) this.hasOtherHash = false
-    else if (others.length === 0) this.#options.logger.info('the scrub could not compare its hash with a majority')
-    if (others.length === 0 || comparison.isMajority(own)) return undefined
-    return {
-      reason: `this member's hash at revision ${hashed?.revision} differs from that of ${others.flat().map(hexId).join(', ')}`,
-      majority: others.find((group) => comparison.isMajority(group)) ?? [],
-    }
   }
 
   async #run(seamRevision: number, signal: AbortSignal): Promise<void> {

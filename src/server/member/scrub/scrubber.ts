@@ -24,8 +24,9 @@ const scrubIntervalMs = 24 * 3_600_000
 /** A member that has just started is busy catching up and filling its caches. */
 const startDelayMs = 5 * 60_000
 const retryMs = 3_600_000
-const backgroundBytesPerSecond = 4 * MiB
-const requestedBytesPerSecond = 128 * MiB
+/** A page costs several times the CPU time of as many bytes in a file, and a member also hashes pages for its peers. */
+const backgroundRate = { bytesPerSecond: 4 * MiB, pagePauseMs: 2_000 }
+const requestedRate = { bytesPerSecond: 128 * MiB, pagePauseMs: 8 }
 /** A damaged segment is deleted once its entries are committed, which needs a quorum. */
 const logRepairWaitMs = 30_000
 const logRepairPollMs = 50
@@ -48,6 +49,8 @@ type Status = { -readonly [field in keyof ScrubStatus]: ScrubStatus[field] }
 
 interface Plan {
   readonly bytesPerSecond: number
+  /** The pause between the pages that are compared with the peers. */
+  readonly pagePauseMs: number
   /** The table files up to this number are skipped. */
   readonly lastTable: number
 }
@@ -107,7 +110,7 @@ export class Scrubber {
 
   /** Starts a scrub of all files. It replaces a running one, which may have passed a file before that was damaged. */
   scrubNow({ background }: { readonly background: boolean }): void {
-    this.#begin({ bytesPerSecond: background ? backgroundBytesPerSecond : requestedBytesPerSecond, lastTable: 0 })
+    this.#begin({ ...(background ? backgroundRate : requestedRate), lastTable: 0 })
   }
 
   /** Returns the status of the latest scrub once that has finished, or after `waitMs`. */
@@ -134,7 +137,7 @@ export class Scrubber {
       const isDue = Math.abs(clock.wallMs() - this.completedMs) >= scrubIntervalMs
       if (!isDue || clock.monotonicMs() < earliestMs || this.#scrub?.status.running) continue
       earliestMs = clock.monotonicMs() + retryMs
-      this.#begin({ bytesPerSecond: backgroundBytesPerSecond, lastTable: this.#record.lastTable })
+      this.#begin({ ...backgroundRate, lastTable: this.#record.lastTable })
     }
   }
 
@@ -171,7 +174,7 @@ export class Scrubber {
     this.#scrub = { status, canceled, done }
   }
 
-  async #run({ bytesPerSecond, lastTable }: Plan, status: Status, signal: AbortSignal): Promise<void> {
+  async #run({ bytesPerSecond, pagePauseMs, lastTable }: Plan, status: Status, signal: AbortSignal): Promise<void> {
     const { clock, logger, engine } = this.#options
     signal.throwIfAborted()
     if (!this.#isOnDisk) throw new Error('this member keeps its files in memory')
@@ -197,16 +200,22 @@ export class Scrubber {
     }
     if (await this.#waitForLogRepair(signal)) status.repaired = [...status.repaired, ...segmentDamage]
     else status.damage = [...status.damage, ...segmentDamage, neededSegmentAdvice]
-    await this.#compareWithPeers(status, signal)
+    // The comparison does not resume after a restart, so it must not keep the next scrub from verifying all files.
     await this.#save({ completedMs: clock.wallMs(), lastTable: 0 })
+    await this.#compareWithPeers(status, pagePauseMs, signal)
     status.complete = true
     logger.info('finished a scrub', { files: files.length, bytes: status.totalBytes, damage: status.damage })
   }
 
   /** Checksums do not reveal intact rows that are the wrong ones. */
-  async #compareWithPeers(status: Status, signal: AbortSignal): Promise<void> {
+  async #compareWithPeers(status: Status, pagePauseMs: number, signal: AbortSignal): Promise<void> {
     if (status.damage.length > 0) return
-    const difference = await Promise.race([this.#options.history?.compareFullHashes(), whenAborted(signal)])
+    const { clock, history } = this.#options
+    const pace = async (): Promise<void> => {
+      await sleep(clock, pagePauseMs, signal)
+      signal.throwIfAborted()
+    }
+    const difference = await Promise.race([history?.compareFullHashes(pace), whenAborted(signal)])
     signal.throwIfAborted()
     if (difference !== undefined) status.damage = [difference]
   }
