@@ -1,10 +1,8 @@
-import { join } from 'node:path'
 import { setYoungCollector } from '../../base/buffer-garbage.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { enableHardwareCrc } from '../../platform/io/hardware-crc.ts'
-import { realFiles } from '../../platform/io/real-files.ts'
 import { collectYoungGeneration } from '../../platform/io/young-collector.ts'
 import { extendStartTimeout, reportToSystemd } from '../../platform/process/systemd-status.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -55,8 +53,13 @@ async function runOnce(
   const onAdmitted = (admitted: ManagedPod): void => {
     pod = admitted
   }
+  let host: Host | undefined
+  const onOpened = (opened: Host): void => {
+    host = opened
+  }
   try {
-    const serving = start({ config, logger, started, shutdown: shutdownSignals, quarantine, onAdmitted }).then(() => {
+    const options = { config, logger, started, shutdown: shutdownSignals, quarantine, onAdmitted, onOpened }
+    const serving = start(options).then(() => {
       served = true
       tuneCompiler()
     })

@@ -30,6 +30,8 @@ interface StartOptions {
   readonly quarantine?: Quarantine | undefined
   /** Called when a controller has admitted this pod as a member. */
   readonly onAdmitted?: (pod: ManagedPod) => void
+  /** Called before the member starts. */
+  readonly onOpened?: (host: Host) => void
   /** Set if the member runs inside another program. */
   readonly embedding?: Embedding
 }
@@ -64,6 +66,7 @@ export async function start(startOptions: StartOptions): Promise<void> {
   }
   await rejectEtcdVolume(options.files, { ...config, advertisePeerUrls: urlStrings(config.advertisePeerUrls) })
   const host = await openHost(startOptions, context, options)
+  startOptions.onOpened?.(host)
   checkFollowFlag(host, config, logger)
   warnOfOtherMembers(config, host.member.machine.membership.members(), logger)
   await removeDownloads(options.files, config)

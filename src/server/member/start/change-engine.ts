@@ -3,11 +3,12 @@
  * to the old one, then swapped in like a received snapshot (`incoming-state.ts`). An interrupted migration starts over.
  */
 import type { Files } from '../../../platform/io/files.ts'
+import { replaceFile } from '../../../platform/io/replace-file.ts'
 import { appliedKey, encodeApplied, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { replicatedSpaces, spaceRange } from '../../../storage/engine/keyspace.ts'
 import { type EngineKind, openEngine } from '../../../storage/engine/open.ts'
-import { buildNextState, stateDirectories, swapInNextState } from '../transfer/incoming-state.ts'
+import { buildNextState, divergenceMarkerPath, stateDirectories, swapInNextState } from '../transfer/incoming-state.ts'
 
 /** @param directory the directory that contains `state`, which must be closed and complete */
 export async function changeEngine(
@@ -18,9 +19,21 @@ export async function changeEngine(
   const open = (kind: EngineKind) => (path: string) => openEngine({ kind, directory: path, files })
   {
     await using old = await open(from)(stateDirectories(directory).current)
-    await buildNextState({ files, directory, open: open(to), fill: (engine) => copyAll(old, engine) })
+    const fill = async (engine: Engine): Promise<void> => {
+      await copyAll(old, engine)
+      await copyDivergenceMarker(files, directory)
+    }
+    await buildNextState({ files, directory, open: open(to), fill })
   }
   await swapInNextState(files, directory)
+}
+
+/** Without the marker, an outvoted state would run again. */
+async function copyDivergenceMarker(files: Files, directory: string): Promise<void> {
+  const { current, incoming } = stateDirectories(directory)
+  const marker = divergenceMarkerPath(current)
+  if ((await files.stat(marker)) === undefined) return
+  await replaceFile(files, divergenceMarkerPath(incoming), (await files.readFile(marker)).toString())
 }
 
 async function copyAll(from: Engine, to: Engine): Promise<void> {
