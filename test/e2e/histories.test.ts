@@ -39,6 +39,7 @@ test('members restored from different backups serve only once a majority agrees,
     await assert.rejects(member.client.put('k', 'v'), /differs from its peers/)
     assert.deepEqual(await keptStates(member), [])
   }
+  assert.equal((await runKeelsonctl([`--endpoints=${a.clientUrl}`, 'member', 'list'])).status, 0)
   const { stdout } = await runKeelsonctl([`--endpoints=${a.clientUrl}`, 'doctor'])
   assert.match(stdout.replace(/\s+/g, ' '), /different histories: .*is at revision \d*3, \S+ is at revision \d*2/)
   const listed = await runKeelsonctl([`--endpoints=${a.clientUrl}`, 'member', 'list'])
