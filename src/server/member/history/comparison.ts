@@ -6,6 +6,7 @@
  */
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
+import { RequestError } from '../../../base/errors.ts'
 import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
 import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
 import { hashPage, type PageHash, type PageRequest } from '../../../state/mvcc/hash-page.ts'
@@ -54,9 +55,17 @@ export class Comparison {
     return voters.filter((id) => ids.includes(id)).length >= majoritySize(voters.length)
   }
 
-  /** Compares the sample with all voters. Resolves as soon as a majority agrees with this member. */
+  /**
+   * Compares the sample with all voters. Resolves as soon as a majority agrees with this member. If that majority needs
+   * voters that cannot compare, it waits for the connected voters only.
+   */
   async tally(sample: KeySample): Promise<Tally> {
     const tally = { agreeing: [this.#options.memberId], differing: new Map<bigint, string>(), old: [] as bigint[] }
+    const pending = new Set(this.otherVoters)
+    const isUnopposed = (): boolean =>
+      tally.differing.size === 0 &&
+      this.isMajority([...tally.agreeing, ...tally.old]) &&
+      ![...pending].some(this.#options.peers.connectivity.isConnected)
     await new Promise<unknown>((resolve, reject) => {
       const count = async (id: bigint): Promise<void> => {
         try {
@@ -67,7 +76,8 @@ export class Comparison {
           if (error instanceof PeerCallError && error.status === 404) tally.old.push(id)
           this.skip(error, id)
         }
-        if (this.isMajority(tally.agreeing)) resolve(undefined)
+        pending.delete(id)
+        if (this.isMajority(tally.agreeing) || isUnopposed()) resolve(undefined)
       }
       Promise.all(this.otherVoters.map(count)).then(resolve, reject)
     })
@@ -124,7 +134,10 @@ export class Comparison {
     const { machine, linearize } = this.#options
     const { store } = machine
     if (store.revision < request.revision || store.compactRevision < request.compactRevision) await linearize()
-    if (store.state.log.flushedRevision < request.revision) await machine.drain()
+    const isFlushed = (): boolean => store.state.log.flushedRevision >= Math.min(request.revision, store.revision)
+    if (!isFlushed()) await machine.drain()
+    // A paused apply withholds its rows, which would look like a difference.
+    if (!isFlushed()) throw new RequestError('FutureRevision')
     return hashPage(store.state, request)
   }
 

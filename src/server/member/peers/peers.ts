@@ -50,6 +50,7 @@ const idempotentCalls: ReadonlySet<PeerCall> = new Set([
   'snapshotOffer',
   'repairStatus',
   'historySample',
+  'historyHash',
 ])
 
 export interface PeersOptions {
