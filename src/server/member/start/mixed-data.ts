@@ -36,7 +36,7 @@ export async function rejectMixedData(
       `a backup was copied over this member's data, and would be ignored. To keep the current data, move ${added} away. ${toRestore}`,
     )
   }
-  const evidence = (await findMixedState(files, member)) ?? (await findRestoredLog(files, directory))
+  const evidence = (await findMixedState(files, member)) ?? (await findRestoredLog(files, directory, etcd))
   if (evidence === undefined) return
   throw new Error(
     `a restore or an older copy was copied over this member's data: ${evidence}. If the other members are healthy, ` +
@@ -48,9 +48,13 @@ export async function rejectMixedData(
 async function findNewEtcdLog(files: Files, wal: string, etcd: EtcdData | undefined): Promise<readonly string[]> {
   const unmoved = etcd?.log.filter((path) => resolve(dirname(path)) === resolve(wal)) ?? []
   if (unmoved.length === 0) return []
-  const own = (await listSegments(files, wal)).filter((name) => !unmoved.includes(join(wal, name)))
-  const log = await readIntactLog(files, wal, own)
+  const log = await readIntactLog(files, wal, await listOwnSegments(files, wal, etcd))
   return log !== undefined && log.state.lastIndex <= bootstrapIndex ? [] : unmoved
+}
+
+/** etcd names its segments in the same way. */
+async function listOwnSegments(files: Files, wal: string, etcd: EtcdData | undefined): Promise<string[]> {
+  return (await listSegments(files, wal)).filter((name) => !etcd?.log.includes(join(wal, name)))
 }
 
 async function findMixedState(files: Files, member: string): Promise<string | undefined> {
@@ -69,9 +73,13 @@ async function findMixedState(files: Files, member: string): Promise<string | un
 }
 
 /** Finds the unused log and state of a restore next to a log that does not continue them. */
-async function findRestoredLog(files: Files, { member, wal }: DataDirectory): Promise<string | undefined> {
+async function findRestoredLog(
+  files: Files,
+  { member, wal }: DataDirectory,
+  etcd: EtcdData | undefined,
+): Promise<string | undefined> {
   const first = segmentName({ sequence: 0, firstIndex: bootstrapIndex })
-  const names = await listSegments(files, wal)
+  const names = await listOwnSegments(files, wal, etcd)
   for (const directory of new Set([resolve(wal), resolve(member, 'wal')])) {
     const isInUse = directory === resolve(wal)
     if (isInUse && names.length === 1) continue
