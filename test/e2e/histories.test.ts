@@ -66,7 +66,7 @@ test('a wrong value is found at the start if it is recent, and otherwise by a sc
   await client.put('first', 'sound')
   await stopAndChange()
   const unrepaired = member.spawn(['--auto-repair=false'])
-  assert.equal((await member.ended()).code, 7)
+  assert.equal((await member.ended()).code, 7, unrepaired.transcript())
   assert.match(unrepaired.transcript(), /other keys or values.*--auto-repair is false.*Keep a copy/)
   await member.start()
   assert.equal(await read(member, 'first'), 'sound')

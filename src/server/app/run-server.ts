@@ -8,7 +8,7 @@ import { extendStartTimeout, reportToSystemd } from '../../platform/process/syst
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Config } from '../config/config.ts'
 import type { ManagedPod, Quarantine } from '../managed/managed-pod.ts'
-import { markIfLogDiverged } from '../member/history/divergence-marker.ts'
+import type { Host } from '../member/host.ts'
 import { exitCodeForError, StartupError, startupExitCodes } from '../member/start/startup-error.ts'
 import { checkPlatform } from './check-platform.ts'
 import { tuneCompiler } from './compiler-tuning.ts'
@@ -95,7 +95,7 @@ async function runOnce(
       return { quarantine: { phase: SlotPhase.FOREIGN_DATA, reason: errorMessage(reason.error) } }
     }
     await pod?.recordFailure(reason.error)
-    await keepDivergedState(config, reason.error, logger)
+    await host?.keepDivergedState(reason.error)
     const advice = adviseOnLostData(config, reason.error)
     const isExpected = advice !== undefined || exitCodeForError(reason.error) !== 1
     logger.fatal('stopping this member after a fatal error', {
@@ -117,13 +117,6 @@ async function runOnce(
   // A removal counts as a failure only if it interrupted startup. It never does for a managed member, because the
   // controller may remove that member while its pod shuts down.
   return { code: reason.kind === 'removed' && !served && !config.managed ? startupExitCodes.removed : 0 }
-}
-
-/** A supervisor restarts the member, and the leader may by then replace its state with a snapshot. */
-function keepDivergedState({ dataDir }: Config, failure: unknown, logger: Logger): Promise<void> {
-  return markIfLogDiverged(realFiles, join(dataDir, 'member'), failure).catch((error: unknown) =>
-    logger.error('cannot mark the state as diverged', { error }),
-  )
 }
 
 function isWrongClusterError(error: unknown): boolean {

@@ -35,7 +35,7 @@ import type { StartJob } from './bulk/jobs.ts'
 import { startThread } from './bulk/start-thread.ts'
 import { removeLeftoverCopies, StateCopies } from './bulk/state-copies.ts'
 import { waitForWritableDisk } from './disk-recovery.ts'
-import { markDivergence } from './history/divergence-marker.ts'
+import { markIfLogDiverged } from './history/divergence-marker.ts'
 import type { Member } from './member.ts'
 import { type OpenMemberOptions, openMember, openStateEngine } from './open-member.ts'
 import { type PeerObserver, Peers, type PeersOptions } from './peers/peers.ts'
@@ -203,10 +203,10 @@ export class Host implements MemberPort {
       .catch((error: unknown) => this.#options.logger.warn('cannot remove the lock files', { error }))
   }
 
-  /** Call it before exiting because of another history: after a restart, a snapshot may replace the state. Never rejects. */
-  async keepState(reason: string): Promise<void> {
+  /** Call it before exiting with `failure`, because after a restart a snapshot may replace the state. Never rejects. */
+  async keepDivergedState(failure: unknown): Promise<void> {
     const { files, logger } = this.#options
-    await markDivergence(files, this.#directory.member, { reason, majority: [] }).catch((error: unknown) =>
+    await markIfLogDiverged(files, this.#directory.member, failure).catch((error: unknown) =>
       logger.error('cannot mark the state as diverged', { error }),
     )
   }
