@@ -64,6 +64,7 @@ test('a wrong value is found at the start if it is recent, and otherwise by a sc
     await changeOldestValue(member.dataDir)
   }
   await client.put('first', 'sound')
+  await client.put('second', 'sound')
   await stopAndChange()
   const unrepaired = member.spawn(['--auto-repair=false'])
   assert.equal((await member.ended()).code, 7, unrepaired.transcript())
@@ -76,7 +77,7 @@ test('a wrong value is found at the start if it is recent, and otherwise by a sc
   const running = await member.start()
   await runKeelsonctl([`--endpoints=${clientUrl}`, 'doctor', '--scrub'])
   await running.waitForLine(({ msg }) => msg === 'repaired the state from a peer')
-  assert.match(running.transcript(), /hash at revision 202 differs/)
+  assert.match(running.transcript(), /hash at revision 203 differs/)
   assert.equal(await eventually('a read', () => read(member, 'first')), 'sound')
   assert.deepEqual(await keptStates(member), ['state.diverged.1', 'state.diverged.2'])
 })

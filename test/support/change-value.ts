@@ -4,7 +4,7 @@ import { decodeRow, encodeRow } from '../../src/state/mvcc/row.ts'
 import { spaceRange } from '../../src/storage/engine/keyspace.ts'
 import { openEngine } from '../../src/storage/engine/open.ts'
 
-/** Changes a value of a stopped member, and keeps its checksum valid. */
+/** Changes a value of a stopped member, and keeps its checksum valid. A newer row must exist, to carry the applied index. */
 export async function changeOldestValue(dataDir: string): Promise<void> {
   await using engine = await openEngine({ kind: 'rocksdb', directory: join(dataDir, 'member/state'), files: realFiles })
   for await (const rows of engine.scan(spaceRange('revisions'))) {

@@ -32,6 +32,8 @@ const removedLingerMs = 1_000
 
 export class MemberProcess extends Process {
   host: Host | undefined
+  /** False if the process was started with `--auto-repair=false`. */
+  autoRepair = true
   /** Keyed by path. Undefined while the member is not serving clients. */
   methods: ReadonlyMap<string, HostedMethod> | undefined
   /** One callback per open call, which tells its client that the connection broke. */
@@ -91,6 +93,7 @@ export class MemberProcess extends Process {
   }
 
   async #start(): Promise<void> {
+    this.autoRepair = this.#machine.undoBitFlip === undefined
     const host = await openHost(this.#hostOptions())
     this.host = host
     this.#machine.hasOpened = true
@@ -142,7 +145,7 @@ export class MemberProcess extends Process {
         advertiseClientUrls: [`http://${address}:2379`],
         storageEngine: this.#machine.storageEngine,
         forceNewCluster: this.#machine.forcesNewCluster,
-        autoRepair: this.#machine.undoBitFlip === undefined,
+        autoRepair: this.autoRepair,
         electionTimeoutMs,
         fastPath: this.#drawFastPath(),
         ...profile.config,
