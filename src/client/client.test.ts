@@ -47,6 +47,18 @@ test('a write that may have been applied is not retried', async () => {
   assert.equal(server.calls.length, 1)
 })
 
+test('a write that an overloaded member did not admit is retried', async () => {
+  let attempts = 0
+  const admitSecond = () => {
+    if (++attempts === 1) throw new RequestError('Overloaded')
+    return { header }
+  }
+  await using server = await FakeServer.start(unaryHandler(put, admitSecond))
+  await using client = new Client({ endpoints: [server.endpoint] })
+  await client.kv.put('k', 'v')
+  assert.equal(attempts, 2)
+})
+
 test('a write is repeated if its stream is refused, however much of it has been sent', async (t) => {
   const server = createServer()
   let streams = 0

@@ -6,7 +6,7 @@ import { after, before, type TestContext, test } from 'node:test'
 import { databasePath, etcdFilesOf } from '../../../../test/support/starts/etcd-data-dir.ts'
 import { keysOf, put, type Start, self, withRunningMember } from '../../../../test/support/starts/member-on-disk.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
-import { realClock } from '../../../platform/io/clock.ts'
+import { type Clock, realClock, type Timer } from '../../../platform/io/clock.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { EtcdDatabase } from '../../../state/etcd-database/database.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
@@ -116,6 +116,20 @@ test('a running member has nothing next to `member`, and still excludes a second
   })
 })
 
+/** A failed stop leaves the member's timers to the exit of its process. This clock cancels them after the test. */
+function clockOfTest(t: TestContext): Clock {
+  const finished = new Promise<void>((resolve) => t.after(() => resolve()))
+  const cancelLater = (timer: Timer): Timer => {
+    void finished.then(() => timer.cancel())
+    return timer
+  }
+  return {
+    ...realClock,
+    setTimer: (ms, fire) => cancelLater(realClock.setTimer(ms, fire)),
+    every: (ms, fire) => cancelLater(realClock.every(ms, fire)),
+  }
+}
+
 for (const [engine, from] of [
   ['rocksdb', 'rocksdb'],
   ['rocksdb', 'etcd'],
@@ -126,7 +140,7 @@ for (const [engine, from] of [
     let wasReplaced = false
     // The member may notice the replacement at any step, and its stop may then fail.
     await Promise.allSettled([
-      withRunningMember(realFiles, { config, onFatal: () => undefined }, async (host) => {
+      withRunningMember(realFiles, { config, clock: clockOfTest(t), onFatal: () => undefined }, async (host) => {
         await put(host, 'k', 'the mistake')
         await rename(config.dataDir, `${config.dataDir}.old`)
         await cp(join(restored, from), config.dataDir, { recursive: true })
