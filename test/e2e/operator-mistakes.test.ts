@@ -77,7 +77,7 @@ test('members that have all moved find each other through --initial-cluster', as
     ),
   )
   for (const { member, url } of moves) {
-    await member.running.waitForLine(({ advice }) => String(advice).includes(`member update ${member.idHex}`))
+    await member.running.waitForLine(({ advice }) => /members have moved.*member update/.test(String(advice)))
     await eventually('the update', () => member.client.call(methods.memberUpdate, { id: member.id, peerUrls: [url] }))
     await put(member, 'after')
   }
