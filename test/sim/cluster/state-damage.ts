@@ -23,7 +23,8 @@ interface Damage {
 
 const damages = {
   'bad block while running': {
-    appliesTo: ({ member, process }) => process?.autoRepair === true && member?.machine.engine instanceof JournaledEngine,
+    appliesTo: ({ member, process }) =>
+      process?.autoRepair === true && member?.machine.engine instanceof JournaledEngine,
     isOffline: false,
     inflict: addBadBlock,
   },
