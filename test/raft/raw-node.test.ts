@@ -332,12 +332,12 @@ test('a member does not campaign while a committed config change is unapplied', 
   assert.equal(node.basicStatus().role, 'follower')
 })
 
-test('a second leader in the same term is not followed', () => {
+test('a second leader in the same term is not followed, and makes the leader step down', () => {
   const noted: string[] = []
   const member = new TestMember({ log: (level, sentence) => level === 'error' && noted.push(sentence) })
   member.lead()
   assert.deepEqual(member.receive({ type: 'MsgApp', from: 2n, term: 1 }), [])
-  assert.equal(member.status.role, 'leader')
+  assert.equal(member.status.role, 'follower')
   assert.equal(noted.length, 1)
 })
 

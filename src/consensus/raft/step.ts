@@ -214,7 +214,7 @@ function onForwardedProposal(core: Core, leading: LeaderState, { from, entries }
 }
 
 /**
- * Accepts the sender as the leader of the current term (Raft paper 5.2). Returns false if this member is that term's
+ * Accepts the sender as the leader of the current term (Raft paper 5.2). Returns false if this member was that term's
  * leader.
  */
 function followLeader(core: Core, { from, type }: Message): boolean {
@@ -230,7 +230,9 @@ function followLeader(core: Core, { from, type }: Message): boolean {
       becomeFollower(core, core.term, from)
       return true
     case 'leader':
-      core.logEvent('error', 'ignored a message from a second leader in the same term', { from, type })
+      // Voters whose disks were rolled back have voted twice. Both leaders could keep a quorum, and serve different data.
+      core.logEvent('error', 'stepping down because of a second leader in the same term', { from, type })
+      becomeFollower(core, core.term, noMember)
       return false
     default:
       return unreachable(state)
