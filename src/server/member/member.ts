@@ -575,6 +575,7 @@ export class Member implements MemberPort {
     this.resources.clients.tick()
     this.writes.tick()
     this.background.tick()
+    this.history.tick()
   }
 
   /**

@@ -51,6 +51,8 @@ export class HistoryCheck {
   #suspect: KeySample | undefined
   /** Where another history would end: the revision at the start, or at the first leader change since an agreement. */
   #seamRevision: number | undefined
+  /** Identifies the connection to the leader at the latest check. */
+  #connectedSinceMs: number | undefined
   #rounds = 0
   /** Aborted when a later check supersedes the running one. */
   #current = new AbortController()
@@ -68,8 +70,18 @@ export class HistoryCheck {
     if (this.#isStopped) return
     this.#current.abort()
     this.#current = new AbortController()
+    this.#connectedSinceMs = this.#options.peers.connectedSinceMs(this.#options.consensus.leader)
     this.#seamRevision ??= this.#options.machine.store.revision
     this.#run(this.#seamRevision, this.#current.signal).catch(this.#options.onFatal)
+  }
+
+  /** Checks again after the leader has reconnected, because a leader that was rolled back can win the same term twice. */
+  tick(): void {
+    const { peers, consensus } = this.#options
+    const isChecking = this.#seamRevision !== undefined
+    if (isChecking || consensus.role === 'leader') return
+    const sinceMs = peers.connectedSinceMs(consensus.leader)
+    if (sinceMs !== undefined && sinceMs !== this.#connectedSinceMs) this.check()
   }
 
   /** Resolves once nothing more is written to the state's directory. */
