@@ -29,7 +29,9 @@ async function damageTables(): Promise<void> {
     await using table = await open(join(state, name), 'r+')
     await table.write(Buffer.alloc(64, 0xff), 0, 64, 0)
   }
-  await assert.rejects(keelsonctl('doctor', '--scrub'))
+  // A peer's scrub compares hashes, so the repair may finish before this member's scrub. Only then may `doctor` succeed.
+  const [doctor] = await Promise.allSettled([keelsonctl('doctor', '--scrub')])
+  if (doctor.status === 'fulfilled') assert.match(doctor.value, /keelson-2.* has repaired damaged files/)
 }
 
 test('a damaged pod repairs itself without a restart or a membership change', { skip }, async (t) => {
