@@ -77,7 +77,8 @@ export class RocksDbHandle {
     await new Promise<void>((resolve, reject) => {
       binding.db_open(handle.#database, pin?.path ?? directory, options, settle(resolve, reject))
     }).catch((error: unknown) => {
-      pin?.release()
+      // If RocksDB cannot open LOCK, it treats that path as locked for good, so no other directory may get the same path.
+      if (!String(error).includes('while open a file for lock')) pin?.release()
       throw handle.#withOrdinaryPath(error)
     })
     handle.#state = 'open'
