@@ -231,7 +231,7 @@ for (const [name, read] of Object.entries(reads)) {
 test('a record that cannot be written is reported, and the engine is closed', async (t) => {
   const engine = await openFilled(t)
   await mkdir(join(engine.directory, cleanStopFileName))
-  assert.match((await stop(engine)) ?? 'recorded', /EISDIR/)
+  assert.match((await stop(engine)) ?? 'recorded', /EEXIST/)
   await assert.rejects(engine.sync(), { failure: 'Closed' })
 })
 
