@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { inspect } from 'node:util'
+import { errorCode } from '../../platform/io/files.ts'
 import { hasPendingSignal } from '../../platform/process/early-signals.ts'
 
 const descriptorPath = /\/dev\/stdin\b|\/(?:dev|proc\/self)\/fd\//
@@ -22,7 +23,13 @@ export async function canReexec(config: object, filesRead: readonly string[]): P
 function holdsFileLock(): boolean {
   const directory = '/proc/self/fdinfo'
   if (!existsSync(directory)) return false
-  // The list includes the descriptor of the directory itself, which is closed by now.
-  const paths = readdirSync(directory).map((name) => `${directory}/${name}`)
-  return paths.filter((path) => existsSync(path)).some((path) => /^lock:/m.test(readFileSync(path, 'latin1')))
+  return readdirSync(directory).some((name) => {
+    try {
+      return /^lock:/m.test(readFileSync(`${directory}/${name}`, 'latin1'))
+    } catch (error) {
+      // The descriptor of the directory itself is closed by now, and other threads close theirs at any time.
+      if (errorCode(error) !== 'ENOENT') throw error
+      return false
+    }
+  })
 }
