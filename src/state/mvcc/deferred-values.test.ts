@@ -50,6 +50,14 @@ test('a deferred range returns the announced keys and bytes of its revision, and
   assert.deepEqual([received, store.state.pins.size], [{ keys: expected, bytes: deferred.lists[0]?.encodedBytes }, 0])
 })
 
+test('values in memory are not read ahead, so the batches share one buffer', async () => {
+  const { deferred } = await scene()
+  const first = await deferred.next()
+  await setImmediate()
+  assert.ok((await deferred.next()).buffer === first.buffer)
+  deferred.close()
+})
+
 test('for a waiting compaction, the range reserves only its remaining values and reads them at once', async () => {
   const { deferred, expected, received, resizes, readUpTo, waitForPins } = await scene()
   await readUpTo(8)

@@ -86,6 +86,8 @@ export class DeferredValues implements DeferredKeyValues {
   #lent: Buffer | undefined
   #spare: Buffer | undefined
   #reading = 0
+  /** Reading ahead hides the storage engine's latency. For values in memory, it would only allocate more buffers. */
+  #needsEngine = false
   #isExhausted = false
   #mayReadAll = false
   /** The memory that the keys not yet returned would take. */
@@ -127,7 +129,8 @@ export class DeferredValues implements DeferredKeyValues {
   }
 
   #readAhead(batchesMin = 0): void {
-    const batchesAhead = Math.max(batchesMin, (this.#mayReadAll ? readingAhead : this.#batching).batchesAhead)
+    const batching = this.#mayReadAll ? readingAhead : this.#needsEngine ? this.#batching : onDemand
+    const batchesAhead = Math.max(batchesMin, batching.batchesAhead)
     const onRead = (): void => {
       this.#reading--
       this.#readAhead()
@@ -178,7 +181,12 @@ export class DeferredValues implements DeferredKeyValues {
     const { keys, keysOnly } = batch
     const sizes = keys.map((key) => fieldBytes(encodedKeyValueBytes(key, keysOnly)))
     const buffer = this.#takeBuffer(sizes.reduce((sum, bytes) => sum + bytes, 0))
-    await encodeRange(this.#state, keys, keysOnly, buffer)
+    const reading = encodeRange(this.#state, keys, keysOnly, buffer)
+    if (reading !== undefined) {
+      this.#needsEngine = true
+      this.#readAhead()
+      await reading
+    }
     return { buffer, sizes }
   }
 

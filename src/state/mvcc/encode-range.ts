@@ -22,16 +22,19 @@ interface MissingRow extends RowRef {
 
 /**
  * Writes the keys to the start of `into`, and keeps no reference to a value. The caller must have pinned their revision.
- * @throws StorageError if a row cannot be read
+ * @returns undefined if all values were in memory, or else the read of the others, which may fail with a StorageError
  */
-export async function encodeRange(
+export function encodeRange(
   state: StoreState,
   keys: readonly FoundKey[],
   keysOnly: boolean,
   into: Buffer,
-): Promise<void> {
+): Promise<void> | undefined {
   const missing = writeKeysInMemory(state, keys, keysOnly, into)
-  if (missing.length === 0) return
+  return missing.length === 0 ? undefined : writeStoredRows(state, missing, into)
+}
+
+async function writeStoredRows(state: StoreState, missing: readonly MissingRow[], into: Buffer): Promise<void> {
   const rows = await state.readRows(missing, true)
   for (let i = 0; i < missing.length; i++) {
     const { main, start, end } = missing[i] as MissingRow
