@@ -5,6 +5,8 @@
 import type { Connection } from './connection.ts'
 import { ErrorCode, frameHeaderBytes, maxFrameDefault, preface, readUint31 } from './frames.ts'
 
+const noFrame = Buffer.alloc(0)
+
 export class FrameReader {
   readonly #connection: Connection
   /** The number of preface bytes received. */
@@ -13,7 +15,7 @@ export class FrameReader {
    * An incomplete frame, of which `#partialBytes` bytes have arrived. The buffer has the size of a frame header at
    * first, and the size of the whole frame once the header is complete.
    */
-  #partial: Buffer = Buffer.alloc(0)
+  #partial: Buffer = noFrame
   #partialBytes = 0
   /** When the connection was opened. */
   readonly sinceMs: number
@@ -87,7 +89,7 @@ export class FrameReader {
     at = this.#take(chunk, at, this.#partial.length)
     if (this.#partialBytes < this.#partial.length) return at
     const frame = this.#partial
-    this.#partial = frame.subarray(0, 0)
+    this.#partial = noFrame
     this.#partialBytes = 0
     const [type, flags] = [frame[3] as number, frame[4] as number]
     this.#connection.onFrame(
