@@ -40,9 +40,9 @@ test("a light client's job runs first in the next iteration", () => {
 test('writes enlarge the budget of one iteration, up to a limit', () => {
   const { scheduler, add, iterate } = scene()
   add('watcher', 100, workCost.slice)
-  scheduler.creditWrites(2 * workCost.slice)
+  scheduler.credit(2 * workCost.slice)
   assert.deepEqual([iterate().length, iterate().length], [3, 1])
-  scheduler.creditWrites(1000 * workCost.slice)
+  scheduler.credit(1000 * workCost.slice)
   assert.equal(iterate().length, 8)
 })
 

@@ -20,11 +20,13 @@ export const workCost = {
   slice: 256 * KiB,
   /** Encoding and sending one message, apart from its size. */
   message: 2 * KiB,
+  /** Serving a small request. */
+  request: 12 * KiB,
   /** Reading one key for a response, apart from its size. */
   key: 128,
 } as const
 
-/** Writes may raise the budget of an iteration to this many slices. */
+/** Requests may raise the budget of an iteration to this many slices. */
 const slicesMax = 8
 
 /** Does a small amount of work, and returns its cost. It must not throw, except for a broken invariant. */
@@ -76,10 +78,10 @@ export class WorkScheduler {
   }
 
   /**
-   * Enlarges this iteration's budget by the cost of applied writes. Writes create deferrable work, such as watch events
-   * and rows to compact. With a fixed budget, that work would fall further behind the busier the member is.
+   * Enlarges this iteration's budget by the cost of work that does not wait for a turn. With a fixed budget, lists, watch
+   * events and compaction would get a smaller share of the thread the busier the member is.
    */
-  creditWrites(cost: number): void {
+  credit(cost: number): void {
     if (this.#jobs.length > 0) this.#extraBudget += cost
   }
 

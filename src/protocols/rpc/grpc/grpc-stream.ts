@@ -2,12 +2,14 @@
  * The base class of all calls. It parses messages from the body, enforces the deadline and completes the call exactly
  * once.
  */
+
 import { gunzipSync } from 'node:zlib'
 import { assertCount } from '../../../base/bookkeeping.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { Code, errorTable } from '../../../base/errors.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
 import type { Client } from '../../../resources/clients.ts'
+import { workCost } from '../../../resources/work-scheduler.ts'
 import type { ClientSocket, Protocol } from '../../api/call-record.ts'
 import type { CallContext } from '../../api/service.ts'
 import type { Connection } from '../http2/connection.ts'
@@ -321,6 +323,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
       ;[bytes, start, end] = [unzipped, 0, unzipped.length]
     }
     this.session.ports.observer.onMessage(path, 'received', end - start)
+    this.session.ports.resources.scheduler.credit(workCost.request)
     let message: unknown
     try {
       message = request.decode(bytes, start, end)

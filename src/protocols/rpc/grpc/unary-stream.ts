@@ -194,7 +194,9 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
   }
 
   override onDrain(): void {
-    this.#scheduleChunk()
+    // The trailers need no turn.
+    if (this.#pendingChunks?.remainingBytes === 0) this.#sendChunk()
+    else this.#scheduleChunk()
   }
 
   override onReset(): void {

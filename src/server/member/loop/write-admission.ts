@@ -135,7 +135,7 @@ export class WriteAdmission {
       this.#admittedBytes -= bytes
       this.#admittedWrites--
       assertQueue('admitted writes', this.#admittedWrites, this.#admittedBytes)
-      resources.scheduler.creditWrites(deferrableWorkPerByte * bytes)
+      resources.scheduler.credit(deferrableWorkPerByte * bytes)
       if (sampledSinceMs !== undefined) this.#onSampleFinished(sampledSinceMs, error === undefined)
       const revision = writtenRevision(kind, result)
       if (revision !== undefined) resources.authors.recordWrite(revision, resources.clients.confirm(client, call), call)
