@@ -67,7 +67,16 @@ async function measureBackgroundScrub(run: Run, { client, running }: ClusterMemb
   const idle = await percentDuring(() => wait(10))
   const first = await client.call(scrub, { start: true, background: true })
   const startMs = performance.now()
-  const scrubbing = await percentDuring(() => wait(20))
+  const scrubbing = await percentDuring(async () => {
+    await wait(20)
+    // Progress is counted in whole files, so the measurement ends with one.
+    let status = await client.call(scrub, {})
+    const { verifiedBytes } = status
+    while (status.running && status.verifiedBytes === verifiedBytes) {
+      await wait(2)
+      status = await client.call(scrub, {})
+    }
+  })
   const last = await client.call(scrub, {})
   const seconds = (performance.now() - startMs) / 1000
   assert.ok(last.running || run.scale < 1, 'the scrub lasts for the whole measurement')
