@@ -57,14 +57,15 @@ export class Comparison {
 
   /**
    * Compares the sample with all voters. Resolves as soon as a majority agrees with this member. If that majority needs
-   * voters that cannot compare, it waits for the connected voters only.
+   * voters that cannot compare, it waits for the connected voters only. So it does with C-Raft, whose quorum can be a
+   * minority of the voters.
    */
   async tally(sample: KeySample): Promise<Tally> {
     const tally = { agreeing: [this.#options.memberId], differing: new Map<bigint, string>(), old: [] as bigint[] }
     const pending = new Set(this.otherVoters)
     const isUnopposed = (): boolean =>
       tally.differing.size === 0 &&
-      this.isMajority([...tally.agreeing, ...tally.old]) &&
+      (this.#options.regions !== undefined || this.isMajority([...tally.agreeing, ...tally.old])) &&
       ![...pending].some(this.#options.peers.connectivity.isConnected)
     await new Promise<unknown>((resolve, reject) => {
       const count = async (id: bigint): Promise<void> => {
