@@ -3,8 +3,10 @@
  * files, or take them for damage and repair them away, so this check precedes every other step of a start.
  */
 import { dirname, join, resolve } from 'node:path'
-import { type Files, isDataLoss } from '../../../platform/io/files.ts'
+import { toError } from '../../../base/error-message.ts'
+import { errorCode, type Files, isDataLoss } from '../../../platform/io/files.ts'
 import { dumpName } from '../../../storage/engine/memory-dump.ts'
+import { notWritableError } from '../../../storage/engine/rocksdb-errors.ts'
 import { findOverriddenManifest } from '../../../storage/engine/rocksdb-files.ts'
 import { WalCorruptError } from '../../../storage/wal/errors.ts'
 import { listSegments, type RecoveredLog, readSegments } from '../../../storage/wal/reader.ts'
@@ -68,7 +70,7 @@ async function findMixedState(files: Files, member: string): Promise<string | un
   } catch (error) {
     // Opening the state reports the damage.
     if (isDataLoss(error)) return undefined
-    throw error
+    throw errorCode(error) === 'EACCES' ? notWritableError(current, toError(error)) : error
   }
 }
 
