@@ -17,6 +17,7 @@ const phaseByObstacle: Readonly<Record<RepairObstacle, SlotPhase>> = {
   alone: SlotPhase.DAMAGED,
   tooFrequent: SlotPhase.CORRUPT,
   oldPeers: SlotPhase.CORRUPT,
+  noSpace: SlotPhase.CORRUPT,
   transfersFail: SlotPhase.CORRUPT,
 }
 

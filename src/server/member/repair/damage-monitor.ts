@@ -12,6 +12,7 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import { StorageError } from '../../../storage/engine/storage-error.ts'
 import type { Member } from '../member.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
+import { estimateSpaceForRows } from '../transfer/receiver-space.ts'
 import { type DamageMarker, writeMarker } from './records.ts'
 import { surveyPeers } from './sources.ts'
 import { RepairImpossible } from './status.ts'
@@ -106,17 +107,31 @@ export class DamageMonitor {
     while (!this.#isDone) {
       const ids = this.#otherMembers()
       const { sources, hasOldPeers } = await surveyPeers({ peers, ids, minIndex: member.logMarkedIndex, logger })
+      const lacksSpace = await this.#lacksSpace()
       if (this.#isDone) return
       this.hasHealthierPeer = sources.length > 0
       const obstacle = tracker.findObstacle({ isAlone: ids.length === 0 }) ?? (hasOldPeers ? 'oldPeers' : undefined)
       if (obstacle !== undefined) tracker.onObstacle(obstacle)
       else if (sources.length === 0) tracker.onNoSource()
+      else if (lacksSpace) tracker.onObstacle('noSpace')
       else if (clock.monotonicMs() >= retryAtMs && !member.background.scrubber.hasDamagedLog) {
         this.#attempts = attempts + 1
         if (await this.#mark()) this.#leave()
       } else if (attempts >= attemptsBeforeObstacle) tracker.onObstacle('transfersFail')
       await sleep(clock, surveyIntervalMs, this.#stop.signal)
     }
+  }
+
+  /** A damaged state may not open again, so the member must not close it for a transfer that cannot fit. */
+  async #lacksSpace(): Promise<boolean> {
+    const { member, files, directory, logger } = this.#options
+    const freeBytes = await files.freeBytes?.(directory).catch((error: unknown) => {
+      logger.debug('cannot read the free disk space', { error })
+      return undefined
+    })
+    if (freeBytes === undefined || member.stopping) return false
+    const { engine, logicalBytes } = member.machine
+    return freeBytes < estimateSpaceForRows(engine.sizes().totalBytes, logicalBytes)
   }
 
   #otherMembers(): bigint[] {

@@ -100,6 +100,27 @@ test('without --auto-repair a member stays, is not ready, and remembers its dama
   assert.equal(members.host('a').repairStatus.repairs, 1)
 })
 
+test('a member keeps serving until its disk has space for a second state', async () => {
+  await using members = await startMembers(['a', 'b'])
+  let freeBytes = 0
+  await members.stop('a')
+  await members.start('a', { files: { ...realFiles, freeBytes: async () => freeBytes } })
+  members.report('a')
+  await pollUntil('a knows its healthy peer', () => members.host('a').hasHealthierPeer, { intervalMs: 20 })
+  assert.deepEqual([members.host('a').repairStatus.obstacle, members.leaving.size], ['noSpace', 0])
+  freeBytes = 2 ** 30
+  await pollUntil('a asks for a repair', () => members.leaving.has('a'), { intervalMs: 20 })
+})
+
+test('a state that belongs to another user is not damaged, and the error names the remedy', async () => {
+  await using members = await startMembers(['a'], { storageEngine: 'rocksdb' })
+  await members.stop('a')
+  const denied = Object.assign(new Error('EACCES: permission denied'), { code: 'EACCES' })
+  const readFile: Files['readFile'] = (path) =>
+    path.endsWith('CURRENT') ? Promise.reject(denied) : realFiles.readFile(path)
+  await assert.rejects(members.start('a', { files: { ...realFiles, readFile } }), /permission denied.*chown -R/)
+})
+
 test('a member gives up after its daily repairs, and repairs itself again a day later', async () => {
   await using members = await startMembers(['a', 'b', 'c'])
   for (let i = 0; i < repairsPerDayMax; i++) {

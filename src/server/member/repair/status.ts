@@ -8,6 +8,7 @@ const obstacleTexts = {
   alone: 'the cluster has no other member',
   tooFrequent: `it was repaired ${repairsPerDayMax} times within a day, so its disk is probably failing`,
   oldPeers: 'its peers run a release before 0.4, which cannot supply a repair',
+  noSpace: 'its disk has no space for a second copy of the state',
   transfersFail: "the transfers of a peer's state keep failing",
 } as const
 
@@ -46,6 +47,8 @@ export function adviceFor(obstacle: RepairObstacle, name: string, peerUrls: read
   if (obstacle === 'alone') return `keep a copy of the data directory, and ${restoreCommand}`
   const replace = replacementAdvice(name, peerUrls)
   if (obstacle === 'disabled') return `restart with --auto-repair=true, or ${replace}`
+  if (obstacle === 'noSpace')
+    return `free space or enlarge the disk, and the repair begins by itself. Otherwise ${replace}`
   return obstacle === 'oldPeers' ? `upgrade one peer, or ${replace}` : `check the disk, then ${replace}`
 }
 
