@@ -44,7 +44,7 @@ function assessMember(view: MemberView, nowMs: number): Finding | undefined {
     'note',
     member,
     `has repaired damaged files ${repairs === 1 ? 'once' : `${repairs} times`}`,
-    diskAdvice,
+    `${diskAdvice}. If its data differed from its peers', the former state is in member/state.diverged.N`,
   )
 }
 
