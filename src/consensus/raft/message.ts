@@ -59,7 +59,10 @@ export interface Message {
   readonly term: Term
   /** The term of the entry at `index`: the previous entry in `MsgApp`, or the candidate's last entry in `MsgVote`. */
   readonly logTerm: Term
-  /** `MsgApp`: the entry before `entries`. `MsgAppResp`: the last matching entry, or the rejected `index`. */
+  /**
+   * `MsgApp`: the entry before `entries`. `MsgAppResp`: the last matching entry, or the rejected `index`.
+   * `MsgHeartbeat`: ignored by the core. The member sends `RawNode.replicatedIndex` in it.
+   */
   readonly index: Index
   readonly entries: readonly Entry[]
   readonly commit: Index

@@ -426,6 +426,7 @@ function createLogTruncator(
       damage: machine.engine.damage,
       // Regions read the log to supply their own members, which the Raft core does not track.
       replicatedIndex: options.openRegions === undefined ? () => running().consensus.replicatedIndex : undefined,
+      isFollower: () => running().consensus.role !== 'leader',
       retention,
       pinnedBytesMax: () => memoryBudget.pinnedLogBytesMax,
       appliedBytesMax: () => memoryBudget.boundOf('logInMemory'),

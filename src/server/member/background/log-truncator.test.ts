@@ -7,7 +7,7 @@ import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { damageError } from '../../../storage/engine/damage.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
-import { LogTruncator } from './log-truncator.ts'
+import { LogTruncator, type LogTruncatorOptions } from './log-truncator.ts'
 
 const confState = { voters: [1n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
 
@@ -124,7 +124,7 @@ test('a pin keeps the log only until the pinned entries exceed their limit', asy
 })
 
 /** A leader whose sixty entries are all applied and written to the engine. */
-async function leaderOfSixty() {
+async function memberOfSixty(overrides: Partial<LogTruncatorOptions> = {}) {
   const { options, log, storage } = await logOfSixty()
   const confStateRecord = encodeConfState(confState)
   const machine = {
@@ -138,7 +138,7 @@ async function leaderOfSixty() {
   const cluster = { replicatedIndex: 60 }
   const rest = { logger: silentLogger, snapshotCount: 1000, keepEntries: 0, onFailure: assert.ifError }
   const truncator = new LogTruncator(
-    { machine, storage, log, replicatedIndex: () => cluster.replicatedIndex, ...rest },
+    { machine, storage, log, replicatedIndex: () => cluster.replicatedIndex, ...rest, ...overrides },
     0,
   )
   return { options, log, storage, machine, cluster, truncator }
@@ -153,7 +153,7 @@ const droppedFromMemory = [
 ]
 for (const { name, replicatedIndex = 60, flushedIndex = 60, isPinned, isNew, firstIndex } of droppedFromMemory) {
   test(`a leader drops replicated entries from memory, but not from disk: ${name}`, async () => {
-    const { options, log, storage, machine, cluster, truncator } = await leaderOfSixty()
+    const { options, log, storage, machine, cluster, truncator } = await memberOfSixty()
     if (!isNew) await truncator.truncate(0)
     if (isPinned) truncator.pin(5)
     machine.flushedIndex = flushedIndex
@@ -166,8 +166,15 @@ for (const { name, replicatedIndex = 60, flushedIndex = 60, isPinned, isNew, fir
   })
 }
 
+test('a follower keeps its newest replicated entries in memory', async () => {
+  const { log, storage, truncator } = await memberOfSixty({ isFollower: () => true, keepEntries: 20 })
+  truncator.onApplied()
+  assert.equal(storage.firstIndex(), 41)
+  await log.close()
+})
+
 test('the log on disk is still truncated after its entries have left memory', async () => {
-  const { options, log, storage, machine, truncator } = await leaderOfSixty()
+  const { options, log, storage, machine, truncator } = await memberOfSixty()
   await truncator.truncate(0)
   truncator.onApplied()
   assert.equal(storage.firstIndex(), 61)

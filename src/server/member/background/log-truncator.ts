@@ -5,8 +5,8 @@
  * snapshot marker is written to the WAL. Entries more than `keepEntries` before the marker are then dropped from memory
  * and disk. The log is never truncated past the engine's synced index, because a restart replays from there.
  *
- * A leader also drops entries from memory as soon as the engine and all other members have them. That lets most
- * entries die before the garbage collector promotes them. The WAL keeps them until the next marker.
+ * A member also drops entries from memory as soon as the engine and all other members have them. On a leader, most
+ * entries then die before the garbage collector promotes them. The WAL keeps them until the next marker.
  *
  * A damaged segment brings the next marker forward, so that a restart no longer needs that segment. A damaged state
  * postpones it for as long as memory allows, because a repair needs a peer that has reached the marker, and this member
@@ -31,6 +31,8 @@ import type { LogRetention } from './log-retention.ts'
 
 /** Replicated entries are dropped from memory in groups of at least this many. */
 const droppedEntriesMin = 32
+/** A follower keeps this many replicated entries, to compare them with those of a new leader (`divergence.ts`). */
+const followerEntriesMax = 1000
 /** Replaces a lower `snapshotCount` while the state is damaged. The limit in bytes ignores each entry's overhead. */
 const damagedSnapshotCount = 100_000
 
@@ -47,6 +49,7 @@ export interface LogTruncatorOptions {
   readonly damage?: Pick<DamageLatch, 'first'>
   /** The highest index that this member has applied and all members have stored, or 0 if that is unknown. */
   readonly replicatedIndex?: (() => number) | undefined
+  readonly isFollower?: () => boolean
   readonly retention?: LogRetention | undefined
   /** Defaults to no limit. */
   readonly pinnedBytesMax?: () => number
@@ -195,11 +198,12 @@ export class LogTruncator {
 
   /** Must not run during `truncate`, which needs the term of the entry that it is syncing. */
   #dropReplicatedEntries(): void {
-    const { machine, storage, replicatedIndex } = this.#options
+    const { machine, storage, replicatedIndex, isFollower, keepEntries } = this.#options
     if (replicatedIndex === undefined || this.#pins.size > 0) return
     const lowestUseful = storage.firstIndex() + droppedEntriesMin - 1
     if (machine.flushedIndex < lowestUseful) return
-    const index = Math.min(machine.flushedIndex, replicatedIndex(), storage.lastIndex())
+    const kept = isFollower?.() ? Math.min(keepEntries, followerEntriesMax) : 0
+    const index = Math.min(machine.flushedIndex, replicatedIndex() - kept, storage.lastIndex())
     if (index < lowestUseful) return
     this.#advanceSnapshot(index, machine.confStateRecord)
     storage.compact(index)

@@ -479,3 +479,22 @@ function deferredSync() {
   })
   return { promise, resolve }
 }
+
+test('heartbeats tell a follower which of its applied entries all members have', async () => {
+  const sender = await leader()
+  const announcedAfterAck = async (from: bigint): Promise<number | undefined> => {
+    sender.consensus.step(newMessage({ type: 'MsgAppResp', from, to: 1n, term: 2, index: 2 }))
+    await sender.settled()
+    sender.consensus.tick()
+    await sender.settled()
+    return sender.sent.findLast(({ type }) => type === 'MsgHeartbeat')?.index
+  }
+  assert.deepEqual([await announcedAfterAck(2n), await announcedAfterAck(3n)], [0, 2])
+
+  const { consensus } = member()
+  const learned = [0, 1, 2].map((index) => {
+    consensus.step(newMessage({ type: 'MsgHeartbeat', from: 2n, to: 1n, term: 2, index }))
+    return consensus.replicatedIndex
+  })
+  assert.deepEqual(learned, [0, 1, 1])
+})

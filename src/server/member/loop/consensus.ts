@@ -64,6 +64,8 @@ export class Consensus {
   #early: TracedMessage[] | undefined = []
   #stopped = false
   #failure: Error | undefined
+  /** The `replicatedIndex` in the last heartbeat received. A leader of release 0.3 sends 0. */
+  #announcedIndex = 0
   /** The number of entries committed but not applied, as of the core's last step. */
   applyBacklog = 0
   /**
@@ -276,6 +278,7 @@ export class Consensus {
   #onStepped(message: TracedMessage): void {
     const { spans, onHeartbeatResponse } = this.#options
     if (message.type === 'MsgHeartbeatResp') onHeartbeatResponse?.(message)
+    else if (message.type === 'MsgHeartbeat') this.#announcedIndex = message.index
     else if (message.type === 'MsgApp') this.catchUp.onStepped(message, this.#node.basicStatus().commit)
     else if (message.type === 'MsgProp') this.#commitTimes.onAccepted('commit')
     else if (message.type === 'MsgFastProp') {
@@ -346,9 +349,10 @@ export class Consensus {
     return this.#node.status()
   }
 
-  /** The highest index that this member has applied and all members have stored. 0 unless this member is the leader. */
+  /** The highest index that this member has applied and all members have stored. Followers learn it from heartbeats. */
   get replicatedIndex(): number {
-    return this.role === 'leader' ? this.#node.replicatedIndex : 0
+    if (this.role === 'leader') return this.#node.replicatedIndex
+    return Math.min(this.#announcedIndex, this.#node.basicStatus().applied)
   }
 
   fastStatus(): ReturnType<RawNode['fastStatus']> {
@@ -489,7 +493,7 @@ export class Consensus {
         this.#work.apply(message)
       } else {
         toPeers ??= []
-        toPeers.push(message)
+        toPeers.push(message.type === 'MsgHeartbeat' ? { ...message, index: this.#node.replicatedIndex } : message)
       }
     }
     if (toPeers !== undefined) this.#outbox.send(this.#spans === undefined ? toPeers : this.#spans.onSend(toPeers))
