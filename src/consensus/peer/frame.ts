@@ -126,7 +126,8 @@ export class FrameReader {
   #begin(length: number): Buffer {
     this.#filled = 0
     this.#crc = 0
-    this.#body = Buffer.allocUnsafe(length)
+    // Log entries are views of their frame, and would keep a whole block of the shared Buffer pool alive.
+    this.#body = Buffer.allocUnsafeSlow(length)
     return this.#body
   }
 

@@ -4,10 +4,11 @@
  * Rows are kept in revision order. Each batch also carries the applied index, so the engine's rows always match the
  * applied index stored with them. Exact row counts are maintained alongside.
  */
+
+import { Slab } from '../../base/slab.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { EngineWrite } from '../../storage/engine/engine.ts'
 import { revisionKey, spaceKey } from '../../storage/engine/keyspace.ts'
-import { Slab } from './slab.ts'
 import { UnflushedRows } from './unflushed-rows.ts'
 
 /**

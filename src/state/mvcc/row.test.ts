@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { Slab } from '../../base/slab.ts'
 import { KeyValue as Codec } from '../../generated/mvccpb/kv.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
 import { sealPackedRow, unsealRow } from '../../storage/engine/row-envelope.ts'
 import { decodeRow, encodeRow, encodeTombstone, packRow, packTombstone } from './row.ts'
-import { Slab } from './slab.ts'
 
 const number = fc.oneof(
   fc.maxSafeNat(),

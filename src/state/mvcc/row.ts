@@ -7,11 +7,11 @@
  * row holds only the key.
  */
 import { assert } from '../../base/assert.ts'
+import type { Slab } from '../../base/slab.ts'
 import type { RawBuffer } from '../../generated/runtime/codec.ts'
 import { revisionKey, revisionKeyBytes, writeRevisionKey } from '../../storage/engine/keyspace.ts'
 import { finishPackedRow, trailerBytes } from '../../storage/engine/row-envelope.ts'
 import { emptyValue, type KeyValue } from './key-value.ts'
-import type { Slab } from './slab.ts'
 import { VarintReader, varintSize, writeVarint } from './varint.ts'
 
 const tagKey = 0x0a

@@ -147,3 +147,13 @@ test('pending proposals are found in any completion order, however many ids are 
     { numRuns: 50 },
   )
 })
+
+test('commands do not keep alive the Buffers that were allocated between them', () => {
+  const of = proposals()
+  const blocks = new Set<ArrayBufferLike>()
+  for (let i = 0; i < 100; i++) {
+    blocks.add(of.encode(request).buffer)
+    Buffer.allocUnsafe(4_000)
+  }
+  assert.equal(blocks.size, 1)
+})

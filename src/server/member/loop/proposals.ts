@@ -27,6 +27,7 @@
 import { assert } from '../../../base/assert.ts'
 import { assertQueue } from '../../../base/bookkeeping.ts'
 import type { RequestError } from '../../../base/errors.ts'
+import { Slab } from '../../../base/slab.ts'
 import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
@@ -73,6 +74,8 @@ export interface Proposal extends PendingRequest {
 }
 
 export class Proposals {
+  /** The leader's commands become log entries, which stay in memory while a member is behind. */
+  readonly #slab = new Slab()
   readonly #memberId: bigint
   readonly #termPrefix: Buffer
   /** Undefined while this member has no epoch. */
@@ -127,7 +130,9 @@ export class Proposals {
    */
   encode(request: CommandRequest, header?: CommandHeader, bound = false): Buffer {
     const prefix = bound ? this.#termPrefix : (this.#idPrefix ?? this.#termPrefix)
-    const data = Command.encode({ header, request }, prefix.length)
+    const command = { header, request }
+    const data = this.#slab.allocate(prefix.length + Command.size(command))
+    Command.encodeInto(command, data, prefix.length)
     data.set(prefix)
     writeCounter(data, this.#counterAt(this.#nextPosition))
     if (prefix === this.#idPrefix) writeSequence(data, this.#nextSequence, this.#lowestSequence())

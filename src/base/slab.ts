@@ -1,8 +1,8 @@
 /**
  * A bump allocator for many small Buffers with similar lifetimes.
  *
- * `Buffer.allocUnsafe` uses one pool for the whole process, which mixes short-lived and long-lived data. One cached
- * value would then retain its neighbours' memory, including rows that were flushed long ago.
+ * `Buffer.allocUnsafe` uses one pool for the whole process, which mixes short-lived and long-lived data. One row or
+ * log entry would then retain up to 64 KiB of messages that were sent long ago.
  */
 
 const blockBytes = 64 << 10
