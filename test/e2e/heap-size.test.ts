@@ -18,3 +18,13 @@ test('the server raises its heap limit under the same process ID, or logs the op
   await client.put('k', 'v')
   assert.deepEqual(await server.stop(), { code: 0, signal: null })
 })
+
+test('the server restarts at most once, even if a setting is removed from its environment', async () => {
+  await using data = await temporaryDirectory()
+  await using server = await KeelsonProcess.start({
+    dataDir: data.path,
+    args: ['--memory-limit-bytes=512MiB'],
+    nodeArgs: ['--import=data:text/javascript,delete process.env.MALLOC_TRIM_THRESHOLD_'],
+  })
+  assert.match(server.transcript(), 'execve' in process ? /the system removed MALLOC_TRIM/ : /use Node.js 24, or set/)
+})

@@ -23,6 +23,9 @@ const mallocThresholds: Readonly<Record<string, string>> = {
  */
 const v8ThreadsDefault = 4
 
+/** Holds the ID of a process that has restarted itself. The prefix `KEELSON_` would make the variable a flag. */
+const restartedVariable = '_KEELSON_RESTARTED'
+
 export interface StartupSettings {
   readonly nodeOptions: readonly string[]
   readonly env: Readonly<Record<string, string>>
@@ -53,7 +56,7 @@ export function missingSettings(situation: Situation): StartupSettings {
 }
 
 /**
- * Restarts this program with the missing settings. Does not return if it restarts.
+ * Restarts this program with the missing settings, at most once. Does not return if it restarts.
  * @param mayRestart see `canReexec`
  * @returns advice for the user, if settings are missing and the program cannot restart itself
  */
@@ -75,9 +78,12 @@ export function reexecWithSettings(
     assignments.unshift(`NODE_OPTIONS=${missing.nodeOptions.length > 1 ? `'${text}'` : text}`)
   }
   if (assignments.length === 0) return undefined
+  // The loader removes `MALLOC_*` from the environment of a program that has capabilities or is set-user-ID.
+  if (process.env[restartedVariable] === String(process.pid))
+    return `run Node.js without file capabilities or set-user-ID: the system removed ${assignments.join(' ')}`
   const { execve } = process as { execve?: (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => never }
   if (!mayRestart) return `set ${assignments.join(' ')}`
   if (execve === undefined) return `use Node.js 24, or set ${assignments.join(' ')}`
   const args = [process.execPath, ...missing.nodeOptions, ...process.execArgv, ...process.argv.slice(1)]
-  return execve(process.execPath, args, { ...process.env, ...missing.env })
+  return execve(process.execPath, args, { ...process.env, ...missing.env, [restartedVariable]: String(process.pid) })
 }
