@@ -61,7 +61,7 @@ RUN ln -s /opt/keelson/dist/cli/keelson.js /usr/local/bin/keelson \
  && ln -s keelsonctl /usr/local/bin/etcdctl \
  && chmod 0755 /usr/local/bin/etcdutl \
  && install -d -o node -g node -m 0700 /var/lib/keelson
-# The same as deploy/environment.json; docs/guides/install.md explains them.
+# The same as src/server/app/runtime-environment.ts; docs/guides/install.md explains them.
 ENV NODE_ENV=production \
     NODE_OPTIONS=--max-semi-space-size=8 \
     UV_THREADPOOL_SIZE=8

@@ -1,10 +1,10 @@
-import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 
 /**
  * The environment variables that Node.js needs at startup to run the server (docs/guides/install.md). The user's
- * environment takes precedence.
+ * environment takes precedence. The project must be built.
  */
 export function serverEnvironment() {
-  const own = JSON.parse(readFileSync(new URL('../deploy/environment.json', import.meta.url), 'utf8'))
-  return { ...own, ...process.env }
+  const { runtimeEnvironment } = createRequire(import.meta.url)('../dist/server/app/runtime-environment.js')
+  return { ...runtimeEnvironment, ...process.env }
 }

@@ -82,7 +82,7 @@ resources:
   requests: { cpu: 250m, memory: 512Mi }
   limits: { memory: 2Gi }
 
-# The same as deploy/environment.json. See docs/guides/install.md.
+# The same as src/server/app/runtime-environment.ts. See docs/guides/install.md.
 nodeOptions: --max-semi-space-size=8
 threadPoolSize: 8
 

@@ -1,6 +1,7 @@
 /** The systems under test: Keelson or etcd, with one or three members on this machine. Load is sent to the leader. */
 
 import { readFileSync } from 'node:fs'
+import { runtimeEnvironment } from '../../src/server/app/runtime-environment.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { EtcdCluster } from '../support/etcd-cluster.ts'
 import { findLeaderEndpoint } from '../support/find-leader.ts'
@@ -17,9 +18,7 @@ export interface Subject {
 export type Cluster = TestCluster | EtcdCluster
 
 /** The environment that the image and `npm start` use. */
-export const serverEnvironment: Readonly<Record<string, string>> = JSON.parse(
-  readFileSync(new URL('../../deploy/environment.json', import.meta.url), 'utf8'),
-)
+export const serverEnvironment: Readonly<Record<string, string>> = runtimeEnvironment
 
 const quotaFlag = '--quota-backend-bytes=16000000000'
 

@@ -1,4 +1,5 @@
 /** Checks the image and the three-container setup, as far as possible without a container engine. */
+
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
@@ -6,6 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'yaml'
+import { runtimeEnvironment } from '../../src/server/app/runtime-environment.ts'
 import { parseCommandLine } from '../../src/server/config/command-line.ts'
 import type { Config } from '../../src/server/config/config.ts'
 import { checkInitialCluster } from '../../src/server/config/initial-cluster.ts'
@@ -113,9 +115,8 @@ test("Dockerfile: uses an unprivileged user and the server's environment, and li
   assert.match(final, /ln -s keelson \/usr\/local\/bin\/etcd /)
   assert.match(final, /ln -s keelsonctl \/usr\/local\/bin\/etcdctl /)
   assert.match(final, /\nCOPY deploy\/etcdutl \/usr\/local\/bin\/\n/)
-  const environment = JSON.parse(readFileSync(join(root, 'deploy/environment.json'), 'utf8')) as Record<string, string>
   const unit = readFileSync(join(root, 'docs/guides/install.md'), 'utf8')
-  for (const [name, value] of Object.entries(environment)) {
+  for (const [name, value] of Object.entries(runtimeEnvironment)) {
     assert.ok(final.includes(`${name}=${value}`), `the image sets ${name}=${value}`)
     assert.ok(unit.includes(`Environment=${name}=${value}\n`), `the unit file sets ${name}=${value}`)
   }

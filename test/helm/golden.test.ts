@@ -7,6 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { parseFlags } from '../../src/platform/command-line/flags.ts'
+import { runtimeEnvironment } from '../../src/server/app/runtime-environment.ts'
 import { parseCommandLine } from '../../src/server/config/command-line.ts'
 import { parseControllerArgs } from '../../src/server/config/controller-config.ts'
 import { checkInitialCluster } from '../../src/server/config/initial-cluster.ts'
@@ -304,11 +305,8 @@ for (const [file, manifests] of rendered) {
     const policy = at<Readonly<Record<string, unknown>>>(set, 'spec')['persistentVolumeClaimRetentionPolicy']
     if (policy !== undefined) assert.equal(at(policy, 'whenScaled'), 'Retain')
     if (file.includes('gitops')) assert.ok(!('replicas' in at<object>(set, 'spec')))
-    const own = JSON.parse(readFileSync(join(root, 'deploy/environment.json'), 'utf8')) as Readonly<
-      Record<string, string>
-    >
     const env = podOf(set as Manifest)?.spec.containers[0]?.env ?? []
-    for (const [name, value] of Object.entries(own))
+    for (const [name, value] of Object.entries(runtimeEnvironment))
       assert.deepEqual(env.find((row) => row.name === name)?.value, value)
   })
 

@@ -1,8 +1,10 @@
 /** Runs the built `keelson` program on loopback, with its own data directory and system-assigned ports. */
+
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { runtimeEnvironment } from '../../src/server/app/runtime-environment.ts'
 import { LoggedProcess, type ProcessOptions } from './logged-process.ts'
 
 export const builtProgram = fileURLToPath(new URL('../../dist/cli/keelson.js', import.meta.url))
@@ -51,7 +53,9 @@ export class KeelsonProcess extends LoggedProcess {
       '--listen-peer-urls=http://127.0.0.1:0',
       ...(options.args ?? []),
     ]
-    return new KeelsonProcess(words, { env: options.env, ipc: options.told, logLinesMax: options.logLinesMax })
+    // With these settings, the server does not have to restart itself.
+    const env = { ...runtimeEnvironment, ...options.env }
+    return new KeelsonProcess(words, { env, ipc: options.told, logLinesMax: options.logLinesMax })
   }
 
   /** Starts the program with exactly these arguments, without waiting for it. */

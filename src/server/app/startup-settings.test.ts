@@ -1,27 +1,33 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { runtimeEnvironment } from './runtime-environment.ts'
 import { missingSettings } from './startup-settings.ts'
 
 const GiB = 2 ** 30
 const machine = { machineBytes: 16 * GiB, processors: 8, quotaBytes: 2 * GiB, nodeOptions: [], env: {} }
 const container = { ...machine, limits: { heapBytes: GiB, processBytes: 2 * GiB } }
 
-test('a member without a memory limit needs no restart', () => {
+test('a member without a memory limit gets the settings of the image', () => {
   const limits = { heapBytes: 4 * GiB, processBytes: 16 * GiB }
-  assert.deepEqual(missingSettings({ ...machine, limits }), { nodeOptions: [], env: {} })
+  const { nodeOptions, env } = missingSettings({ ...machine, limits })
+  assert.deepEqual({ NODE_OPTIONS: nodeOptions.join(' '), ...env }, runtimeEnvironment)
 })
 
 test("a member under a limit sets its heap sizes and malloc's thresholds, and needs no second restart", () => {
   const settings = missingSettings(container)
   assert.deepEqual(settings.nodeOptions, ['--max-old-space-size=1280', '--max-semi-space-size=8'])
-  assert.deepEqual(Object.keys(settings.env), ['MALLOC_MMAP_THRESHOLD_', 'MALLOC_TRIM_THRESHOLD_'])
+  assert.deepEqual(Object.keys(settings.env), [
+    'UV_THREADPOOL_SIZE',
+    'MALLOC_MMAP_THRESHOLD_',
+    'MALLOC_TRIM_THRESHOLD_',
+  ])
   assert.deepEqual(missingSettings({ ...container, ...settings }), { nodeOptions: [], env: {} })
 })
 
 test("the user's settings are kept", () => {
   const chosen = {
     nodeOptions: ['--max_old_space_size=100', '--max-semi-space-size=64'],
-    env: { MALLOC_MMAP_THRESHOLD_: '1' },
+    env: { MALLOC_MMAP_THRESHOLD_: '1', UV_THREADPOOL_SIZE: '4' },
   }
   const { nodeOptions, env } = missingSettings({ ...container, ...chosen })
   assert.deepEqual([nodeOptions, Object.keys(env)], [[], ['MALLOC_TRIM_THRESHOLD_']])
@@ -30,7 +36,12 @@ test("the user's settings are kept", () => {
 test("V8's background threads leave one processor to the main thread", () => {
   const limits = { heapBytes: 4 * GiB, processBytes: 16 * GiB }
   const optionsFor = (processors: number, nodeOptions: string[] = []) =>
-    missingSettings({ ...machine, limits, processors, nodeOptions }).nodeOptions.join()
+    missingSettings({
+      ...machine,
+      limits,
+      processors,
+      nodeOptions: ['--max-semi-space-size=8', ...nodeOptions],
+    }).nodeOptions.join()
   assert.deepEqual(
     [1, 2, 4, 5].map((processors) => optionsFor(processors)),
     ['--v8-pool-size=1', '--v8-pool-size=1', '--v8-pool-size=3', ''],

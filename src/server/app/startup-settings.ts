@@ -6,6 +6,7 @@ import { availableParallelism, totalmem } from 'node:os'
 import type { Config } from '../config/config.ts'
 import type { MemoryLimits } from '../member/background/memory-budget.ts'
 import { largerHeapMiB, memoryLimits, nodeOptions } from './heap-limit.ts'
+import { runtimeEnvironment } from './runtime-environment.ts'
 
 /**
  * By default, glibc raises the size above which it maps an allocation separately to that of the largest buffer freed.
@@ -49,9 +50,10 @@ export function missingSettings(situation: Situation): StartupSettings {
   const heap = heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`]
   const threads = Math.max(1, processors - 1)
   const pool = threads >= v8ThreadsDefault || has(/^--v8[-_]pool[-_]size/) ? [] : [`--v8-pool-size=${threads}`]
-  if (limits.processBytes >= machineBytes) return { nodeOptions: [...heap, ...pool], env: {} }
-  const young = has(/^--max[-_]semi[-_]space[-_]size/) ? [] : ['--max-semi-space-size=8']
-  const unset = Object.entries(mallocThresholds).filter(([name]) => env[name] === undefined)
+  const { NODE_OPTIONS: youngOption, ...variables } = runtimeEnvironment
+  const malloc = limits.processBytes < machineBytes ? mallocThresholds : {}
+  const young = has(/^--max[-_]semi[-_]space[-_]size/) ? [] : [youngOption]
+  const unset = Object.entries({ ...variables, ...malloc }).filter(([name]) => env[name] === undefined)
   return { nodeOptions: [...heap, ...young, ...pool], env: Object.fromEntries(unset) }
 }
 
