@@ -111,14 +111,19 @@ async function connections(start: Start, directory: string): Promise<Round> {
     'longest put while 2,000 TLS connections come at once, ms': await longestPutMs(open.plain, () =>
       connectAtOnce(open.secure, 2_000, bodyFile),
     ),
-    'CPU of a new connection without TLS, us': await connectionUs(open.pid, open.plain),
-    'CPU of a new TLS connection, us': await connectionUs(open.pid, open.secure, context),
-    'CPU of one with a client certificate, us': await connectionUs(mutual.pid, mutual.secure, context),
+    'CPU of a new connection without TLS, us': await connectionUs(open.pid, open.plain, 1_000),
+    'CPU of a new TLS connection, us': await connectionUs(open.pid, open.secure, 300, context),
+    'CPU of one with a client certificate, us': await connectionUs(mutual.pid, mutual.secure, 300, context),
   })
 }
 
-async function connectionUs(pid: number, endpoint: string, context?: SecureContext): Promise<number> {
-  const count = context === undefined ? 1_000 : 300
+/** The server's CPU time for a new connection and one read. */
+export async function connectionUs(
+  pid: number,
+  endpoint: string,
+  count: number,
+  context?: SecureContext,
+): Promise<number> {
   const connect = async (): Promise<void> => {
     using socket = await GrpcSocket.open(endpoint, context)
     await new Promise((resolve) => socket.unary(methods.range.path, smallRead, resolve))
@@ -177,27 +182,30 @@ async function events(start: Start): Promise<Round> {
   })
 }
 
-/** Measures from the start of the follower's process until it has applied the last write. */
 async function catchUp(_start: Start, _directory: string, createCluster: CreateCluster): Promise<Round> {
   return async (round) => {
     await using cluster = await createCluster(`cluster-${round}`)
-    const { endpoint: leader } = await startSubject(cluster)
-    const follower = defined(
-      cluster.members.find(({ endpoint }) => endpoint !== leader),
-      'the cluster has a follower',
-    )
-    await follower.stop()
-    await putKeys(leader, { count: 50_000, valueBytes: 256, atOnce: 1_000 })
-    using writer = new TestClient(leader)
-    const key = 'last'
-    await writer.put(key, 'v')
-    const fromMs = performance.now()
-    await follower.start()
-    using reader = new TestClient(follower.endpoint)
-    await until(async () => (await reader.call(methods.range, { key, serializable: true })).count === 1)
-    const tookMs = performance.now() - fromMs
-    return { 'a follower starts and catches up on 50,000 puts of 256 B, ms': tookMs }
+    return { 'a follower starts and catches up on 50,000 puts of 256 B, ms': await catchUpMs(cluster, 50_000) }
   }
+}
+
+/** Starts the cluster. Measures from the restart of a follower that missed `count` puts until it has applied the last. */
+export async function catchUpMs(cluster: Cluster, count: number): Promise<number> {
+  const { endpoint: leader } = await startSubject(cluster)
+  const follower = defined(
+    cluster.members.find(({ endpoint }) => endpoint !== leader),
+    'the cluster has a follower',
+  )
+  await follower.stop()
+  await putKeys(leader, { count, valueBytes: 256, atOnce: 1_000 })
+  using writer = new TestClient(leader)
+  const key = 'last'
+  await writer.put(key, 'v')
+  const fromMs = performance.now()
+  await follower.start()
+  using reader = new TestClient(follower.endpoint)
+  await until(async () => (await reader.call(methods.range, { key, serializable: true })).count === 1)
+  return performance.now() - fromMs
 }
 
 function keyOf(i: number): string {

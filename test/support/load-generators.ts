@@ -15,6 +15,7 @@ export interface Throughput {
 }
 
 export interface Latency {
+  readonly p50Ms: number
   readonly p99Ms: number
   readonly maxMs: number
 }
@@ -125,6 +126,15 @@ export class Generator {
 
 export async function kubeload(flags: Flags, signal: AbortSignal): Promise<KubeloadResult> {
   await using generator = new Generator('kubeload', flags, [], signal)
+  return await generator.nextResult()
+}
+
+export async function everydayLoad(
+  command: 'fill' | 'run',
+  flags: Flags,
+  signal: AbortSignal,
+): Promise<Record<'write' | 'get' | 'list', Latency> & Failures> {
+  await using generator = new Generator('everyday', flags, [command], signal)
   return await generator.nextResult()
 }
 

@@ -25,11 +25,14 @@ const rows = [
   { name: 'os_fd_limit', help: 'Maximum number of open file descriptors.', read: () => softLimit('Max open files') },
 ]
 
+/** prom-client's buckets, with more between 10 ms and 1 s, where a pause starts to delay requests and heartbeats. */
+const gcDurationBuckets = [0.001, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2, 5]
+
 /** The defaults start monitors that cannot be stopped, and a process creates a registry each time it reopens its member. */
 const defaults = new Registry()
 
 export function registerProcessMetrics(registry: Registry): void {
-  if (defaults.getMetricsAsArray().length === 0) collectDefaultMetrics({ register: defaults })
+  if (defaults.getMetricsAsArray().length === 0) collectDefaultMetrics({ register: defaults, gcDurationBuckets })
   for (const { name } of defaults.getMetricsAsArray()) registry.registerMetric(defaults.getSingleMetric(name) as Metric)
   if (!existsSync('/proc/self/limits')) return
   for (const { name, help, read } of rows) {

@@ -74,7 +74,7 @@ export async function apiServerWrites(run: Run): Promise<Figures> {
     objectWriter(api, kinds.configMap, `client-${i}`),
   ])
   await load(clients, 12 * scale)
-  const endCounting = await startCounting(cluster)
+  const endCounting = await startCounting(run, cluster)
   const startMs = performance.now()
   const latenciesMs = await load(clients, 10 * scale)
   return {

@@ -31,6 +31,16 @@ const groups = [
     flags: ['--only=cost', '--scale=0.05'],
     rows: ['audit log: CPU time per request, us', '1,000 quotas: CPU time per request, us'],
   },
+  {
+    flags: ['--only=everyday', '--scale=0.02'],
+    rows: [
+      'warm: write p50, ms',
+      'a follower starts and catches up, ms',
+      'longest sync, at most, ms',
+      'longest garbage collection, at most, ms',
+      'longest event loop delay, ms',
+    ],
+  },
   { flags: ['--only=repair', '--scale=0.02'], rows: ['repair / new member'] },
   // The well-behaved client has a fixed rate, so it needs more time to send any request.
   { flags: ['--only=neighbor-1', '--overloads=lists', '--scale=0.2'], rows: ['lists: put p99, ms'] },

@@ -8,6 +8,7 @@ import { etcdMissing } from '../../support/etcd-process.ts'
 import { buildGenerators, type Overload } from '../../support/load-generators.ts'
 import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
 import { apiServerWrites } from './api-server.ts'
+import { everyday } from './everyday.ts'
 import { sixGigabytes, twentyGigabytes, twentyGigabytesOnThree } from './large-stores.ts'
 import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from './overload.ts'
 import { repair } from './repair.ts'
@@ -20,6 +21,11 @@ const help = `npm run bench -- go-client [flags]
 
 Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
 
+  everyday   three members with mutual TLS, 12 MB of objects and 60 watchers: 100 requests a second for 40 s (cold),
+             1,500 for 30 s (burst), 100 for 30 s (warm) and none for 15 s (idle); then new connections, and a follower
+             that catches up on 50,000 puts
+  everyday-long
+             the same with a warm phase of two minutes, for the memory after a burst; without etcd
   leases-3   three members with mutual TLS: a fill with 50,000 objects of 1 KiB, then node lease renewals, cold and
              after 12 s, with the members' CPU time, fsyncs, system calls and wake-ups
   leases-1   the same on one member
@@ -85,6 +91,8 @@ interface Workload {
 }
 
 const workloads: Readonly<Record<string, Workload>> = {
+  everyday: { run: (name, plan) => compare(name, plan, (run) => everyday(run, 30)) },
+  'everyday-long': { huge: true, run: (name, plan) => compare(name, plan, (run) => everyday(run, 120)) },
   'leases-3': { run: (name, plan) => compare(name, plan, (run) => leases(run, 3)) },
   'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1)) },
   'api-server': { run: (name, plan) => compare(name, plan, apiServerWrites) },
@@ -167,7 +175,7 @@ async function compare(name: string, { servers, pairs }: Plan, measure: (run: Ru
     const figures: Figures[] = []
     const order = [...servers.entries()]
     for (const [i, server] of pair % 2 === 1 ? order : order.toReversed()) {
-      figures[i] = await runIsolated(measure, { server, scale, signal: interruption.signal })
+      figures[i] = await runIsolated((run) => withPauses(run, measure), { server, scale, signal: interruption.signal })
     }
     results.push(figures)
     const seconds = formatInteger((performance.now() - startMs) / 1000)
@@ -175,6 +183,12 @@ async function compare(name: string, { servers, pairs }: Plan, measure: (run: Ru
   }
   if (pairs > 1) printTable(`${name}: medians of ${pairs} pairs`, servers, results)
   return results
+}
+
+async function withPauses(run: Run, measure: (run: Run) => Promise<Figures>): Promise<Figures> {
+  const figures = await measure(run)
+  await run.pauses.collect()
+  return { ...figures, ...run.pauses.figures }
 }
 
 async function compareRequestCost(name: string, { servers, pairs }: Plan, costs: CostPlan): Promise<void> {

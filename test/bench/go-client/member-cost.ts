@@ -1,17 +1,21 @@
 /** What the members spend per write, from the kernel's counters and the members' metrics. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { anonymousBytes, cpuSeconds } from '../subjects.ts'
-import { type Figures, MiB } from './run.ts'
+import type { Pauses } from './pauses.ts'
+import { type Figures, MiB, type Run } from './run.ts'
 import type { TlsCluster } from './tls-cluster.ts'
 
 const counters = ['fsyncs', 'read calls', 'write calls', 'wake-ups'] as const
 type Counts = Readonly<Record<(typeof counters)[number], number>> & { readonly isLeader: boolean }
 
 /** Starts counting. The returned function ends the count, and takes the number of writes since the start. */
-export async function startCounting(cluster: TlsCluster): Promise<(writes: number) => Promise<Figures>> {
+export async function startCounting(
+  { pauses }: Run,
+  cluster: TlsCluster,
+): Promise<(writes: number) => Promise<Figures>> {
   const pids = cluster.members.map(({ pid }) => pid)
-  const readAll = () => Promise.all(pids.map((pid, i) => readCounts(pid, cluster.metricsEndpoints[i] as string)))
+  const readAll = () =>
+    Promise.all(pids.map((pid, i) => readCounts(pauses, pid, cluster.metricsEndpoints[i] as string)))
   const before = await readAll()
   const cpuBefore = cpuSeconds(pids)
   return async (writes) => {
@@ -31,8 +35,8 @@ export async function startCounting(cluster: TlsCluster): Promise<(writes: numbe
   }
 }
 
-async function readCounts(pid: number, metricsEndpoint: string): Promise<Counts> {
-  const metrics = parseMetricSamples(await scrape(metricsEndpoint))
+async function readCounts(pauses: Pauses, pid: number, metricsEndpoint: string): Promise<Counts> {
+  const metrics = await pauses.scrape(metricsEndpoint)
   const threads = readdirSync(`/proc/${pid}/task`)
   return {
     isLeader: metrics.get('etcd_server_is_leader') === 1,

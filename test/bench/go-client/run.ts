@@ -4,6 +4,7 @@ import { eventually } from '../../support/eventually.ts'
 import { commandOutput } from '../../support/run-command.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { type Build, createCluster, type Subject, startSubject } from '../subjects.ts'
+import { Pauses } from './pauses.ts'
 
 export const MiB = 1024 * 1024
 
@@ -22,12 +23,13 @@ export interface Run {
   readonly scale: number
   /** Aborted when the run is over, for any reason. */
   readonly signal: AbortSignal
+  readonly pauses: Pauses
 }
 
 /** Runs `measure` in a new directory. Afterwards, also on failure or interruption, no process or data is left. */
 export async function runIsolated<Result>(
   measure: (run: Run) => Promise<Result>,
-  { server, scale, signal: interrupted }: Omit<Run, 'directory'>,
+  { server, scale, signal: interrupted }: Omit<Run, 'directory' | 'pauses'>,
 ): Promise<Result> {
   // Flush the previous run's deletions, so that they do not slow this run's writes.
   await commandOutput('sync', [])
@@ -38,7 +40,8 @@ export async function runIsolated<Result>(
     interrupted.addEventListener('abort', () => reject(interrupted.reason), { signal: over.signal })
   })
   try {
-    return await Promise.race([measure({ server, scale, directory: data.path, signal: over.signal }), interruption])
+    const run = { server, scale, directory: data.path, signal: over.signal, pauses: new Pauses() }
+    return await Promise.race([measure(run), interruption])
   } finally {
     over.abort()
     await killMembers(data.path)
@@ -47,13 +50,14 @@ export async function runIsolated<Result>(
 
 /** Returns a function that starts the cluster, and starts it again on the same data after a stop. */
 export async function prepareCluster(
-  { server: { build }, directory, signal }: Run,
+  { server: { build }, directory, signal, pauses }: Run,
   members: number,
   args: readonly string[] = [],
 ): Promise<() => Promise<Subject>> {
   const cluster = await createCluster(build, members, directory, args)
   return () => {
     signal.throwIfAborted()
+    pauses.watch(cluster.endpoints)
     return startSubject(cluster)
   }
 }

@@ -62,6 +62,8 @@ export class Steps {
   }
 
   async #record(name: string, figures: Figures): Promise<void> {
+    this.#run.pauses.watch(this.#cluster.members.map(({ endpoint }) => endpoint))
+    await this.#run.pauses.collect()
     const rows = Object.entries({ ...figures, elections: await this.#countElections() })
     for (const [row, figure] of rows) this.figures[`${name}: ${row}`] = figure
     console.log(`  ${name}: ${rows.map(([row, figure]) => `${row} ${Number(figure.toFixed(2))}`).join('; ')}`)

@@ -43,7 +43,7 @@ export async function writeCertificates(
  * @param wrapper returns a command and arguments that wrap a member's command
  */
 export async function startTlsCluster(
-  { directory, server: { build }, signal }: Run,
+  { directory, server: { build }, signal, pauses }: Run,
   name: string,
   count: number,
   wrapper: (memberIndex: number) => readonly string[] = () => [],
@@ -74,12 +74,16 @@ export async function startTlsCluster(
     for (const endpoint of metricsEndpoints) {
       await eventuallyWhileRunning(members, `${endpoint} is ready`, async () => (await isReady(endpoint)) || undefined)
     }
+    pauses.watch(metricsEndpoints)
     return {
       endpoints: cluster.members.map(({ clientUrl }) => clientUrl),
       metricsEndpoints,
       members,
       leaderIndex: () => findLeaderIndex(members, metricsEndpoints),
-      [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
+      [Symbol.asyncDispose]: async () => {
+        await pauses.collect()
+        await cluster[Symbol.asyncDispose]()
+      },
     }
   } catch (error) {
     await cluster[Symbol.asyncDispose]()

@@ -17,6 +17,7 @@ export async function wholeStore(run: Run): Promise<Figures> {
   await using cluster = await createCluster(run.server.build, 1, run.directory)
   run.signal.throwIfAborted()
   const { endpoint } = await startSubject(cluster)
+  run.pauses.watch([endpoint])
   const flags = { endpoints: endpoint, objects: scaled(run, 150_000), size: 7000 }
   await large('fill', flags, run.signal)
   using client = new TestClient(endpoint)
@@ -25,6 +26,7 @@ export async function wholeStore(run: Run): Promise<Figures> {
   const addition = await secondsOf(() => addLearner(cluster, client))
   await client.call(methods.deleteRange, { key: '\0', rangeEnd: '\0' }, patient)
   const compaction = await secondsOf(() => compactAll(client))
+  await run.pauses.collect()
   return { 'backup, s': backup, 'hash, s': hash, 'adding a member, s': addition, 'compaction, s': compaction }
 }
 

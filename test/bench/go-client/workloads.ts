@@ -3,7 +3,6 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { defined } from '../../../src/base/assert.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { type Flags, kubeload, large, startSteadyLoad } from '../../support/load-generators.ts'
-import { scrape } from '../../support/metrics-session.ts'
 import { anonymousBytes, residentBytes, type Subject } from '../subjects.ts'
 import { startCounting } from './member-cost.ts'
 import { type Figures, MiB, prepareCluster, type Run, scaled, startCluster } from './run.ts'
@@ -29,7 +28,7 @@ export async function leases(run: Run, members: number): Promise<Figures> {
     kubeload({ ...flags, objects, seconds: seconds * run.scale }, run.signal)
   const cold = await renew(10, scaled(run, 50_000))
   const warmUp = await renew(2)
-  const endCounting = await startCounting(cluster)
+  const endCounting = await startCounting(run, cluster)
   const warm = await renew(10)
   const fill = defined(cold.fill, 'fresh members have no objects')
   return {
@@ -74,6 +73,7 @@ export async function keys(run: Run, count: number): Promise<Figures> {
   const residentFilled = residentBytes(member.pids)
   const heapFilled = await heapBytes(run, member.endpoint)
   const puts = await steadyPuts(run, flags)
+  await run.pauses.collect()
   // The crash comes first, because a clean stop leaves a fresh index checkpoint.
   for (const pid of member.pids) process.kill(pid, 'SIGKILL')
   const crash = await timeRestart(member, start)
@@ -115,10 +115,9 @@ async function steadyPuts(run: Run, flags: Flags) {
 }
 
 /** Includes garbage that V8 has not collected yet. NaN for etcd. */
-async function heapBytes({ server }: Run, endpoint: string): Promise<number> {
+async function heapBytes({ server, pauses }: Run, endpoint: string): Promise<number> {
   if (server.build === undefined) return Number.NaN
-  const metrics = await scrape(endpoint)
-  const value = /^nodejs_heap_size_used_bytes (\S+)$/m.exec(metrics)?.[1]
+  const value = (await pauses.scrape(endpoint)).get('nodejs_heap_size_used_bytes')
   if (value === undefined) throw new Error(`the metrics of ${endpoint} have no nodejs_heap_size_used_bytes`)
-  return Number(value)
+  return value
 }
