@@ -4,6 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { collectDefaultMetrics, Gauge, type Metric, Registry } from 'prom-client'
+import { assert } from '../../base/assert.ts'
 
 const rows = [
   {
@@ -28,11 +29,17 @@ const rows = [
 /** prom-client's buckets, with more between 10 ms and 1 s, where a pause starts to delay requests and heartbeats. */
 const gcDurationBuckets = [0.001, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2, 5]
 
+/** Each sample wakes the process. At prom-client's default of 10 ms, sampling is the largest cost of an idle member. */
+const lagSampleMs = 100
+
 /** The defaults start monitors that cannot be stopped, and a process creates a registry each time it reopens its member. */
 const defaults = new Registry()
 
 export function registerProcessMetrics(registry: Registry): void {
-  if (defaults.getMetricsAsArray().length === 0) collectDefaultMetrics({ register: defaults, gcDurationBuckets })
+  if (defaults.getMetricsAsArray().length === 0) {
+    collectDefaultMetrics({ register: defaults, gcDurationBuckets, eventLoopMonitoringPrecision: lagSampleMs })
+    subtractSampleInterval(defaults)
+  }
   for (const { name } of defaults.getMetricsAsArray()) registry.registerMetric(defaults.getSingleMetric(name) as Metric)
   if (!existsSync('/proc/self/limits')) return
   for (const { name, help, read } of rows) {
@@ -44,6 +51,16 @@ export function registerProcessMetrics(registry: Registry): void {
         this.set(read())
       },
     })
+  }
+}
+
+/** prom-client reports the time between two samples as the lag, so an idle process would show a whole interval. */
+function subtractSampleInterval(registry: Registry): void {
+  for (const statistic of ['min', 'max', 'mean', 'p50', 'p90', 'p99']) {
+    const gauge = registry.getSingleMetric(`nodejs_eventloop_lag_${statistic}_seconds`)
+    assert(gauge instanceof Gauge, 'prom-client exports the event loop lag', statistic)
+    const set = gauge.set.bind(gauge)
+    Object.assign(gauge, { set: (_labels: object, seconds: number) => set(Math.max(0, seconds - lagSampleMs / 1000)) })
   }
 }
 
