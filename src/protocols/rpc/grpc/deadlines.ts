@@ -1,6 +1,7 @@
 /**
  * A timing wheel that tracks the deadlines of all of a host's calls with one timer. Each slot is an intrusive linked
- * list of calls, so a call that finishes in time costs two assignments and no timer.
+ * list of calls, so a call that finishes in time costs two assignments and no timer. The timer skips empty
+ * slots, so such a call does not wake the process again either.
  */
 
 import { assertCount } from '../../../base/bookkeeping.ts'
@@ -19,6 +20,8 @@ export interface DeadlineEntry {
 const slotMs = 8
 /** One rotation takes eight seconds. Later deadlines are skipped until their rotation comes. */
 const slotCount = 1_024
+/** One second, which bounds the slots that each run of the timer scans. */
+const skippedSlotsMax = 125
 
 export class Deadlines {
   readonly #timers: Timers
@@ -27,6 +30,8 @@ export class Deadlines {
   /** The first slot not yet processed, as time divided by `slotMs`, before wrapping around at `slotCount`. */
   #nextSlot = 0
   #timer: Timer | undefined
+  /** The slot at whose end the timer fires, counted like `#nextSlot`. No earlier slot has an entry that is due. */
+  #timerSlot = 0
 
   constructor(timers: Timers) {
     this.#timers = timers
@@ -39,7 +44,8 @@ export class Deadlines {
   /** Calls `onDeadline` when the deadline passes, unless the entry is removed first. */
   add(entry: DeadlineEntry, deadlineMs: number, nowMs: number): void {
     if (this.#count === 0) this.#nextSlot = Math.floor(nowMs / slotMs)
-    const slot = Math.max(Math.floor(deadlineMs / slotMs), this.#nextSlot) % slotCount
+    const dueSlot = Math.max(Math.floor(deadlineMs / slotMs), this.#nextSlot)
+    const slot = dueSlot % slotCount
     const first = this.#slots[slot]
     entry.wheelSlot = slot
     entry.wheelNext = first
@@ -47,7 +53,7 @@ export class Deadlines {
     if (first !== undefined) first.wheelPrevious = entry
     this.#slots[slot] = entry
     this.#count++
-    this.#timer ??= this.#timers.after(slotMs, () => this.#onTimer())
+    this.#fireBy(dueSlot, nowMs)
   }
 
   remove(entry: DeadlineEntry): void {
@@ -68,6 +74,15 @@ export class Deadlines {
     this.#timer = undefined
   }
 
+  /** Makes the timer fire at the end of `slot`, or earlier. */
+  #fireBy(slot: number, nowMs: number): void {
+    if (this.#timer !== undefined && this.#timerSlot <= slot) return
+    this.#timer?.cancel()
+    this.#timerSlot = Math.min(slot, Math.floor(nowMs / slotMs) + skippedSlotsMax)
+    const delayMs = Math.max(0, Math.ceil((this.#timerSlot + 1) * slotMs - nowMs))
+    this.#timer = this.#timers.after(delayMs, () => this.#onTimer())
+  }
+
   #onTimer(): void {
     this.#timer = undefined
     const nowMs = this.#timers.nowMs()
@@ -86,6 +101,9 @@ export class Deadlines {
       this.remove(entry)
       entry.onDeadline()
     }
-    if (this.#count > 0) this.#timer ??= this.#timers.after(slotMs, () => this.#onTimer())
+    if (this.#count === 0) return
+    let next = last
+    while (next < last + skippedSlotsMax && this.#slots[next % slotCount] === undefined) next++
+    this.#fireBy(next, nowMs)
   }
 }
