@@ -121,6 +121,21 @@ test('a proposal forwarded during a leadership transfer is accepted if the trans
   assert.equal(appended(held), 1)
 })
 
+test('a read that arrives during a round gets the next round without waiting for a tick or a message', async () => {
+  const { consensus, sent, settled } = member()
+  const requests = () => sent.filter(({ type }) => type === 'MsgReadIndex')
+  consensus.step(newMessage({ type: 'MsgHeartbeat', from: 2n, to: 1n, term: 1 }))
+  for (let i = 0; i < 2; i++) {
+    consensus.linearize(() => undefined)
+    await settled()
+  }
+  assert.equal(requests().length, 1)
+  const context = requests()[0]?.context ?? ''
+  consensus.step(newMessage({ type: 'MsgReadIndexResp', from: 2n, to: 1n, term: 1, index: 1, context }))
+  await settled()
+  assert.equal(requests().length, 2)
+})
+
 test('a follower is notified at once when its own write commits, even while commit notices are delayed', async () => {
   const { consensus, sent, settled, acknowledge } = await leader()
   const isToldOfWrite = async (from: bigint): Promise<boolean> => {

@@ -457,7 +457,7 @@ export class Consensus {
     this.applyBacklog = commit - applied
     this.#groupCommit.onCommitted(commit)
     this.catchUp.onApplied(applied)
-    if (this.catchUp.canTake) this.#schedule()
+    if (this.catchUp.canTake || (this.leader !== 0n && this.#options.reads.needsRound)) this.#schedule()
     this.#options.reads.release(applied)
   }
 

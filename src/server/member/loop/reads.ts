@@ -76,6 +76,11 @@ export class LinearizableReads {
     return count
   }
 
+  /** True if reads are queued, and no round is in flight. */
+  get needsRound(): boolean {
+    return this.#inFlightRound === undefined && this.#queued.length > 0
+  }
+
   add(
     finish: Finish,
     nowMs: number,
@@ -91,7 +96,7 @@ export class LinearizableReads {
    * queued.
    */
   nextRound(nowMs: number): string | undefined {
-    if (this.#inFlightRound !== undefined || this.#queued.length === 0) return undefined
+    if (!this.needsRound) return undefined
     this.#rounds++
     this.#inFlightRound = {
       context: `${this.#contextPrefix}:${this.#rounds}`,
