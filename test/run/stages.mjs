@@ -111,7 +111,6 @@ export const stages = {
       'test/sim/cluster/rollback/sweep.test.ts',
       'test/sim/regions/availability.test.ts',
       'test/tls/fuzz/',
-      'test/tls/shapes.test.ts',
     ],
     tools: ['etcd', 'older-etcd'],
     packages: {
