@@ -24,7 +24,6 @@ import { serializableReads } from './reads.ts'
 import { regions } from './regions.ts'
 import { startTimes } from './start-times.ts'
 import { type Subject, startEtcd, startKeelson } from './subjects.ts'
-import { tracing } from './tracing.ts'
 import { fanOut } from './watch.ts'
 import { watchers } from './watchers.ts'
 
@@ -52,7 +51,6 @@ Workloads that run only on request (--only growth, --only leases and so on):
   regions           nine members in three regions 40 ms apart, as a plain cluster and with C-Raft; without etcd
   many-watchers     memory of 100,000 watchers, events to 10,000 watchers of one prefix, with and without slow readers
   plain-http        puts and reads of --http-api over HTTP/1.1, compared with gRPC; without etcd
-  tracing           CPU time per put and range, without tracing and with one request in a hundred traced
 
   --nodes N         cluster size; the load goes to the leader (1)
   --only WORD       tables and rows whose name contains the word; put:1x1 runs only that row
@@ -61,7 +59,7 @@ Workloads that run only on request (--only growth, --only leases and so on):
   --starts N        starts of each kind, and failovers (20)
   --delays LIST     milliseconds between members, one way, for fast-path (10)
   --in-flight LIST  puts in flight, for fast-path (1,512)
-  --beside FOLDER   another build of Keelson, measured too; for tracing and overheads
+  --beside FOLDER   another build of Keelson, measured too; for overheads
   --profile         leave a CPU profile of Keelson in the current folder
   --help
 
@@ -265,10 +263,6 @@ function nodesText(): string {
 }
 
 async function bench(): Promise<void> {
-  if (options.only === 'tracing') {
-    await tracing({ nodes, seconds, rounds, beside: options.beside, nodesText: nodesText() })
-    return
-  }
   if (onlyName === 'overheads') {
     await overheads({ rounds, parts: onlyParts?.split(','), beside: options.beside })
     return

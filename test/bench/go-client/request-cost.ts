@@ -4,18 +4,19 @@
  * The differences are a few percent, which is less than a machine drifts within seconds. All servers therefore stay up
  * together, and their loads take turns ten times a second.
  */
+import assert from 'node:assert/strict'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Client } from '../../../src/client/index.ts'
 import { startCollector } from '../../support/fakes/collector.ts'
 import { type KubeloadResult, kubeloadsInTurns } from '../../support/load-generators.ts'
 import { cpuSeconds, type Subject } from '../subjects.ts'
-import { chartTracingFlags } from '../tracing.ts'
 import { type Figures, type Run, type Server, scaled, startCluster } from './run.ts'
 
 /** The load that each server gets. */
 const measuredSeconds = 8
 const quotaCount = 1000
+const renewalSpan = 'etcdserverpb.KV/Txn'
 
 interface Setting {
   readonly args?: (directory: string, collectorPort: number) => readonly string[]
@@ -45,11 +46,24 @@ export const tracingCost = (members: number): CostPlan => ({
   settings: { default: {}, tracing: { args: (_, collectorPort) => chartTracingFlags(collectorPort) } },
 })
 
+function chartTracingFlags(collectorPort: number): string[] {
+  return [
+    '--enable-distributed-tracing',
+    `--distributed-tracing-address=127.0.0.1:${collectorPort}`,
+    '--distributed-tracing-sampling-rate=10000',
+  ]
+}
+
 /** Returns the figures of `run.server`, then those of `other`, which has the same figure in each row. */
 export async function requestCost(run: Run, other: Server | undefined, plan: CostPlan): Promise<Figures[]> {
   const collector = await startCollector()
   try {
-    return await measureSettings(run, other, plan, collector.port)
+    const figures = await measureSettings(run, other, plan, collector.port)
+    if ('tracing' in plan.settings) {
+      const isExported = collector.exported.some((batch) => batch.includes(renewalSpan))
+      assert.ok(isExported, `no span ${renewalSpan} was exported: if the run was short, raise --scale`)
+    }
+    return figures
   } finally {
     collector.close()
   }
