@@ -38,7 +38,7 @@ export class WorkScheduler {
   #isScheduled = false
   /** The cost of the work that ran without waiting in this iteration. */
   #inlineCost = 0
-  /** The budget that writes have added to this iteration. */
+  /** The budget that `credit` has added to this iteration. */
   #extraBudget = 0
 
   /** @param soon runs a callback in the next event loop iteration */

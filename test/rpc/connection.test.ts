@@ -25,6 +25,8 @@ import { HeaderReader } from '../../src/protocols/rpc/http2/header-reader.ts'
 import { HpackDecoder } from '../../src/protocols/rpc/http2/hpack-decoder.ts'
 import { HpackEncoder } from '../../src/protocols/rpc/http2/hpack-encoder.ts'
 import { Stream } from '../../src/protocols/rpc/http2/stream.ts'
+import { memberItself } from '../../src/resources/clients.ts'
+import { workCost } from '../../src/resources/work-scheduler.ts'
 import type { RangeResult } from '../../src/state/mvcc/requests.ts'
 import { fakeMemberPort } from '../support/fakes/api.ts'
 import {
@@ -484,4 +486,23 @@ test('a body that does not match content-length is rejected', () => {
   assert.deepEqual([...resetsOf(raw.take())], [[1, ErrorCode.ProtocolError]])
   assert.equal(open.puts.length, 0)
   assert.equal(goAwayOf(raw.take()), undefined)
+})
+
+test('each request enlarges the budget of the work that waits in the scheduler', () => {
+  const countJobsInFirstIteration = (streamIds: readonly number[]): number => {
+    const { raw } = opened()
+    const { scheduler } = raw.resources
+    // `mayRunInline` now stays false until the first iteration has finished.
+    scheduler.chargeInline(workCost.slice)
+    let count = 0
+    for (let i = 0; i < 100; i++) {
+      scheduler.schedule(memberItself, () => {
+        if (!scheduler.mayRunInline) count++
+        return workCost.request
+      })
+    }
+    raw.send(...streamIds.flatMap((id) => [raw.callHead(id, putPath), messageFrame(id, putMessage)]))
+    return count
+  }
+  assert.equal(countJobsInFirstIteration([1, 3, 5]), countJobsInFirstIteration([]) + 3)
 })
