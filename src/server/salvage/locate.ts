@@ -2,6 +2,7 @@ import { dirname, join, resolve } from 'node:path'
 import { quoteShellWord } from '../../base/shell-word.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { detectEngineKind, type EngineKind } from '../../storage/engine/open.ts'
+import { etcdDatabasePath } from '../member/start/import-etcd-data.ts'
 import { divergenceMarkerPath, stateDirectories } from '../member/transfer/incoming-state.ts'
 
 export interface SourceLocation {
@@ -31,7 +32,7 @@ export async function locateSource(path: string): Promise<SourceLocation> {
     const isDiverged = (await realFiles.stat(divergenceMarkerPath(state))) !== undefined
     return { kind, state, wal: state === current ? join(dirname(state), 'wal') : undefined, received, isDiverged }
   }
-  for (const database of members.map((member) => join(member, 'snap/db'))) {
+  for (const database of members.map(etcdDatabasePath)) {
     if ((await realFiles.stat(database)) === undefined) continue
     throw new Error(
       `it holds etcd's data: run keelsonctl snapshot restore ${quoteShellWord(database)} --skip-hash-check`,
