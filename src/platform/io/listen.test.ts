@@ -76,6 +76,12 @@ test('a port that is never released is reported with a remedy', async (t) => {
   await assert.rejects(listen(createServer(), { host, port }, noWait), /an outgoing connection.*choose a port/)
 })
 
+test('a failed attempt leaves no event listener behind', async (t) => {
+  const server = createServer()
+  await assert.rejects(listen(server, { host, port: portOf(await served(t)) }, { onWait: assert.fail }))
+  assert.deepEqual([server.listenerCount('listening'), server.listenerCount('error')], [0, 0])
+})
+
 test('listen fails immediately if another server is listening on the port', async (t) => {
   const port = portOf(await served(t))
   for (const at of [host, '0.0.0.0']) {

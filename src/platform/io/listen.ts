@@ -5,6 +5,7 @@
  * each for a minute after its connection closes. If an outgoing connection has taken the requested port, `listen` waits
  * until the port is free. If another server is listening on the port, `listen` fails immediately.
  */
+import { once } from 'node:events'
 import { connect, type ListenOptions, type Server, type Socket } from 'node:net'
 import { realClock, sleep } from './clock.ts'
 import { toDualStack } from './dual-stack.ts'
@@ -27,7 +28,7 @@ export async function listen(server: Server, at: ListenOptions, options: ListenR
   let notified = false
   for (;;) {
     try {
-      await listenNow(server, at)
+      await once(server.listen({ ...toDualStack(at), backlog }), 'listening')
       return
     } catch (error) {
       const cause = error as NodeJS.ErrnoException
@@ -43,16 +44,6 @@ export async function listen(server: Server, at: ListenOptions, options: ListenR
     }
     await sleep(realClock, retryMs)
   }
-}
-
-function listenNow(server: Server, at: ListenOptions): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject)
-    server.listen({ ...toDualStack(at), backlog }, () => {
-      server.off('error', reject)
-      resolve()
-    })
-  })
 }
 
 /** True if a server accepts connections at the address. */
