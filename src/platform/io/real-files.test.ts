@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import fs from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
@@ -61,4 +62,14 @@ test('errorCode: returns the code of a file system error, and undefined otherwis
   assert.equal(errorCode(Object.assign(new Error('x'), { code: 'EIO' })), 'EIO')
   assert.equal(errorCode(new Error('x')), undefined)
   assert.equal(errorCode('EIO'), undefined)
+})
+
+test('real files: free space is counted in blocks, not in the transfer size of virtiofs', async (t) => {
+  const realBlockBytes = fs.statfsSync(directory).bsize
+  let reported: object = { bavail: 10, bsize: 2 ** 20, frsize: 512 }
+  t.mock.method(fs, 'statfs', (_path: string, done: (error: null, stats: object) => void) => done(null, reported))
+  assert.equal(await realFiles.freeBytes?.(directory), 5120)
+  // Node.js 20 has no `frsize`.
+  reported = { bavail: 10, bsize: 2 ** 20 }
+  assert.equal(await realFiles.freeBytes?.(directory), 10 * (process.platform === 'linux' ? realBlockBytes : 2 ** 20))
 })

@@ -15,6 +15,7 @@ import { lockFile } from './file-lock.ts'
 import { errorCode, type FileOpenOptions, type FileStat, type Files, type OpenFile } from './files.ts'
 
 const hasStrongDsync = process.platform === 'linux'
+const usualBlockBytes = 4096
 
 const openFd = promisify(fs.open)
 const closeFd = promisify(fs.close)
@@ -57,8 +58,11 @@ export const realFiles: Files = {
   remove: (path) => promisify(fs.rm)(path, { recursive: true, force: true }),
 
   async freeBytes(path) {
-    const { bavail, bsize } = await promisify(fs.statfs)(path)
-    return bavail * bsize
+    // Blocks are counted in units of `frsize`. `bsize` is the preferred transfer size, which is 1 MiB on virtiofs.
+    const { bavail, bsize, frsize }: fs.StatsFs & { frsize?: number } = await promisify(fs.statfs)(path)
+    if (frsize !== undefined || bsize <= usualBlockBytes) return bavail * (frsize || bsize)
+    const { readBlockBytes } = await import('./block-size.ts')
+    return bavail * ((await readBlockBytes(path)) ?? bsize)
   },
 
   async syncDirectory(path) {
