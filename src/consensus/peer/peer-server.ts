@@ -22,7 +22,7 @@ import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import { connectionLimits } from '../../platform/io/connection-limit.ts'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
-import { rejectedConnectionFields, tlsHandshakeRecordType } from '../../platform/io/handshake-failure.ts'
+import { logRejectedConnection, tlsHandshakeRecordType } from '../../platform/io/handshake-failure.ts'
 import { listen } from '../../platform/io/listen.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { installTlsChecks } from '../../platform/tls/accept.ts'
@@ -168,9 +168,7 @@ export class PeerServer {
     const server = this.#attachHandlers(
       createHttpsServer({ ...serverOptions, ...tls.server(), handshakeTimeout: handshakeTimeoutMs }),
     )
-    const reject = (socket: Socket, error: string): void => {
-      log.warn('rejected connection on peer endpoint', rejectedConnectionFields(socket, error))
-    }
+    const reject = (socket: Socket, error: string): void => logRejectedConnection(log, 'peer', socket, error)
     const applyVerdict = (socket: TLSSocket, reason: string | undefined): boolean => {
       if (reason === undefined) return true
       reject(socket, reason)

@@ -22,9 +22,10 @@ const alerts: Readonly<Record<string, string>> = {
 /**
  * Most clients send an alert when they reject a certificate, but Node, and therefore a Keelson member, just disconnects.
  * A client whose timeout expires during the handshake does the same, so only the client knows the cause.
+ * The text starts with Go's words for the alert, because etcd's tests and operators search for them.
  */
 const abandoned =
-  "EOF during the TLS handshake: the client timed out, stopped, or did not accept our certificate; see the client's log"
+  "remote error: tls: bad certificate, or the client timed out or stopped: it closed the connection during the handshake; see the client's log"
 
 export const handshakeTimedOut = 'tls: handshake timed out'
 
@@ -43,6 +44,19 @@ export function handshakeFailure(error: NodeJS.ErrnoException, socket: TLSSocket
 /** Call before the handshake. A closed socket reports its remote address only if that was read while it was open. */
 export function rememberAddress(socket: Socket): void {
   void socket.remoteAddress
+}
+
+type WriteLine = (message: string, fields: Readonly<Record<string, string>>) => void
+
+/** A TCP health check disconnects before the handshake starts. As in etcd, that is logged only at the debug level. */
+export function logRejectedConnection(
+  log: { readonly warn: WriteLine; readonly debug?: WriteLine },
+  endpoint: 'client' | 'peer',
+  socket: Socket,
+  error: string,
+): void {
+  const level = error === 'EOF' ? 'debug' : 'warn'
+  log[level]?.(`rejected connection on ${endpoint} endpoint`, rejectedConnectionFields(socket, error))
 }
 
 /** The fields of etcd's `rejected connection` lines. */

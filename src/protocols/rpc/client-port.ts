@@ -20,7 +20,7 @@ import { formatHostPort } from '../../base/address.ts'
 import { assert } from '../../base/assert.ts'
 import { type ConnectionLimit, connectionLimits } from '../../platform/io/connection-limit.ts'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
-import { rejectedConnectionFields, tlsHandshakeRecordType } from '../../platform/io/handshake-failure.ts'
+import { logRejectedConnection, tlsHandshakeRecordType } from '../../platform/io/handshake-failure.ts'
 import { httpServerOptions } from '../../platform/io/http-server-options.ts'
 import { listen } from '../../platform/io/listen.ts'
 import { installTlsChecks } from '../../platform/tls/accept.ts'
@@ -72,7 +72,6 @@ interface PlaintextListener {
 }
 
 const http2Preface = Buffer.from('PRI * HTTP/2.0\r\n', 'latin1')
-const rejectedMessage = 'rejected connection on client endpoint'
 const defaultFirstBytesMs = 10_000
 /** How often to check for slow HTTP/1 connections. */
 const checkIntervalMs = 5_000
@@ -207,7 +206,7 @@ export class ClientPort {
       handshakeTimeout: this.#firstBytesTimeoutMs,
     })
     const onRejected = (socket: Socket, reason: string): void =>
-      this.#options.log.warn(rejectedMessage, rejectedConnectionFields(socket, reason))
+      logRejectedConnection(this.#options.log, 'client', socket, reason)
     const serve = (socket: TLSSocket): void => {
       if (socket.alpnProtocol === 'h2') this.#toGrpc(socket)
       else if (socket.alpnProtocol === 'http/1.1') this.#toHttp(socket)
