@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { Client, compare, op } from '../../src/client/index.ts'
 import { routes } from '../../src/protocols/console/messages.ts'
-import { methods } from '../support/client.ts'
+import { methods, TestClient } from '../support/client.ts'
 import { startCluster } from '../support/cluster.ts'
 import { ConsoleApiClient } from '../support/console-api-client.ts'
 import { eventually } from '../support/eventually.ts'
@@ -71,6 +71,11 @@ for (const host of ['native', 'grpc-js']) {
     await assert.rejects(ann.get('private'))
     await assert.rejects(ann.watch('watched')[Symbol.asyncIterator]().next())
     await assert.rejects(intruder.get('k'))
+    await assert.rejects(ann.get('health'))
+    await assert.rejects(ann.kv.get('health', { prefix: true }))
+    using anonymous = new TestClient(endpoint)
+    for (const metadata of [{ hasleader: 'true' }, { hasleader: 'true', token: 'expired.1' }, {}])
+      await assert.rejects(anonymous.call(methods.memberList, {}, { metadata }))
 
     const post = async (route: string, body: object, headers: Record<string, string> = {}): Promise<string> =>
       (await fetch(`http://${endpoint}${route}`, { method: 'POST', body: JSON.stringify(body), headers })).text()
@@ -114,6 +119,11 @@ for (const host of ['native', 'grpc-js']) {
       { client: 'user:root', method: '/ui/api/defragment', target: { member: memberId }, result: 'OK' },
     ])
       assertLogged(lines, expected)
+    assert.deepEqual(
+      text.match(/"key":"health"[^}]*|MemberList/g),
+      ['"key":"health","range_end":"healti"', 'MemberList'],
+      'health checks are not logged, but similar denials are',
+    )
     assert.ok(!text.includes('ann/read'), 'reads are not logged at this level')
     assert.ok(!text.includes('\x1b') && !text.includes('\u202e'))
     for (const secret of ['secret', btoa('secret-value'), 'annpw', 'rootpw', token]) {
@@ -162,6 +172,8 @@ test('the level all records reads on stdout, and a slow request is logged with i
   await using server = await KeelsonProcess.start({ dataDir: data.path, args })
   await using client = new Client({ endpoints: [server.endpoint] })
   await client.get('first')
+  using prober = new TestClient(server.endpoint)
+  await prober.call(methods.memberList, { linearizable: true }, { metadata: { hasleader: 'true' } })
   const lease = await eventually('a key is attached to a short lease', async () => {
     const { id } = await client.leases.grant(1)
     await client.put('k', 'abc', { leaseId: id })
@@ -170,6 +182,7 @@ test('the level all records reads on stdout, and a slow request is logged with i
   const lines = parseLines(await readUntil(async () => `${server.stdout.join('\n')}\n`, 'lease_expired'))
   await server.stop()
   assertLogged(lines, { method: range, keys: [{ key: 'first' }], result: 'OK' })
+  assert.doesNotMatch(JSON.stringify([lines, server.lines]), /MemberList/)
   assertLogged(lines, { event: 'lease_expired', target: { lease: lease.toString(16) }, revision: 3 })
   assertLogged(server.lines, { level: 'warn', msg: 'request stats', 'request content': 'key:"k" value_size:3' })
 })
@@ -186,7 +199,17 @@ for (const policy of ['drop', 'reject']) {
     await client.put('before', 'v')
     await server.waitForLine(({ msg }) => msg === 'cannot write the audit log')
     if (policy === 'drop') await client.put('during', 'v')
-    else await assert.rejects(client.put('during', 'v'), /cannot write its audit log/)
+    else {
+      using plain = new TestClient(server.endpoint)
+      await assert.rejects(plain.put('during', 'v'), /cannot write its audit log/)
+      const asGoClient = {
+        method: 'POST',
+        headers: { 'user-agent': 'grpc-go/1.71.1' },
+        body: JSON.stringify({ key: btoa('during') }),
+      }
+      const response = await fetch(`http://${server.endpoint}/v3/kv/put`, asGoClient)
+      assert.match(await response.text(), /"there is no connection available"/)
+    }
     assert.equal((await client.get('during')) !== undefined, policy === 'drop')
     const metrics = await scrape(server.endpoint)
     assert.match(

@@ -16,9 +16,6 @@ import { keysOf } from './request-keys.ts'
 
 export type AuditedOutcome = Pick<CallOutcome, 'code' | 'statusText' | 'response'>
 
-/** Anyone can send a request that fails, so its line must be short. */
-const failedKeysMax = 16
-
 /** Other messages may quote a part of the request. */
 const fixedErrorTexts: ReadonlySet<string> = new Set(Object.values(errorTable).map(({ text }) => text))
 const textsWithDetail = Object.values(errorTable).flatMap((row) => ('hasDetail' in row ? [row.text] : []))
@@ -34,10 +31,10 @@ export function formatCaller(record: CallRecord): string {
   return members({ client: id, remote, certificate: certificateName, user_agent: userAgent })
 }
 
-export function formatKeys(request: unknown, { code, response }: AuditedOutcome): string {
+export function formatKeys(request: unknown, response: unknown, keysMax: number): string {
   const keys = keysOf(request, response)
   if (keys.length === 0) return ''
-  const count = code === Code.OK ? keys.length : Math.min(keys.length, failedKeysMax)
+  const count = Math.min(keys.length, keysMax)
   let text = ',"keys":['
   for (let i = 0; i < count; i++) text += `${i === 0 ? '' : ','}${formatKeyAccess(keys[i] as (typeof keys)[number])}`
   return count < keys.length ? `${text}],"omitted_keys":${keys.length - count}` : `${text}]`

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
-import { Code } from '../../base/errors.ts'
+import { Code, errorTable } from '../../base/errors.ts'
 import { QuotaSetRequest } from '../../generated/keelson/quota.ts'
 import { RegionsService } from '../../generated/keelson/region_admin.ts'
 import { ReplicaService } from '../../generated/keelson/replica.ts'
@@ -17,7 +17,7 @@ import { firstKey } from './request-keys.ts'
 const put = '/etcdserverpb.KV/Put'
 
 /** An audit log whose output accepts nothing until `flush`. */
-function createAuditLog(options: Pick<AuditLogOptions, 'level' | 'onFailure'>) {
+function createAuditLog(options: Pick<AuditLogOptions, 'level' | 'onFailure'>, clientId = 'user:ann', hasAuth = true) {
   const clock = new SimulatedClock()
   let text = ''
   let unblock = (): void => undefined
@@ -29,8 +29,16 @@ function createAuditLog(options: Pick<AuditLogOptions, 'level' | 'onFailure'>) {
     text += lines.toString()
   }
   const output = { write, close: () => undefined }
-  const audit = new AuditLog({ ...options, output, clock, log: silentLogger, memberName: 'm', memberId: 1n })
-  const client = { id: 'user:ann', connection: {} }
+  const audit = new AuditLog({
+    ...options,
+    output,
+    clock,
+    log: silentLogger,
+    memberName: 'm',
+    memberId: 1n,
+    isAuthEnabled: () => hasAuth,
+  })
+  const client = { id: clientId, connection: {} }
   const record = (path: string, request: unknown, code: Code = Code.OK, statusText = ''): void => {
     const call = { client, commonName: undefined, metadata: () => undefined, socket: undefined, requestBytes: 0 }
     const outcome = { code, statusText, response: code === Code.OK ? {} : undefined }
@@ -117,6 +125,34 @@ test('a quota is logged with the limits that it sets, and a write that it reject
   assert.deepEqual([set?.['keys'], set?.['target']], [[{ key: 'a/', range_end: 'a0' }], { limit_keys: 5 }])
   assert.equal(rejected?.['error'], 'keelson: quota exceeded')
 })
+
+for (const [reason, clientId, hasAuth, listed] of [
+  ['Canceled', 'user:ann', true, 100],
+  ['DeadlineExceeded', 'user:ann', true, 100],
+  ['TimeoutDueToLeaderFail', 'user:ann', true, 100],
+  ['Stopped', 'user:ann', true, 100],
+  ['ResponseTooLargeForMemory', 'user:ann', true, 100],
+  ['Canceled', 'address:10.0.0.7', false, 100],
+  ['Canceled', 'address:10.0.0.7', true, 16],
+  ['PermissionDenied', 'user:ann', true, 16],
+  ['TooManyOps', 'user:ann', true, 16],
+  ['Overloaded', 'user:ann', true, 16],
+] as const) {
+  test(`after ${reason}, a write by ${clientId} ${hasAuth ? 'with' : 'without'} authentication lists ${listed} of 100 keys`, async () => {
+    const { record, flush } = createAuditLog({ level: 'writes', onFailure: 'drop' }, clientId, hasAuth)
+    const success = Array.from({ length: 100 }, (_, i) => ({
+      request: { case: 'requestDeleteRange', value: { key: `k${i}` } },
+    }))
+    record(
+      '/etcdserverpb.KV/Txn',
+      { compare: [], success, failure: [] },
+      errorTable[reason].code,
+      errorTable[reason].text,
+    )
+    const [{ keys, omitted_keys: omitted = 0 } = {}] = await flush()
+    assert.deepEqual([(keys as unknown[]).length, omitted], [listed, 100 - listed])
+  })
+}
 
 test('a long key is cut, and says so', async () => {
   const { record, flush } = createAuditLog({ level: 'writes', onFailure: 'drop' })

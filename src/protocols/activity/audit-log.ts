@@ -6,7 +6,7 @@
  * in memory and rejects further calls until the output works again.
  */
 import { hexId } from '../../base/bytes.ts'
-import { errorTable } from '../../base/errors.ts'
+import { Code, errorTable } from '../../base/errors.ts'
 import type { CallKind } from '../../base/rpc-table.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { LineOutput } from '../../platform/telemetry/line-output.ts'
@@ -24,7 +24,7 @@ import {
   formatTrace,
   members,
 } from './audit-line.ts'
-import { isDenial } from './call-kinds.ts'
+import { isDenial, isHealthCheck, mayHaveBeenApplied } from './call-kinds.ts'
 
 export type AuditLevel = 'admin' | 'writes' | 'all'
 
@@ -34,12 +34,17 @@ export interface AuditLogOptions {
   readonly output: LineOutput
   readonly memberName: string
   readonly memberId: bigint
+  readonly isAuthEnabled: () => boolean
   readonly clock: Clock
   readonly log: Logger
 }
 
 /** With the `reject` policy, the second half is for the lines of calls that were already admitted. */
 export const auditQueueBytesMax = 16 * 1024 * 1024
+
+/** Anyone can send a request that is rejected, so its line must be short. */
+const rejectedKeysMax = 16
+const rejectionTexts: ReadonlySet<string> = new Set([errorTable.AuditUnavailable.text, errorTable.Overloaded.text])
 
 export class AuditLog {
   /** Metrics. */
@@ -79,11 +84,13 @@ export class AuditLog {
 
   record(record: CallRecord, kind: CallKind, request: unknown, outcome: AuditedOutcome): void {
     if (!this.#covers(kind) && !isDenial(outcome.code, outcome.statusText)) return
+    if (kind === 'read' && isHealthCheck(record, outcome.code)) return
     // These lines would fill the queue that the rejection protects.
-    if (outcome.statusText === errorTable.AuditUnavailable.text || !this.#admitLine()) return
+    if ((this.isRejecting && rejectionTexts.has(outcome.statusText)) || !this.#admitLine()) return
     const { path } = record
     const call = `${this.#caller(record)},"protocol":"${record.protocol}","method":"${path}"`
-    const subject = formatKeys(request, outcome) + formatTarget(path, request, outcome.response)
+    const keysMax = this.#needsAllKeys(record, kind, outcome) ? Number.POSITIVE_INFINITY : rejectedKeysMax
+    const subject = formatKeys(request, outcome.response, keysMax) + formatTarget(path, request, outcome.response)
     this.queue.push(`${this.#lineStart()}${call}${subject}${formatResult(outcome)}${formatTrace(record)}}\n`)
   }
 
@@ -98,6 +105,14 @@ export class AuditLog {
     const lines = await this.queue.close()
     if (lines > 0)
       this.#options.log.error('stopped before the audit log was written completely', { 'lost-lines': lines })
+  }
+
+  /** A write can be applied after its call was canceled or timed out, and this line is then its only record. */
+  #needsAllKeys({ client }: CallRecord, kind: CallKind, { code, statusText }: AuditedOutcome): boolean {
+    if (code === Code.OK) return true
+    // An anonymous client could cancel each call just before its denial.
+    const mayWrite = client.id.startsWith('user:') || !this.#options.isAuthEnabled()
+    return kind === 'write' && mayWrite && mayHaveBeenApplied(code, statusText)
   }
 
   #covers(kind: CallKind): boolean {

@@ -18,6 +18,7 @@ import type { RequestLog } from './request-log.ts'
 // A blocked client may send requests as fast as they are rejected, and an `Error` would capture a stack for each.
 const blocked = failure(errorTable.ClientBlocked.code, errorTable.ClientBlocked.text)
 const auditUnavailable = failure(errorTable.AuditUnavailable.code, errorTable.AuditUnavailable.text)
+const retryElsewhere = failure(errorTable.Overloaded.code, errorTable.Overloaded.text)
 const clientsPathPrefix = `/${ClientsService.name}/`
 const loginPaths: ReadonlySet<string> = new Set([AuthService.methods.authenticate.path, '/ui/api/login'])
 
@@ -77,7 +78,9 @@ function checkRequest({ table, audit }: RecorderParts, record: CallRecord, reque
   if (!isBlocked && audit?.isRejecting !== true) return undefined
   const kind = kindOf(record.path, request)
   if (isBlocked && kind !== 'probe' && !isNeededToUnblock(record.path, request)) return blocked
-  return audit?.rejects(kind) === true ? auditUnavailable : undefined
+  if (audit?.rejects(kind) !== true) return undefined
+  // etcd's Go client sends a write to another member only after the text of `Overloaded`. Other clients get the cause.
+  return kind !== 'read' && record.metadata('user-agent')?.includes('grpc-go/') ? retryElsewhere : auditUnavailable
 }
 
 /** An administrator who shares the blocked id must be able to lift the block. A login has the id of its address or certificate. */

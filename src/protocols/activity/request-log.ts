@@ -4,6 +4,7 @@ import { codeNames } from '../../base/errors.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { traceIds } from '../../platform/telemetry/trace-ids.ts'
 import type { CallOutcome, CallRecord } from '../api/call-record.ts'
+import { isHealthCheck } from './call-kinds.ts'
 import { quoteText } from './json-text.ts'
 import { type KeyAccess, keysOf } from './request-keys.ts'
 
@@ -22,7 +23,8 @@ export class RequestLog {
   }
 
   record(record: CallRecord, outcome: CallOutcome): void {
-    if (outcome.tookMs > this.#slowMs) this.#log.warn('request stats', this.#fields(record, outcome))
+    if (outcome.tookMs > this.#slowMs && !isHealthCheck(record, outcome.code))
+      this.#log.warn('request stats', this.#fields(record, outcome))
     else if (this.#log.level === 'debug') this.#log.debug('request stats', this.#fields(record, outcome))
   }
 

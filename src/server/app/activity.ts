@@ -43,7 +43,8 @@ export class Activity {
     if (config.audit !== undefined && output !== undefined) {
       const log = logger.child('protocols/activity/audit-log.ts')
       const member = { memberName: config.name, memberId: host.memberId }
-      const audit = new AuditLog({ ...config.audit, ...member, output, clock: realClock, log })
+      const isAuthEnabled = (): boolean => host.running?.auth.enabled === true
+      const audit = new AuditLog({ ...config.audit, ...member, isAuthEnabled, output, clock: realClock, log })
       authors.onLeaseExpiry = (revision, lease) => audit.recordLeaseExpiry(revision, lease)
       this.audit = audit
     }
