@@ -56,7 +56,12 @@ if (commandLine.kind === 'exit') {
   const { canReexec } = await import('../server/app/can-reexec.ts')
   const mayRestart = await canReexec(commandLine.config, filesRead)
   const advice = reexecWithSettings(commandLine.config, mayRestart)
-  const logger = createLogger({ ...commandLine.config.log, caller: 'cli/keelson.ts' })
+  const { log, logRotation } = commandLine.config
+  const logOptions = { ...log, caller: 'cli/keelson.ts' }
+  const logger =
+    logRotation === undefined
+      ? createLogger(logOptions)
+      : (await import('../platform/telemetry/log-rotation.ts')).createRotatingLogger(logOptions, logRotation)
   if (advice !== undefined) logger.info('other startup settings would suit this machine better', { advice })
   if (translated !== undefined) logger.info(translated.msg, translated.fields)
   for (const { level, msg, fields } of commandLine.log) logger[level](msg, fields)

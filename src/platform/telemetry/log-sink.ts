@@ -122,8 +122,10 @@ export class DescriptorSink implements LogSink {
 }
 
 /** Opens `stderr`, `stdout` or files. An empty list means stderr. */
-export function openOutputs(outputs: readonly string[]): LogSink {
-  const sinks = (outputs.length === 0 ? ['stderr'] : [...new Set(outputs)]).map(openOutput)
+export function openOutputs(outputs: readonly string[], openPath = openFile): LogSink {
+  const sinks = (outputs.length === 0 ? ['stderr'] : [...new Set(outputs)]).map((output) =>
+    openOutput(output, openPath),
+  )
   return {
     write: (line) => {
       for (const sink of sinks) sink.write(line)
@@ -134,7 +136,7 @@ export function openOutputs(outputs: readonly string[]): LogSink {
   }
 }
 
-function openOutput(output: string): LogSink {
+function openOutput(output: string, openPath: (path: string) => LogSink): LogSink {
   switch (output) {
     case 'default':
     case 'stderr':
@@ -145,7 +147,11 @@ function openOutput(output: string): LogSink {
     case '/dev/stdout':
       return openStandardStream('stdout')
     default:
-      return openFile(output)
+      try {
+        return openPath(output)
+      } catch (cause) {
+        throw new Error(`open log output ${output} (see --log-outputs)`, { cause })
+      }
   }
 }
 
@@ -169,15 +175,12 @@ function reopenNonBlocking(descriptor: number): number | undefined {
   }
 }
 
-function openFile(path: string): LogSink {
+/** Opens a file, a device or a named pipe for appending. */
+export function openFile(path: string): LogSink {
   const { O_RDWR, O_WRONLY, O_APPEND, O_CREAT, O_NONBLOCK } = constants
-  try {
-    // A named pipe without a reader can only be opened read-write. Readers may then attach and detach freely.
-    const access = statSync(path, { throwIfNoEntry: false })?.isFIFO() ? O_RDWR : O_WRONLY
-    return createOwningSink(openSync(path, access | O_APPEND | O_CREAT | O_NONBLOCK, 0o600))
-  } catch (cause) {
-    throw new Error(`open log output ${path} (see --log-outputs)`, { cause })
-  }
+  // A named pipe without a reader can only be opened read-write. Readers may then attach and detach freely.
+  const access = statSync(path, { throwIfNoEntry: false })?.isFIFO() ? O_RDWR : O_WRONLY
+  return createOwningSink(openSync(path, access | O_APPEND | O_CREAT | O_NONBLOCK, 0o600))
 }
 
 function createOwningSink(descriptor: number): LogSink {

@@ -315,6 +315,4 @@ function collectWarnings(values: Values, given: FlagSource, warn: Warn): void {
     warn('invalid bcrypt-cost, using default', { 'given-cost': values['bcrypt-cost'], 'default-cost': 10 })
   }
   if (values['unsafe-no-fsync']) warn('fsync is off: a power failure loses acknowledged writes')
-  if (values['enable-log-rotation'])
-    warn('--enable-log-rotation is ignored: rotate the file with logrotate, copytruncate')
 }

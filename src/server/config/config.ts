@@ -4,7 +4,8 @@ import { completeUrl, localhost } from '../../base/address.ts'
 import type { FastPathLimits } from '../../consensus/raft/fast/options.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import type { TracingOptions } from '../../platform/telemetry/tracing.ts'
-import { type AuditConfig, buildAuditConfig } from './audit.ts'
+import { type AuditConfig, buildAuditConfig, buildLogRotation } from './logging.ts'
+import type { LogRotation } from '../../platform/telemetry/log-backups.ts'
 import { type AuthTokenConfig, parseAuthToken } from './auth-token.ts'
 import { type AutoCompaction, parseAutoCompaction } from './auto-compaction.ts'
 import { type CRaftConfig, cRaftConfig, usesFastPath } from './c-raft.ts'
@@ -73,6 +74,8 @@ export interface Config {
     readonly format: 'json' | 'console' | 'text'
     readonly outputs: readonly string[]
   }
+  /** Undefined without `--enable-log-rotation`. */
+  readonly logRotation: LogRotation | undefined
   /** Undefined without `--audit-log`. */
   readonly audit: AuditConfig | undefined
   readonly autoCompaction: AutoCompaction
@@ -210,6 +213,7 @@ function memberSettings(values: Values) {
     // `checkValues` has validated the format.
     audit: buildAuditConfig(values),
     log: { level: values['log-level'], format: values['log-format'] as Config['log']['format'], outputs },
+    logRotation: buildLogRotation(values),
     enableGrpcGateway: values['enable-grpc-gateway'],
     enablePprof: values['enable-pprof'],
     metrics: values.metrics,

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { parseCommandLine } from './command-line.ts'
+import type { Config } from './config.ts'
+
+const unlimited = Number.POSITIVE_INFINITY
+const rotating = (json: string): string[] => [
+  '--log-outputs=a.log',
+  '--enable-log-rotation',
+  `--log-rotation-config-json=${json}`,
+]
+
+function parse(argv: readonly string[], file = ''): Config {
+  const result = parseCommandLine(argv, {}, () => file)
+  assert.ok(result.kind === 'run', JSON.stringify(result))
+  return result.config
+}
+
+test('a boolean is not taken as the name of an audit log', () => {
+  for (const word of ['false', 'False', 'no', 'off', '0', 'none']) {
+    assert.equal(parse([`--audit-log=${word}`]).audit, undefined)
+    assert.equal(parse(['--config-file=c.yaml'], `audit-log: ${word}`).audit, undefined)
+  }
+  for (const word of ['true', 'YES', 'on', '1'])
+    assert.throws(() => parse([`--audit-log=${word}`]), /use stdout or a path/)
+  assert.equal(parse(['--audit-log=./false']).audit?.output, './false')
+})
+
+test('a size of 0 turns the rotation of the audit log off', () => {
+  assert.equal(parse(['--audit-log=a.log', '--audit-log-max-bytes=0']).audit?.maxBytes, unlimited)
+})
+
+test('log rotation settings are read as etcd reads them', () => {
+  assert.equal(parse(['--log-rotation-config-json={']).logRotation, undefined)
+  assert.deepEqual(parse(rotating('{"maxsize":0,"maxage":null,"other":1}')).logRotation, {
+    maxBytes: 100 * 2 ** 20,
+    maxAgeDays: unlimited,
+    maxBackups: unlimited,
+    localTime: false,
+    compress: false,
+  })
+  assert.deepEqual(
+    parse(rotating('{"MaxSize":1,"maxage":2,"maxbackups":3,"localtime":true,"compress":true}')).logRotation,
+    { maxBytes: 2 ** 20, maxAgeDays: 2, maxBackups: 3, localTime: true, compress: true },
+  )
+  assert.throws(() => parse(rotating('{')), /improperly formatted log rotation config/)
+  for (const json of ['[]', '1', '{"maxsize":"1"}', '{"maxage":0.5}', '{"compress":1}'])
+    assert.throws(() => parse(rotating(json)), /invalid log rotation config/)
+})
