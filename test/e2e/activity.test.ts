@@ -97,6 +97,10 @@ test('clients and authors', async (t) => {
     })
     assert.match((await ctl('root:rootpw', 'history', '-w', 'json', 'ann/short')).stdout, /"client":"user:ann"/)
     assert.match((await ctl('ann:annpw', 'history', '--authors', 'ann/short')).stdout, /\tDELETE\n.*\tPUT\tv\n/)
+    assert.match(
+      (await ctl('root:rootpw', 'history', '--prefix', '--deletes', 'ann/')).stdout,
+      /\tDELETE\tann\/short\tlease expired\n.*\tDELETE\tann\/k\tby user:root /s,
+    )
     await assert.rejects(annOnThird.clients.authors([2]), { code: Code.PermissionDenied })
   })
 

@@ -185,6 +185,22 @@ test('the explorer', async (t) => {
     },
   )
 
+  await t.test('keelsonctl history --prefix lists every key of a deletion, and reads all pages', async () => {
+    const keys = Array.from({ length: 210 }, (_, i) => `gone/${i}`).sort()
+    await Promise.all(keys.map((key) => client.kv.put(key, '')))
+    const { revision } = (await client.kv.delete('gone/', { prefix: true })).header
+    await client.kv.put('gone/0', '')
+    await client.kv.delete('gone/0')
+    const list = async (...flags: string[]) =>
+      (await ctl('history', '--prefix', 'gone/', ...flags)).stdout.trimEnd().split('\n')
+    assert.deepEqual(
+      (await list('--deletes', '--authors=false')).map((line) => line.replace(/\t\S+Z/, '')),
+      [`${revision + 2}\tDELETE\tgone/0`, ...keys.map((key) => `${revision}\tDELETE\t${key}`)],
+    )
+    const changes = (await list('--limit=205', '-w', 'json')).map((line) => JSON.parse(line))
+    assert.deepEqual([changes.length, changes.at(-1).mod_revision], [210 + 204, revision - 202])
+  })
+
   await t.test('keelsonctl: search, weigh, history, revert', async () => {
     const first = await write({ 'c/k': 'red\x1b[0m\u202e\n' })
     assert.equal((await ctl('search', '-i', 'RED', '--under=c/')).stdout, 'c/k\tred\\x1b[0m\\u202e\\x0a\n')

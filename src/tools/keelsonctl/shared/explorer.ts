@@ -35,6 +35,11 @@ export function formatKeyOrValue({ globals }: Session, keyOrValue: string | Buff
   return isUtf8(bytes) ? escapeForTerminal(bytes.toString().replace(/\\(?=[xu])/g, '\\x5c')) : quote(bytes)
 }
 
+/** The time of a revision is approximate, and 0 if it is unknown. */
+export function formatRevisionTime(timeMs: number): string {
+  return timeMs === 0 ? '-' : new Date(timeMs).toISOString().replace(/\.\d+/, '')
+}
+
 const actionNames = new Map<number, string>(Object.entries(ChangeAction).map(([name, action]) => [action, name]))
 
 /** Formats the changes of an edit, one per line. */
