@@ -228,6 +228,10 @@ export const errorTable = {
     code: Code.FailedPrecondition,
     text: "keelson: this replica has diverged, and its source's users have changed since: use the source, and rebuild this replica",
   },
+  QuotaChangeOnReplica: {
+    code: Code.FailedPrecondition,
+    text: 'keelson: this cluster is a replica: change quotas at its source, from which they are copied',
+  },
   AuthChangeOnReplica: {
     code: Code.FailedPrecondition,
     text: 'keelson: this cluster is a replica: change users and roles at its source, from which they are copied',

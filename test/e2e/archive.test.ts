@@ -108,7 +108,7 @@ test('the commands of the backup guide undo a deletion in etcd, and etcd starts 
   )
   assert.match(
     onlyDeleted,
-    new RegExp(`300 to change.*revision ${wanted.revision}, archived at .* state at ${before}`, 's'),
+    new RegExp(`300 to change.*revision ${wanted.revision}, archived at .* (state at|from then to) ${before}`, 's'),
   )
   const stdout = await runShell(undo + restore)
   assert.match(stdout, /DELETE\t\/app\/0\n.*CREATE\t\/app\/new\n302 changed from revision/s)

@@ -1,4 +1,4 @@
-/** Quotas by prefix on real members: the API, `keelsonctl`, the protocol level, permissions, backups and replicas. */
+/** Quotas by prefix on real members: the API, `keelsonctl`, the protocol level, permissions and backups. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
@@ -16,7 +16,6 @@ import { eventually } from '../support/eventually.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { scrape } from '../support/metrics-session.ts'
 import { enableCRaft, splitIntoRegions } from '../support/regions.ts'
-import { replicaCalls, startReplica } from '../support/replica.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, rootLogin } from './auth-setup.ts'
@@ -183,7 +182,7 @@ for (const [name, options] of Object.entries(modes)) {
   })
 }
 
-test('quotas leave a cluster with its backups and replicas', async (t) => {
+test('quotas leave a cluster with its backups', async (t) => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: `${data.path}/source`, args: ['--bcrypt-cost=4'] })
   await using client = connect(server.endpoint)
@@ -225,18 +224,6 @@ test('quotas leave a cluster with its backups and replicas', async (t) => {
     await using restored = await restore(`${data.path}/point.snap`)
     await using other = connect(restored.endpoint)
     assert.deepEqual(await usage(other), { 'ann/': [1, 6], 'bob/': [0, 0] })
-  })
-
-  await t.test("a replica passes on its source's rejections, and applies its own quotas once promoted", async () => {
-    await using source = await restore(snapshot)
-    await using replica = await startReplica([`http://${source.endpoint}`])
-    await using other = connect(replica.member(0).endpoint)
-    await assert.rejects(other.kv.put('ann/2', ''), { ...exceeded, message: /"ann\/" is limited to 1 keys/ })
-    await other.quotas.set('own/', { keys: 1, writeBytesPerSecond: 2 ** 30 })
-    for (const key of ['own/1', 'own/2']) await other.kv.put(key, '')
-    assert.deepEqual(await usage(other), { 'ann/': [1, 6], 'own/': [2, 10] })
-    await replicaCalls(other).promote()
-    await assert.rejects(other.kv.put('own/3', ''), exceeded)
   })
 
   await t.test('a tenant sees only its own quota, and cannot change it', async () => {

@@ -683,7 +683,7 @@ export interface ReplicaStatus {
   readonly fenced: boolean
   /** True from a promotion without the source until that source has been fenced. */
   readonly sourceUnfenced: boolean
-  /** What the operator must know after a promotion. Set only in its response. */
+  /** The state that the copy lacks. The response to a promotion also names the settings to check. */
   readonly warnings: readonly string[]
   /** While a feed holds back compaction: the latest time at which it stops doing so. Otherwise 0. */
   readonly compactionHeldUntilMs: number

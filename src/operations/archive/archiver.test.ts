@@ -18,6 +18,7 @@ import { freePorts } from '../../../test/support/free-port.ts'
 import { LongLink } from '../../../test/support/long-link.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { hexId } from '../../base/bytes.ts'
+import { AlarmAction, AlarmType, MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { createLoggerTo, silentLogger } from '../../platform/telemetry/log.ts'
 import { TestServer } from '../../testing/index.ts'
 import type { SnapshotStore } from '../backup/snapshot-store.ts'
@@ -52,6 +53,26 @@ describe('an archiver', () => {
     await stopped.stop()
     link.restore()
     await running.until('a base is saved', () => running.archiver.totals.baseSnapshots === 1)
+  })
+
+  test("falls behind while its cluster is fenced, but not during a member's CORRUPT alarm", async (t) => {
+    await using source = await TestServer.start()
+    const admin = source.client({ requestTimeoutMs: 60_000 })
+    const setAlarm = (action: AlarmAction, memberId: bigint) =>
+      admin.call(MaintenanceService.methods.alarm, { action, memberId, alarm: AlarmType.CORRUPT })
+    const errors: string[] = []
+    const sink = { write: (line: string) => void errors.push(line), close: () => undefined }
+    const logger = createLoggerTo(sink, { level: 'error', format: 'json', caller: 'test' })
+    await using running = startArchiver(await openArchive(testDirectory(t)), source.endpoints, { logger })
+    await setAlarm(AlarmAction.ACTIVATE, (await admin.kv.get('any')).header.memberId)
+    await running.catchUp()
+    const fenceId = 1n << 24n
+    await setAlarm(AlarmAction.ACTIVATE, fenceId)
+    await running.until('the lag grows', () => errors.length > 0 && running.archiver.lagMs > 3000)
+    await setAlarm(AlarmAction.DEACTIVATE, fenceId)
+    await running.catchUp()
+    assert.equal(errors.length, 1)
+    assert.match(errors.join(), /has fenced the cluster.*--take-over/)
   })
 
   test('exits at its start if nothing listens at the endpoint', async (t) => {

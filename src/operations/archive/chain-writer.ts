@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { type Archive, segmentName } from './archive.ts'
 import { ArchiveClock, type SystemClock } from './clock.ts'
 import type { ChangeSink } from './follower.ts'
-import { OutageTracker, staleMsMax } from './outages.ts'
+import { classifyChange, OutageTracker, staleMsMax } from './outages.ts'
 import {
   type ArchiveRecord,
   type Change,
@@ -112,8 +112,7 @@ export class ChainWriter implements ChangeSink {
     if (change === undefined) return
     const timeMs = this.clock.nowMs()
     this.#receivedMs = timeMs
-    const kind = 'events' in change ? 'keys' : change.state.auth === undefined ? 'other' : 'users'
-    this.#outages.addChange(kind, timeMs, position.revision)
+    this.#outages.addChange(classifyChange(change), timeMs, position.revision)
     this.#append({ ...change, timeMs })
   }
 

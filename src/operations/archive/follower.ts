@@ -8,9 +8,11 @@ import type { Client, ClientOptions } from '../../client/index.ts'
 import { type Quota, QuotaLimits } from '../../generated/keelson/quota.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import { realClock } from '../../platform/io/clock.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
 import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
 import type { Copy, LeaseChanges } from '../follower/copy.ts'
 import { HistoryMismatch } from '../follower/errors.ts'
+import { isRemoteFenced } from '../follower/fence.ts'
 import { Follower } from '../follower/follower.ts'
 import { GrpcNetwork } from '../follower/grpc-network.ts'
 import { checkCompaction } from '../follower/hash-check.ts'
@@ -41,27 +43,31 @@ export interface SourceAccess {
   readonly client: Client
   /** The options of `client`. The follower opens its own connections with them. */
   readonly connection: ClientOptions
+  readonly logger: Logger
 }
 
 export class ChangeFollower implements Copy {
   #position: Position
   readonly #client: Client
   readonly #sink: ChangeSink
+  readonly #logger: Logger
   readonly #follower: Follower
   /**
    * The leases that this follower has reported, with their TTL or 0. Until the first poll, the archive may hold further
    * leases.
    */
   readonly #leases = new Map<bigint, number>()
+  #isFenced = false
   #hasListedLeases = false
   /** The quotas that this follower last reported, as JSON. Until then, the archive may hold other quotas. */
   #reportedQuotas: string | undefined
   /** Leases that events have referred to since the current poll began. The poll's list may lack them. */
   readonly #recentLeases = new Set<bigint>()
 
-  constructor({ client, connection }: SourceAccess, position: Position, sink: ChangeSink) {
+  constructor({ client, connection, logger }: SourceAccess, position: Position, sink: ChangeSink) {
     this.#client = client
     this.#position = position
+    this.#logger = logger
     this.#sink = sink
     const network = new GrpcNetwork({ readOptions: () => connection })
     // `checkHistory` compares the cluster ID, because another ID needs a new base and not a retry.
@@ -169,7 +175,7 @@ export class ChangeFollower implements Copy {
     this.#report({ state: { compactRevision } }, { compactRevision })
   }
 
-  updateQuotas(listed: readonly Quota[]): void {
+  async updateQuotas(listed: readonly Quota[]): Promise<void> {
     const quotas = listed.map(
       ({ prefix, limits = {} }) =>
         [keyToBytes(prefix).toString('base64'), QuotaLimits.encode(limits).toString('base64')] as const,
@@ -177,6 +183,18 @@ export class ChangeFollower implements Copy {
     const text = JSON.stringify(quotas)
     if (text !== this.#reportedQuotas) this.#report({ state: { quotas } })
     this.#reportedQuotas = text
+  }
+
+  /** The writes of a fenced cluster's clients go to another cluster, so the archive lacks them, and its lag must grow. */
+  async checkAlarms(source: RemoteMember): Promise<boolean> {
+    const wasFenced = this.#isFenced
+    this.#isFenced = await isRemoteFenced(source)
+    if (this.#isFenced && !wasFenced) {
+      this.#logger.error("a replica has fenced the cluster, so the archive lacks the new primary's writes", {
+        advice: `set --endpoints to the new primary, and add --take-over ${this.#position.clusterId} or choose another --to`,
+      })
+    } else if (wasFenced && !this.#isFenced) this.#logger.info('the fence was lifted')
+    return !this.#isFenced
   }
 
   hasAuth(status: AuthStatus): boolean {

@@ -6,12 +6,18 @@
  * between them could lack the change, so the period is an outage. The rule does not depend on the cause, which can be
  * a stopped or paused process, a lost connection, a backlog, or a slow download of a base or of the users.
  */
-import type { Outage } from './segment.ts'
+import type { Change, Outage } from './segment.ts'
 
 /** A restored state may lack the changes of this long before the requested time. */
 export const staleMsMax = 2000
-/** Leases without keys and compactions are found by polling, which takes several round trips. */
-const polledStaleMsMax = 5000
+/** A change that may have taken longer to arrive is an outage. Polling for `other` changes takes several round trips. */
+export const delayMsMax = { keys: staleMsMax, users: staleMsMax, other: 5000 } as const
+
+type ChangeKind = keyof typeof delayMsMax
+
+export function classifyChange(change: Change): ChangeKind {
+  return 'events' in change ? 'keys' : change.state.auth === undefined ? 'other' : 'users'
+}
 
 /** The archive has every change that was made before `timeMs`, when the cluster had reached `revision`. */
 export interface Confirmation {
@@ -48,9 +54,9 @@ export class OutageTracker {
   }
 
   /** Notes a change that arrived at `timeMs` and brought the archive to `revision`. */
-  addChange(kind: 'keys' | 'users' | 'other', timeMs: number, revision: number): void {
+  addChange(kind: ChangeKind, timeMs: number, revision: number): void {
     const sinceMs = kind === 'keys' ? this.#keysConfirmedMs : this.#confirmed.timeMs
-    const fromMs = sinceMs + (kind === 'other' ? polledStaleMsMax : staleMsMax)
+    const fromMs = sinceMs + delayMsMax[kind]
     if (timeMs > fromMs) {
       const outage = { fromMs, toMs: timeMs, fromRevision: this.#revisionAt(fromMs), toRevision: revision }
       this.#outages = mergeOutages([...this.#outages, kind === 'users' ? { ...outage, usersKnownMs: timeMs } : outage])

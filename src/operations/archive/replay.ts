@@ -14,6 +14,7 @@ import { type Archive, ArchiveDamaged } from './archive.ts'
 import { fetchBase } from './base-file.ts'
 import { type ChainLink, type GenerationExtent, readChain } from './chain.ts'
 import { chooseGenerations, type RestorePoint } from './choose-generation.ts'
+import { Completeness } from './completeness.ts'
 import { mergeOutages, staleMsMax } from './outages.ts'
 import type { ArchiveRecord, Outage } from './segment.ts'
 
@@ -29,7 +30,12 @@ const openEndMs = 8.64e15
 export class Replay implements AsyncDisposable {
   readonly base: EtcdDatabase
   /** The last revision replayed, and when it arrived. Final once `changes` has been read to the end. */
-  reached: { readonly revision: number; readonly timeMs: number }
+  reached: {
+    readonly revision: number
+    readonly timeMs: number
+    /** Every change that was made before this time is included. Not set if the point is a revision. */
+    readonly completeUntilMs?: number
+  }
   /**
    * Set if the readable chain ends before a poll had confirmed the point. Users and leases may then be as old as this
    * time. Final once `changes` has been read to the end.
@@ -86,6 +92,7 @@ export class Replay implements AsyncDisposable {
     using progress = showProgress({ label, unit: 'segments', total: generation.segments.length })
     this.reached = first
     const outages: Outage[] = []
+    const completeness = new Completeness(timeMs, this.#point.keysOnly)
     let isComplete = false
     // The arrival time of the last included change to keys or users.
     let pointMs = first.timeMs
@@ -94,6 +101,7 @@ export class Replay implements AsyncDisposable {
         this.throwIfAborted()
         outages.push(...(link.header.outages ?? []))
         deriveOutages(link, outages)
+        completeness.add(link)
         if (!isComplete) {
           const selection = this.#selectRecords(link.records)
           isComplete = selection.isComplete
@@ -110,6 +118,7 @@ export class Replay implements AsyncDisposable {
       // The segments after the requested revision could only add changes to leases and users.
       if (!(error instanceof ArchiveDamaged && this.reached.revision === revision)) throw error
     }
+    if (revision === undefined) this.reached = { ...this.reached, completeUntilMs: completeness.untilMs }
     if (timeMs !== undefined) this.#rejectTimeInOutage(mergeOutages(outages), timeMs)
     else if (!this.#point.keysOnly) this.#rejectUnknownUsers(mergeOutages(outages), pointMs)
   }

@@ -10,6 +10,7 @@ import { LeaseRow } from '../../generated/keelson/etcd_files.ts'
 import { encodeCompactionMarker, metaKeys, u64 } from '../../state/etcd-database/buckets.ts'
 import { readBucket } from '../../state/etcd-database/database.ts'
 import { revisionKeyBytesMax, writeSmallBuckets } from '../../state/etcd-database/snapshot.ts'
+import { handleEachKind } from '../../state/etcd-database/state-kinds.ts'
 import type { Row } from '../../storage/engine/engine.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
 import { BoltWriter, type BucketSize } from '../../storage/etcd-files/bolt/writer.ts'
@@ -50,24 +51,31 @@ async function replayState(replay: Replay): Promise<{ buckets: Map<string, reado
   for (const name of bolt.buckets) if (name !== 'key') buckets.set(name, await readBucket(bolt, name))
   const leases = new Map((buckets.get('lease') ?? []).map(({ value }) => [String(LeaseRow.decode(value).id), value]))
   let compactRevision = replay.base.compactRevision
-  for await (const records of replay.changes('reading leases and users (1 of 3)')) {
-    for (const record of records) {
-      if (!('state' in record)) continue
-      applyLeaseChanges(leases, record.state)
-      compactRevision = Math.max(compactRevision, record.state.compactRevision ?? 0)
-      const { auth, quotas } = record.state
-      for (const [name, rows] of Object.entries({ ...auth, ...(quotas && { keelson_quotas: quotas }) })) {
-        buckets.set(
-          name,
-          rows.map(([key, value]) => ({ key: Buffer.from(key, 'base64'), value: Buffer.from(value, 'base64') })),
-        )
-      }
+  const replaceBuckets = (contents: StateChange['auth'] = {}): void => {
+    for (const [name, rows] of Object.entries(contents)) {
+      buckets.set(
+        name,
+        rows.map(([key, value]) => ({ key: Buffer.from(key, 'base64'), value: Buffer.from(value, 'base64') })),
+      )
     }
+  }
+  const appliers = handleEachKind<(change: StateChange) => void>({
+    keys: 'the later passes write them',
+    leases: (change) => applyLeaseChanges(leases, change),
+    compaction: (change) => {
+      compactRevision = Math.max(compactRevision, change.compactRevision ?? 0)
+    },
+    auth: ({ auth }) => replaceBuckets(auth),
+    quotas: ({ quotas }) => replaceBuckets(quotas && { keelson_quotas: quotas }),
+    alarms: "they concern the old cluster's members, so even those of the base are dropped",
+    membership: 'a restored cluster has new members',
+  })
+  for await (const records of replay.changes('reading leases and users (1 of 3)')) {
+    for (const record of records) if ('state' in record) for (const apply of appliers) apply(record.state)
   }
   if (buckets.get('keelson_quotas')?.length === 0) buckets.delete('keelson_quotas')
   buckets.set('lease', sortRows([...leases].map(([id, value]) => ({ key: u64(BigInt(id)), value }))))
   buckets.set('meta', withCompactionMarkers(buckets.get('meta') ?? [], compactRevision))
-  // Drop the alarms, because they refer to the old cluster's members when the base snapshot was taken.
   buckets.set('alarm', [])
   return { buckets, compactRevision }
 }

@@ -132,6 +132,32 @@ test('a period without polls is an outage only if a change arrives after it', as
   assert.deepEqual(await recording.log(at(55), at(85)), ['~k4', '~k5'])
 })
 
+test('a restore by time reports the time until which it has every change', async (t) => {
+  const recording = await Recording.start(t)
+  await recording.pass(10)
+  await recording.pass(1, 'nothing')
+  recording.put()
+  await recording.pass(9)
+  await recording.pass(10, 'keys')
+  recording.put()
+  await recording.pass(10)
+  await recording.pass(10, 'nothing')
+  recording.put()
+  await recording.pass(10)
+  for (const [point, seconds, why] of [
+    [at(9), 9, 'a later poll found no change'],
+    [at(10.5), 10, 'the put that arrived at 11 was made after the poll at 10'],
+    [at(27), 27, 'the put that arrived at 30 was not late'],
+    [at(29), 28, 'that put may have taken two seconds'],
+    [at(41), 40, 'the put that arrived at 50 was late'],
+    [{}, 60, 'the last poll'],
+  ] as const) {
+    await using replay = await Replay.open(recording.archive, point)
+    for await (const _ of replay.changes(''));
+    assert.equal(replay.reached.completeUntilMs, at(seconds).timeMs, why)
+  }
+})
+
 test('a deleted user is not restored for a point during the download of the users', async (t) => {
   const recording = await Recording.start(t)
   await recording.pass(10)

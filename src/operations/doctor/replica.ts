@@ -15,9 +15,8 @@ const lagWarningMs = 5_000
 
 /** Returns no findings for a cluster that neither follows, feeds nor guards another cluster. */
 export function assessReplica(status: ReplicaStatus): Finding[] {
-  return [assessOwnFence, assessPhase, assessLastFailure, assessRemoteAlarms, assessClients, assessHashes].flatMap(
-    (assess) => assess(status) ?? [],
-  )
+  const checks = [assessOwnFence, assessPhase, assessLastFailure, assessRemoteAlarms, assessClients, assessHashes]
+  return [...checks, assessUncopiedState].flatMap((assess) => assess(status) ?? [])
 }
 
 export function describeLag({ ms, revisions }: { readonly ms: number; readonly revisions: number }): string {
@@ -138,6 +137,10 @@ function assessRemoteAlarms(status: ReplicaStatus): Finding | undefined {
     `the source has alarms, which prevent a promotion: ${status.remoteAlarms.join(', ')}`,
     'fix the cause at the source; if another replica was promoted, the CORRUPT alarm is its fence and must stay',
   )
+}
+
+function assessUncopiedState({ phase, warnings }: ReplicaStatus): Finding | undefined {
+  return phase === ReplicaPhase.PRIMARY || warnings.length === 0 ? undefined : report('warning', warnings.join('; '))
 }
 
 function assessClients(status: ReplicaStatus): Finding | undefined {

@@ -35,7 +35,9 @@ export interface Copy {
   /** `compactRevision` is above the copy's, and not above its revision. */
   compact(compactRevision: number): Promise<void>
   /** Receives all quotas of the source with each poll. Not called if the source does not support quotas. */
-  updateQuotas?(quotas: readonly Quota[]): void
+  updateQuotas(quotas: readonly Quota[], signal: AbortSignal): Promise<void>
+  /** Alarms concern the source's members, and are not copied. Returns false if the copy must not count as complete. */
+  checkAlarms(source: RemoteMember): Promise<boolean>
   hasAuth(status: AuthStatus): boolean
   /** Replaces the users and roles with the source's, which are at least as new as `status`. */
   copyAuth(status: AuthStatus, source: RemoteMember, signal: AbortSignal): Promise<void>
@@ -58,6 +60,6 @@ export interface FollowObserver {
   onContact?(sourceRevision: number): void
   /** The copy has every revision that the source had at `sampleMs`. */
   onReached?(sampleMs: number): void
-  /** The copy has every change that the source had at `asOfMs`: revisions, leases, users and compaction. */
+  /** The copy has every change, to any kind of state, that the source had at `asOfMs`. */
   onComplete?(asOfMs: number): void
 }

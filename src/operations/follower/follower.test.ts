@@ -18,6 +18,8 @@ function createCopy(checkHistory: Copy['checkHistory'] = async () => undefined) 
     getLeaseTtl: () => undefined,
     updateLeases: async () => void copy.changes++,
     compact: async () => void copy.changes++,
+    updateQuotas: async () => void copy.changes++,
+    checkAlarms: async () => true,
     hasAuth: () => false,
     copyAuth: async () => void copy.changes++,
   }

@@ -49,8 +49,6 @@ export interface FollowerOptions {
   readonly copy: Copy
   readonly observer: FollowObserver
   readonly clock: Clock
-  /** Further work that runs on each checked connection. A failure closes the connection. */
-  readonly tasks?: readonly ((source: RemoteMember, signal: AbortSignal) => Promise<never>)[]
 }
 
 /** A connection whose history has been checked. */
@@ -110,7 +108,7 @@ export class Follower {
   }
 
   async #copy(source: RemoteMember, sourceRevision: number, signal: AbortSignal): Promise<never> {
-    const { copy, clock, observer, tasks = [] } = this.#options
+    const { copy, clock, observer } = this.#options
     signal.throwIfAborted()
     const { revision: after, revisionBytesMax } = copy
     const isFragmented = this.#wasBehind && sourceRevision > after
@@ -119,13 +117,6 @@ export class Follower {
       await this.#waiters.until(() => copy.revision >= revision, { signal: scope })
     }
     const poller = new StatePoller({ copy, source, clock, reach })
-    const polledMs = { leases: Number.NEGATIVE_INFINITY, auth: Number.NEGATIVE_INFINITY }
-    const onPolled = (kind: keyof typeof polledMs) => (asOfMs: number) => {
-      if (signal.aborted) return
-      polledMs[kind] = asOfMs
-      const completeMs = Math.min(polledMs.leases, polledMs.auth)
-      if (Number.isFinite(completeMs)) observer.onComplete?.(completeMs)
-    }
     this.#queue = []
     this.#queueBytes = 0
     this.#reachedSampleMs = Number.NEGATIVE_INFINITY
@@ -138,10 +129,8 @@ export class Follower {
         (scope) => this.#readRevisions(stream, scope),
         (scope) => this.#appendRevisions(source, scope),
         (scope) => this.#measureLag(source, stream, scope),
-        (scope) => poller.pollLeasesAndCompaction(scope, onPolled('leases')),
-        (scope) => poller.pollAuth(scope, onPolled('auth')),
+        (scope) => poller.run(scope, (asOfMs) => observer.onComplete?.(asOfMs)),
         (scope) => this.#checkHistoryPeriodically(source, scope),
-        ...tasks.map((task) => (scope: AbortSignal) => task(source, scope)),
       ])
     } finally {
       stateCheck.cancel()

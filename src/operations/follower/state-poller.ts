@@ -1,8 +1,10 @@
-/** Copies the source's state that produces no watch events: leases, the compact revision, and users. */
+/** Copies the source's state that produces no watch events. */
 import { SerialQueue } from '../../base/serial-queue.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
+import { handleEachKind } from '../../state/etcd-database/state-kinds.ts'
 import type { Copy } from './copy.ts'
 import { type AuthStatus, isSameAuth, type RemoteMember } from './remote-member.ts'
+import { runUntilFailure } from './tasks.ts'
 
 /** How often the source is polled, and its revision sampled. */
 export const remotePollIntervalMs = 1_000
@@ -11,6 +13,9 @@ const leaseListShare = 0.1
 /** A list that was slow because it queued behind a backlog must not delay the next one for long. */
 const leaseListGapMsMax = 10_000
 const rereadsPerPoll = 16
+
+/** Resolves with false if the poll has not shown that its kind of state is complete. */
+type Poll = (signal: AbortSignal) => Promise<unknown>
 
 export interface StatePollerOptions {
   readonly copy: Copy
@@ -24,8 +29,11 @@ export class StatePoller {
   /** True while changed users are being downloaded. */
   isCopyingAuth = false
   readonly #options: StatePollerOptions
-  /** An older lease list must not be applied after a newer one. */
+  /** An older list must not be applied after a newer one. */
   readonly #leaseCopies = new SerialQueue()
+  readonly #quotaCopies = new SerialQueue()
+  /** The status that caused the last download. The snapshot may not match it, but another download would not help. */
+  #downloadedFor: AuthStatus | undefined
   #nextLeaseListMs = 0
   /** The highest lease ID whose TTL has been read again in the current round. */
   #lastReread: bigint | undefined
@@ -34,47 +42,60 @@ export class StatePoller {
     this.#options = options
   }
 
-  /** @param onPolled called when the copy has the leases and the compaction that the source had at `asOfMs` */
-  async pollLeasesAndCompaction(signal: AbortSignal, onPolled: (asOfMs: number) => void): Promise<never> {
-    const { clock, source } = this.#options
-    for (;;) {
-      const startMs = clock.monotonicMs()
-      const isListDue = startMs >= this.#nextLeaseListMs
-      if (isListDue) await source.outlastBacklog(() => this.copyLeases(signal, rereadsPerPoll))
-      await source.outlastBacklog(() => this.copyCompaction(signal))
-      if (isListDue) onPolled(startMs)
-      await this.#pause(signal)
-    }
-  }
-
-  /** Runs apart from the other polls, because only a snapshot has the password hashes, and its download can be slow. */
-  async pollAuth(signal: AbortSignal, onPolled: (asOfMs: number) => void): Promise<never> {
+  /**
+   * Polls each kind of state in a loop of its own, so that a slow one, such as the download of users, delays no other.
+   * @param onComplete called when the copy has everything that the source had at `asOfMs`
+   */
+  run(signal: AbortSignal, onComplete: (asOfMs: number) => void): Promise<never> {
     const { clock, source, copy } = this.#options
-    // The status that caused the last download. The snapshot may not match that status, but downloading it again would
-    // not help until the status changes.
-    let downloadedFor: AuthStatus | undefined
-    for (;;) {
-      const startMs = clock.monotonicMs()
-      const status = await source.outlastBacklog(() => source.readAuthStatus())
-      signal.throwIfAborted()
-      if (!copy.hasAuth(status) && !(downloadedFor && isSameAuth(status, downloadedFor))) {
-        this.isCopyingAuth = true
-        await copy.copyAuth(status, source, signal)
-        this.isCopyingAuth = false
-        downloadedFor = status
+    const polls = handleEachKind<Poll>({
+      keys: 'the watch delivers them, and the poll of the leases waits for them',
+      leases: async (scope) =>
+        clock.monotonicMs() >= this.#nextLeaseListMs &&
+        source.outlastBacklog(() => this.copyLeases(scope, rereadsPerPoll)),
+      compaction: (scope) => source.outlastBacklog(() => this.copyCompaction(scope)),
+      auth: (scope) => this.#copyAuth(scope),
+      quotas: (scope) => source.outlastBacklog(() => this.copyQuotas(scope)),
+      alarms: () => source.outlastBacklog(() => copy.checkAlarms(source)),
+      membership: 'a copy does not have the members of its source',
+    })
+    const polledMs = new Map<Poll, number>()
+    const repeat = async (poll: Poll, scope: AbortSignal): Promise<never> => {
+      for (;;) {
+        const startMs = clock.monotonicMs()
+        if ((await poll(scope)) !== false) polledMs.set(poll, startMs)
+        scope.throwIfAborted()
+        if (polledMs.size === polls.length) onComplete(Math.min(...polledMs.values()))
+        await this.#pause(scope)
       }
-      await this.#copyQuotas(signal)
-      onPolled(startMs)
-      await this.#pause(signal)
     }
+    return runUntilFailure(
+      signal,
+      polls.map((poll) => (scope: AbortSignal) => repeat(poll, scope)),
+    )
   }
 
-  async #copyQuotas(signal: AbortSignal): Promise<void> {
+  async #copyAuth(signal: AbortSignal): Promise<void> {
     const { source, copy } = this.#options
-    if (copy.updateQuotas === undefined) return
-    const quotas = await source.outlastBacklog(() => source.readQuotas())
+    const status = await source.outlastBacklog(() => source.readAuthStatus())
     signal.throwIfAborted()
-    if (quotas !== undefined) copy.updateQuotas(quotas)
+    if (copy.hasAuth(status) || (this.#downloadedFor && isSameAuth(status, this.#downloadedFor))) return
+    this.isCopyingAuth = true
+    await copy.copyAuth(status, source, signal)
+    this.isCopyingAuth = false
+    this.#downloadedFor = status
+  }
+
+  copyQuotas(signal: AbortSignal): Promise<void> {
+    const { source, copy } = this.#options
+    return this.#quotaCopies.run(async () => {
+      const quotas = await source.readQuotas()
+      if (quotas === undefined) return
+      // For a user who has lost the root role, the list silently omits quotas, but this read fails.
+      await source.readRevision()
+      signal.throwIfAborted()
+      await copy.updateQuotas(quotas, signal)
+    })
   }
 
   /**

@@ -1,6 +1,6 @@
 /** Opens a snapshot or an archive as the initial state of a new cluster (`--restore-from`). */
 
-import { parseTime } from '../../base/human-time.ts'
+import { formatTime, parseTime } from '../../base/human-time.ts'
 import { Archive } from '../../operations/archive/archive.ts'
 import { Replay } from '../../operations/archive/replay.ts'
 import { buildSnapshot } from '../../operations/archive/restore.ts'
@@ -10,6 +10,7 @@ import {
   openLocalCopy,
   writeTemporaryCopy,
 } from '../../operations/backup/snapshot-store.ts'
+import { type Logger, silentLogger } from '../../platform/telemetry/log.ts'
 import { type BackupState, openSnapshotCopy } from '../../state/etcd-database/open-snapshot.ts'
 
 /**
@@ -18,16 +19,26 @@ import { type BackupState, openSnapshotCopy } from '../../state/etcd-database/op
  * @param identityFile the private key of an encrypted archive
  * @throws Error if the snapshot cannot be read or fails verification
  */
-export async function openBackup(name: string, toTime = '', identityFile = ''): Promise<BackupState> {
+export async function openBackup(
+  name: string,
+  toTime = '',
+  identityFile = '',
+  logger: Logger = silentLogger,
+): Promise<BackupState> {
   const copy =
     toTime === ''
       ? await openLocalCopy(name, defaultStoreFlags, process.env)
-      : await restoreArchive(name, toTime, identityFile)
+      : await restoreArchive(name, toTime, identityFile, logger)
   return openSnapshotCopy(copy)
 }
 
 /** Writes a snapshot of the archive into a temporary file. */
-async function restoreArchive(location: string, toTime: string, identityFile: string): Promise<LocalCopy> {
+async function restoreArchive(
+  location: string,
+  toTime: string,
+  identityFile: string,
+  logger: Logger,
+): Promise<LocalCopy> {
   const archive = await Archive.open(
     location,
     defaultStoreFlags,
@@ -35,5 +46,12 @@ async function restoreArchive(location: string, toTime: string, identityFile: st
     identityFile === '' ? [] : [identityFile],
   )
   await using replay = await Replay.open(archive, toTime === 'latest' ? {} : { timeMs: parseTime(toTime, Date.now()) })
-  return await writeTemporaryCopy(buildSnapshot(replay))
+  const copy = await writeTemporaryCopy(buildSnapshot(replay))
+  const { revision, completeUntilMs } = replay.reached
+  logger.info('read the archive; changes after complete-until may be missing', {
+    revision,
+    'requested-time': toTime,
+    'complete-until': completeUntilMs && formatTime(completeUntilMs),
+  })
+  return copy
 }

@@ -144,7 +144,7 @@ async function awaitAdmission(startOptions: StartOptions, options: HostOptions, 
     graceMs: config.terminationGraceMs,
     leaveTimeoutMs: config.leaveTimeoutMs,
     peers: urlStrings(config.join),
-    backup: config.restoreFrom === '' ? options.backup : () => loadBackup(config),
+    backup: config.restoreFrom === '' ? options.backup : () => loadBackup(config, options.logger),
     host: options,
     signal,
     onRestart: (why) => shutdown.add({ kind: 'restart', why }),
@@ -162,9 +162,9 @@ function rethrowUnlessDamaged(host: Host, error: unknown): void {
 }
 
 /** Imports the backup reader lazily, because few members need it. */
-async function loadBackup({ restoreFrom, restoreToTime, restoreIdentityFile }: Config) {
+async function loadBackup({ restoreFrom, restoreToTime, restoreIdentityFile }: Config, logger: Logger) {
   const { openBackup } = await import('./open-backup.ts')
-  return openBackup(restoreFrom, restoreToTime, restoreIdentityFile)
+  return openBackup(restoreFrom, restoreToTime, restoreIdentityFile, logger)
 }
 
 /** Implements `--bootstrap-defrag-threshold-megabytes`. */

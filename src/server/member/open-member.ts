@@ -572,6 +572,7 @@ function createServices(parts: MemberParts, { options, disk, running }: Assembly
     }),
     maintenance: new Maintenance({ ...parts, history }, background, leadership, versions),
     quotas: new MemberQuotas(parts, {
+      source,
       auth,
       versions,
       propose: (request, call, done) => running().propose(request, call, done),

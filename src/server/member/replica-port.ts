@@ -2,6 +2,8 @@
  * The interface through which a member uses `src/server/replica`, which depends on the member and not the reverse. The
  * member calls it only while the cluster follows or feeds another cluster.
  */
+
+import type { QuotaLimits } from '../../generated/keelson/quota.ts'
 import type { ReplicaLeaderRequest, ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
 import type { Call, KeysPort, LeasesPort } from '../../protocols/api/member-port.ts'
@@ -24,6 +26,8 @@ export interface ReplicaPort {
   stop(): void
   /** Performs a write on whichever cluster is the primary. Resolves with the same result as applying it here. */
   write(request: DataWrite, origin: WriteOrigin): Promise<unknown>
+  /** Rejects a change that copying the source's quotas would undo. Without `limits`, the change is a removal. */
+  checkQuotaChange(prefix: string, limits: QuotaLimits | undefined): Promise<void>
   /** Resolves once reads see everything that the source had committed at the time of the call. */
   catchUpWithSource(): Promise<void>
   /**

@@ -107,13 +107,22 @@ export class ReplicaLeader implements Disposable {
   status(): ReplicaStatusInit {
     if (this.#task === undefined) return {}
     const { kind, context, following } = this.#task
-    const { remoteRevision, lagMs, error, remoteAlarms } = context.progress
+    const { remoteRevision, lagMs, error, remoteAlarms, warnings } = context.progress
     const contactTimeMs = Math.max(context.progress.contactTimeMs, context.local.state.contactTimeMs)
     const isCopyExpected = kind === 'follow' || (kind === 'feed' && context.local.state.remoteClusterId !== 0n)
     const clients = following.clients.latest
     const { copiedTimeMs } = context.progress
     const copied = kind === 'follow' && copiedTimeMs > 0 ? { copiedTimeMs } : {}
-    return { remoteRevision, lagMs: isCopyExpected ? lagMs : 0, contactTimeMs, error, remoteAlarms, clients, ...copied }
+    return {
+      remoteRevision,
+      lagMs: isCopyExpected ? lagMs : 0,
+      contactTimeMs,
+      error,
+      remoteAlarms,
+      warnings,
+      clients,
+      ...copied,
+    }
   }
 
   /** Returns the results that belong in the response, in addition to the status. */
@@ -198,7 +207,7 @@ export class ReplicaLeader implements Disposable {
     let results: ReplicaStatusInit = {}
     if (request.sourceLost) await promoteWithoutSource(context, this.#term.signal)
     else results = await following.promote(request, this.#pauses, this.#term.signal)
-    const warnings = await collecting
+    const warnings = [...context.progress.warnings, ...(await collecting)]
     for (const warning of warnings) logger.warn('check this cluster after its promotion', { warning })
     return { ...results, warnings }
   }

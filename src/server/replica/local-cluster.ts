@@ -110,9 +110,14 @@ export class LocalCluster {
     return (await this.#proposeAsLeader({ case: 'sourceChanges', value: SourceChanges.create(changes) })) as CopyResult
   }
 
+  /** Commits a command that needs the root role. Only the leader may call it. */
+  async commitAsRoot(request: CommandRequest): Promise<void> {
+    await this.#proposeAsLeader(request, this.member.auth.internalCaller)
+  }
+
   /** Unlike a client's write, this is not limited by `--max-request-bytes`, and a later leader never resends it. */
-  #proposeAsLeader(request: CommandRequest): Promise<unknown> {
-    return toPromise((finish) => this.member.consensus.proposer.proposeInTerm(request, finish))
+  #proposeAsLeader(request: CommandRequest, caller?: Caller): Promise<unknown> {
+    return toPromise((finish) => this.member.consensus.proposer.proposeInTerm(request, finish, caller))
   }
 
   /** @throws RequestError Compacted */

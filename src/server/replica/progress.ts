@@ -32,6 +32,8 @@ export class Progress {
   copiedTimeMs = 0
   /** The current failure, or '' if there is none. */
   error = ''
+  /** Describes the state that the copy lacks. */
+  warnings: readonly string[] = []
   remoteAlarms: readonly string[] = []
 
   constructor(clock: Clock) {

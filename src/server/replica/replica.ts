@@ -5,6 +5,7 @@
 
 import { BrokenInvariant } from '../../base/assert.ts'
 import { RequestError } from '../../base/errors.ts'
+import type { QuotaLimits } from '../../generated/keelson/quota.ts'
 import {
   ReplicaLeaderRequest,
   ReplicaLeaderResponse,
@@ -35,6 +36,7 @@ import { explainRemoteError, ReplicaError } from './errors.ts'
 import { isFenced } from './follow/fence.ts'
 import { ProxiedKeys } from './follow/proxied-keys.ts'
 import { SourceLeases } from './follow/source-leases.ts'
+import { checkQuotaUpdate } from './follow/source-quotas.ts'
 import { SourceReads } from './follow/source-reads.ts'
 import { SourceUsers } from './follow/source-users.ts'
 import { type LeaderRequest, ReplicaLeader } from './leader.ts'
@@ -122,6 +124,10 @@ export class Replica implements ReplicaPort {
 
   write(request: DataWrite, origin: WriteOrigin): Promise<unknown> {
     return this.#writes.write(request, origin)
+  }
+
+  checkQuotaChange(prefix: string, limits: QuotaLimits | undefined): Promise<void> {
+    return checkQuotaUpdate(this.#local, () => this.#getRemote(), { prefix, limits })
   }
 
   catchUpWithSource(): Promise<void> {

@@ -21,6 +21,7 @@ import { Membership } from '../cluster/membership.ts'
 import { isWaitingForTarget } from '../cluster/replica-status.ts'
 import { Leases } from '../lease/leases.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from '../mvcc/row-log.ts'
+import { handleEachKind } from './state-kinds.ts'
 
 export const metaKeys = {
   appliedIndex: 'consistent_index',
@@ -72,40 +73,53 @@ export async function smallBuckets(
   const versions = isWaitingForTarget(membership.replica)
     ? { cluster: feedTargetVersion, storage: feedTargetVersion }
     : { cluster: membership.version, storage: storageVersion }
-  const buckets: Readonly<Record<string, readonly Row[]>> = {
-    alarm: alarms
-      .list()
-      .map(({ memberId, alarm }) => ({ key: AlarmMember.encode({ memberId, alarm }), value: emptyValue })),
-    auth: [
-      row(authKeys.enabled, Buffer.of(settings.has('enabled') ? 1 : 0)),
-      ...(authRevision === undefined ? [] : [row(authKeys.revision, authRevision)]),
-    ],
-    authRoles: await withoutPrefix(view, sharedBuckets.authRoles),
-    authUsers: await withoutPrefix(view, sharedBuckets.authUsers),
-    cluster: [
-      ...(versions.cluster === undefined ? [] : [row('clusterVersion', versions.cluster)]),
-      row('downgrade', JSON.stringify({ 'target-version': downgrade.targetVersion, enabled: downgrade.enabled })),
-    ],
-    ...(quotas.length === 0 ? {} : { keelson_quotas: quotas }),
-    lease: [...leases.list()].map(({ id, ttlSeconds, remainingTtlSeconds }) => ({
-      key: u64(id),
-      value: LeaseRow.encode({ id, ttl: ttlSeconds, remainingTtl: remainingTtlSeconds }),
-    })),
-    members: membership.members().map((member) => row(member.id.toString(16), encodeMemberJson(member))),
-    members_removed: membership.removed().map((id) => row(id.toString(16), 'removed')),
-    meta: [
-      row(metaKeys.appliedIndex, u64(BigInt(applied.index))),
-      row(metaKeys.appliedTerm, u64(BigInt(applied.term))),
-      row(metaKeys.confState, encodeConfStateJson(applied.confState)),
-      ...(versions.storage === '' ? [] : [row(metaKeys.storageVersion, versions.storage)]),
-      ...markers.map(({ key, value }) =>
+  const parts = handleEachKind<Readonly<Record<string, readonly Row[]>>>({
+    keys: 'the caller streams them',
+    alarms: {
+      alarm: alarms
+        .list()
+        .map(({ memberId, alarm }) => ({ key: AlarmMember.encode({ memberId, alarm }), value: emptyValue })),
+    },
+    auth: {
+      auth: [
+        row(authKeys.enabled, Buffer.of(settings.has('enabled') ? 1 : 0)),
+        ...(authRevision === undefined ? [] : [row(authKeys.revision, authRevision)]),
+      ],
+      authRoles: await withoutPrefix(view, sharedBuckets.authRoles),
+      authUsers: await withoutPrefix(view, sharedBuckets.authUsers),
+    },
+    quotas: quotas.length === 0 ? {} : { keelson_quotas: quotas },
+    leases: {
+      lease: [...leases.list()].map(({ id, ttlSeconds, remainingTtlSeconds }) => ({
+        key: u64(id),
+        value: LeaseRow.encode({ id, ttl: ttlSeconds, remainingTtl: remainingTtlSeconds }),
+      })),
+    },
+    membership: {
+      cluster: [
+        ...(versions.cluster === undefined ? [] : [row('clusterVersion', versions.cluster)]),
+        row('downgrade', JSON.stringify({ 'target-version': downgrade.targetVersion, enabled: downgrade.enabled })),
+      ],
+      members: membership.members().map((member) => row(member.id.toString(16), encodeMemberJson(member))),
+      members_removed: membership.removed().map((id) => row(id.toString(16), 'removed')),
+      meta: [
+        row(metaKeys.appliedIndex, u64(BigInt(applied.index))),
+        row(metaKeys.appliedTerm, u64(BigInt(applied.term))),
+        row(metaKeys.confState, encodeConfStateJson(applied.confState)),
+        ...(versions.storage === '' ? [] : [row(metaKeys.storageVersion, versions.storage)]),
+      ],
+    },
+    compaction: {
+      meta: markers.map(({ key, value }) =>
         row(markerNames.get(key.toString('latin1')) ?? '', encodeCompactionMarker(value)),
       ),
-    ],
-  }
-  return new Map(
-    Object.entries(buckets).map(([name, rows]) => [name, rows.toSorted((a, b) => a.key.compare(b.key))] as const),
-  )
+    },
+  })
+  const buckets = new Map<string, Row[]>()
+  for (const [name, rows] of parts.flatMap((part) => Object.entries(part)))
+    buckets.set(name, [...(buckets.get(name) ?? []), ...rows])
+  for (const rows of buckets.values()) rows.sort((a, b) => a.key.compare(b.key))
+  return new Map([...buckets].sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
 const emptyValue = Buffer.alloc(0)

@@ -10,15 +10,18 @@ import { LeaseRow } from '../../generated/keelson/etcd_files.ts'
 import type { Files, OpenFile } from '../../platform/io/files.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, KeyRange, Row } from '../../storage/engine/engine.ts'
-import { type SpaceName, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
+import { type SpaceName, spaceKey, spaceNames, spaceRange } from '../../storage/engine/keyspace.ts'
 import { BoltCorruptError, BoltReader } from '../../storage/etcd-files/bolt/reader.ts'
 import { type Configuration, parseConfState } from '../../storage/etcd-files/configuration.ts'
 import { Alarms } from '../cluster/alarms.ts'
 import { leaseRow } from '../lease/leases.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from '../mvcc/row-log.ts'
 import { authKeys, metaKeys, sharedBuckets } from './buckets.ts'
+import type { SpaceOfKind, StateKind } from './state-kinds.ts'
 
 const revisionBytes = 17
+
+type SpaceReader = () => AsyncIterable<readonly Row[]>
 
 export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
   readonly #file: Pick<OpenFile, 'close'>
@@ -107,9 +110,11 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
   }
 
   async *scan({ from, to }: KeyRange): AsyncGenerator<readonly Row[]> {
-    for (const [space, rows] of this.#spaces()) {
+    const readers: Partial<Record<SpaceName, SpaceReader>> = this.#readers()
+    for (const space of spaceNames) {
+      const rows = readers[space]
       const range = spaceRange(space)
-      if (range.to.compare(from) <= 0 || range.from.compare(to) >= 0) continue
+      if (rows === undefined || range.to.compare(from) <= 0 || range.from.compare(to) >= 0) continue
       for await (const chunk of rows()) {
         const within = chunk.filter(({ key }) => key.compare(from) >= 0 && key.compare(to) < 0)
         if (within.length > 0) yield within
@@ -117,18 +122,17 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
     }
   }
 
-  /** The key spaces, in the storage engine's key order. */
-  #spaces(): readonly [SpaceName, () => AsyncIterable<readonly Row[]>][] {
-    return [
-      ['history', () => once(this.#compactionMarkers())],
-      ['leases', () => mapped(this.bolt.scan('lease'), convertLeaseRow)],
-      ['quotas', () => this.#scanWithPrefix('keelson_quotas')],
-      ['roles', () => this.#scanWithPrefix('authRoles')],
-      ['authSettings', () => this.#authSettings()],
-      ['users', () => this.#scanWithPrefix('authUsers')],
-      ['alarms', () => this.#alarms()],
-      ['revisions', () => this.#revisions()],
-    ]
+  #readers(): Record<SpaceOfKind<Exclude<StateKind, 'membership'>>, SpaceReader> {
+    return {
+      history: () => once(this.#compactionMarkers()),
+      leases: () => mapped(this.bolt.scan('lease'), convertLeaseRow),
+      quotas: () => this.#scanWithPrefix('keelson_quotas'),
+      roles: () => this.#scanWithPrefix('authRoles'),
+      authSettings: () => this.#authSettings(),
+      users: () => this.#scanWithPrefix('authUsers'),
+      alarms: () => this.#alarms(),
+      revisions: () => this.#revisions(),
+    }
   }
 
   #compactionMarkers(): Row[] {

@@ -17,6 +17,7 @@ import type { Access } from '../access/access.ts'
 import type { Finish } from '../loop/proposals.ts'
 import type { MemberParts } from '../member-parts.ts'
 import type { VersionMonitor } from '../members/version-monitor.ts'
+import type { ReplicaPort } from '../replica-port.ts'
 import { rulesOf } from '../state/command-table.ts'
 import { WriteRateLimiter } from './write-rate-limiter.ts'
 
@@ -29,6 +30,8 @@ export type Rejections = Record<Excess['resource'] | 'rate', number>
 export interface MemberQuotasOptions {
   readonly auth: Access
   readonly versions: VersionMonitor
+  /** Returns undefined while this cluster accepts writes itself. */
+  readonly source: () => ReplicaPort | undefined
   readonly propose: MemberPort['propose']
 }
 
@@ -61,6 +64,7 @@ export class MemberQuotas implements QuotasPort {
     if (problem !== undefined) throw new RequestError('InvalidQuota', { detail: problem })
     const request = { case: 'quotaSet', value } as const
     await this.#catchUp()
+    await this.#options.source()?.checkQuotaChange(prefix, value.limits)
     await this.#raiseLevelFor(request)
     if (quotas.limitsOf(prefix) === undefined && store.state.usage.countIndexKeys(prefix) > inlineCountKeysMax) {
       await toPromise((done) => propose({ case: 'quotaPrepare', value: { prefix } }, call, done))
@@ -72,6 +76,7 @@ export class MemberQuotas implements QuotasPort {
   async remove(prefix: string, call: Call): Promise<{ readonly revision: number }> {
     await this.#options.auth.require(call, 'admin')
     await this.#catchUp()
+    await this.#options.source()?.checkQuotaChange(prefix, undefined)
     // A mistyped prefix must not raise the protocol level of a cluster without quotas.
     if (this.#parts.machine.quotas.limitsOf(prefix) === undefined)
       throw new RequestError('QuotaNotFound', { detail: `${formatKey(prefix)} is not in 'keelsonctl quota list'` })

@@ -144,7 +144,8 @@ export class Feeder {
     if (from.phase !== ReplicaPhase.FEEDING) throw new ReplicaError(from.stopReason)
     const prepare = (_: ReplicaState, scope: AbortSignal) => this.#drain(scope)
     const begin = { phase: ReplicaPhase.DEMOTING }
-    return { hashes, pauseMs: await pauses.run(from, { begin, prepare, timeoutMs }, signal) }
+    const pauseMs = await pauses.run(from, { begin, prepare, timeoutMs }, signal)
+    return { hashes, pauseMs, warnings: this.#context.progress.warnings }
   }
 
   async #drain(signal: AbortSignal): Promise<Partial<ReplicaState>> {
@@ -155,6 +156,7 @@ export class Feeder {
     // This cluster has acknowledged no renewal since the pause began. After one more renewal at the target, no lease
     // expires there earlier than its client expects.
     await sender.leases.renewAll()
+    sender.quotas.checkComplete()
     sender.leases.checkComplete()
     const [[alarm], revision] = await Promise.all([sender.target.listAlarms(), checkTarget(local, sender.target)])
     if (alarm !== undefined) throw new ReplicaError(`the target has the alarm ${describeAlarm(alarm)}`)

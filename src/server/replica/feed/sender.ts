@@ -10,11 +10,12 @@ import { openEnd } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
 import { codeOf } from '../../../client/errors.ts'
-import { KvService } from '../../../generated/etcdserverpb/kv.ts'
+import { KvService, type TxnRequestInit, type TxnResponse } from '../../../generated/etcdserverpb/kv.ts'
 import { HistoryMismatch, hasReason } from '../../../operations/follower/errors.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { remotePollIntervalMs } from '../../../operations/follower/state-poller.ts'
 import { runUntilFailure } from '../../../operations/follower/tasks.ts'
+import { handleEachKind } from '../../../state/etcd-database/state-kinds.ts'
 import { splitRevisions } from '../../../state/mvcc/copy-events.ts'
 import { type Event, keyValueBytes } from '../../../state/mvcc/key-value.ts'
 import type { WatchMessage, WatchStream } from '../../../state/mvcc/watch-stream.ts'
@@ -22,6 +23,7 @@ import { ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import { areAscendingDeletes, buildRevisionTxn } from './revision-txn.ts'
 import { TargetLeases } from './target-leases.ts'
+import { TargetQuotas } from './target-quotas.ts'
 
 /** When the queue reaches this size, the local watch pauses. It later reads the missed revisions from the store. */
 const queueBytesMax = 8 * 1024 * 1024
@@ -29,6 +31,7 @@ const queueBytesMax = 8 * 1024 * 1024
 export class Sender {
   readonly target: RemoteMember
   readonly leases: TargetLeases
+  readonly quotas: TargetQuotas
   readonly #context: LeaderContext
   /** Revoking a lease or reading the target's revision must not overlap a transaction. */
   readonly #steps = new SerialQueue()
@@ -45,6 +48,7 @@ export class Sender {
     this.#context = context
     this.target = target
     this.revision = revision
+    this.quotas = new TargetQuotas(context, target)
     this.leases = new TargetLeases(context.local, target)
   }
 
@@ -88,15 +92,20 @@ export class Sender {
     }
   }
 
-  /**
-   * Sends the changes that produce no watch events: lease grants, lease revocations and compaction. Then checks that no
-   * other client has written to the target.
-   */
+  /** Sends the changes that produce no watch events. Then checks that no other client has written to the target. */
   reconcile(signal: AbortSignal): Promise<void> {
     return this.#steps.run(async () => {
       signal.throwIfAborted()
-      await this.leases.reconcile(this.revision, signal)
-      await this.sendCompaction()
+      const steps = handleEachKind<() => Promise<void>>({
+        keys: 'each revision is sent as it is committed',
+        leases: () => this.leases.reconcile(this.revision, signal),
+        compaction: () => this.sendCompaction(),
+        quotas: () => this.quotas.reconcile(this.revision, signal),
+        auth: 'users and roles cannot change during a feed',
+        alarms: 'the target has its own, which prevent a demotion',
+        membership: 'the target has its own members',
+      })
+      for (const step of steps) await step()
       const revision = await this.target.readRevision()
       this.#context.progress.onContact(revision)
       // The cause may be an earlier leader's delayed transaction. The next connection compares the histories.
@@ -142,7 +151,7 @@ export class Sender {
     for (const id of new Set(changes.map(({ kv }) => kv.lease))) if (id !== 0n) await this.leases.prepareAttach(id)
     const txn = buildRevisionTxn(changes, areAscendingDeletes(changes) && (await this.#isWholeRange(changes, revision)))
     signal.throwIfAborted()
-    const response = await this.target.call(KvService.methods.txn, txn).catch((error: unknown) => {
+    const response = await this.#commit(txn, changes, signal).catch((error: unknown) => {
       const isTooLarge =
         hasReason(error, 'RequestTooLarge', 'TooManyOps') ||
         (codeOf(error) === Code.ResourceExhausted && !hasReason(error, 'NoSpace', 'QuotaExceeded', 'QuotaRateExceeded'))
@@ -163,6 +172,17 @@ export class Sender {
     }
     this.revision = revision
     local.notify()
+  }
+
+  async #commit(txn: TxnRequestInit, changes: readonly Event[], signal: AbortSignal): Promise<TxnResponse> {
+    try {
+      return await this.target.call(KvService.methods.txn, txn)
+    } catch (error) {
+      if (!hasReason(error, 'QuotaExceeded', 'QuotaRateExceeded')) throw error
+      await this.quotas.suspend(changes, signal)
+      signal.throwIfAborted()
+      return this.target.call(KvService.methods.txn, txn)
+    }
   }
 
   /**

@@ -1,4 +1,6 @@
 /** Applies what a `Follower` reads from the source to this cluster, with one log entry in flight at a time. */
+
+import type { Quota } from '../../../generated/keelson/quota.ts'
 import type { SourceChangesInit } from '../../../generated/keelson/replica.ts'
 import type { Event } from '../../../generated/mvccpb/kv.ts'
 import type { Copy, LeaseChanges } from '../../../operations/follower/copy.ts'
@@ -7,8 +9,12 @@ import { type AuthStatus, isSameAuth, type RemoteMember } from '../../../operati
 import { checkAuthNotOlder, checkSameHash, checkSameHistory } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import { readAuth } from './copy-auth.ts'
+import { liftAbortedFences } from './fence.ts'
+import { copySourceQuotas } from './source-quotas.ts'
 
 const leasesPerEntry = 5_000
+/** How often the time up to which the copy is complete is stored, for a later leader to report. */
+const copiedTimeIntervalMs = 10_000
 
 export class Copier implements Copy {
   /** A revision must fit into one log entry, and a larger entry would delay heartbeats. */
@@ -57,6 +63,22 @@ export class Copier implements Copy {
 
   async compact(compactRevision: number): Promise<void> {
     await this.#context.local.commitChanges({ compactRevision })
+  }
+
+  updateQuotas(quotas: readonly Quota[], signal: AbortSignal): Promise<void> {
+    return copySourceQuotas(this.#context, quotas, signal)
+  }
+
+  /** Lifts stale fences, and stores the time up to which the copy is complete. The status reports other alarms. */
+  async checkAlarms(source: RemoteMember): Promise<boolean> {
+    const { local, progress, onHealthy } = this.#context
+    await liftAbortedFences(this.#context, source)
+    const contactTimeMs = progress.copiedTimeMs
+    if (contactTimeMs > 0 && Math.abs(contactTimeMs - local.state.contactTimeMs) > copiedTimeIntervalMs) {
+      await local.commitChanges({ contactTimeMs })
+    }
+    onHealthy()
+    return true
   }
 
   hasAuth(status: AuthStatus): boolean {

@@ -14,6 +14,7 @@
 import { hexId } from '../../../base/bytes.ts'
 import { type AlarmMember, AlarmType, AlarmTypeName } from '../../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhase, type ReplicaState } from '../../../generated/keelson/replica.ts'
+import { isFence } from '../../../operations/follower/fence.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { remotePollIntervalMs } from '../../../operations/follower/state-poller.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
@@ -42,14 +43,11 @@ export function isOwnFence({ alarm, memberId }: AlarmMember, state: ReplicaState
   return alarm === AlarmType.CORRUPT && isSameReplica(memberId, state.fenceId)
 }
 
-/** True if a replica of this member's cluster has fenced it. A real CORRUPT alarm names a member, or none. */
+/** True if a replica of this member's cluster has fenced it. */
 export function isFenced({ machine }: Member): boolean {
-  const isFence = ({ alarm, memberId }: { readonly alarm: number; readonly memberId: bigint }): boolean =>
-    alarm === AlarmType.CORRUPT &&
-    memberId !== 0n &&
-    machine.membership.member(memberId) === undefined &&
-    !machine.membership.isRemoved(memberId)
-  return machine.alarms.list().some(isFence)
+  const { membership, alarms } = machine
+  const isMember = (id: bigint): boolean => membership.member(id) !== undefined || membership.isRemoved(id)
+  return alarms.list().some((alarm) => isFence(alarm, isMember))
 }
 
 /** @throws ReplicaError, because the target would become a second primary with outdated data */

@@ -15,8 +15,8 @@ import type { FollowObserver } from '../../../operations/follower/copy.ts'
 import { HistoryMismatch } from '../../../operations/follower/errors.ts'
 import { Follower, type FollowSession } from '../../../operations/follower/follower.ts'
 import { isSameAuth, type RemoteMember } from '../../../operations/follower/remote-member.ts'
-import { remotePollIntervalMs } from '../../../operations/follower/state-poller.ts'
 import { isCopying } from '../../../state/cluster/replica-state.ts'
+import { handleEachKind } from '../../../state/etcd-database/state-kinds.ts'
 import { requirePrimary } from '../check-remote.ts'
 import { ReplicaError } from '../errors.ts'
 import { compareHashes, describeHashMismatch } from '../history.ts'
@@ -30,8 +30,6 @@ import { hasClients, SourceClientCounter } from './source-clients.ts'
 /** How long a command waits for a connection to the source. */
 const connectMs = 5_000
 const fenceRetryMs = 20
-/** How often the time up to which the copy is complete is stored, for a later leader to report. */
-const copiedTimeIntervalMs = 10_000
 
 export class Following {
   readonly clients: SourceClientCounter
@@ -47,8 +45,7 @@ export class Following {
       onContact: (revision) => progress.onContact(revision),
       onReached: (sampleMs) => progress.onReached(sampleMs),
     }
-    const tasks = [(source: RemoteMember, signal: AbortSignal) => this.#pollAlarms(source, signal)]
-    this.#follower = new Follower({ remote, copy: new Copier(context), observer, clock: local.clock, tasks })
+    this.#follower = new Follower({ remote, copy: new Copier(context), observer, clock: local.clock })
   }
 
   /** Copies over one connection, until it fails. */
@@ -63,30 +60,17 @@ export class Following {
     }
   }
 
-  /** Lifts stale fences, and stores the time up to which the copy is complete. */
-  async #pollAlarms(source: RemoteMember, signal: AbortSignal): Promise<never> {
-    const { local, progress, onHealthy } = this.#context
-    for (;;) {
-      await source.outlastBacklog(() => liftAbortedFences(this.#context, source))
-      const contactTimeMs = progress.copiedTimeMs
-      if (contactTimeMs > 0 && Math.abs(contactTimeMs - local.state.contactTimeMs) > copiedTimeIntervalMs) {
-        await local.commitChanges({ contactTimeMs })
-      }
-      onHealthy()
-      await local.sleep(remotePollIntervalMs, signal)
-    }
-  }
-
-  /** If the hashes differ, the cluster becomes diverged. */
+  /** If the hashes differ, the cluster becomes diverged. They do not cover quotas, which are copied now instead. */
   async verify(signal: AbortSignal): Promise<HashComparison> {
     const { local, remote } = this.#context
-    const { poller } = await this.#getSession(signal)
+    const { poller, stopped } = await this.#getSession(signal)
     const align = async (revision: number, compactRevision: number): Promise<void> => {
       await waitForCopy(local, () => local.revision >= revision, { signal, timeoutMs: catchUpMs })
       await poller.compactTo(compactRevision, signal)
     }
     const hashes = await compareHashes(local, remote, align, signal)
     if (hashes.hash !== hashes.remoteHash) await this.#diverge(describeHashMismatch(hashes))
+    else await poller.copyQuotas(stopped)
     return hashes
   }
 
@@ -147,7 +131,17 @@ export class Following {
     const revision = await source.readRevision()
     using scope = new AbortScope(signal, stopped)
     await local.waitUntil(() => local.revision >= revision, scope)
-    await Promise.all([poller.copyLeases(scope.signal), poller.copyCompaction(scope.signal)])
+    await Promise.all(
+      handleEachKind<Promise<void>>({
+        keys: 'copied above',
+        leases: poller.copyLeases(scope.signal),
+        compaction: poller.copyCompaction(scope.signal),
+        quotas: poller.copyQuotas(scope.signal),
+        auth: 'a download would take too long, so a change aborts the promotion below',
+        alarms: 'an alarm aborts the promotion below',
+        membership: 'this cluster has its own members',
+      }),
+    )
     // Checked again under the fence. Of two replicas that fence one source, at least one sees the other's alarm here.
     // Likewise, a source that is being demoted either sees the fence, or is seen here.
     const [alarms] = await Promise.all([this.#checkSource(source), requirePrimary(source)])

@@ -3,12 +3,22 @@ import { keyRange, keyToBytes, prefixEnd } from '../../../base/bytes.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import type { Archive } from '../../../operations/archive/archive.ts'
 import type { RestorePoint } from '../../../operations/archive/choose-generation.ts'
+import type { Replay } from '../../../operations/archive/replay.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { text } from '../../../platform/command-line/flags.ts'
 import type { KeyValue } from '../../../state/mvcc/key-value.ts'
 import { command } from '../shared/command.ts'
 import { formatKeyOrValue, parseKeyArgument } from '../shared/explorer.ts'
-import { archiveHelp, describeChoice, openArchive, parsePoint, readFlags, timeHelp, withReplay } from './flags.ts'
+import {
+  archiveHelp,
+  describeChoice,
+  formatCompleteUntil,
+  openArchive,
+  parsePoint,
+  readFlags,
+  timeHelp,
+  withReplay,
+} from './flags.ts'
 
 export const archiveDiff = command({
   name: 'diff',
@@ -50,6 +60,8 @@ ${archiveHelp}`,
         to_revision: after.revision,
         from_time: formatTime(before.timeMs),
         to_time: formatTime(after.timeMs),
+        from_complete_until: formatCompleteUntil(before),
+        to_complete_until: formatCompleteUntil(after),
         changes: changes.map(({ action, key }) => ({ action, key: keyToBytes(key) })),
       }),
     })
@@ -70,16 +82,10 @@ export async function readArchivedKeys<T>(
   prefix: string,
   keep: (kv: KeyValue) => T,
   exact = false,
-): Promise<{
-  readonly keys: Map<string, T>
-  readonly revision: number
-  readonly timeMs: number
-  readonly clusterId: string
-}> {
+): Promise<Replay['reached'] & { readonly keys: Map<string, T>; readonly clusterId: string }> {
   const { readKeys } = await import('../../../operations/archive/history.ts')
   return withReplay(archive, { ...point, keysOnly: true }, async (replay) => {
     const keys = await readKeys(replay, keyRange(prefix || '\0', exact ? '' : prefixEnd(prefix)), keep)
-    const { revision, timeMs } = replay.reached
-    return { keys, revision, timeMs, clusterId: replay.clusterId }
+    return { ...replay.reached, keys, clusterId: replay.clusterId }
   })
 }

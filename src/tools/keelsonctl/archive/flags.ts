@@ -13,7 +13,8 @@ import type { Session } from '../shared/session.ts'
 export const archiveHelp = `An archive is s3://BUCKET/PREFIX or file:DIRECTORY. S3 credentials are resolved as in the AWS tools.`
 
 export const timeHelp = `A time is 2026-12-17T14:05:00Z, '2026-12-17 15:05 +01:00' or '10m ago'. It selects the last revision that had reached
-the archiver by then. The command fails if the archive does not know the state at that time: see 'archive list'.`
+the archiver by then. If changes of the last seconds may be missing, the command prints the time until which the result
+is complete. It fails if the archive does not know the state at that time: see 'archive list'.`
 
 const identity: FlagSpec<readonly string[]> = {
   typeName: 'strings',
@@ -60,8 +61,15 @@ export function parseFlag<T>(name: string, value: string, parse: (value: string)
 
 /** Names the point that a replay chose, so that a user can repeat it exactly. */
 export function describeChoice({ timeMs }: RestorePoint, reached: Replay['reached']): string {
-  const requested = timeMs === undefined ? '' : ` (the state at ${formatTime(timeMs)})`
-  return `revision ${reached.revision}, archived at ${formatTime(reached.timeMs)}${requested}`
+  const { revision, completeUntilMs } = reached
+  const choice = `revision ${revision}, archived at ${formatTime(reached.timeMs)}`
+  if (timeMs === undefined || completeUntilMs === undefined) return choice
+  if (completeUntilMs === timeMs) return `${choice} (the state at ${formatTime(timeMs)})`
+  return `${choice} (complete until ${formatTime(completeUntilMs)}; changes from then to ${formatTime(timeMs)} may be missing)`
+}
+
+export function formatCompleteUntil({ completeUntilMs }: Replay['reached']): string | undefined {
+  return completeUntilMs === undefined ? undefined : formatTime(completeUntilMs)
 }
 
 /** The archive's modules are imported lazily, because no other command needs them. */

@@ -7,6 +7,7 @@ import { command } from '../shared/command.ts'
 import {
   archiveHelp,
   describeChoice,
+  formatCompleteUntil,
   openArchive,
   pointFlags,
   readFlags,
@@ -68,7 +69,13 @@ ${archiveHelp}`,
     const requested = point.timeMs === undefined ? {} : { requested_time: formatTime(point.timeMs) }
     await session.print({
       simple: () => [`Snapshot of ${describeChoice(point, reached)}, saved at ${file}\n`],
-      json: () => ({ file, revision: reached.revision, time: formatTime(reached.timeMs), ...requested }),
+      json: () => ({
+        file,
+        revision: reached.revision,
+        time: formatTime(reached.timeMs),
+        complete_until: formatCompleteUntil(reached),
+        ...requested,
+      }),
     })
   },
 })

@@ -14,7 +14,16 @@ import { command } from '../shared/command.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from '../shared/revert.ts'
 import { readArchivedKeys } from './diff.ts'
-import { archiveHelp, describeChoice, openArchive, pointFlags, readFlags, readPointFlags, timeHelp } from './flags.ts'
+import {
+  archiveHelp,
+  describeChoice,
+  formatCompleteUntil,
+  openArchive,
+  pointFlags,
+  readFlags,
+  readPointFlags,
+  timeHelp,
+} from './flags.ts'
 
 /** Below the defaults of --max-txn-ops and --max-request-bytes. */
 const txnKeysMax = 128
@@ -60,7 +69,11 @@ ${archiveHelp}`,
     }
     const print = (edit: EditResponse, dryRun: boolean): Promise<void> => {
       const report = editReport(session, edit, dryRun)
-      const chosen = { to_revision: reached.revision, to_time: formatTime(reached.timeMs) }
+      const chosen = {
+        to_revision: reached.revision,
+        to_time: formatTime(reached.timeMs),
+        complete_until: formatCompleteUntil(reached),
+      }
       return session.print({
         simple: () => [...report.simple(), `The old keys are those of ${describeChoice(point, reached)}\n`],
         json: () => Object.assign(chosen, report.json()),

@@ -102,11 +102,12 @@ export function describeFeed({ endpoints, compactionHeldUntilMs }: ReplicaStatus
   ]
 }
 
-export function describeDemotion({ endpoints, revision, pauseMs, hashes }: ReplicaStatus): string[] {
+export function describeDemotion({ endpoints, revision, pauseMs, hashes, warnings }: ReplicaStatus): string[] {
   return [
     `Demoted at revision ${revision}. This cluster follows ${endpoints.join(',')}. Writes waited for ${pauseMs} ms.`,
     ...(hashes ? [`The hashes were ${describeHashes(hashes)}.`] : []),
     'Move the clients to the new primary one at a time, then stop this cluster.',
+    ...warnings.map((warning) => `WARNING: ${warning}`),
   ]
 }
 
