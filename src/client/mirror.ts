@@ -4,7 +4,9 @@
  * The keys are first copied at one revision. Each later revision is then applied as its own transaction, so readers of
  * the mirror see states that the source had. Other keys in the destination are left untouched.
  */
+import { retryAtWriteRate } from '../base/write-rate.ts'
 import type { RequestOpInit } from '../generated/etcdserverpb/kv.ts'
+import { realClock, sleep } from '../platform/io/clock.ts'
 import { checkOptions, must, type OptionRules } from './arguments.ts'
 import type { Namespace } from './namespace.ts'
 import { op } from './txn.ts'
@@ -44,7 +46,7 @@ const txnOpsMaxDefault = 128
 const txnBytesMax = 512 * 1024
 
 /**
- * Runs until the signal aborts.
+ * Runs until the signal aborts, and waits for the destination's write rate quotas.
  * @throws any error from either cluster, or `WatchCanceled` if the mirror falls too far behind
  */
 export async function mirror(source: Namespace, destination: Namespace, options: MirrorOptions = {}): Promise<void> {
@@ -116,7 +118,11 @@ class TxnBatcher {
   async flush(): Promise<void> {
     const count = this.#ops.length
     if (count === 0) return
-    await this.#destination.kv.txn({ success: this.#ops }, { signal: this.#options.signal })
+    const { signal } = this.#options
+    await retryAtWriteRate(
+      () => this.#destination.kv.txn({ success: this.#ops }, { signal }),
+      (ms) => sleep(realClock, ms, signal),
+    )
     this.#ops = []
     this.#bytes = 0
     this.#options.onMirrored?.(count)

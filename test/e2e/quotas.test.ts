@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { Code } from '../../src/base/errors.ts'
-import { Client, op, QuotasService } from '../../src/client/index.ts'
+import { Client, mirror, op, QuotasService } from '../../src/client/index.ts'
 import { Replay } from '../../src/operations/archive/replay.ts'
 import { buildSnapshot } from '../../src/operations/archive/restore.ts'
 import { openArchive, startArchiver } from '../support/archive.ts'
@@ -16,7 +16,7 @@ import { eventually } from '../support/eventually.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { scrape } from '../support/metrics-session.ts'
 import { enableCRaft, splitIntoRegions } from '../support/regions.ts'
-import { runKeelsonctl } from '../support/run-keelsonctl.ts'
+import { keelsonctlProgram, runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, rootLogin } from './auth-setup.ts'
 
@@ -224,6 +224,45 @@ test('quotas leave a cluster with its backups', async (t) => {
     await using restored = await restore(`${data.path}/point.snap`)
     await using other = connect(restored.endpoint)
     assert.deepEqual(await usage(other), { 'ann/': [1, 6], 'bob/': [0, 0] })
+  })
+
+  await t.test('import, both reverts and the mirror wait for a write rate, and finish once it is lifted', async () => {
+    const location = `${data.path}/bulk/`
+    const { revision } = (
+      await client.kv.txn({ success: ['slow/live', 'slow/archived'].map((key) => op.put(key, 'x')) })
+    ).header
+    await using archiver = startArchiver(await openArchive(location), [server.endpoint])
+    await archiver.catchUp()
+    await client.quotas.set('slow/', { writeBytesPerSecond: 1 })
+    await client.kv.put('slow/debt', Buffer.alloc(100_000))
+    await client.kv.delete('slow/', { prefix: true })
+    await writeFile(`${data.path}/keys.json`, '{"slow/imported": "x"}')
+    const stopped = new AbortController()
+    const mirrored = mirror(client, client, {
+      prefix: 'ann/',
+      destinationPrefix: 'slow/',
+      signal: stopped.signal,
+      onCopied: () => stopped.abort(),
+    })
+    const commands = [
+      ['import', `${data.path}/keys.json`],
+      ['revert', '--exact', 'slow/live', `--to-revision=${revision}`],
+      ['archive', 'revert', `file:${location}`, '--exact', 'slow/archived', `--to-revision=${revision}`],
+    ].map((args) =>
+      KeelsonProcess.spawnWith(
+        [`--endpoints=${server.endpoint}`, '--dial-timeout=60s', '--command-timeout=60s', ...args],
+        keelsonctlProgram,
+      ),
+    )
+    for (const command of commands) t.after(() => command[Symbol.asyncDispose]())
+    await eventually(
+      'the commands wait',
+      () => commands.every((command) => command.transcript().includes('Waiting for a write rate')) || undefined,
+    )
+    await client.quotas.remove('slow/')
+    for (const command of commands) assert.equal((await command.exited).code, 0, command.transcript())
+    await mirrored
+    assert.equal((await client.kv.get('slow/', { prefix: true })).count, 4)
   })
 
   await t.test('a tenant sees only its own quota, and cannot change it', async () => {

@@ -1,4 +1,5 @@
 /** `import`: writes the keys of a JSON or YAML file, as the console's import does. */
+
 import { readFile } from 'node:fs/promises'
 import { keyToBytes } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
@@ -8,6 +9,7 @@ import type { Pair, ReadOptions } from '../../operations/key-files/key-files.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, text } from '../../platform/command-line/flags.ts'
 import { parseFlagChoice, singleArgument } from './shared/arguments.ts'
+import { createBulkWriter } from './shared/bulk-writer.ts'
 import { command } from './shared/command.ts'
 import { callExplorer, changesJson, formatChanges, parseKeyArgument } from './shared/explorer.ts'
 import type { Report, Session } from './shared/session.ts'
@@ -45,9 +47,11 @@ file is validated before anything is written. Existing keys are overwritten and 
     }))
     const previews: EditResponse[] = []
     for (const edit of edits) previews.push(await callExplorer(session, ExplorerService.methods.preview, { edit }))
+    const write = createBulkWriter(session)
     for (const [i, edit] of flags['dry-run'] ? [] : edits.entries()) {
       try {
-        await callExplorer(session, ExplorerService.methods.apply, { edit, digest: previews[i]?.digest ?? '' })
+        const request = { edit, digest: previews[i]?.digest ?? '' }
+        await write(() => callExplorer(session, ExplorerService.methods.apply, request))
       } catch (error) {
         const advice = 'Import the file again to apply the rest.'
         if (i > 0) session.printStderr(`${i} of ${edits.length} transactions were applied. ${advice}`)

@@ -1,4 +1,5 @@
 /** `archive revert`: like `revert`, but with the old keys from an archive. It uses only etcd's API. */
+
 import { createHash } from 'node:crypto'
 import { hexId, prefixEnd } from '../../../base/bytes.ts'
 import { formatTime } from '../../../base/human-time.ts'
@@ -10,9 +11,11 @@ import { badArguments, ExitCode, Failure } from '../../../platform/command-line/
 import { bool } from '../../../platform/command-line/flags.ts'
 import type { EditPlan } from '../../../protocols/api/explorer/plan.ts'
 import type { KeyValue } from '../../../state/mvcc/key-value.ts'
+import { createBulkWriter } from '../shared/bulk-writer.ts'
 import { command } from '../shared/command.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from '../shared/revert.ts'
+import type { Session } from '../shared/session.ts'
 import { readArchivedKeys } from './diff.ts'
 import {
   archiveHelp,
@@ -85,7 +88,7 @@ ${archiveHelp}`,
     if (flags.digest === '') rejectAmbiguousPrefix(session, prefix, preview)
     else if (flags.digest !== preview.digest)
       throw new Failure(ExitCode.Error, 'the changes differ from the dry run: repeat it, and check them again')
-    await print({ ...preview, header: (await apply(client, plans)) ?? header }, false)
+    await print({ ...preview, header: (await apply(session, plans)) ?? header }, false)
   },
 })
 
@@ -143,17 +146,18 @@ function summarize(plans: readonly EditPlan[], header: ResponseHeader | undefine
 }
 
 /** Returns the header of the last transaction, if there was one. */
-async function apply(client: Client, plans: readonly EditPlan[]): Promise<ResponseHeader | undefined> {
+async function apply(session: Session, plans: readonly EditPlan[]): Promise<ResponseHeader | undefined> {
   const txns = plans.map(({ txn }) => txn).filter(({ success }) => success.length > 0)
   const total = txns.reduce((sum, { success }) => sum + success.length, 0)
   let header: ResponseHeader | undefined
   let written = 0
+  const write = createBulkWriter(session)
   for (const txn of txns) {
     const stopped = (reason: string, cause?: unknown): Failure =>
       new Failure(ExitCode.Error, `${reason}. ${written} of ${total} keys are reverted: run the command again`, {
         cause,
       })
-    const response = await client.call(KvService.methods.txn, txn).catch((cause: Error) => {
+    const response = await write(() => session.call(KvService.methods.txn, txn)).catch((cause: Error) => {
       throw stopped(cause.message, cause)
     })
     if (!response.succeeded) throw stopped('a key has changed in the meantime')

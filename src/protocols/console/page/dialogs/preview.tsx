@@ -1,6 +1,8 @@
 /** The last step of restore, copy, rename and import: lists the changes, then applies exactly those. */
+
 import { GitCompareArrows } from 'lucide-preact'
 import { useMemo, useState } from 'preact/hooks'
+import { retryAtWriteRate } from '../../../../base/write-rate.ts'
 import { type Bytes, escapeBytes } from '../../../../operations/key-files/bytes.ts'
 import { type Base64, type Edit, type EditResponse, routes } from '../../messages.ts'
 import { describeError } from '../formats/errors.ts'
@@ -98,9 +100,15 @@ function Preview({ title, name, edits, next, previews }: Plan & { previews: read
       { cause },
     )
   }
+  const [hasWaited, setWaited] = useState(false)
+  const wait = (ms: number) => {
+    setWaited(true)
+    return new Promise<void>((resolve) => setTimeout(resolve, ms))
+  }
   const work = async () => {
     for (; applied.current < edits.length; applied.current++) {
-      await call(routes.apply, { ...edits[applied.current], digest: previews[applied.current]?.digest }).catch(explain)
+      const request = { ...edits[applied.current], digest: previews[applied.current]?.digest }
+      await retryAtWriteRate(() => call(routes.apply, request), wait).catch(explain)
     }
     if (next !== undefined) location.assign(next)
     return `Changed ${formatQuantity(writes.length, 'key')}.`
@@ -121,6 +129,7 @@ function Preview({ title, name, edits, next, previews }: Plan & { previews: read
       work={work}
     >
       {list}
+      {hasWaited && <Notice tone="warn">A write rate quota delays these changes. Keep this page open.</Notice>}
       {edits.length === 1 ? (
         <p class="muted">
           This is one transaction. It is rejected if any of these keys has changed since this preview.
