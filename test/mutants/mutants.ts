@@ -243,6 +243,8 @@ export const mutants: readonly Mutant[] = [
   }),
   ...mutate('state/mvcc/usage-tracker.ts', {
     'the key at the cursor is counted twice': ['key >= counter.cursor', 'key > counter.cursor'],
+    'the used allowance is not stored': ['this.onAllowanceChange?.(counter)', ''],
+    'the allowance is charged below its protocol level': ['!this.hasAllowance || ', ''],
   }),
   ...mutate('state/mvcc/watch-rounds.ts', {
     'the position lags after a merged message': [

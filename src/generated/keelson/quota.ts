@@ -38,7 +38,7 @@ import {
   writeNumber,
 } from '../runtime/writer.ts'
 
-/** A field that is 0 or absent sets no limit. This message is also the stored row of a quota. */
+/** A field that is 0 or absent sets no limit. */
 export interface QuotaLimits {
   /** The total size of the current keys and values. */
   readonly bytes: number
@@ -173,6 +173,159 @@ export function fromJsonQuotaLimits(json: unknown, depth = 0): QuotaLimits {
     writeBytesPerSecond: fromInt64Number(
       pick(from, 'write_bytes_per_second', 'writeBytesPerSecond'),
       'keelson.quota.QuotaLimits.write_bytes_per_second',
+    ),
+  }
+}
+
+/** A stored quota: QuotaLimits plus the quota's state. An encoded QuotaLimits is a valid row. */
+export interface QuotaRow {
+  readonly bytes: number
+  readonly keys: number
+  readonly writeBytesPerSecond: number
+  /** The bytes that small updates have added above the limit. See src/state/mvcc/quota-allowance.ts. */
+  readonly allowanceUsedBytes: number
+}
+
+/** To be encoded: what is missing has its default. */
+export interface QuotaRowInit {
+  readonly bytes?: number | undefined
+  readonly keys?: number | undefined
+  readonly writeBytesPerSecond?: number | undefined
+  readonly allowanceUsedBytes?: number | undefined
+}
+
+export const QuotaRow: Codec<QuotaRow, QuotaRowInit> = {
+  typeName: 'keelson.quota.QuotaRow',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeQuotaRow(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeQuotaRow(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeQuotaRow(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeQuotaRow(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeQuotaRow(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readQuotaRow(new Reader(buffer, start, end))
+  },
+  create: createQuotaRow,
+  toJson: toJsonQuotaRow,
+  fromJson: (json) => fromJsonQuotaRow(json),
+}
+
+export function sizeQuotaRow(m: QuotaRowInit): number {
+  let bytes = 0
+  if (m.bytes !== undefined && m.bytes !== 0) {
+    bytes += 1 + sizeNumber(m.bytes)
+  }
+  if (m.keys !== undefined && m.keys !== 0) {
+    bytes += 1 + sizeNumber(m.keys)
+  }
+  if (m.writeBytesPerSecond !== undefined && m.writeBytesPerSecond !== 0) {
+    bytes += 1 + sizeNumber(m.writeBytesPerSecond)
+  }
+  if (m.allowanceUsedBytes !== undefined && m.allowanceUsedBytes !== 0) {
+    bytes += 2 + sizeNumber(m.allowanceUsedBytes)
+  }
+  return bytes
+}
+
+export function writeQuotaRow(m: QuotaRowInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.bytes !== undefined && m.bytes !== 0) {
+    buffer[at++] = 8
+    at = writeNumber(buffer, at, m.bytes)
+  }
+  if (m.keys !== undefined && m.keys !== 0) {
+    buffer[at++] = 16
+    at = writeNumber(buffer, at, m.keys)
+  }
+  if (m.writeBytesPerSecond !== undefined && m.writeBytesPerSecond !== 0) {
+    buffer[at++] = 24
+    at = writeNumber(buffer, at, m.writeBytesPerSecond)
+  }
+  if (m.allowanceUsedBytes !== undefined && m.allowanceUsedBytes !== 0) {
+    buffer[at++] = 160
+    buffer[at++] = 6
+    at = writeNumber(buffer, at, m.allowanceUsedBytes)
+  }
+  return at
+}
+
+const fieldsOfQuotaRow: FieldNames = { 1: 'bytes', 2: 'keys', 3: 'write_bytes_per_second', 100: 'allowance_used_bytes' }
+
+export function readQuotaRow(r: Reader): QuotaRow {
+  let bytes: number = 0
+  let keys: number = 0
+  let writeBytesPerSecond: number = 0
+  let allowanceUsedBytes: number = 0
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 8:
+        bytes = r.int64Number()
+        break
+      case 16:
+        keys = r.int64Number()
+        break
+      case 24:
+        writeBytesPerSecond = r.int64Number()
+        break
+      case 800:
+        allowanceUsedBytes = r.int64Number()
+        break
+      default:
+        r.skip(tag, 'keelson.quota.QuotaRow', fieldsOfQuotaRow)
+    }
+  }
+  return { bytes, keys, writeBytesPerSecond, allowanceUsedBytes }
+}
+
+export function createQuotaRow(init?: QuotaRowInit): QuotaRow {
+  return {
+    bytes: init?.bytes ?? 0,
+    keys: init?.keys ?? 0,
+    writeBytesPerSecond: init?.writeBytesPerSecond ?? 0,
+    allowanceUsedBytes: init?.allowanceUsedBytes ?? 0,
+  }
+}
+
+export function toJsonQuotaRow(m: QuotaRowInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.bytes !== undefined && m.bytes !== 0) json['bytes'] = String(m.bytes)
+  if (m.keys !== undefined && m.keys !== 0) json['keys'] = String(m.keys)
+  if (m.writeBytesPerSecond !== undefined && m.writeBytesPerSecond !== 0)
+    json['write_bytes_per_second'] = String(m.writeBytesPerSecond)
+  if (m.allowanceUsedBytes !== undefined && m.allowanceUsedBytes !== 0)
+    json['allowance_used_bytes'] = String(m.allowanceUsedBytes)
+  return json
+}
+
+export function fromJsonQuotaRow(json: unknown, depth = 0): QuotaRow {
+  const from = fromObject(json, 'keelson.quota.QuotaRow', depth)
+
+  return {
+    bytes: fromInt64Number(pick(from, 'bytes', 'bytes'), 'keelson.quota.QuotaRow.bytes'),
+    keys: fromInt64Number(pick(from, 'keys', 'keys'), 'keelson.quota.QuotaRow.keys'),
+    writeBytesPerSecond: fromInt64Number(
+      pick(from, 'write_bytes_per_second', 'writeBytesPerSecond'),
+      'keelson.quota.QuotaRow.write_bytes_per_second',
+    ),
+    allowanceUsedBytes: fromInt64Number(
+      pick(from, 'allowance_used_bytes', 'allowanceUsedBytes'),
+      'keelson.quota.QuotaRow.allowance_used_bytes',
     ),
   }
 }
@@ -333,12 +486,18 @@ export interface QuotaSetRequest {
   readonly prefix: string
   /** At least one limit must be set. A limit may be below the current usage. */
   readonly limits: QuotaLimits | undefined
+  /**
+   * A byte limit normally enables the allowance for small updates, which raises the protocol level beyond release 0.3.
+   * This leaves the allowance as it is. A feed sets it, because no operator has asked for its requests.
+   */
+  readonly skipAllowanceUpgrade: boolean
 }
 
 /** To be encoded: what is missing has its default. */
 export interface QuotaSetRequestInit {
   readonly prefix?: string | undefined
   readonly limits?: QuotaLimitsInit | undefined
+  readonly skipAllowanceUpgrade?: boolean | undefined
 }
 
 export const QuotaSetRequest: Codec<QuotaSetRequest, QuotaSetRequestInit> = {
@@ -379,6 +538,9 @@ export function sizeQuotaSetRequest(m: QuotaSetRequestInit): number {
   if (m.limits !== undefined) {
     bytes += 1 + keep(reserve(), sizeQuotaLimits(m.limits))
   }
+  if (m.skipAllowanceUpgrade !== undefined && m.skipAllowanceUpgrade) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -393,18 +555,24 @@ export function writeQuotaSetRequest(m: QuotaSetRequestInit, buffer: Buffer, sta
     at = writeKept(buffer, at)
     at = writeQuotaLimits(m.limits, buffer, at)
   }
+  if (m.skipAllowanceUpgrade !== undefined && m.skipAllowanceUpgrade) {
+    buffer[at++] = 24
+    at = writeBool(buffer, at, m.skipAllowanceUpgrade)
+  }
   return at
 }
 
-const fieldsOfQuotaSetRequest: FieldNames = { 1: 'prefix', 2: 'limits' }
+const fieldsOfQuotaSetRequest: FieldNames = { 1: 'prefix', 2: 'limits', 3: 'skip_allowance_upgrade' }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
 export function readQuotaSetRequest(r: Reader, earlier?: QuotaSetRequest): QuotaSetRequest {
   let prefix: string = ''
   let limits: QuotaLimits | undefined
+  let skipAllowanceUpgrade: boolean = false
   if (earlier !== undefined) {
     prefix = earlier.prefix
     limits = earlier.limits
+    skipAllowanceUpgrade = earlier.skipAllowanceUpgrade
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -418,17 +586,21 @@ export function readQuotaSetRequest(r: Reader, earlier?: QuotaSetRequest): Quota
         r.leave(outer)
         break
       }
+      case 24:
+        skipAllowanceUpgrade = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.quota.QuotaSetRequest', fieldsOfQuotaSetRequest)
     }
   }
-  return { prefix, limits }
+  return { prefix, limits, skipAllowanceUpgrade }
 }
 
 export function createQuotaSetRequest(init?: QuotaSetRequestInit): QuotaSetRequest {
   return {
     prefix: init?.prefix ?? '',
     limits: init?.limits === undefined ? undefined : createQuotaLimits(init.limits),
+    skipAllowanceUpgrade: init?.skipAllowanceUpgrade ?? false,
   }
 }
 
@@ -436,6 +608,8 @@ export function toJsonQuotaSetRequest(m: QuotaSetRequestInit, lists: ListsToJson
   const json: JsonObject = {}
   if (m.prefix !== undefined && m.prefix !== '') json['prefix'] = latin1ToBase64(m.prefix)
   if (m.limits !== undefined) json['limits'] = toJsonQuotaLimits(m.limits, lists)
+  if (m.skipAllowanceUpgrade !== undefined && m.skipAllowanceUpgrade)
+    json['skip_allowance_upgrade'] = m.skipAllowanceUpgrade
   return json
 }
 
@@ -445,6 +619,10 @@ export function fromJsonQuotaSetRequest(json: unknown, depth = 0): QuotaSetReque
   return {
     prefix: fromBase64Latin1(pick(from, 'prefix', 'prefix'), 'keelson.quota.QuotaSetRequest.prefix'),
     limits: optional(pick(from, 'limits', 'limits'), (value) => fromJsonQuotaLimits(value, depth + 1)),
+    skipAllowanceUpgrade: fromBool(
+      pick(from, 'skip_allowance_upgrade', 'skipAllowanceUpgrade'),
+      'keelson.quota.QuotaSetRequest.skip_allowance_upgrade',
+    ),
   }
 }
 

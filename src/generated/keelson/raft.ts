@@ -354,6 +354,7 @@ export interface Command {
     | { readonly case: 'quotaPrepare'; readonly value: QuotaPrepare }
     | { readonly case: 'quotaSet'; readonly value: QuotaSetRequest }
     | { readonly case: 'quotaRemove'; readonly value: QuotaRemoveRequest }
+    | { readonly case: 'protocolLevelRaise'; readonly value: ClusterVersionSetRequest }
     | { readonly case: 'downgradeVersionTest'; readonly value: DowngradeVersionTestRequest }
     | undefined
 }
@@ -399,6 +400,7 @@ export interface CommandInit {
     | { readonly case: 'quotaPrepare'; readonly value: QuotaPrepareInit }
     | { readonly case: 'quotaSet'; readonly value: QuotaSetRequestInit }
     | { readonly case: 'quotaRemove'; readonly value: QuotaRemoveRequestInit }
+    | { readonly case: 'protocolLevelRaise'; readonly value: ClusterVersionSetRequestInit }
     | { readonly case: 'downgradeVersionTest'; readonly value: DowngradeVersionTestRequestInit }
     | undefined
 }
@@ -587,6 +589,10 @@ export function sizeCommand(m: CommandInit): number {
       }
       case 'quotaRemove': {
         bytes += 3 + keep(reserve(), sizeQuotaRemoveRequest(m.request.value))
+        break
+      }
+      case 'protocolLevelRaise': {
+        bytes += 3 + keep(reserve(), sizeClusterVersionSetRequest(m.request.value))
         break
       }
       case 'downgradeVersionTest': {
@@ -858,6 +864,14 @@ export function writeCommand(m: CommandInit, buffer: Buffer, start: number): num
         at = writeQuotaRemoveRequest(m.request.value, buffer, at)
         break
       }
+      case 'protocolLevelRaise': {
+        buffer[at++] = 130
+        buffer[at++] = 197
+        buffer[at++] = 2
+        at = writeKept(buffer, at)
+        at = writeClusterVersionSetRequest(m.request.value, buffer, at)
+        break
+      }
       case 'downgradeVersionTest': {
         buffer[at++] = 226
         buffer[at++] = 234
@@ -910,6 +924,7 @@ const fieldsOfCommand: FieldNames = {
   5100: 'quota_prepare',
   5101: 'quota_set',
   5102: 'quota_remove',
+  5200: 'protocol_level_raise',
   9900: 'downgrade_version_test',
 }
 
@@ -1244,6 +1259,15 @@ export function readCommand(r: Reader): Command {
         r.leave(outer)
         break
       }
+      case 41602: {
+        const outer = r.enter()
+        request = {
+          case: 'protocolLevelRaise',
+          value: readClusterVersionSetRequest(r, request?.case === 'protocolLevelRaise' ? request.value : undefined),
+        }
+        r.leave(outer)
+        break
+      }
       case 79202: {
         const outer = r.enter()
         request = {
@@ -1344,6 +1368,8 @@ function createCommandCase(init: CommandInit['request']): Command['request'] {
       return { case: 'quotaSet', value: createQuotaSetRequest(init.value) }
     case 'quotaRemove':
       return { case: 'quotaRemove', value: createQuotaRemoveRequest(init.value) }
+    case 'protocolLevelRaise':
+      return { case: 'protocolLevelRaise', value: createClusterVersionSetRequest(init.value) }
     case 'downgradeVersionTest':
       return { case: 'downgradeVersionTest', value: createDowngradeVersionTestRequest(init.value) }
   }
@@ -1458,6 +1484,9 @@ export function toJsonCommand(m: CommandInit, lists: ListsToJson = eagerLists): 
         break
       case 'quotaRemove':
         json['quota_remove'] = toJsonQuotaRemoveRequest(m.request.value, lists)
+        break
+      case 'protocolLevelRaise':
+        json['protocol_level_raise'] = toJsonClusterVersionSetRequest(m.request.value, lists)
         break
       case 'downgradeVersionTest':
         json['downgrade_version_test'] = toJsonDowngradeVersionTestRequest(m.request.value, lists)
@@ -1639,6 +1668,11 @@ export function fromJsonCommand(json: unknown, depth = 0): Command {
   if (json5102 !== undefined) {
     refuseSecond(request, 'keelson.raft.Command.quota_remove')
     request = { case: 'quotaRemove', value: fromJsonQuotaRemoveRequest(json5102, depth + 1) }
+  }
+  const json5200 = pick(from, 'protocol_level_raise', 'protocolLevelRaise')
+  if (json5200 !== undefined) {
+    refuseSecond(request, 'keelson.raft.Command.protocol_level_raise')
+    request = { case: 'protocolLevelRaise', value: fromJsonClusterVersionSetRequest(json5200, depth + 1) }
   }
   const json9900 = pick(from, 'downgrade_version_test', 'downgradeVersionTest')
   if (json9900 !== undefined) {

@@ -21,6 +21,8 @@ export const ProtocolLevel = {
   Replica: 3,
   /** Key prefixes can have quotas, and a write that exceeds one has no effect. */
   Quotas: 4,
+  /** A small update may exceed a quota's byte limit. See `quota-allowance.ts`. */
+  QuotaAllowance: 5,
 } as const
 
 /** The highest level that this build supports. */

@@ -15,6 +15,7 @@ import { defaultStepSizes } from './steps.ts'
 class Subject {
   real!: TestStore
   quotas!: Quotas
+  #hasAllowance = false
 
   static async open(options: Parameters<typeof TestStore.open>[0] = {}): Promise<Subject> {
     const subject = new Subject()
@@ -38,6 +39,19 @@ class Subject {
     return this.real.store.applyPut({ ...putOf(key, ''), value: Buffer.alloc(valueBytes), lease })
   }
 
+  setAllowance(isEnabled: boolean): void {
+    this.real.store.state.usage.hasAllowance = this.#hasAllowance = isEnabled
+  }
+
+  /** Grows a key in equal steps until a put is rejected, and returns the bytes that were added. */
+  grow(key: string, stepBytes: number): number {
+    const { usage, index } = this.real.store.state
+    const valueBytes = usage.sizeOf(index.find(key)) - key.length
+    for (let added = 0; added < 200_000; added += stepBytes)
+      if (this.put(key, valueBytes + added + stepBytes).failed !== undefined) return added
+    assert.fail('the growth is not bounded')
+  }
+
   usage(): Record<string, readonly [keys: number, bytes: number]> {
     return Object.fromEntries(
       this.quotas.list().map(({ prefix, usedKeys, usedBytes }) => [prefix, [usedKeys, usedBytes]]),
@@ -47,6 +61,7 @@ class Subject {
   async #open(options: Parameters<typeof TestStore.open>[0]): Promise<void> {
     this.real = await TestStore.open(options)
     this.quotas = new Quotas(this.real.store)
+    this.setAllowance(this.#hasAllowance)
     await this.quotas.restore(this.real.engine)
   }
 }
@@ -174,7 +189,7 @@ test('a rejection names the longest exceeded prefix, and a full tenant can still
   await subject.set('t/a/', { keys: 1 })
   subject.put('t/a/1', 15)
   assert.deepEqual(subject.put('t/a/2', 0).excess, { prefix: 't/a/', resource: 'keys', limit: 1, used: 1, added: 1 })
-  assert.deepEqual(subject.put('t/a/1', 16).excess, { prefix: 't/', resource: 'bytes', limit: 20, used: 20, added: 1 })
+  assert.deepEqual(subject.put('t/b', 0).excess, { prefix: 't/', resource: 'bytes', limit: 20, used: 20, added: 3 })
   const success: RequestOp[] = [
     { request: { case: 'requestPut', value: putOf('t/a/2', 'v'.repeat(15)) } },
     { request: { case: 'requestDeleteRange', value: { key: 't/a/1', rangeEnd: '', prevKv: false } } },
@@ -217,4 +232,55 @@ test('a change to the key at the cursor of a count is counted once', async () =>
   store.applyPut(putOf(counter.cursor ?? assert.fail('the count is complete'), 'value'))
   Array.from(usage.count(counter))
   assert.deepEqual([counter.keys, counter.bytes], [3, 14])
+})
+
+/** A prefix that is far above its limit. */
+async function openFullTenant(largeBytes = 100_000): Promise<Subject> {
+  const subject = await Subject.open()
+  subject.setAllowance(true)
+  subject.put('t/large', largeBytes)
+  for (const key of ['t/a', 't/b']) subject.put(key, 997)
+  await subject.set('t/', { bytes: 5_000 })
+  return subject
+}
+
+test('the allowance covers a small update, also in a transaction, but no new key and no large update', async () => {
+  const subject = await openFullTenant(1_000_000)
+  const growBoth = async (bytes: number) => {
+    const success = ['t/a', 't/b'].map(
+      (key): RequestOp => ({ request: { case: 'requestPut', value: putOf(key, 'v'.repeat(997 + bytes)) } }),
+    )
+    return (await subject.real.apply(subject.real.store.applyTxn({ compare: [], success, failure: [] }))).failed
+  }
+  assert.equal(subject.put('t/new', 0).failed, 'QuotaExceeded')
+  assert.deepEqual([await growBoth(513), await growBoth(512)], ['QuotaExceeded', undefined])
+  assert.equal(subject.grow('t/a', 1000), 35_000)
+})
+
+test('the allowance is bounded across restarts, and only freed bytes or another limit renew it', async () => {
+  const subject = await openFullTenant()
+  assert.deepEqual([subject.grow('t/a', 500), subject.grow('t/a', 100)], [8_500, 6_300])
+  await subject.reopen()
+  await subject.set('t/', { bytes: 5_000, keys: 9 })
+  assert.equal(subject.grow('t/a', 100), 0)
+  await subject.real.apply(subject.real.store.applyRevoke(['t/b']))
+  assert.equal(subject.grow('t/a', 100), 1_000)
+  subject.put('t/large', 0)
+  assert.equal(subject.grow('t/a', 100), 14_800)
+  await subject.set('t/', { bytes: 5_001 })
+  assert.equal(subject.grow('t/a', 100), 14_800)
+})
+
+test('below its protocol level, the allowance of a restored quota changes no outcome and no row', async () => {
+  const subject = await openFullTenant()
+  subject.grow('t/a', 500)
+  subject.setAllowance(false)
+  await subject.reopen()
+  assert.equal(subject.put('t/b', 998).excess?.needsAllowance, true)
+  subject.put('t/b', 0)
+  await subject.set('t/', { bytes: 5_000 })
+  assert.deepEqual(
+    subject.quotas.takeOps().map(({ value }) => value),
+    [QuotaLimits.encode({ bytes: 5_000 })],
+  )
 })

@@ -11,10 +11,12 @@
  *     a request in progress. A change to a later key is ignored, because the count will reach that key.
  *  2. Only a complete counter has limits. Whether a write is rejected therefore never depends on a member's progress.
  */
+
 import { assert } from '../../base/assert.ts'
 import { keyRange, prefixEnd } from '../../base/bytes.ts'
 import { type KeyIndex, newestRecord } from './key-index.ts'
 import { PrefixTable } from './prefix-table.ts'
+import { chargeAllowance, fitsAllowance } from './quota-allowance.ts'
 import { valueBytesOfRow } from './row.ts'
 import { type Steps, yieldOnly } from './steps.ts'
 
@@ -26,6 +28,8 @@ export interface Excess {
   /** The usage before the write, and what the write would add. */
   readonly used: number
   readonly added: number
+  /** Set if the write would pass at the protocol level that has the allowance. */
+  readonly needsAllowance?: true
 }
 
 export class UsageCounter {
@@ -38,6 +42,8 @@ export class UsageCounter {
   keys = 0
   bytesMax = Number.POSITIVE_INFINITY
   keysMax = Number.POSITIVE_INFINITY
+  /** Replicated state, unlike the usage. See `quota-allowance.ts`. */
+  allowanceUsedBytes = 0
   /** The share of `bytes` and `keys` that belongs to the request in progress, and the bytes that it has put. */
   pendingBytes = 0
   pendingKeys = 0
@@ -61,10 +67,13 @@ export class UsageCounter {
   }
 
   /** Returns the limit that this much growth would exceed. Usage that does not grow passes even above the limit. */
-  findExcess(addedBytes: number, addedKeys: number): Excess | undefined {
+  findExcess(addedBytes: number, addedKeys: number, hasAllowance: boolean): Excess | undefined {
     const { prefix, committedBytes, committedKeys, bytesMax, keysMax } = this
-    if (addedBytes > 0 && committedBytes + addedBytes > bytesMax)
-      return { prefix, resource: 'bytes', limit: bytesMax, used: committedBytes, added: addedBytes }
+    if (addedBytes > 0 && committedBytes + addedBytes > bytesMax) {
+      const excess = { prefix, resource: 'bytes', limit: bytesMax, used: committedBytes, added: addedBytes } as const
+      if (!fitsAllowance(this, addedBytes, addedKeys)) return excess
+      if (!hasAllowance) return { ...excess, needsAllowance: true }
+    }
     if (addedKeys > 0 && committedKeys + addedKeys > keysMax)
       return { prefix, resource: 'keys', limit: keysMax, used: committedKeys, added: addedKeys }
     return undefined
@@ -78,6 +87,9 @@ export class UsageTracker {
   #firstChanged: UsageCounter | null = null
   /** Called when a request commits, with the first of the counters that it has changed. Their pending fields are set. */
   onCommit: ((firstChanged: UsageCounter) => void) | undefined = undefined
+  /** Whether the protocol level has the allowance. Until then, writes neither use nor change `allowanceUsedBytes`. */
+  hasAllowance = false
+  onAllowanceChange: ((counter: UsageCounter) => void) | undefined = undefined
 
   constructor(index: KeyIndex, keysPerStep: number) {
     this.#index = index
@@ -152,7 +164,7 @@ export class UsageTracker {
     const oldSize = this.sizeOf(this.#index.find(put.key))
     const addedBytes = this.sizeAfter(put) - oldSize
     for (; counter !== undefined; counter = counter.parent) {
-      const excess = counter.findExcess(addedBytes, Number(oldSize === 0))
+      const excess = counter.findExcess(addedBytes, Number(oldSize === 0), this.hasAllowance)
       if (excess !== undefined) return excess
     }
     return undefined
@@ -162,7 +174,7 @@ export class UsageTracker {
   checkPending(): Excess | undefined {
     let found: Excess | undefined
     for (let counter = this.#firstChanged; counter !== null; counter = counter.nextChanged ?? null) {
-      const excess = counter.findExcess(counter.pendingBytes, counter.pendingKeys)
+      const excess = counter.findExcess(counter.pendingBytes, counter.pendingKeys, this.hasAllowance)
       if (excess !== undefined && excess.prefix.length > (found?.prefix.length ?? -1)) found = excess
     }
     return found
@@ -195,9 +207,17 @@ export class UsageTracker {
       const counter = this.#firstChanged
       this.#firstChanged = counter.nextChanged ?? null
       assert(counter.keys >= 0 && counter.bytes >= 0, 'usage is not negative', counter.keys, counter.bytes)
+      if (isCommitted && (counter.bytes > counter.bytesMax || counter.allowanceUsedBytes > 0)) this.#charge(counter)
       counter.pendingBytes = counter.pendingKeys = counter.pendingPutBytes = 0
       counter.nextChanged = undefined
     }
+  }
+
+  #charge(counter: UsageCounter): void {
+    const usedBytes = chargeAllowance(counter, counter.pendingBytes, counter.pendingKeys)
+    if (!this.hasAllowance || usedBytes === counter.allowanceUsedBytes) return
+    counter.allowanceUsedBytes = usedBytes
+    this.onAllowanceChange?.(counter)
   }
 
   /**

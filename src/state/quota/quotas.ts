@@ -1,12 +1,12 @@
 /**
  * The replicated quotas by key prefix. Each quota is one row, whose key is the prefix and whose value is a
- * `keelson.quota.QuotaLimits`.
+ * `keelson.quota.QuotaRow`.
  *
- * This table holds only the limits. The store counts the usage and enforces the size limits (`usage-tracker.ts`), and
+ * This table holds no usage. The store counts the usage and enforces the size limits (`usage-tracker.ts`), and
  * each member enforces the write rate before it proposes a write.
  */
-import { assert } from '../../base/assert.ts'
-import { type Quota, QuotaLimits } from '../../generated/keelson/quota.ts'
+import { assert, defined } from '../../base/assert.ts'
+import { type Quota, QuotaLimits, QuotaRow } from '../../generated/keelson/quota.ts'
 import type { Engine, WriteOp } from '../../storage/engine/engine.ts'
 import { keyWithoutPrefix, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
 import { mapOutcome, type Outcome } from '../mvcc/requests.ts'
@@ -32,6 +32,7 @@ export class Quotas {
 
   constructor(store: Store) {
     this.#store = store
+    store.state.usage.onAllowanceChange = (counter) => this.#save(counter)
   }
 
   get size(): number {
@@ -77,7 +78,10 @@ export class Quotas {
     const counter = this.#store.state.usage.track(prefix)
     return mapOutcome(this.#store.applyUsageCount(counter), () => {
       this.#enforce(counter, limits)
-      this.#ops.push({ key: spaceKey('quotas', prefix), value: QuotaLimits.encode(limits) })
+      // A script that keeps setting the same limit must not renew the allowance. Release 0.3 always drops the field.
+      if (limits.bytes !== previousLimits?.bytes || !this.#store.state.usage.hasAllowance)
+        counter.allowanceUsedBytes = 0
+      this.#save(counter)
       return { revision: this.#store.revision, quota: toQuota(counter, limits), previousLimits }
     })
   }
@@ -104,14 +108,22 @@ export class Quotas {
     const { usage, yieldToLoop } = this.#store.state
     const restored: (readonly [UsageCounter, QuotaLimits])[] = []
     for await (const rows of engine.scan(spaceRange('quotas'))) {
-      for (const { key, value } of rows)
-        restored.push([usage.track(keyWithoutPrefix('quotas', key)), QuotaLimits.decode(value)])
+      for (const { key, value } of rows) {
+        const counter = usage.track(keyWithoutPrefix('quotas', key))
+        counter.allowanceUsedBytes = QuotaRow.decode(value).allowanceUsedBytes
+        restored.push([counter, QuotaLimits.decode(value)])
+      }
     }
     // In reverse order, each prefix can reuse the counts of the prefixes nested in it.
     for (const [counter, limits] of restored.toReversed()) {
       for (const _ of usage.count(counter)) await yieldToLoop()
       this.#enforce(counter, limits)
     }
+  }
+
+  #save({ prefix, allowanceUsedBytes }: UsageCounter): void {
+    const limits = defined(this.limitsOf(prefix), 'only a prefix with a quota has a row')
+    this.#ops.push({ key: spaceKey('quotas', prefix), value: QuotaRow.encode({ ...limits, allowanceUsedBytes }) })
   }
 
   #enforce(counter: UsageCounter, limits: QuotaLimits): void {

@@ -37,7 +37,8 @@ const set = command({
   usage: 'quota set [options] <prefix>',
   summary: 'Sets the quota of a key prefix',
   description: `Creates the quota of a prefix, or replaces all its limits: a limit that you omit no longer applies. Sizes take the units kB, MB,
-GB and TB, or KiB, MiB, GiB and TiB. The first quota raises the cluster's protocol level, and needs all members to be up.`,
+GB and TB, or KiB, MiB, GiB and TiB. The first quota raises the cluster's protocol level, and needs all members to be up.
+The first --bytes limit that is set while all members run 0.4 or later raises the level again: a return to 0.3 then needs a downgrade.`,
   flags: {
     bytes: limitFlag('total size of the current keys and values, such as 2GiB', parseByteLimit, 'string'),
     keys: limitFlag('number of current keys', parseCountLimit, 'int'),

@@ -114,8 +114,8 @@ export class VersionMonitor {
     if (membership.protocolLevel >= neededLevel) return true
     const members = await this.#fetchMemberVersions()
     const ver = decideClusterVersion({ ...this.#currentVersions(), members, neededLevel })
-    if (ver !== undefined && decodeLevel(ver) >= neededLevel)
-      await this.#propose({ case: 'clusterVersionSet', value: { ver } })
+    const command = neededLevel > ProtocolLevel.Quotas ? 'protocolLevelRaise' : 'clusterVersionSet'
+    if (ver !== undefined && decodeLevel(ver) >= neededLevel) await this.#propose({ case: command, value: { ver } })
     return membership.protocolLevel >= neededLevel
   }
 

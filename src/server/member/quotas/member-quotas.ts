@@ -1,8 +1,11 @@
 /** Serves the quota RPCs on this member, applies the write rates, and builds and counts the errors of rejected writes. */
+
 import { prefixEnd } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { formatKey } from '../../../base/format-key.ts'
+import { formatRetryAdvice } from '../../../base/write-rate.ts'
 import type { Quota, QuotaSetRequest } from '../../../generated/keelson/quota.ts'
+import { sleep } from '../../../platform/io/clock.ts'
 import {
   type Call,
   type CommandRequest,
@@ -10,6 +13,7 @@ import {
   type QuotasPort,
   toPromise,
 } from '../../../protocols/api/member-port.ts'
+import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import type { Excess } from '../../../state/mvcc/usage-tracker.ts'
 import { checkQuota } from '../../../state/quota/quota-check.ts'
 import type { QuotaChange } from '../../../state/quota/quotas.ts'
@@ -23,6 +27,8 @@ import { WriteRateLimiter } from './write-rate-limiter.ts'
 
 /** A prefix with more index keys is counted in the background first. Counting this many takes a few milliseconds. */
 const inlineCountKeysMax = 32_768
+/** Below the clients' default timeout, so that a limit can be changed while a member does not respond. */
+const allowanceWaitMs = 2_000
 
 /** The writes that this member has rejected under one quota, by the limit that they exceeded. */
 export type Rejections = Record<Excess['resource'] | 'rate', number>
@@ -70,7 +76,9 @@ export class MemberQuotas implements QuotasPort {
       await toPromise((done) => propose({ case: 'quotaPrepare', value: { prefix } }, call, done))
       await quotas.waitUntilPrepared(prefix)
     }
-    return toPromise((done) => propose(request, call, done))
+    const change = await toPromise<QuotaChange>((done) => propose(request, call, done))
+    if ((value.limits?.bytes ?? 0) > 0 && !value.skipAllowanceUpgrade) await this.#tryEnableAllowance()
+    return change
   }
 
   async remove(prefix: string, call: Call): Promise<{ readonly revision: number }> {
@@ -115,17 +123,18 @@ export class MemberQuotas implements QuotasPort {
     this.#countRejection(prefix, 'rate')
     const detail =
       `prefix ${formatKey(prefix)} is limited to ${bytesPerSecond} bytes per second and has just written ` +
-      `${usedBytes}: retry in ${waitMs} ms, or raise the limit`
+      `${usedBytes}: ${formatRetryAdvice(waitMs)}`
     setImmediate(() => finish(new RequestError('QuotaRateExceeded', { detail }), undefined))
     return undefined
   }
 
   /** Returns the error for a write of this member's client that a size limit has rejected. */
-  onExcess({ prefix, resource, limit, used, added }: Excess): RequestError {
+  onExcess({ prefix, resource, limit, used, added, needsAllowance }: Excess): RequestError {
     this.#countRejection(prefix, resource)
     const detail =
       `prefix ${formatKey(prefix)} is limited to ${limit} ${resource} and uses ${used}, and the request adds ${added}: ` +
-      'delete keys, or raise the limit'
+      'delete keys, or raise the limit' +
+      (needsAllowance ? '. To allow small updates, set the quota again while all members run 0.4 or later' : '')
     return new RequestError('QuotaExceeded', { detail })
   }
 
@@ -144,6 +153,18 @@ export class MemberQuotas implements QuotasPort {
 
   #catchUp(): Promise<void> {
     return toPromise((done) => this.#parts.consensus.linearize(done))
+  }
+
+  /**
+   * Raises the protocol level if all members support the allowance. Only an operator's request does so: if the leader
+   * or a tenant's write did, an upgrade alone would prevent the return to release 0.3.
+   */
+  async #tryEnableAllowance(): Promise<void> {
+    const finished = new AbortController()
+    await Promise.race([
+      this.#options.versions.raiseLevel(ProtocolLevel.QuotaAllowance),
+      sleep(this.#parts.clock, allowanceWaitMs, finished.signal),
+    ]).finally(() => finished.abort())
   }
 
   /** A member stops at a command that it does not know, so none is proposed below its protocol level. */

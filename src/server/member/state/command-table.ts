@@ -153,6 +153,7 @@ const commands = {
 
   authenticate: memberCommand('authenticate', 'control', ProtocolLevel.Initial),
   leaseCheckpoint: memberCommand('leaseCheckpoint', 'control', ProtocolLevel.Initial),
+  protocolLevelRaise: memberCommand('protocolLevelRaise', 'control', ProtocolLevel.Initial),
   clusterVersionSet: memberCommand('clusterVersionSet', 'control', ProtocolLevel.Initial),
   clusterMemberAttrSet: memberCommand('clusterMemberAttrSet', 'control', ProtocolLevel.Initial),
   downgradeInfoSet: memberCommand('downgradeInfoSet', 'control', ProtocolLevel.Initial),

@@ -161,6 +161,7 @@ export class StateMachine {
     this.membership = parts.membership
     this.alarms = parts.alarms
     this.quotas = parts.quotas
+    this.#updateQuotaRules()
     this.appliedProposals = new AppliedProposals(parts.proposals, (id) => parts.membership.member(id) !== undefined)
     this.#counts = parts.counts
     this.reasonToCount = parts.reasonToCount
@@ -527,9 +528,11 @@ export class StateMachine {
         return this.#notifyQuotaChange(request.value.prefix, this.#applyQuotaSet(request.value))
       case 'quotaRemove':
         return this.#notifyQuotaChange(request.value.prefix, this.quotas.remove(request.value.prefix))
+      case 'protocolLevelRaise':
       case 'clusterVersionSet': {
         const change = this.membership.setVersion(request.value.ver)
         this.appliedProposals.setIdsEnabled(this.membership.protocolLevel >= ProtocolLevel.ProposalIds, index)
+        this.#updateQuotaRules()
         this.#hooks.onClusterVersion(change)
         return { ok: undefined }
       }
@@ -601,6 +604,10 @@ export class StateMachine {
       this.#hooks.onLeaseRevoked(id)
       return { revision, deleted }
     })
+  }
+
+  #updateQuotaRules(): void {
+    this.store.state.usage.hasAllowance = this.membership.protocolLevel >= ProtocolLevel.QuotaAllowance
   }
 
   #applyQuotaSet(request: QuotaSetRequest): Outcome<unknown> {

@@ -69,6 +69,6 @@ export class TargetQuotas {
     signal.throwIfAborted()
     if (!isSendingToTarget(local.state)) throw new RequestError('ReplicaStateChanged')
     if (limits === undefined) await this.#target.call(QuotasService.methods.quotaRemove, { prefix })
-    else await this.#target.call(QuotasService.methods.quotaSet, { prefix, limits })
+    else await this.#target.call(QuotasService.methods.quotaSet, { prefix, limits, skipAllowanceUpgrade: true })
   }
 }

@@ -2,7 +2,9 @@
  * Checks that the same entry produces the same state on every member and in every replay. This is cheaper than hashing
  * and pinpoints the entry.
  */
+
 import { crc32c } from '../../../../src/base/crc32c.ts'
+import type { UsageTracker } from '../../../../src/state/mvcc/usage-tracker.ts'
 import type { Quotas } from '../../../../src/state/quota/quotas.ts'
 import type { Machine } from '../machine.ts'
 import type { RunLog } from '../run-log.ts'
@@ -16,8 +18,10 @@ const counters = [
   'hash of the quotas and their usage',
 ]
 
-function hashQuotas(quotas: Quotas): number {
-  return quotas.size === 0 ? 0 : crc32c(Buffer.from(JSON.stringify(quotas.list())))
+function hashQuotas(quotas: Quotas, usage: UsageTracker): number {
+  if (quotas.size === 0) return 0
+  const states = quotas.list().map((quota) => [quota, usage.find(quota.prefix)?.allowanceUsedBytes])
+  return crc32c(Buffer.from(JSON.stringify(states)))
 }
 
 export class ReplicaChecker {
@@ -46,7 +50,7 @@ export class ReplicaChecker {
       leases.size,
       auth.revision,
       confState.voters.length,
-      hashQuotas(quotas),
+      hashQuotas(quotas, store.state.usage),
     ]
     const first = this.#first.get(appliedIndex) ?? { name, state }
     this.#first.set(appliedIndex, first)
