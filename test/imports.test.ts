@@ -98,7 +98,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // A replica plugs into the member, which does not depend on it, and calls the other cluster as a client.
   'server/replica': [
     ...[member, config, mvcc, 'state/auth', cluster, etcdDatabase, engine, api, io, telemetry],
-    ...['client', follower],
+    ...['client', follower, tls],
   ],
   // The errors of the log and the engine decide whether a pod's member is replaced.
   'server/managed': [member, api, raft, peer, wal, engine, cluster, io, telemetry],

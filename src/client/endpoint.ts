@@ -1,8 +1,9 @@
 /** Parses client endpoints: `10.0.0.1:2379`, `:2379`, `http://…`, `https://…`, `unix:///run/x.sock`. */
 
-import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
+import { resolve } from 'node:path'
 import { createSecureContext } from 'node:tls'
+import { fileURLToPath } from 'node:url'
 import * as grpc from '@grpc/grpc-js'
 import {
   type Address,
@@ -12,6 +13,7 @@ import {
   localhost,
   parseAddress,
 } from '../base/address.ts'
+import { watchClientFiles } from '../platform/tls/client-files.ts'
 import { connectTls, dialTlsOptions } from '../platform/tls/connect.ts'
 import { normalizePem, type PemKind, pemProblem } from '../platform/tls/pem.ts'
 import { checkOptions, must } from './arguments.ts'
@@ -26,7 +28,11 @@ export interface TlsOptions {
   readonly insecureSkipVerify?: boolean | undefined
 }
 
-/** Reads TLS options from PEM files. */
+/**
+ * Reads TLS options from PEM files. The result follows the files, so each new connection uses renewed certificates and
+ * CAs. A copy of its properties does not.
+ * @throws Error that names the unusable file
+ */
 export function readTlsFiles(files: {
   ca?: string | undefined
   cert?: string | undefined
@@ -35,13 +41,18 @@ export function readTlsFiles(files: {
 }): TlsOptions {
   const rules = { ca: must.unchecked, cert: must.unchecked, key: must.unchecked, insecureSkipVerify: must.boolean }
   checkOptions('readTlsFiles', files, rules)
-  const read = (path: string | undefined) => (path === undefined ? undefined : readFileSync(path))
-  return {
-    ca: read(files.ca),
-    cert: read(files.cert),
-    key: read(files.key),
-    insecureSkipVerify: files.insecureSkipVerify,
-  }
+  const locate = (name: 'ca' | 'cert' | 'key', path: string | URL | undefined) => ({
+    flag: `tls.${name}`,
+    // An absolute path stays valid if the working directory changes.
+    path: path === undefined ? '' : path instanceof URL ? fileURLToPath(path) : resolve(String(path)),
+  })
+  const { ca, cert, key, insecureSkipVerify } = files
+  return watchClientFiles({
+    ca: locate('ca', ca),
+    cert: locate('cert', cert),
+    key: locate('key', key),
+    insecureSkipVerify,
+  })
 }
 
 export interface Endpoint {
@@ -85,6 +96,15 @@ export function credentialsFor(
 ): grpc.ChannelCredentials {
   if (!secure) return withHandshake(grpc.credentials.createInsecure(), onSocket, async (socket) => socket)
   const host = 'host' in socketAddress ? socketAddress.host : localhost
+  let loaded = loadTls(tls)
+  return withHandshake(grpc.credentials.createFromSecureContext(loaded.options.secureContext), onSocket, (socket) => {
+    if (tls.ca !== loaded.ca || tls.cert !== loaded.cert || tls.key !== loaded.key) loaded = loadTls(tls)
+    return connectTls({ ...loaded.options, socket, host, servername: host, ALPNProtocols: ['h2'] })
+  })
+}
+
+/** Returns the options of a handshake, and the buffers that they were built from. */
+function loadTls(tls: TlsOptions) {
   const readPem = (name: 'ca' | 'key' | 'cert', kind: PemKind): Buffer | undefined => {
     const file = tls[name]
     if (file === undefined) return undefined
@@ -98,9 +118,7 @@ export function credentialsFor(
   const { insecureSkipVerify } = tls
   const options = dialTlsOptions({ ca, key, cert, insecureSkipVerify }, process.env['GRPC_SSL_CIPHER_SUITES'])
   const secureContext = createSecureContext(options)
-  return withHandshake(grpc.credentials.createFromSecureContext(secureContext), onSocket, (socket) =>
-    connectTls({ ...options, secureContext, socket, host, servername: host, ALPNProtocols: ['h2'] }),
-  )
+  return { ca: tls.ca, cert: tls.cert, key: tls.key, options: { ...options, secureContext } }
 }
 
 /** Replaces the handshake, because grpc-js has no public way to observe a socket or to replace OpenSSL's verification. */

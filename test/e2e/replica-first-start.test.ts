@@ -32,10 +32,13 @@ test('a first start deletes the download of an interrupted start before it conta
 test('the error for a missing or invalid TLS file names its flag', async (t) => {
   const dataDir = testDirectory(t)
   const file = join(testDirectory(t), 'client.pem')
-  assert.match(await failToFollow(dataDir, [`--follow-cacert=${file}`]), /ENOENT.*check --follow-cacert=.*client\.pem/)
+  assert.match(
+    await failToFollow(dataDir, [`--follow-cacert=${file}`]),
+    /--follow-cacert .*client\.pem cannot be read: ENOENT/,
+  )
   await writeFile(file, 'not PEM')
   const log = await failToFollow(dataDir, [`--follow-cert=${file}`, `--follow-key=${file}`])
-  assert.match(log, /cannot load the TLS files.*check --follow-cert=.* --follow-key=/)
+  assert.match(log, /--follow-cert .*client\.pem holds something else/)
 })
 
 test('a first start waits for a source that does not respond, with a growing timeout, and can be stopped', async (t) => {

@@ -18,7 +18,8 @@ export interface Pair {
 }
 
 export interface IssueOptions {
-  readonly cn?: string
+  /** Null leaves the subject empty. */
+  readonly cn?: string | null
   /** The DNS names and IP addresses that the certificate is valid for. */
   readonly hosts?: readonly string[]
   readonly notAfter?: Date
@@ -39,7 +40,7 @@ export class TestCa {
     // A first byte from 0x10 to 0x7f keeps the integer positive, and its hexadecimal form free of leading zeros.
     const serial = Buffer.concat([Buffer.of(0x10), randomBytes(15)])
     const certificate = x509.issue(this.#root, {
-      name: x509.nameOf(cn),
+      name: cn === null ? x509.sequence() : x509.nameOf(cn),
       serial,
       validity: validity(notAfter),
       extensions: [

@@ -1,6 +1,6 @@
 /** Wires up and runs the controller process. */
 
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { errorStack } from '../../base/error-message.ts'
 import { LifecycleClient } from '../../consensus/peer/lifecycle-client.ts'
 import { PeerClient } from '../../consensus/peer/peer-client.ts'
@@ -12,6 +12,7 @@ import { controllerMetricTable } from '../../platform/telemetry/controller-table
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { startTracing } from '../../platform/telemetry/tracing.ts'
+import { type ClientPems, watchClientFiles } from '../../platform/tls/client-files.ts'
 import { dialTlsOptions } from '../../platform/tls/connect.ts'
 import type { ControllerConfig } from '../../server/config/controller-config.ts'
 import { CertificateKeeper } from '../controller/certificate-keeper.ts'
@@ -58,7 +59,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
     config.tracing &&
     (await startTracing({ ...config.tracing, samplesPerMillion: 0 }, logger.child('platform/telemetry/tracing.ts')))
   let certificates: CertificateKeeper | undefined
-  const tls = peerTls(config, () => certificates?.peerCredentials)
+  const tls = peerTls(config, () => certificates?.peerCredentials, logger)
   const client = new PeerClient({ clock: realClock, tls, addressOf: (host) => findPodAddress(host, kube) })
   const hasNoSecretFile = config.lifecycleSecretOptional && !existsSync(config.lifecycleSecretFile)
   const secretFromFile = hasNoSecretFile ? undefined : readSecret(config.lifecycleSecretFile)
@@ -155,15 +156,22 @@ function findPodAddress(host: string, kube: KubeClient): string | undefined {
 
 /**
  * Each new connection uses the current certificates: those that this controller issues, or else the certificate files,
- * which are read again.
+ * which need not exist before the first connection.
  */
 function peerTls(
   { peerUrl, peerTls: { caFile, certFile, keyFile }, certificates }: ControllerConfig,
   getCredentials: () => CertificateKeeper['peerCredentials'],
+  log: Logger,
 ): PeerTls | undefined {
   if (!peerUrl.startsWith('https:')) return undefined
-  const read = (path: string) => (path === '' ? undefined : readFileSync(path))
-  const readFiles = () => ({ ca: read(caFile), cert: read(certFile), key: read(keyFile) })
+  let files: ClientPems | undefined
+  const readFiles = () =>
+    (files ??= watchClientFiles({
+      ca: { flag: '--peer-trusted-ca-file', path: caFile },
+      cert: { flag: '--peer-cert-file', path: certFile },
+      key: { flag: '--peer-key-file', path: keyFile },
+      log,
+    }))
   const load = certificates?.hosts.peer === undefined ? readFiles : getCredentials
   return { server: () => ({}), client: () => dialTlsOptions(load()) }
 }

@@ -1,5 +1,6 @@
 /** Connects `src/server/replica` to the process: its flags, its network, and the first start with `--follow`. */
 import { join } from 'node:path'
+import type { ClientOptions } from '../../client/options.ts'
 import type { Network } from '../../operations/follower/connection.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
@@ -30,10 +31,10 @@ export function replicaOptions(
     const ownClusterId = managed ? 0n : bootstrapMembers(initialCluster, initialClusterToken).clusterId
     // Each interrupted first start leaves a downloaded snapshot behind, and these would fill the disk.
     await removeDownloads(realFiles, config)
-    const createNetwork = (dialTimeoutMs: number): Network => lazyNetwork(config, dialTimeoutMs)
+    const createNetwork = (dialTimeoutMs: number): Network => lazyNetwork(config, logger, dialTimeoutMs)
     return openSourceSnapshot({ ...common, createNetwork, endpoints, ownClusterId })
   }
-  const network = lazyNetwork(config)
+  const network = lazyNetwork(config, logger)
   return {
     openReplica: (member) => new Replica(member, { ...common, ...callbacks, network, follow, hasAutoCompaction }),
     backup: follow && (() => loadSourceSnapshot(follow)),
@@ -74,11 +75,12 @@ function downloadDirectory({ dataDir }: Config): string {
 }
 
 /** Loads the gRPC client on first use, because most clusters never connect to another cluster. */
-function lazyNetwork(config: Config, dialTimeoutMs?: number): Network {
+function lazyNetwork(config: Config, log: Logger, dialTimeoutMs?: number): Network {
+  let options: Omit<ClientOptions, 'endpoints'> | undefined
   const load = async (): Promise<Network> => {
     const { GrpcNetwork } = await import('../../operations/follower/grpc-network.ts')
     const { readClientOptions } = await import('../replica/remote-access.ts')
-    const readOptions = () => ({ ...readClientOptions(config.remoteAccess), dialTimeoutMs })
+    const readOptions = () => (options ??= { ...readClientOptions(config.remoteAccess, log), dialTimeoutMs })
     return new GrpcNetwork({ readOptions, temporaryDirectory: downloadDirectory(config) })
   }
   return {

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { Clock } from '../../platform/io/clock.ts'
 import { resolver } from '../../platform/io/dns/lookup.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import type { WatchedFiles } from '../../platform/tls/watched-files.ts'
 import type { ListenTls } from '../../protocols/rpc/client-port.ts'
 import type { Config } from '../config/config.ts'
 import type { SharedTlsSettings, TlsConfig } from '../config/tls.ts'
@@ -16,7 +17,6 @@ import {
   requiresClientCertificate,
 } from './credentials.ts'
 import { ensureSelfSignedCertificate, type SelfSignedOptions } from './self-signed.ts'
-import type { WatchedFiles } from './watched-files.ts'
 
 export interface TlsDeps {
   readonly clock: Clock

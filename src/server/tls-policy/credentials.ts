@@ -9,10 +9,10 @@ import { normalizePem, type PemKind, pemProblem } from '../../platform/tls/pem.t
 import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
 import { systemTrustStore } from '../../platform/tls/system-trust.ts'
 import { TrustStore } from '../../platform/tls/trust-store.ts'
+import { type NamedFile, WatchedFiles } from '../../platform/tls/watched-files.ts'
 import type { SharedTlsSettings, TlsConfig } from '../config/tls.ts'
 import { checkAllowLists } from './allowed.ts'
 import { checkRevocation, parseRevocationList } from './revocation-list.ts'
-import { type NamedFile, WatchedFiles } from './watched-files.ts'
 
 export interface Credentials {
   readonly server: TlsOptions

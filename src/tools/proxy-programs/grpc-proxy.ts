@@ -12,6 +12,7 @@ import { scrapeAnyMember } from '../../operations/metrics/scrape.ts'
 import { endpointOf } from '../../platform/command-line/discovery.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import type { ClientPems } from '../../platform/tls/client-files.ts'
 import type { Timer } from '../../protocols/api/service.ts'
 import { ProfileHandler } from '../../protocols/http/profiles.ts'
 import { ClientPort } from '../../protocols/rpc/client-port.ts'
@@ -45,7 +46,7 @@ export const grpcProxy = proxyCommand({
     const tls = await portTls(flags, limits, listen.host, logger)
     if (scheme === 'https' && tls === undefined)
       throw startupFailure(`${listenAddress} needs --cert-file and --key-file`)
-    const memberTls = readMemberTls(flags)
+    const memberTls = readMemberTls(flags, logger)
     const discovered = await membersFromDns(flags, memberTls?.ca, logger)
     const endpoints = discovered?.map(endpointOf) ?? flags.endpoints
     if (endpoints.length === 0) throw startupFailure('no available endpoints')
@@ -162,19 +163,14 @@ async function portTls(
  * Returns the TLS settings for connections to members. Rejects a certificate with a common name: with client
  * certificate authentication, members would treat all clients of the proxy as that user.
  */
-function readMemberTls(flags: GrpcProxyFlags): TlsOptions | undefined {
+function readMemberTls(flags: GrpcProxyFlags, log: Logger): TlsOptions | undefined {
   const { cacert, cert, key } = flags
-  const tls = readTlsFiles({
-    cacert,
-    cert,
-    key,
-    insecureTransport: true,
-    skipVerify: flags['insecure-skip-tls-verify'],
-  })
-  if (tls?.cert === undefined) return tls
-  const name = /^CN=(.*)$/m.exec(new X509Certificate(tls.cert).subject ?? '')?.[1]
-  if (name !== undefined) throw startupFailure(`cert has non empty Common Name (${name}): ${cert}`)
-  return tls
+  const check = (pems: ClientPems): void => {
+    const name = pems.cert && /^CN=(.*)$/m.exec(new X509Certificate(pems.cert).subject ?? '')?.[1]
+    if (name !== undefined) throw startupFailure(`cert has non empty Common Name (${name}): ${cert}`)
+  }
+  const skipVerify = flags['insecure-skip-tls-verify']
+  return readTlsFiles({ cacert, cert, key, insecureTransport: true, skipVerify }, { log, check })
 }
 
 async function listenForMetrics(

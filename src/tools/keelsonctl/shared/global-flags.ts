@@ -2,7 +2,7 @@
  * The flags shared by all commands, and the environment variables that can set them, such as `KEELSONCTL_ENDPOINTS` and
  * `ETCDCTL_ENDPOINTS`.
  */
-import { readFileSync } from 'node:fs'
+import { errorMessage } from '../../../base/error-message.ts'
 import type { TlsOptions } from '../../../client/index.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import {
@@ -16,7 +16,7 @@ import {
   parseValue,
   text,
 } from '../../../platform/command-line/flags.ts'
-import { normalizePem, type PemKind, pemProblem } from '../../../platform/tls/pem.ts'
+import { type ClientFiles, watchClientFiles } from '../../../platform/tls/client-files.ts'
 
 export const globalFlags = {
   endpoints: {
@@ -89,37 +89,31 @@ export function readGlobalTls(flags: GlobalValues): TlsOptions | undefined {
   })
 }
 
-/** Reads the TLS files named on the command line. An empty path means no file. */
-export function readTlsFiles(named: {
-  readonly cacert: string
-  readonly cert: string
-  readonly key: string
-  readonly insecureTransport: boolean
-  readonly skipVerify: boolean
-}): TlsOptions | undefined {
+/** Reads the TLS files named on the command line, and follows their changes. An empty path means no file. */
+export function readTlsFiles(
+  named: {
+    readonly cacert: string
+    readonly cert: string
+    readonly key: string
+    readonly insecureTransport: boolean
+    readonly skipVerify: boolean
+  },
+  hooks: Pick<ClientFiles, 'log' | 'check'> = {},
+): TlsOptions | undefined {
   const { cacert, cert, key, insecureTransport, skipVerify } = named
   const wanted = [cacert, cert, key].some((path) => path !== '') || skipVerify
   if (!wanted && insecureTransport) return undefined
-  return {
-    ca: readPem('cacert', cacert, 'certificate'),
-    cert: readPem('cert', cert, 'certificate'),
-    key: readPem('key', key, 'private key'),
-    insecureSkipVerify: skipVerify,
-  }
-}
-
-function readPem(flag: string, path: string, kind: PemKind): Buffer | undefined {
-  if (path === '') return undefined
-  let file: Buffer
   try {
-    file = readFileSync(path)
-  } catch (cause) {
-    if (!(cause instanceof Error)) throw cause
-    throw badArguments(`open ${path}: ${cause.message}`)
+    return watchClientFiles({
+      ca: { flag: '--cacert', path: cacert },
+      cert: { flag: '--cert', path: cert },
+      key: { flag: '--key', path: key },
+      insecureSkipVerify: skipVerify,
+      ...hooks,
+    })
+  } catch (error) {
+    throw error instanceof Failure ? error : badArguments(errorMessage(error))
   }
-  const problem = pemProblem(file, kind)
-  if (problem !== undefined) throw badArguments(`--${flag} ${path} ${problem}`)
-  return normalizePem(file)
 }
 
 /** Rejects an empty path in a TLS flag, as etcdctl does. It usually comes from an unset variable in a script. */

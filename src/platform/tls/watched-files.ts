@@ -8,7 +8,12 @@
  */
 import { readFileSync, statSync } from 'node:fs'
 import { errorMessage } from '../../base/error-message.ts'
-import type { Logger } from '../../platform/telemetry/log.ts'
+
+/** The part of a logger that reloads need. The client library has no logger. */
+export interface ReloadLog {
+  info(message: string, fields: { readonly files: string[] }): void
+  warn(message: string, fields: { readonly error: unknown }): void
+}
 
 export interface NamedFile {
   /** The flag that names the file, including its dashes. */
@@ -23,7 +28,7 @@ export interface WatchedFilesOptions<Value> {
    * @throws Error that names the unusable file
    */
   readonly build: (contents: readonly Buffer[]) => Value
-  readonly log: Logger
+  readonly log: ReloadLog
 }
 
 export class WatchedFiles<Value> {
@@ -66,7 +71,10 @@ export class WatchedFiles<Value> {
 
 function fileFingerprint(path: string): string {
   try {
-    const { dev, ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true })
+    const stats = statSync(path, { bigint: true })
+    // A pipe, as in `--key <(command)`, can be read only once.
+    if (stats.isFIFO()) return 'pipe'
+    const { dev, ino, size, mtimeNs, ctimeNs } = stats
     return `${dev} ${ino} ${size} ${mtimeNs} ${ctimeNs}`
   } catch (error) {
     // The error is reported once, when the file is read.
@@ -78,6 +86,7 @@ function readNamed({ flag, path }: NamedFile): Buffer {
   try {
     return readFileSync(path)
   } catch (cause) {
-    throw new Error(`${flag} ${path} cannot be read: ${errorMessage(cause)}`, { cause })
+    const error = new Error(`${flag} ${path} cannot be read: ${errorMessage(cause)}`, { cause })
+    throw Object.assign(error, { code: (cause as NodeJS.ErrnoException).code })
   }
 }
