@@ -2,22 +2,24 @@
  * Owns the links, and knows which one is in use. Every call and stream is sent on that link, and follows when it is
  * replaced. Only a call that names its endpoint is exempt.
  *
- * With more than one endpoint, a link is probed before it is used, and then once per second while it is in use. Calls
- * pay nothing for this except setting a flag.
+ * A link is probed once per second while it is in use, and also before its use if there is a choice of endpoints. Calls
+ * pay nothing for this except setting a flag. A single endpoint may be a load balancer, so its alternative is a new
+ * connection to the same endpoint.
  */
 import { setImmediate as immediate, setTimeout as pause } from 'node:timers/promises'
 import { AbortScope, abortable, withDeadline } from './background.ts'
 import { dial } from './dial.ts'
-import { checkLink, selectLink, type Verdict } from './health.ts'
+import { checkLink, findOtherMember, selectLink, type Verdict } from './health.ts'
 import { Link } from './link.ts'
-import { type CallOptions, type ClientOptions, parseEndpointList } from './options.ts'
+import { type CallOptions, type ClientOptions, defaultDialTimeoutMs, parseEndpointList } from './options.ts'
 import { ProbeToken, Survey } from './probe.ts'
+import { SpareLink } from './spare-link.ts'
 import { drainCalls, expireForwardedCalls, moveCalls } from './stranded-calls.ts'
 
 const checkIntervalMs = 1000
 /**
  * The pauses before the first checks, while the term is unknown and a leader change could go unnoticed. A probe learns
- * the term only after the client has logged in.
+ * the term only after the client has logged in. With one endpoint they are skipped, so that a short program sends no probe.
  */
 const earlyIntervalsMs = [0, 200, 400]
 /** How long a check continues after the last call, so that a program whose calls time out quickly fails over too. */
@@ -27,10 +29,13 @@ const lingerMs = 3000
  * pauses of up to a minute, so the link would not notice that the network has returned.
  */
 const redialMsMin = 2000
+/** While calls fail on the only endpoint, this many checks in a row look for another member, and then one in this many. */
+const searchChecks = 5
 
 export class Balancer {
   readonly #options: ClientOptions
   readonly #dialTimeoutMs: number
+  readonly #failsOver: boolean
   readonly #closed: AbortSignal
   readonly #token: ProbeToken
   readonly #links = new Map<string, Link>()
@@ -39,6 +44,10 @@ export class Balancer {
   #current: Link | undefined
   /** True if a call has failed on the current link, so that further calls must wait for a selection. */
   #hasFailed = false
+  /** True if the member in use has failed a call since the last check. */
+  #hasRejected = false
+  /** The number of consecutive checks that followed such a failure. */
+  #rejectedChecks = 0
   #isHealthy = false
   /** Aborts when the current link is replaced. */
   #tenure: AbortScope
@@ -51,9 +60,10 @@ export class Balancer {
   #isMonitoring = false
 
   /** @param token returns the token for probes, without logging in */
-  constructor(options: ClientOptions, closed: AbortSignal, token: () => string | undefined) {
+  constructor(options: ClientOptions, closed: AbortSignal, token: () => string | undefined, failsOver: boolean) {
     this.#options = options
-    this.#dialTimeoutMs = options.dialTimeoutMs ?? 2000
+    this.#failsOver = failsOver
+    this.#dialTimeoutMs = options.dialTimeoutMs ?? defaultDialTimeoutMs
     this.#closed = closed
     this.#token = new ProbeToken(token)
     this.#order = parseEndpointList(options.endpoints, options.tls)
@@ -124,6 +134,7 @@ export class Balancer {
   leave(link: Link): void {
     if (link !== this.#current) return
     this.#hasFailed = true
+    this.#hasRejected ||= link.isReady
     this.#demote(link.endpoint)
   }
 
@@ -154,41 +165,51 @@ export class Balancer {
 
   #noteUse(): void {
     this.#wasUsed = true
-    if (!this.#isMonitoring && this.#order.length > 1) void this.#monitor() // never rejects
+    if (!this.#isMonitoring && this.#failsOver) void this.#monitor() // never rejects
   }
 
   async #monitor(): Promise<void> {
     this.#isMonitoring = true
     do {
-      const intervalMs = (this.#term === 0 ? earlyIntervalsMs[this.#earlyChecks++] : undefined) ?? checkIntervalMs
+      const isEarly = this.#term === 0 && this.#order.length > 1
+      const intervalMs = (isEarly ? earlyIntervalsMs[this.#earlyChecks++] : undefined) ?? checkIntervalMs
       await pause(intervalMs, undefined, { ref: false })
       this.#wasUsed = false
       if (this.#current !== undefined && !this.#current.isClosed) await this.#check(this.#current)
-    } while (!this.#closed.aborted && this.#order.length > 1 && (this.#wasUsed || this.#current?.isBusy))
+    } while (!this.#closed.aborted && (this.#wasUsed || this.#current?.isBusy))
     this.#isMonitoring = false
   }
 
   async #check(link: Link): Promise<void> {
-    let spare: Link | undefined
     let neededUntilMs = performance.now() + lingerMs
     const isNeeded = (): boolean => {
       if (this.#wasUsed || link.isBusy) neededUntilMs = performance.now() + lingerMs
       this.#wasUsed = false
       return !link.isClosed && performance.now() < neededUntilMs
     }
-    const alternatives = {
-      spare: () => (spare ??= new Link(link.endpoint, this.#options)),
-      others: () => this.#order.filter((each) => each !== link.endpoint).map((each) => this.#linkTo(each)),
-    }
     using survey = new Survey({ token: this.#token, signal: this.#tenure.signal, linearizable: true })
     using local = new Survey({ token: this.#token, signal: this.#tenure.signal, linearizable: false })
-    const verdict = await checkLink(survey, local, link, alternatives, isNeeded)
-    const isValid = verdict !== undefined && link === this.#current && !link.isClosed && !verdict.link.isClosed
-    if (isValid && verdict.link !== link) this.#apply(verdict, spare)
-    else {
-      spare?.close()
-      if (isValid) this.#observe(verdict, link)
+    using spare = new SpareLink(survey, () => new Link(link.endpoint, this.#options))
+    const alternatives = {
+      spare: () => spare.get(),
+      others: () => this.#order.filter((each) => each !== link.endpoint).map((each) => this.#linkTo(each)),
     }
+    let verdict = await checkLink(survey, local, link, alternatives, isNeeded)
+    // A member that had lost its leader has explained the failed calls, and has recovered.
+    if (this.#isSearchDue() && verdict?.link === link && !verdict.reading.hasLostLeader) {
+      verdict = await findOtherMember(survey, verdict, spare.get())
+    }
+    if (verdict === undefined || link !== this.#current || link.isClosed || verdict.link.isClosed) return
+    if (verdict.link === link) this.#observe(verdict, link)
+    else this.#apply(verdict, spare.take())
+  }
+
+  /** Call it once per check. With several endpoints, a failed call has caused a selection already. */
+  #isSearchDue(): boolean {
+    const count = this.#hasRejected && this.#order.length === 1 ? this.#rejectedChecks + 1 : 0
+    this.#rejectedChecks = count
+    this.#hasRejected = false
+    return count > 0 && (count < searchChecks || count % searchChecks === 0)
   }
 
   /** @param spare a second connection to the endpoint that was in use, which the balancer now owns */
@@ -198,6 +219,7 @@ export class Balancer {
     this.#hasFailed = false
     this.#observe(verdict, previous)
     if (previous === undefined || previous === verdict.link || previous.isClosed) return
+    this.#hasRejected = false
     this.#tenure.abort()
     this.#tenure = new AbortScope(this.#closed)
     if (previous.endpoint !== verdict.link.endpoint) this.#demote(previous.endpoint)

@@ -147,6 +147,8 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
     let connections = 0
     for await (const { created, events } of watch.wire()) {
       if (created) {
+        // A quiet watch advances without delivering batches.
+        this.#revision = watch.nextRevision - 1
         if (++connections > 1 && !(await this.#checkHistory())) return
         continue
       }

@@ -1,11 +1,11 @@
 /** Connects to the first of several endpoints that accepts a connection. */
-import * as grpc from '@grpc/grpc-js'
 import { RequestError } from '../base/errors.ts'
 import { waitForLookup } from '../platform/io/dns/grpc-resolver.ts'
 import { abortable } from './background.ts'
 import { diagnoseConnection } from './diagnose-connection.ts'
 import { DialError } from './errors.ts'
 import type { Link } from './link.ts'
+import { countedWaitMsMax, pollMs } from './probe.ts'
 
 export interface DialOptions {
   readonly dialTimeoutMs: number
@@ -39,12 +39,19 @@ export async function dial(
   let isDone = false
   const connect = async (first: Link, at: number): Promise<Link> => {
     await waitForLookup(first.address.target, limit(lookupMsMax))
-    const deadline = Date.now() + limit(dialTimeoutMs)
     let link = first
-    while (!(await waitUntilReady(link, deadline))) {
-      if (isDone) throw new Error('the connection was closed')
-      link = linkTo(link.endpoint)
-      links[at] = link
+    // The wait is counted in short steps, so that a blocked event loop does not use up the timeout.
+    for (let remainingMs = dialTimeoutMs; !link.isReady; ) {
+      if (link.isClosed && !isDone) {
+        link = linkTo(link.endpoint)
+        links[at] = link
+        continue
+      }
+      if (link.isClosed) throw new Error('the connection was closed')
+      const startMs = performance.now()
+      await waitForStateChange(link, limit(Math.min(remainingMs, pollMs)))
+      remainingMs -= Math.min(performance.now() - startMs, countedWaitMsMax)
+      if (!link.isReady && (isDone || limit(remainingMs) === 0)) throw new Error(`${link.endpoint} is not connected`)
     }
     return link
   }
@@ -88,21 +95,12 @@ function formatReasons(reasons: readonly Diagnosis[], linkCount: number): string
 }
 
 /**
- * Replaces grpc-js's `waitForReady`, which reconnects a channel that is closed during the wait and so keeps the process
- * alive.
- * @returns false if the link is closed
+ * Starts to connect, and waits for at most `ms`. grpc-js's `waitForReady` would reconnect a channel that is closed during
+ * the wait, and so keep the process alive.
  */
-async function waitUntilReady(link: Link, deadline: number): Promise<boolean> {
+function waitForStateChange(link: Link, ms: number): Promise<unknown> {
   const channel = link.grpc.getChannel()
-  for (;;) {
-    const state = channel.getConnectivityState(false)
-    if (state === grpc.connectivityState.READY) return true
-    if (state === grpc.connectivityState.SHUTDOWN) return false
-    // Starts connecting, which may change the state immediately.
-    channel.getConnectivityState(true)
-    if (channel.getConnectivityState(false) !== state) continue
-    await new Promise<void>((resolve, reject) => {
-      channel.watchConnectivityState(state, deadline, (error) => (error === undefined ? resolve() : reject(error)))
-    })
-  }
+  channel.getConnectivityState(true)
+  const state = channel.getConnectivityState(false)
+  return new Promise((resolve) => channel.watchConnectivityState(state, Date.now() + Math.ceil(ms), resolve))
 }

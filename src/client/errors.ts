@@ -122,7 +122,8 @@ export function isTransient(error: unknown): boolean {
  * connection to send it on, or the server refused the stream or did not admit the call.
  */
 export function wasNeverProcessed(error: unknown): boolean {
-  if (hasReason(error, 'Overloaded') || hasReason(error, 'NoQuorum')) return true
+  if (hasReason(error, 'Overloaded') || hasReason(error, 'NoQuorum') || hasReason(error, 'AuditUnavailable'))
+    return true
   if (!(error instanceof RpcError) || error.code !== Code.Unavailable) return false
   // A refused stream was never processed (RFC 9113 8.7). This happens to a request that races with the server's GOAWAY.
   const texts = [
@@ -132,6 +133,8 @@ export function wasNeverProcessed(error: unknown): boolean {
     // grpc-js reports the same refusal differently if it arrives before the request has been written.
     'Write error: Stream closed with error code NGHTTP2_REFUSED_STREAM',
     'Channel closed before call started',
+    // etcd's client retries a write after this text, and after that of `Overloaded`.
+    'there is no address available',
   ]
   return texts.some((text) => error.message.startsWith(text))
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { checkLink, Silence, selectLink } from './health.ts'
+import { checkLink, findOtherMember, Silence, selectLink } from './health.ts'
 import type { Link } from './link.ts'
 import type { Reading, Survey } from './probe.ts'
 
@@ -59,6 +59,15 @@ test('a silent link is left after a grace period, and only for a healthy one', a
 
 test('the grace period starts again if the alternative fails meanwhile', async () => {
   assert.deepEqual(await check((link, ms) => (link === used || ms === 400 ? 'unhealthy' : 'healthy')), [other, 950])
+})
+
+test('failed calls move the client to a new connection only if it reaches another member', async () => {
+  const find = async (memberId: bigint): Promise<Link> => {
+    const survey = { elapsedMs: 0, add: () => {}, read: () => ({ state: 'healthy', memberId }) }
+    const current = { link: used, reading: { memberId: 1n } as Reading }
+    return (await findOtherMember(survey as unknown as Survey, current, spare)).link
+  }
+  assert.deepEqual([await find(0n), await find(1n), await find(2n)], [used, used, spare])
 })
 
 test('the first link has a head start, unless a call has just failed on it', async () => {

@@ -6,7 +6,8 @@
  * Three rules keep these cases apart:
  *  1. A link that delivers data is not suspected, unless its member reports a problem, or responds to a later probe
  *     that needs no quorum. Such a member may hear its leader but be unable to send to it.
- *  2. A silent member is asked again on a spare connection, where nothing is queued.
+ *  2. A silent member is asked again on a spare connection, where nothing is queued. Behind a load balancer, that
+ *     connection is also the only way to another member.
  *  3. A link is left only for one that has proven to reach a quorum, and only after a grace period. An election, or a
  *     pause of this process, affects all links alike and therefore moves nothing.
  */
@@ -88,6 +89,19 @@ export async function selectLink(
   return { link: selected, reading: survey.read(selected) }
 }
 
+/**
+ * Looks for another member behind a load balancer, because the member in use passes its probes but fails calls.
+ * @returns `current` unless the spare connection reaches a different, healthy member
+ */
+export async function findOtherMember(survey: Survey, current: Verdict, spare: Link): Promise<Verdict> {
+  const untilMs = survey.elapsedMs + silenceMsMax
+  survey.add(spare)
+  while (survey.read(spare).state === 'pending' && survey.elapsedMs < untilMs) if (!(await survey.next())) break
+  const reading = survey.read(spare)
+  const isOther = reading.memberId !== 0n && reading.memberId !== current.reading.memberId
+  return isOther ? { link: spare, reading } : current
+}
+
 export interface Alternatives {
   /** A second connection to the endpoint in use. */
   readonly spare: () => Link
@@ -114,12 +128,13 @@ export async function checkLink(
     const reading = survey.read(link)
     if (reading.state === 'healthy') return { link, reading }
     let candidates: readonly Link[] = []
-    if (reading.state === 'unhealthy') candidates = others()
+    // Most elections are over within this wait, and then cost no new connection.
+    if (reading.state === 'unhealthy') candidates = survey.elapsedMs < silenceMsMax ? others() : [...others(), spare()]
     else if (silence.isTooLong) candidates = [spare(), ...others()]
     else if (survey.elapsedMs >= silenceMsMax) {
       // A slow link delays both kinds of probe alike, so this one overtakes only if the member waits for a quorum.
       local.add(link)
-      if (local.read(link).state === 'healthy') candidates = others()
+      if (local.read(link).state === 'healthy') candidates = [...others(), spare()]
     }
     for (const candidate of candidates) survey.add(candidate)
     const healthy = candidates.find((candidate) => survey.read(candidate).state === 'healthy')

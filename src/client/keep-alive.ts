@@ -33,7 +33,10 @@ export interface KeepAliveOptions {
   /** Called after each renewal. */
   readonly onRenewed?: ((renewal: Renewal) => void) | undefined
   readonly requireLeader?: boolean | undefined
-  /** The lease's remaining TTL, if known. `lost` then aborts in time even if the first renewal gets no response. */
+  /**
+   * The lease's remaining TTL, after which `lost` aborts if the first renewal gets no response. The default is the TTL of a
+   * recent grant by this client, or else the sum of the dial and request timeouts.
+   */
   readonly ttlSeconds?: number | undefined
 }
 
@@ -67,16 +70,18 @@ export class KeepAlive implements AsyncDisposable {
   readonly #transport: Transport
   readonly #id: bigint
   readonly #options: KeepAliveOptions
-  /** Fires when the lease has not been renewed for a whole TTL. Unset until the TTL is known. */
+  /** Fires when the lease has not been renewed for a whole TTL, or when the TTL stays unknown for too long. */
   #watchdog: NodeJS.Timeout | undefined
   #expiresAtMs = Number.POSITIVE_INFINITY
   #renewalTimeoutMs = renewalTimeoutMsMin
 
-  constructor(transport: Transport, id: bigint, options: KeepAliveOptions) {
+  constructor(transport: Transport, id: bigint, options: KeepAliveOptions, grantedTtlSeconds?: number) {
     this.#transport = transport
     this.#id = id
     this.#options = checkOptions('leases.keepAlive', options, keepAliveRules)
-    if (options.ttlSeconds !== undefined) this.#resetWatchdog(Math.min(options.ttlSeconds * 1000, timerMsMax))
+    const ttlSeconds = options.ttlSeconds ?? grantedTtlSeconds
+    if (ttlSeconds === undefined) this.#limitFirstRenewal(Math.min(transport.callMsMax, timerMsMax))
+    else this.#resetWatchdog(Math.min(ttlSeconds * 1000, timerMsMax))
     this.lost = this.#lost.signal
     this.done = this.#run()
   }
@@ -116,8 +121,8 @@ export class KeepAlive implements AsyncDisposable {
           const ttlMs = Math.min(renewal.ttlSeconds * 1000, timerMsMax)
           // The server may have reset the TTL as soon as the request was sent, so count the TTL from then. Counting
           // from the response could let a lock's holder continue after the next holder has started. Only the first
-          // renewal without a `ttlSeconds` option, when no watchdog runs yet, counts from the response.
-          const elapsedMs = this.#watchdog === undefined ? 0 : roundTripMs
+          // renewal of a lease whose TTL was unknown counts from the response.
+          const elapsedMs = this.#expiresAtMs === Number.POSITIVE_INFINITY ? 0 : roundTripMs
           this.#resetWatchdog(ttlMs, elapsedMs)
           this.#options.onRenewed?.(renewal)
           await sleep(realClock, Math.max(0, ttlMs / 3 - elapsedMs), intact.signal)
@@ -162,6 +167,13 @@ export class KeepAlive implements AsyncDisposable {
       signal.removeEventListener('abort', cancel)
       stream.cancel()
     }
+  }
+
+  #limitFirstRenewal(limitMs: number): void {
+    this.#watchdog = setTimeout(() => {
+      const cause = new Error(`no response to the first lease renewal for ${limitMs} ms`)
+      this.#lost.abort(new RequestError('DeadlineExceeded', { cause }))
+    }, limitMs)
   }
 
   #resetWatchdog(ttlMs: number, elapsedMs = 0): void {

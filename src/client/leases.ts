@@ -29,7 +29,11 @@ export interface LeaseTimes {
   readonly keys: readonly Buffer[]
 }
 
+const rememberedGrantsMax = 1024
+
 export class Leases {
+  /** The TTLs of the latest grants, so that a keep-alive knows its TTL before the first renewal. */
+  readonly #grantedTtls = new Map<bigint, number>()
   readonly #transport: Transport
   readonly #prefix: KeyPrefix
 
@@ -44,6 +48,11 @@ export class Leases {
     const request = { ttl: checkArgument('ttlSeconds', ttlSeconds, must.integer), id: wireLease(options.id) }
     const { header, id, ttl, error } = await this.#transport.call(LeaseService.methods.leaseGrant, request, options)
     if (error !== '') throw new Error(error)
+    this.#grantedTtls.set(id, ttl)
+    for (const oldest of this.#grantedTtls.keys()) {
+      if (this.#grantedTtls.size <= rememberedGrantsMax) break
+      this.#grantedTtls.delete(oldest)
+    }
     return { header: headerOrDefault(header), id, ttlSeconds: ttl }
   }
 
@@ -90,6 +99,7 @@ export class Leases {
 
   /** Renews the lease until the result is disposed of or the lease is lost. */
   keepAlive(id: bigint, options: KeepAliveOptions = {}): KeepAlive {
-    return new KeepAlive(this.#transport, wireId('lease', id), options)
+    const leaseId = wireId('lease', id)
+    return new KeepAlive(this.#transport, leaseId, options, this.#grantedTtls.get(leaseId))
   }
 }

@@ -38,7 +38,7 @@ export class Link {
     this.endpoint = endpoint
     this.address = parseEndpoint(endpoint, tls)
     const credentials = credentialsFor(this.address, tls, (socket) =>
-      this.#monitorSocket(socket, keepAliveMs + keepAliveTimeoutMs, keepAliveIdle),
+      this.#monitorSocket(socket, Math.max(keepAliveMs, this.#pingIntervalMs) + keepAliveTimeoutMs, keepAliveIdle),
     )
     this.grpc = new grpc.Client(grpcTarget(this.address.target), credentials, {
       'grpc.max_send_message_length': requestBytesMax ?? 2 * 1024 * 1024,
@@ -82,17 +82,28 @@ export class Link {
     return bytes
   }
 
-  /** True if the link has been trying to establish a TCP connection for `ms`, counted from the first call that saw it try. */
+  /**
+   * True if the link has been trying to connect for `ms`, counted from the first call that saw it try. A server that has
+   * accepted the connection but sent nothing gets twice as long: it may be frozen, or only have a queue of handshakes.
+   */
   hasDialedFor(ms: number): boolean {
     const state = this.grpc.getChannel().getConnectivityState(false)
-    if (state === grpc.connectivityState.IDLE || this.#sockets.size > 0) return false
+    if (state === grpc.connectivityState.IDLE || this.bytesReceived > this.#bytesOfClosedSockets) return false
     this.#dialingSinceMs ??= performance.now()
-    return performance.now() - this.#dialingSinceMs >= ms
+    return performance.now() - this.#dialingSinceMs >= (this.#sockets.size > 0 ? 2 * ms : ms)
   }
 
   /** Rejects new calls. The connection closes once the calls in flight have finished. */
   close(): void {
     this.grpc.close()
+    // Such a socket carries no calls, and a graceful close would wait for its server.
+    for (const socket of this.#sockets) if (socket.bytesRead === 0) socket.destroy()
+  }
+
+  /** grpc-js doubles the interval when a server reports too many pings (gRFC A8), and has no public way to read it. */
+  get #pingIntervalMs(): number {
+    const channel = this.grpc.getChannel() as { internalChannel?: { keepaliveTime?: number } }
+    return channel.internalChannel?.keepaliveTime ?? 0
   }
 
   /**
@@ -110,10 +121,11 @@ export class Link {
       if (silenceMs > silenceMsMax) socket.destroy()
     }, silenceTickMs).unref()
     this.#sockets.add(socket)
-    this.#dialingSinceMs = undefined
+    this.#dialingSinceMs = performance.now()
     socket.once('close', () => {
       clearInterval(timer)
       this.#sockets.delete(socket)
+      this.#dialingSinceMs = undefined
       this.#bytesOfClosedSockets += socket.bytesRead
     })
   }

@@ -10,6 +10,8 @@ import {
 } from './arguments.ts'
 import { parseEndpoint, type TlsOptions } from './endpoint.ts'
 
+export const defaultDialTimeoutMs = 2000
+
 export interface ClientOptions {
   /**
    * At least one of `host:port`, `http://…`, `https://…` or `unix://…`. A single string may list several, separated by

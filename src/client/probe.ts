@@ -9,6 +9,7 @@ import { Code, type Reason, RequestError } from '../base/errors.ts'
 import { ClusterService } from '../generated/etcdserverpb/cluster.ts'
 import { AbortScope } from './background.ts'
 import { codeOf, isUnavailable } from './errors.ts'
+import type { Header } from './header.ts'
 import type { Link } from './link.ts'
 import { createMetadata } from './metadata.ts'
 import { sendUnary } from './unary-call.ts'
@@ -18,6 +19,8 @@ export interface Reading {
   readonly state: 'pending' | 'healthy' | 'unhealthy'
   /** The member's Raft term, or 0 if the response did not include it. */
   readonly term: number
+  /** The member that responded, or 0 if the response did not name it. */
+  readonly memberId: bigint
   /** True if any probe of this survey found that the member had lost its leader. */
   readonly hasLostLeader: boolean
   /** True if the member is a learner, which rejects most calls with an error that is not retried. */
@@ -51,21 +54,21 @@ export interface SurveyOptions {
   readonly linearizable: boolean
 }
 
-const pending: Reading = { state: 'pending', term: 0, hasLostLeader: false, isLearner: false }
+const pending: Reading = { state: 'pending', term: 0, memberId: 0n, hasLostLeader: false, isLearner: false }
 /** A probe is sent even if earlier ones are pending, because a member rejects only new calls when it loses its leader. */
 const repeatMs = 400
 const probeTimeoutMs = 5000
-const pollMs = 100
+export const pollMs = 100
 /** A longer wait means that this process was paused, which is not the fault of any member. */
-const countedWaitMsMax = 250
+export const countedWaitMsMax = 250
 const unfitReasons: ReadonlySet<Reason> = new Set(['NotSupportedForLearner', 'NotCapable', 'Corrupt'])
 
 /** Probes a set of links repeatedly, until it is disposed of. */
 export class Survey implements Disposable {
   readonly #options: SurveyOptions
   readonly #scope: AbortScope
-  readonly #readings = new Map<Link, Reading>()
-  readonly #timers: NodeJS.Timeout[] = []
+  readonly #readings = new WeakMap<Link, Reading>()
+  readonly #timers = new Map<Link, NodeJS.Timeout>()
   #wake = (): void => {}
   #elapsedMs = 0
 
@@ -85,7 +88,7 @@ export class Survey implements Disposable {
     if (this.#readings.has(link)) return
     this.#readings.set(link, pending)
     const probe = (): void => void this.#probe(link) // never rejects
-    this.#timers.push(setInterval(probe, repeatMs))
+    this.#timers.set(link, setInterval(probe, repeatMs))
     probe()
   }
 
@@ -108,13 +111,17 @@ export class Survey implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const timer of this.#timers) clearInterval(timer)
+    for (const timer of this.#timers.values()) clearInterval(timer)
     this.#scope.abort()
   }
 
   async #probe(link: Link): Promise<void> {
     if (this.#scope.signal.aborted) return
-    if (link.isClosed) return this.#record(link, 'unhealthy')
+    if (link.isClosed) {
+      clearInterval(this.#timers.get(link))
+      this.#timers.delete(link)
+      return this.#record(link, 'unhealthy')
+    }
     const { linearizable } = this.#options
     const token = this.#options.token.value
     using scope = new AbortScope(this.#scope.signal)
@@ -131,20 +138,21 @@ export class Survey implements Disposable {
           patientUntilMs: 0,
         },
       )
-      this.#record(link, 'healthy', header?.raftTerm)
+      this.#record(link, 'healthy', header)
     } catch (error) {
       const reason = error instanceof RequestError ? error.reason : undefined
       if (reason === 'InvalidAuthToken') this.#options.token.reject(token)
       // A timeout says nothing new, because later probes have been sent since.
       if (reason === 'DeadlineExceeded' || reason === 'Canceled') return
       const isUnfit = isUnavailable(error) || codeOf(error) === Code.Internal || (reason && unfitReasons.has(reason))
-      this.#record(link, isUnfit ? 'unhealthy' : 'healthy', 0, reason)
+      this.#record(link, isUnfit ? 'unhealthy' : 'healthy', undefined, reason)
     }
   }
 
-  #record(link: Link, state: Reading['state'], term = 0, reason?: Reason): void {
+  #record(link: Link, state: Reading['state'], header?: Header, reason?: Reason): void {
+    const { raftTerm: term = 0, memberId = 0n } = header ?? {}
     const hasLostLeader = reason === 'NoLeader' || reason === 'LeaderChanged' || this.read(link).hasLostLeader
-    this.#readings.set(link, { state, term, hasLostLeader, isLearner: reason === 'NotSupportedForLearner' })
+    this.#readings.set(link, { state, term, memberId, hasLostLeader, isLearner: reason === 'NotSupportedForLearner' })
     this.#wake()
   }
 }

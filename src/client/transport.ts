@@ -18,7 +18,7 @@ import { callError, hasReason, interruptionPrefix, isInterruption, isUnavailable
 import type { Link } from './link.ts'
 import { Login, rejectedTokensMax } from './login.ts'
 import { createMetadata, toWallClockMs } from './metadata.ts'
-import { type CallOptions, type ClientOptions, checkClientOptions } from './options.ts'
+import { type CallOptions, type ClientOptions, checkClientOptions, defaultDialTimeoutMs } from './options.ts'
 import { type Recovery, recoveryOf, retryDelayMs } from './retry.ts'
 import { sendUnary } from './unary-call.ts'
 
@@ -41,13 +41,16 @@ export class Transport {
   /** Undefined unless the client logs in by itself. */
   readonly #login: Login | undefined
   readonly #timeoutMs: number
+  readonly #failsOver: boolean
 
-  constructor(options: ClientOptions) {
+  /** @param failsOver false for an owner that monitors its one connection, and replaces the transport by itself */
+  constructor(options: ClientOptions, { failsOver = true } = {}) {
     checkClientOptions(options)
     this.#options = options
     this.#timeoutMs = options.requestTimeoutMs ?? defaultTimeoutMs
     this.#login = options.credentials === undefined || options.token !== undefined ? undefined : new Login()
-    this.#balancer = new Balancer(options, this.closed, () => this.token)
+    this.#failsOver = failsOver
+    this.#balancer = new Balancer(options, this.closed, () => this.token, failsOver)
   }
 
   /** Aborts when the transport is closed. The reason is the error that later calls fail with. */
@@ -58,6 +61,11 @@ export class Transport {
   /** The token that calls currently carry. Reading it never logs in. */
   get token(): string | undefined {
     return this.#options.token ?? this.#login?.token
+  }
+
+  /** How long a call may take to connect and get a response. */
+  get callMsMax(): number {
+    return (this.#options.dialTimeoutMs ?? defaultDialTimeoutMs) + (this.#timeoutMs || defaultTimeoutMs)
   }
 
   get endpoints(): readonly string[] {
@@ -186,7 +194,8 @@ export class Transport {
         signal?.throwIfAborted()
         const error = callError(cause)
         const isStale = options.token === undefined && this.forgetToken(error, { token })
-        const mayFailOver = isUnavailable(error) && options.endpoint === undefined && this.endpoints.length > 1
+        const failsFast = options.requireLeader === true && hasReason(error, 'NoLeader') && this.endpoints.length === 1
+        const mayFailOver = isUnavailable(error) && options.endpoint === undefined && this.#failsOver && !failsFast
         const mayRetry = isStale ? ++rejectedTokens < rejectedTokensMax : mayFailOver && attempt < triesMax
         if (hasStarted || !mayRetry || performance.now() >= retryUntilMs) throw error
       } finally {

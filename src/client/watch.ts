@@ -13,6 +13,7 @@ import { type Bytes, type KeyValue, type RangeOptions, rangeRules, toKeyValue, w
 import { rejectedTokensMax } from './login.ts'
 import { retryDelayMs } from './retry.ts'
 import type { OpenStream, Transport } from './transport.ts'
+import { WatchProgress } from './watch-progress.ts'
 
 export interface WatchOptions extends RangeOptions {
   /** The first revision to deliver. 0 means the one after the current revision. */
@@ -85,7 +86,10 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   readonly #options: WatchOptions
   readonly #closed = new AbortController()
   #stream: WatchStream | undefined
+  #progress: WatchProgress | undefined
   #nextRevision: number
+  /** The highest revision that any member has reported. */
+  #reachedRevision = 0
   #iterated = false
 
   constructor(transport: Transport, key: Bytes, options: WatchOptions, prefix = KeyPrefix.none) {
@@ -103,7 +107,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
 
   /** Requests a progress notification. The server responds with an empty batch, unless it has events to send first. */
   requestProgress(): void {
-    this.#stream?.write({ requestUnion: { case: 'progressRequest', value: {} } })
+    this.#progress?.request()
   }
 
   /** Closes the watch, which ends the loop that reads it. */
@@ -116,10 +120,8 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchBatch> {
-    let reachedRevision = 0
     for await (const { header, created, events } of this.wire()) {
-      if (created && header.revision < reachedRevision) await this.#checkNotRolledBack(reachedRevision)
-      reachedRevision = Math.max(reachedRevision, header.revision)
+      if (created && header.revision < this.#reachedRevision) await this.#checkNotRolledBack(this.#reachedRevision)
       if (!created) yield { header, events: events.flatMap(toWatchEvents) }
     }
   }
@@ -172,6 +174,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
       } finally {
         this.#stream?.cancel()
         this.#stream = undefined
+        this.#progress = undefined
       }
       await sleep(realClock, retryDelayMs(Math.max(1, attempt)), stopped)
     }
@@ -205,24 +208,29 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     using scope = new AbortScope(stopped, this.#transport.closed)
     if (scope.signal.aborted) cancel()
     else scope.signal.addEventListener('abort', cancel, { once: true })
+    using progress = new WatchProgress(() => stream.write({ requestUnion: { case: 'progressRequest', value: {} } }))
+    this.#progress = progress
     try {
       let fragments: readonly Event[] = []
       for await (const response of stream as AsyncIterable<WatchResponse>) {
         this.#checkCanceled(response)
         const header = headerOrDefault(response.header)
-        if (response.created) {
-          // Pin the start revision now. Otherwise a reconnect would lose the events that occur in between.
-          if (this.#nextRevision === 0) this.#nextRevision = header.revision + 1
-          yield { header, created: true, events: [] }
-          continue
-        }
+        const { created } = response
+        const isWanted = progress.receive(response)
         fragments = fragments.length === 0 ? response.events : fragments.concat(response.events)
         if (response.fragment) continue
         const events = fragments
         fragments = []
-        const last = events.at(-1)?.kv?.modRevision ?? header.revision
-        this.#nextRevision = Math.max(this.#nextRevision, last + 1)
-        yield { header, created: false, events: this.#prefix.events(events) }
+        this.#reachedRevision = Math.max(this.#reachedRevision, header.revision)
+        // The first response pins the start revision. Otherwise a reconnect would lose the events that occur in between.
+        if (!created || this.#nextRevision === 0) {
+          const last = events.at(-1)?.kv?.modRevision ?? header.revision
+          this.#nextRevision = Math.max(this.#nextRevision, last + 1)
+        }
+        if (!isWanted) continue
+        progress.isReading = false
+        yield { header, created, events: this.#prefix.events(events) }
+        progress.isReading = true
       }
     } catch (error) {
       throw callError(error)

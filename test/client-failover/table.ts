@@ -13,6 +13,7 @@ import { hasReason } from '../../src/client/errors.ts'
 import { AuthService, Client, type ClientOptions } from '../../src/client/index.ts'
 import type { TestServer } from '../../src/testing/index.ts'
 import { eventually } from '../support/eventually.ts'
+import { TcpProxy } from '../support/peer/proxy.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { features } from './features.ts'
 
@@ -31,6 +32,8 @@ interface Column {
   readonly failed: Role
   readonly fault: 'kill' | 'freeze' | 'isolate' | 'dropTraffic'
   readonly hasTokens: boolean
+  /** The client's only endpoint is a load balancer, which keeps established connections after the failure. */
+  readonly isBalanced?: true
 }
 
 const root = { user: 'root', password: 'secret' }
@@ -50,13 +53,15 @@ const columns: readonly Column[] = [false, true].flatMap((hasTokens) => [
     return { ...fault, used: role, failed: role, hasTokens }
   }),
   { failure: 'loses its leader', fault: 'freeze', used: 'follower', failed: 'leader', hasTokens },
+  { ...faults[hasTokens ? 1 : 2], used: 'follower', failed: 'follower', hasTokens, isBalanced: true },
 ])
 
 export function defineFailoverTable(product: string, start: StartCluster, skip: string | false = false): void {
   describe(`failover with ${product}`, { concurrency: 2, skip }, () => {
     for (const column of columns) {
       const tokens = column.hasTokens ? 'with expiring tokens' : 'without tokens'
-      const name = `everything works again when the ${column.used} in use ${column.failure}, ${tokens}`
+      const place = column.isBalanced ? 'behind a load balancer' : 'in use'
+      const name = `everything works again when the ${column.used} ${place} ${column.failure}, ${tokens}`
       test(name, { timeout: 300_000 }, (t) => checkColumn(t, start, column))
     }
   })
@@ -83,9 +88,12 @@ async function checkColumn(t: TestContext, start: StartCluster, column: Column):
   const [used, failed] = [indexes[column.used], indexes[column.failed]]
   const endpointOf = (index: number): string => defined(cluster.endpoints[index % 3], 'there are three members')
   const endpoints = [used, used + 1, used + 2].map(endpointOf)
-  const client = connect(endpointOf(used))
+  const addressOf = (index: number) => ({ host: '127.0.0.1', port: Number(endpointOf(index).split(':').at(-1)) })
+  const balancer = column.isBalanced && (await TcpProxy.start(addressOf(used)))
+  t.after(() => balancer?.close())
+  const client = connect(balancer === undefined ? endpointOf(used) : `127.0.0.1:${balancer.port}`)
   await client.get('connect')
-  client.setEndpoints(endpoints)
+  if (balancer === undefined) client.setEndpoints(endpoints)
   const survivors = endpoints.filter((endpoint) => endpoint !== endpointOf(failed))
   const stage = { client, bystander: connect(survivors), connect: () => connect(endpoints) }
   const checks = await Promise.all(
@@ -93,6 +101,7 @@ async function checkColumn(t: TestContext, start: StartCluster, column: Column):
   )
   if (hasTokens) await waitForTokenExpiry(stage.bystander)
 
+  balancer?.retarget(addressOf(failed + 1))
   cluster[column.fault](failed)
   const failedMs = performance.now()
   const times = await Promise.all(

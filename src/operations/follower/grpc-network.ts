@@ -34,7 +34,7 @@ import { waitUntilStalled } from './link-monitor.ts'
 const snapshotStallMs = 60_000
 
 export interface GrpcNetworkOptions {
-  /** Called for each connection, so that renewed certificates take effect without a restart. */
+  /** Called for each connection, so that an unusable TLS file fails only that connection. */
   readonly readOptions: () => Omit<ClientOptions, 'endpoints'>
   /** The directory for downloaded snapshots. By default, the system's temporary directory. */
   readonly temporaryDirectory?: string
@@ -53,7 +53,7 @@ export class GrpcNetwork implements Network {
     try {
       const receiveWindowBytes = responseBytesMax === undefined ? undefined : bulkWindowBytes
       const options = { ...readOptions(), endpoints: [endpoint], responseBytesMax, receiveWindowBytes }
-      transport = new Transport(options)
+      transport = new Transport(options, { failsOver: false })
       return new GrpcConnection(transport, await transport.connect(), options, temporaryDirectory)
     } catch (cause) {
       transport?.close()

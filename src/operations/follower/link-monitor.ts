@@ -6,6 +6,7 @@ import { checkLink } from '../../client/health.ts'
 import { Link } from '../../client/link.ts'
 import type { ClientOptions } from '../../client/options.ts'
 import { ProbeToken, Survey } from '../../client/probe.ts'
+import { SpareLink } from '../../client/spare-link.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 
 /** A check needs 1.5 s to give up a silent member, so a stalled member is left within 2 s. */
@@ -39,7 +40,8 @@ export async function waitUntilStalled(link: Link, options: MonitorOptions): Pro
     try {
       using survey = new Survey({ token, signal, linearizable: true })
       using local = new Survey({ token, signal, linearizable: false })
-      const others = { spare: () => open(link.endpoint), others: () => alternatives().map(open) }
+      using spare = new SpareLink(survey, () => new Link(link.endpoint, client))
+      const others = { spare: () => spare.get(), others: () => alternatives().map(open) }
       const verdict = await checkLink(survey, local, link, others, () => !isExcused())
       if (verdict !== undefined && verdict.link !== link) return
     } finally {
