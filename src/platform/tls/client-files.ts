@@ -73,7 +73,7 @@ function parsePems({ ca, cert, key, check }: ClientFiles, read: (file: NamedFile
     if (pems.cert && pems.key) createSecureContext({ ...contextOptions(), ...pems })
   } catch (cause) {
     const pair = `${cert.flag} ${cert.path} and ${key.flag} ${key.path}`
-    throw new Error(`${pair} cannot be used: ${errorMessage(cause)}`, { cause })
+    throw new Error(`${pair} cannot be used: ${errorMessage(cause)}`)
   }
   check?.(pems)
   return pems

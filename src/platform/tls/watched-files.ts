@@ -86,7 +86,7 @@ function readNamed({ flag, path }: NamedFile): Buffer {
   try {
     return readFileSync(path)
   } catch (cause) {
-    const error = new Error(`${flag} ${path} cannot be read: ${errorMessage(cause)}`, { cause })
+    const error = new Error(`${flag} ${path} cannot be read: ${errorMessage(cause)}`)
     throw Object.assign(error, { code: (cause as NodeJS.ErrnoException).code })
   }
 }
