@@ -23,6 +23,8 @@ export interface IssueOptions {
   /** The DNS names and IP addresses that the certificate is valid for. */
   readonly hosts?: readonly string[]
   readonly notAfter?: Date
+  /** Defaults to a new key pair. */
+  readonly keys?: x509.Keys
 }
 
 /** A certificate authority. */
@@ -36,12 +38,13 @@ export class TestCa {
   }
 
   /** Issues a certificate for both server and client authentication. */
-  issue({ cn = 'test', hosts = [], notAfter }: IssueOptions = {}): Pair {
+  issue({ cn = 'test', hosts = [], notAfter, keys = x509.ecKeys() }: IssueOptions = {}): Pair {
     // A first byte from 0x10 to 0x7f keeps the integer positive, and its hexadecimal form free of leading zeros.
     const serial = Buffer.concat([Buffer.of(0x10), randomBytes(15)])
     const certificate = x509.issue(this.#root, {
       name: cn === null ? x509.sequence() : x509.nameOf(cn),
       serial,
+      keys,
       validity: validity(notAfter),
       extensions: [
         x509.extendedKeyUsage('server', 'client'),

@@ -48,6 +48,16 @@ export class Archiver {
     await this.#restore(path, `--to-revision=${revision}`)
   }
 
+  /** Restores a prefix of the running cluster. */
+  async revert(prefix: string, revision: number): Promise<void> {
+    const site = this.#site
+    await site.processes.keelsonctl(
+      ...['archive', 'revert', `file:${archiveOf(site)}`, prefix, `--to-revision=${revision}`],
+      ...[`--identity=${identityOf(site)}`, `--endpoints=${site.urls.join()}`, ...site.credentials.flags('root')],
+      ...['--dial-timeout=60s', '--command-timeout=60s'],
+    )
+  }
+
   /** Returns the revision that a restore chooses for the time, or undefined if the archive reports an outage then. */
   async restoreTime(time: Date): Promise<number | undefined> {
     const path = join(this.#site.directory, 'by-time.snap')

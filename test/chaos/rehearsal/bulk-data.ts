@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { randomFillSync } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { connectWithTls, methods } from '../../support/client.ts'
+import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
+import { connectWithTls, methods, StreamReader } from '../../support/client.ts'
 import type { Site } from './site.ts'
 
 const prefix = 'data/'
@@ -51,16 +52,16 @@ export class BulkData {
     await Promise.all(Array.from({ length: writers }, writer))
   }
 
-  /** Lists `count` keys over the standby's link. This client's small window makes that take seconds. */
-  async listSlowly(first: number, count: number): Promise<void> {
-    const { credentials, link } = this.#site
-    using client = connectWithTls(credentials.ca, credentials.files('root'))(`127.0.0.1:${link.proxies[0]?.port}`)
+  /** Lists `count` keys on a new connection, and checks them. This client's small window makes a long link slow. */
+  async list(port: number | undefined, first: number, count: number): Promise<void> {
+    const { credentials } = this.#site
+    using client = connectWithTls(credentials.ca, credentials.files('root'))(`127.0.0.1:${port}`)
     // A serializable list cannot fail because of an election.
     const request = { key: keyOf(first), rangeEnd: keyOf(first + count), serializable: true }
     const { header, kvs } = await client
       .call(methods.range, request, { deadlineMs: 600_000 })
       .catch((cause: unknown) => {
-        throw new Error(`a slow list from ${keyOf(first)} failed`, { cause })
+        throw new Error(`a list from ${keyOf(first)} failed`, { cause })
       })
     const ids = Array.from({ length: Math.min(count, this.keys - first) }, (_, i) => first + i)
     const expected = ids.map((id) => [keyOf(id), sizeOf(id)])
@@ -68,6 +69,28 @@ export class BulkData {
     const newer = kvs.find(({ modRevision }) => modRevision > (header?.revision ?? 0))
     assert.ok(newer === undefined, `a list at revision ${header?.revision} has revision ${newer?.modRevision}`)
     assert.ok(isDeepStrictEqual(received, expected), `a list from ${keyOf(first)} has the wrong keys or values`)
+  }
+
+  /** Replays the last writes of `count` keys, which must not be compacted, with their previous values. */
+  async replay(port: number | undefined, first: number, count: number): Promise<void> {
+    const { credentials } = this.#site
+    using client = connectWithTls(credentials.ca, credentials.files('root'))(`127.0.0.1:${port}`)
+    const missing = new Set(this.#revisions.slice(first, first + count))
+    const stream = client.stream(methods.watch)
+    const reader = new StreamReader<WatchResponse>(stream)
+    const value = {
+      key: keyOf(first),
+      rangeEnd: keyOf(first + count),
+      startRevision: Math.min(...missing),
+      prevKv: true,
+    }
+    stream.write({ requestUnion: { case: 'createRequest', value } })
+    while (missing.size > 0) {
+      const { events, canceled, cancelReason } = await reader.next()
+      assert.ok(!canceled, `a replay was canceled: ${cancelReason}`)
+      for (const { kv } of events) missing.delete(kv?.modRevision ?? 0)
+    }
+    stream.cancel()
   }
 
   async assertNoneLost(): Promise<void> {

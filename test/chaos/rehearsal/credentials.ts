@@ -1,13 +1,27 @@
 /** The certificates, users and roles of the rehearsal. A client certificate's common name is its user. */
 import { join } from 'node:path'
+import { SerialQueue } from '../../../src/base/serial-queue.ts'
 import { Client, type ClientOptions, readTlsFiles } from '../../../src/client/index.ts'
 import { type PairFiles, replaceFile, TestCa } from '../../support/certificates.ts'
+import { ecKeys, type Keys } from '../../support/issue-certificate.ts'
 import { watchedPrefix } from '../watcher.ts'
 
 const administrators = ['root', 'kube-apiserver', 'standby', 'archiver'] as const
 /** The prefix that each other user may write. */
-const tenants = { tenant: watchedPrefix, quiet: 'quiet/', noisy: '/noisy/' } as const
+const tenants = {
+  tenant: watchedPrefix,
+  quiet: 'quiet/',
+  noisy: '/noisy/',
+  balanced: 'balanced/',
+  full: 'full/',
+} as const
 export type User = (typeof administrators)[number] | keyof typeof tenants
+type Holder = User | 'member'
+
+/** Their certificates expire many times in a run. The others belong to test programs that read their files only once. */
+const shortLived: readonly Holder[] = ['member', 'kube-apiserver', 'standby', 'archiver', 'balanced', 'full', 'quiet']
+export const certificateLifetimeMs = 60_000
+export const renewalMs = certificateLifetimeMs / 4
 
 export const tenantLogin = { user: 'tenant', password: 'rehearsal' }
 
@@ -16,8 +30,10 @@ export class Credentials {
   readonly directory: string
   readonly ca: string
   /** Both are trusted throughout, because the Go client reads its trust file only once. */
-  readonly #authorities = [new TestCa('first'), new TestCa('second')] as const
-  #rotations = 0
+  readonly #authorities = { first: new TestCa('first'), second: new TestCa('second') }
+  #memberIssuer: 'first' | 'second' = 'first'
+  readonly #keys = new Map<Holder, Keys>()
+  readonly #writes = new SerialQueue()
 
   private constructor(directory: string) {
     this.directory = directory
@@ -26,14 +42,15 @@ export class Credentials {
 
   static async create(directory: string): Promise<Credentials> {
     const credentials = new Credentials(directory)
-    await replaceFile(credentials.ca, credentials.#authorities.map(({ cert }) => cert).join(''))
+    const { first, second } = credentials.#authorities
+    await replaceFile(credentials.ca, first.cert + second.cert)
     for (const name of ['member', ...administrators, ...(Object.keys(tenants) as User[])] as const) {
-      await credentials.#issue(name, credentials.#authorities[0])
+      await credentials.#issue(name)
     }
     return credentials
   }
 
-  files(name: User | 'member'): PairFiles {
+  files(name: Holder): PairFiles {
     return { cert: join(this.directory, `${name}.crt`), key: join(this.directory, `${name}.key`) }
   }
 
@@ -47,16 +64,29 @@ export class Credentials {
     return new Client({ ...options, tls: readTlsFiles({ ca: this.ca, ...this.files(user) }) })
   }
 
-  /** Replaces the members' certificate with one from the other CA, and returns its serial number. */
-  rotateMemberCertificate(): Promise<string> {
-    return this.#issue('member', this.#authorities[++this.#rotations % 2 === 0 ? 0 : 1])
+  /** Keeps the keys, so that a process that starts meanwhile cannot read a key and a certificate that do not match. */
+  async renew(): Promise<void> {
+    for (const name of shortLived) await this.#issue(name)
   }
 
-  async #issue(name: User | 'member', authority: TestCa): Promise<string> {
-    const { cert, key, serial } = authority.issue({ cn: name, hosts: ['127.0.0.1', 'localhost'] })
-    await replaceFile(this.files(name).key, key)
-    await replaceFile(this.files(name).cert, cert)
-    return serial
+  /** Gives the members a new key and a certificate from the other CA, and returns that CA's common name. */
+  async rotateMemberCertificate(): Promise<string> {
+    this.#memberIssuer = this.#memberIssuer === 'first' ? 'second' : 'first'
+    this.#keys.delete('member')
+    await this.#issue('member')
+    return this.#memberIssuer
+  }
+
+  #issue(name: Holder): Promise<void> {
+    return this.#writes.run(async () => {
+      const keys = this.#keys.get(name) ?? ecKeys()
+      this.#keys.set(name, keys)
+      const authority = this.#authorities[name === 'member' ? this.#memberIssuer : 'first']
+      const expiry = shortLived.includes(name) && { notAfter: new Date(Date.now() + certificateLifetimeMs) }
+      const { cert, key } = authority.issue({ cn: name, hosts: ['127.0.0.1', 'localhost'], keys, ...expiry })
+      await replaceFile(this.files(name).key, key)
+      await replaceFile(this.files(name).cert, cert)
+    })
   }
 }
 

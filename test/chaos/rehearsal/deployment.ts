@@ -1,8 +1,12 @@
 /** The cluster with everything around it, and the checks that run between operations and at the end. */
+import { type Connect, connectWithTls } from '../../support/client.ts'
 import type { ClusterMember } from '../../support/cluster.ts'
 import { Applications } from './applications.ts'
 import { Archiver } from './archiver.ts'
+import { BalancedClient } from './balanced-client.ts'
 import { BulkData } from './bulk-data.ts'
+import { certificateLifetimeMs } from './credentials.ts'
+import { FullTenant } from './full-tenant.ts'
 import { assertEqualHashes, type Hash, hashMember } from './hashes.ts'
 import { Kubernetes } from './kubernetes.ts'
 import type { Subject } from './resources.ts'
@@ -16,17 +20,25 @@ export interface Parts {
   readonly standby: Standby
   readonly archiver: Archiver
   readonly applications: Applications
+  readonly balanced: BalancedClient
+  readonly fullTenant: FullTenant
   readonly kubernetes: Kubernetes | undefined
 }
 
 export class Deployment {
   readonly parts: Parts
+  /** When the short-lived certificates that the programs started with have all expired. */
+  readonly firstExpiryMs = performance.now() + certificateLifetimeMs
+  /** Connects with one of those certificates. */
+  readonly connectWithoutRenewal: Connect
   compactRevision = 0
   /** When the last compaction was acknowledged. */
   compactedMs = Number.NEGATIVE_INFINITY
 
   private constructor(parts: Parts) {
+    const { credentials } = parts.site
     this.parts = parts
+    this.connectWithoutRenewal = connectWithTls(credentials.ca, credentials.files('archiver'))
   }
 
   static async start(
@@ -49,7 +61,9 @@ export class Deployment {
       ? await step('starting kube-apiserver', () => Kubernetes.start(site, settings.load))
       : undefined
     const applications = await step('starting the clients', () => Applications.start(site, settings, options.withGo))
-    return new Deployment({ site, data, standby, archiver, applications, kubernetes })
+    const balanced = await step('starting the load balancer', () => BalancedClient.start(site, settings.ttlSeconds))
+    const fullTenant = await step('filling a quota', () => FullTenant.start(site))
+    return new Deployment({ site, data, standby, archiver, applications, balanced, fullTenant, kubernetes })
   }
 
   /** The long-lived Keelson processes. */
@@ -65,12 +79,14 @@ export class Deployment {
 
   /** Waits until every client and copy has recovered and caught up, and checks them. Returns a revision that all have. */
   async settle(): Promise<number> {
-    const { site, standby, archiver, applications, kubernetes } = this.parts
+    const { site, standby, archiver, applications, balanced, fullTenant, kubernetes } = this.parts
     const revision = await currentRevision(site)
     await Promise.all([
       applications.waitForWrites(),
       applications.waitForLocks(),
       applications.checkWatchers(),
+      balanced.check(),
+      fullTenant.check(),
       kubernetes?.check(this.compactRevision),
       standby.waitFor(revision),
       archiver.waitFor(revision),
@@ -111,6 +127,7 @@ export class Deployment {
     await this.settle()
     await applications.finish()
     await data.assertNoneLost()
+    await standby.waitForQuotas()
     await this.assertEqualMembers([...site.cluster.members, standby.member])
   }
 }

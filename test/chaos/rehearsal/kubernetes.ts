@@ -8,7 +8,8 @@ import type { Scope } from './scope.ts'
 import type { Site } from './site.ts'
 
 export const kubernetesWritesPerSecond = 4
-const path = '/api/v1/namespaces/default/configmaps'
+const namespace = '/api/v1/namespaces/default'
+const path = `${namespace}/configmaps`
 const objects = 20
 const objectBytes = 5_000
 const resumeMs = 200
@@ -71,6 +72,24 @@ export class Kubernetes {
       [...(await this.#readCaches()).values()].every((cache) => cache.revision >= revision),
     )
     await this.check(revision)
+  }
+
+  /** Deletes a pod of a namespace that is above its byte limit. The API server does so by making the pod larger. */
+  async deletePodAtQuota({ admin }: Site): Promise<void> {
+    const send = (method: 'POST' | 'DELETE', resource: string, object?: object) =>
+      this.#scope.until(`the API server accepts ${method} ${resource}`, async () => {
+        const { status, body } = await this.#api.call(method, `${namespace}/${resource}`, object)
+        // A conflict means that an earlier attempt has taken effect.
+        assert.ok(status < 300 || status === 409, body.message)
+        return true
+      })
+    const spec = { nodeName: 'node', containers: [{ name: 'app', image: 'app' }] }
+    await send('POST', 'serviceaccounts', { metadata: { name: 'default' } })
+    await send('POST', 'pods', { metadata: { name: 'runaway' }, spec })
+    const setQuota = () => admin.quotas.set('/registry/pods/default/', { bytes: 1 })
+    const { usage } = await this.#scope.until("the namespace's quota is set", setQuota)
+    assert.equal(usage.keys, 1, 'the quota does not cover the pod')
+    await send('DELETE', 'pods/runaway')
   }
 
   async #readCaches(): Promise<Map<string, WatchCache>> {

@@ -13,14 +13,15 @@ export async function waitUntilCaughtUp({ scope }: Site, member: ClusterMember):
   })
 }
 
-/** Restarts one member after another with `program`, or with this checkout's build. */
-export async function rollOut(site: Site, program: string | undefined): Promise<void> {
+/** Restarts one member after another with `program`, or with this checkout's build, and runs `check` after each. */
+export async function rollOut(site: Site, program: string | undefined, check: () => Promise<void>): Promise<void> {
   for (const member of site.cluster.members) {
     const { code } = await member.stop()
     assert.ok(code === 0, `${member.name} exited with code ${code} after SIGTERM`)
     member.program = program
     await member.start()
     await waitUntilCaughtUp(site, member)
+    await check()
   }
 }
 

@@ -10,12 +10,14 @@ import type { ClusterMember } from '../../support/cluster.ts'
 import { neighbor } from '../../support/load-generators.ts'
 import type { SeededEntropy } from '../../support/simulated/entropy.ts'
 import { transferLeadershipTo } from '../../support/workloads/membership.ts'
+import { damageAndWaitForRepair } from './damage.ts'
 import type { Deployment, Parts } from './deployment.ts'
 import { assertEqualHashes, hashSnapshot } from './hashes.ts'
 import { join, remove, rollOut, waitUntilCaughtUp } from './membership.ts'
 import { isolate } from './partition.ts'
 import type { Settings } from './settings.ts'
 import { currentRevision, delayDisk, type Site } from './site.ts'
+import { readSlowly } from './slow-readers.ts'
 
 export interface OperationContext extends Parts {
   readonly deployment: Deployment
@@ -26,6 +28,8 @@ export interface OperationContext extends Parts {
 }
 
 const slowDiskMs = 300
+/** Short enough for the Go tenant, which stays with a partitioned member, to keep its lease. */
+const failoverDeadlineMs = 25_000
 /** About 8 MB. */
 const listedKeys = 500
 const listHeadStartMs = 1_000
@@ -37,10 +41,16 @@ const compactionArchivedMs = 10_000
 
 export const operations = {
   /** Rolls back to the previous release first, so that the upgrade can happen at any point of a run. */
-  async upgrade({ site, settings, applications }) {
-    await rollOut(site, settings.previous)
+  async upgrade({ site, settings, applications, fullTenant, deployment, log }) {
+    await rollOut(site, settings.previous, () => fullTenant.check())
+    const versions = site.cluster.members.map(
+      ({ running }) => running.lines.find((line) => 'keelson-version' in line)?.['keelson-version'],
+    )
+    log(`upgrading from ${versions.join(', ')}`)
+    await fullTenant.limitBytes()
     await applications.waitForWrites()
-    await rollOut(site, undefined)
+    await rollOut(site, undefined, () => fullTenant.check())
+    await deployment.assertEqualMembers(site.cluster.members)
   },
 
   /** A member loses its disk, and an empty one joins at the same address. */
@@ -128,7 +138,7 @@ export const operations = {
       await data.write(first, listedKeys)
       await deployment.compact()
     }
-    await Promise.all([data.listSlowly(first, listedKeys), compactDuringList()])
+    await Promise.all([data.list(site.link.proxies[0]?.port, first, listedKeys), compactDuringList()])
     for (const member of site.cluster.members) {
       const defragment = () => member.client.call(methods.defragment, {}, { deadlineMs: 600_000 })
       await site.scope.until(`${member.name} is defragmented`, defragment)
@@ -137,10 +147,10 @@ export const operations = {
 
   /** Replaces the members' certificate with one from another CA, and makes the peers and the standby reconnect. */
   async 'rotate-certificates'({ site }) {
-    const serial = await site.credentials.rotateMemberCertificate()
+    const issuer = await site.credentials.rotateMemberCertificate()
     for (const { name, clientUrl, listenPeerUrl } of site.cluster.members) {
       for (const url of [clientUrl, listenPeerUrl]) {
-        const isRotated = async () => (await readSerial(site, url)) === serial
+        const isRotated = async () => (await readIssuer(site, url)) === issuer
         await site.scope.until(`${name} presents the new certificate at ${url}`, isRotated)
       }
     }
@@ -148,18 +158,39 @@ export const operations = {
     for (const member of site.cluster.members) await waitUntilCaughtUp(site, member)
   },
 
-  async kill(context) {
+  /** Every program must reconnect after the certificate that it started with has expired. */
+  async 'expire-certificates'({ site, deployment, balanced }) {
+    await site.scope.pause(Math.max(0, deployment.firstExpiryMs - performance.now()))
+    const member = site.cluster.member(0)
+    await site.scope.until(`${member.name} rejects an expired certificate`, async () => {
+      using client = deployment.connectWithoutRenewal(member.endpoint)
+      await assert.rejects(client.call(methods.status, {}))
+      return true
+    })
+    for (const each of site.cluster.members) await waitUntilCaughtUp(site, each)
+    await rollOut(site, undefined, () => balanced.check())
+  },
+
+  async damage(context) {
+    const { site, deployment, entropy } = context
     const member = await chooseVictim(context)
-    await member.kill()
-    await endure(context)
+    await damageAndWaitForRepair(site, member, entropy)
+    await waitUntilCaughtUp(site, member)
+    await deployment.assertEqualMembers(site.cluster.members)
+  },
+
+  async 'slow-readers'(context) {
+    await readSlowly(context.site, context.data, await chooseVictim(context), context.settings.faultMs)
+  },
+
+  async kill(context) {
+    const member = await failMember(context, (victim) => victim.kill())
     await member.start()
     await waitUntilCaughtUp(context.site, member)
   },
 
   async freeze(context) {
-    const member = await chooseVictim(context)
-    member.pause()
-    await endure(context)
+    const member = await failMember(context, (victim) => victim.pause())
     member.resume()
     await waitUntilCaughtUp(context.site, member)
   },
@@ -174,9 +205,7 @@ export const operations = {
 
   async partition(context) {
     const { site } = context
-    const member = await chooseVictim(context)
-    isolate(site.cluster, member)
-    await endure(context)
+    const member = await failMember(context, (victim) => isolate(site.cluster, victim))
     await site.scope.until(`${member.name} has no leader`, async () => (await member.status()).leader === 0n)
     site.cluster.heal()
     await waitUntilCaughtUp(site, member)
@@ -225,10 +254,19 @@ export const operations = {
     await scope.until("the neighbor's data is deleted", () => admin.kv.delete('/noisy/', { prefix: true }))
     await deployment.compact()
   },
+
+  /** A quota must block neither the deletion of a pod nor a revert. */
+  async quota({ site, fullTenant, kubernetes, archiver }) {
+    await fullTenant.useAllowance()
+    await kubernetes?.deletePodAtQuota(site)
+    await fullTenant.deleteAndRevert(archiver)
+  },
 } as const satisfies Record<string, (context: OperationContext) => Promise<void>>
 
 export type OperationName = keyof typeof operations
 export const operationNames = Object.keys(operations) as readonly OperationName[]
+/** These raise the protocol level, after which `upgrade` could not return to the previous release. */
+export const finalOperations: readonly OperationName[] = ['quota']
 
 /** Returns the leader two times out of three, because its faults affect every client. */
 async function chooseVictim({ site, entropy }: OperationContext): Promise<ClusterMember> {
@@ -243,13 +281,24 @@ async function endure({ site, settings, applications }: OperationContext): Promi
   await applications.waitForWrites()
 }
 
-async function readSerial({ credentials }: Site, url: string): Promise<string> {
+/** Fails the member that serves the client behind the load balancer. That client must recover while the fault lasts. */
+async function failMember(context: OperationContext, fail: (member: ClusterMember) => unknown): Promise<ClusterMember> {
+  const { site, balanced } = context
+  const member = await chooseVictim(context)
+  await balanced.moveTo(member)
+  await fail(member)
+  const failover = site.scope.step('the failover behind the load balancer', () => balanced.check(), failoverDeadlineMs)
+  await Promise.all([endure(context), failover])
+  return member
+}
+
+async function readIssuer({ credentials }: Site, url: string): Promise<string> {
   const { cert, key } = credentials.files('member')
   const pems = { ca: readFileSync(credentials.ca), cert: readFileSync(cert), key: readFileSync(key) }
   const socket = connect({ host: '127.0.0.1', port: Number(new URL(url).port), ...pems })
   try {
     await once(socket, 'secureConnect')
-    return socket.getPeerCertificate().serialNumber.toLowerCase()
+    return String(socket.getPeerCertificate().issuer.CN)
   } finally {
     socket.destroy()
   }

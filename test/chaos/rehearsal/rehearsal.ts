@@ -6,7 +6,7 @@ import { registerCallsPerSecond } from './applications.ts'
 import { Deployment } from './deployment.ts'
 import { goWatchers } from './go-tenant.ts'
 import { kubernetesWritesPerSecond } from './kubernetes.ts'
-import { type OperationName, operationNames, operations } from './operations.ts'
+import { finalOperations, type OperationName, operationNames, operations } from './operations.ts'
 import { rejectSkipsInCi, type Skips } from './prerequisites.ts'
 import { Probe, probeCallsPerSecond } from './probe.ts'
 import { Processes } from './processes.ts'
@@ -62,7 +62,7 @@ export class Rehearsal implements AsyncDisposable {
     const entropy = new SeededEntropy(settings.seed)
     const untilMs = performance.now() + settings.minutes * 60_000
     const notBeforeMs = new Map<OperationName, number>()
-    for (const name of schedule(names, entropy, () => performance.now() >= untilMs)) {
+    for (const name of schedule(names, entropy, () => performance.now() >= untilMs, finalOperations)) {
       const context = {
         ...deployment.parts,
         deployment,

@@ -18,3 +18,9 @@ test('further rounds follow until the time is over', () => {
   assert.equal(drawn.length, 19)
   assert.deepEqual(drawn.slice(8, 16).sort(), names)
 })
+
+test('a final operation runs once, after the last round', () => {
+  const drawn: string[] = []
+  for (const name of schedule(names, new SeededEntropy(1), () => drawn.length >= 19, ['c', 'z'])) drawn.push(name)
+  assert.deepEqual([drawn.length, drawn.indexOf('c')], [20, 19])
+})

@@ -14,7 +14,7 @@ export class Scope implements AsyncDisposable {
   readonly #deadlineMs: number
   /** What `until` is waiting for, with the last error of each condition. */
   readonly #waits = new Set<{ readonly what: string; error?: unknown }>()
-  #latestWork: Promise<unknown> | undefined
+  #work: Promise<unknown> | undefined
 
   constructor(deadlineMs: number) {
     this.#deadlineMs = deadlineMs
@@ -66,14 +66,15 @@ export class Scope implements AsyncDisposable {
   }
 
   /** Runs `work` under the deadline. Rejects at once if a background task finds a violation. */
-  async step<T>(name: string, work: () => Promise<T>): Promise<T> {
+  async step<T>(name: string, work: () => Promise<T>, deadlineMs = this.#deadlineMs): Promise<T> {
     this.signal.throwIfAborted()
     const finished = new AbortController()
-    const timer = setTimeout(() => this.fail(this.#describeTimeout(name)), this.#deadlineMs)
+    const timer = setTimeout(() => this.fail(this.#describeTimeout(name, deadlineMs)), deadlineMs)
     try {
       return await new Promise<T>((resolve, reject) => {
         this.signal.addEventListener('abort', () => reject(this.signal.reason), { signal: finished.signal })
-        this.#latestWork = work().then(resolve, reject)
+        // Steps can be nested.
+        this.#work = Promise.all([work().then(resolve, reject), this.#work])
       })
     } finally {
       clearTimeout(timer)
@@ -83,7 +84,7 @@ export class Scope implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.fail(new Error('the rehearsal has ended'))
-    await Promise.race([this.#latestWork, pause(interruptedStepMs)])
+    await Promise.race([this.#work, pause(interruptedStepMs)])
     for (let cleanup = this.#cleanups.pop(); cleanup !== undefined; cleanup = this.#cleanups.pop()) {
       try {
         await cleanup()
@@ -93,8 +94,8 @@ export class Scope implements AsyncDisposable {
     }
   }
 
-  #describeTimeout(name: string): Error {
+  #describeTimeout(name: string, deadlineMs: number): Error {
     const waits = [...this.#waits].map(({ what, error }) => `\n  waiting until ${what}${error ? ` (${error})` : ''}`)
-    return new Error(`${name} did not finish within ${this.#deadlineMs / 1000} s${waits.join('')}`)
+    return new Error(`${name} did not finish within ${deadlineMs / 1000} s${waits.join('')}`)
   }
 }

@@ -5,7 +5,7 @@ import { replaceFile } from '../../support/certificates.ts'
 import { type ClusterMember, type ClusterOptions, TestCluster } from '../../support/cluster.ts'
 import { LongLink } from '../../support/long-link.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
-import { Credentials, enableAuthentication } from './credentials.ts'
+import { Credentials, enableAuthentication, renewalMs } from './credentials.ts'
 import type { Processes } from './processes.ts'
 import type { Scope } from './scope.ts'
 
@@ -45,6 +45,7 @@ export const linkUrls = ({ proxies }: LongLink): string[] => proxies.map(({ port
 export async function startSite(scope: Scope, processes: Processes): Promise<Site> {
   const directory = scope.use(await temporaryDirectory()).path
   const credentials = await Credentials.create(directory)
+  scope.repeat(renewalMs, () => credentials.renew())
   const cluster = scope.use(
     await TestCluster.create({
       ...memberOptions(credentials),

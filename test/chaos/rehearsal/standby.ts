@@ -1,4 +1,5 @@
 /** A standby of one member, which follows the cluster over the long link. */
+import { isDeepStrictEqual } from 'node:util'
 import type { Client } from '../../../src/client/index.ts'
 import { ReplicaPhase, ReplicaService } from '../../../src/generated/keelson/replica.ts'
 import { type ClusterMember, TestCluster } from '../../support/cluster.ts'
@@ -31,6 +32,15 @@ export class Standby {
     link.restore()
     await scope.until('the standby serves', () => lines.some(({ msg }) => msg === 'ready to serve client requests'))
     return new Standby(site, member)
+  }
+
+  /** Waits until the standby has the cluster's quotas, with the same usage. */
+  async waitForQuotas(): Promise<void> {
+    const { scope, admin } = this.#site
+    await scope.until("the standby has the cluster's quotas", async () => {
+      const [copied, original] = [await this.#client.quotas.list({ serializable: true }), await admin.quotas.list()]
+      return isDeepStrictEqual(copied.quotas, original.quotas)
+    })
   }
 
   /** Returns the last copied revision, once it is at least `revision`. */
