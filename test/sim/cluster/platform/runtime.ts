@@ -66,11 +66,12 @@ function installNetwork(): void {
       current.network.connect(runningProcess(), host, lookup),
   })
   Object.assign(Server.prototype, {
-    listen(this: Server, { port }: { port: number }, onListening: () => void): void {
+    listen(this: Server, { port }: { port: number }): Server {
       const owner = runningProcess()
       current.network.listeners.set(owner.address, { owner, accept: (socket) => this.emit('connection', socket) })
       this.address = () => ({ address: owner.address, family: 'IPv4', port })
-      owner.soon(onListening)
+      owner.soon(() => this.emit('listening'))
+      return this
     },
     close(onClosed: () => void): void {
       current.network.listeners.delete(runningProcess().address)
