@@ -22,12 +22,10 @@ const GiB = 1024 * MiB
 const memoryLimitBytesMin = 64 * MiB
 
 /**
- * Rejects invalid settings and returns warnings for questionable ones.
+ * Rejects invalid settings and warns of questionable ones.
  * @throws ConfigError
  */
-export function checkValues(values: Values, given: FlagSource): readonly DeferredLogLine[] {
-  const warnings: DeferredLogLine[] = []
-  const warn: Warn = (msg, fields = {}) => void warnings.push({ level: 'warn', msg, fields })
+export function checkValues(values: Values, given: FlagSource, warn: Warn): void {
   checkLogging(values)
   checkDiscovery(values, given)
   checkListening(values, given)
@@ -38,10 +36,9 @@ export function checkValues(values: Values, given: FlagSource): readonly Deferre
   checkTls(values, warn)
   checkManaged(values, warn)
   collectWarnings(values, given, warn)
-  return warnings
 }
 
-type Warn = (msg: string, fields?: DeferredLogLine['fields']) => void
+export type Warn = (msg: string, fields?: DeferredLogLine['fields']) => void
 
 function checkLogging(values: Values): void {
   if (values.logger === 'capnslog') throw invalidConfigError('--logger=capnslog is removed in v3.5')

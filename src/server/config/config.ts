@@ -8,7 +8,7 @@ import type { TracingOptions } from '../../platform/telemetry/tracing.ts'
 import { type AuthTokenConfig, parseAuthToken } from './auth-token.ts'
 import { type AutoCompaction, parseAutoCompaction } from './auto-compaction.ts'
 import { type CRaftConfig, cRaftConfig, usesFastPath } from './c-raft.ts'
-import { checkValues, type FlagSource } from './check.ts'
+import { checkValues, type FlagSource, type Warn } from './check.ts'
 import { type FeatureGates, parseFeatureGates } from './feature-gates.ts'
 import type { FlagKind } from './flag-kinds.ts'
 import { flagNames, flags, type Values } from './flags.ts'
@@ -162,14 +162,16 @@ const progressNotifyFloorMs = 100
 
 /** @throws ConfigError if the values are invalid */
 export function buildConfig(values: Values, given: FlagSource): { config: Config; log: readonly DeferredLogLine[] } {
-  const warnings = checkValues(values, given)
+  const warnings: DeferredLogLine[] = []
+  const warn: Warn = (msg, fields = {}) => void warnings.push({ level: 'warn', msg, fields })
+  checkValues(values, given, warn)
   const { autoCompaction, log: compactionLog } = parseAutoCompaction(
     values['auto-compaction-mode'],
     values['auto-compaction-retention'],
   )
   const initialCluster = parseInitialCluster(values['initial-cluster'] || defaultInitialCluster(values))
   const config: Config = {
-    ...memberSettings(values),
+    ...memberSettings(values, warn),
     ...clusterSettings(values),
     ...limitSettings(values),
     initialCluster,
@@ -192,7 +194,7 @@ function resolveDataDir(values: Values): string {
   return values['data-dir'] || `${values.name}.etcd`
 }
 
-function memberSettings(values: Values) {
+function memberSettings(values: Values, warn: Warn) {
   const outputs = values['log-outputs'].map((output) => (output === 'default' ? 'stderr' : output))
   return {
     name: values.name,
@@ -210,10 +212,10 @@ function memberSettings(values: Values) {
     tls: sharedTlsSettings(values),
     cors: values.cors,
     hostWhitelist: values['host-whitelist'],
+    audit: buildAuditConfig(values, warn),
     // `checkValues` has validated the format.
-    audit: buildAuditConfig(values),
     log: { level: values['log-level'], format: values['log-format'] as Config['log']['format'], outputs },
-    logRotation: buildLogRotation(values),
+    logRotation: buildLogRotation(values, warn),
     enableGrpcGateway: values['enable-grpc-gateway'],
     enablePprof: values['enable-pprof'],
     metrics: values.metrics,

@@ -10,20 +10,27 @@ const rotating = (json: string): string[] => [
   `--log-rotation-config-json=${json}`,
 ]
 
-function parse(argv: readonly string[], file = ''): Config {
+function parse(argv: readonly string[], file = ''): Config & { warnings: string } {
   const result = parseCommandLine(argv, {}, () => file)
   assert.ok(result.kind === 'run', JSON.stringify(result))
-  return result.config
+  return { ...result.config, warnings: JSON.stringify(result.log.filter(({ level }) => level === 'warn')) }
 }
 
-test('a boolean is not taken as the name of an audit log', () => {
+test('false turns the audit log off', () => {
   for (const word of ['false', 'False', 'no', 'off', '0', 'none']) {
     assert.equal(parse([`--audit-log=${word}`]).audit, undefined)
     assert.equal(parse(['--config-file=c.yaml'], `audit-log: ${word}`).audit, undefined)
   }
-  for (const word of ['true', 'YES', 'on', '1'])
-    assert.throws(() => parse([`--audit-log=${word}`]), /use stdout or a path/)
   assert.equal(parse(['--audit-log=./false']).audit?.output, './false')
+})
+
+test('any other boolean names an audit file as in 0.3, with a warning', () => {
+  for (const [word, policy] of Object.entries({ true: 'drop', YES: 'drop', 1: 'reject', off: 'reject' })) {
+    const { audit, warnings } = parse([`--audit-log=${word}`, `--audit-log-on-failure=${policy}`])
+    assert.equal(audit?.output, word)
+    assert.match(warnings, /use stdout or a path/)
+  }
+  assert.doesNotMatch(parse(['--audit-log=./true']).warnings, /audit/)
 })
 
 test('a size of 0 turns the rotation of the audit log off', () => {
@@ -43,7 +50,12 @@ test('log rotation settings are read as etcd reads them', () => {
     parse(rotating('{"MaxSize":1,"maxage":2,"maxbackups":3,"localtime":true,"compress":true}')).logRotation,
     { maxBytes: 2 ** 20, maxAgeDays: 2, maxBackups: 3, localTime: true, compress: true },
   )
-  assert.throws(() => parse(rotating('{')), /improperly formatted log rotation config/)
-  for (const json of ['[]', '1', '{"maxsize":"1"}', '{"maxage":0.5}', '{"compress":1}'])
-    assert.throws(() => parse(rotating(json)), /invalid log rotation config/)
+})
+
+test('invalid log rotation settings cause a warning, and no rotation', () => {
+  for (const json of ['{', '[]', '1', '{"maxsize":"1"}', '{"maxage":0.5}', '{"compress":1}']) {
+    const { logRotation, warnings } = parse(rotating(json))
+    assert.equal(logRotation, undefined)
+    assert.match(warnings, /invalid log rotation config/)
+  }
 })

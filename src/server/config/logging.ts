@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import { errorMessage } from '../../base/error-message.ts'
 import type { LogRotation } from '../../platform/telemetry/log-backups.ts'
+import type { Warn } from './check.ts'
 import { invalidConfigError } from './config-error.ts'
 import type { Values } from './flags.ts'
 
@@ -14,17 +15,18 @@ export interface AuditConfig {
   readonly onFailure: Values['audit-log-on-failure']
 }
 
-/** `--audit-log` looks like a switch, so these words must not become file names. */
+/** `--audit-log` looks like a switch, so these words are probably not meant as file names. */
 const offPattern = /^(?:false|f|no|n|off|0|none|null|disabled?)$/i
 const onPattern = /^(?:true|t|yes|y|on|1|enabled?)$/i
 
-export function buildAuditConfig(values: Values): AuditConfig | undefined {
+export function buildAuditConfig(values: Values, warn: Warn): AuditConfig | undefined {
   const output = values['audit-log']
   const onFailure = values['audit-log-on-failure']
-  if (onPattern.test(output))
-    throw invalidConfigError(`--audit-log=${output} names no destination: use stdout or a path, such as ./audit.log`)
-  if (output === '' || offPattern.test(output)) {
-    if (onFailure === 'drop') return undefined
+  if (onFailure === 'drop' && (output === '' || offPattern.test(output))) return undefined
+  // Release 0.3 starts with these values, so an error would stop a member at its upgrade.
+  if (onPattern.test(output) || offPattern.test(output))
+    warn(`--audit-log=${output} is taken as a file name: use stdout or a path, such as ./audit.log`)
+  if (output === '') {
     throw invalidConfigError(
       '--audit-log-on-failure=reject has no audit log to protect: set --audit-log to a file or stdout',
     )
@@ -47,32 +49,36 @@ function destinationOf(output: string): string {
   return output === 'stdout' || output === 'stderr' ? `/dev/${output}` : resolve(output)
 }
 
-/** As in etcd, names are case-insensitive, unknown names are ignored, and 0 or null selects the default. */
-export function buildLogRotation(values: Values): LogRotation | undefined {
+/** etcd exits on invalid settings. Release 0.3 starts with them, so they cause only a warning. */
+export function buildLogRotation(values: Values, warn: Warn): LogRotation | undefined {
   if (!values['enable-log-rotation']) return undefined
   const text = values['log-rotation-config-json']
-  const invalid = (problem: string): Error =>
-    invalidConfigError(`invalid log rotation config: --log-rotation-config-json=${text}: ${problem}`)
-  let parsed: unknown
   try {
-    parsed = JSON.parse(text)
+    return parseLogRotation(text)
   } catch (error) {
-    throw invalidConfigError(
-      `improperly formatted log rotation config: --log-rotation-config-json=${text}: ${errorMessage(error)}`,
-    )
+    warn('invalid log rotation config: the log is not rotated until you correct --log-rotation-config-json', {
+      value: text,
+      error: errorMessage(error),
+    })
+    return undefined
   }
-  if (typeof parsed !== 'object' || Array.isArray(parsed)) throw invalid('want an object, such as {"maxsize":100}')
+}
+
+/** As in etcd, names are case-insensitive, unknown names are ignored, and 0 or null selects the default. */
+function parseLogRotation(text: string): LogRotation {
+  const parsed: unknown = JSON.parse(text)
+  if (typeof parsed !== 'object' || Array.isArray(parsed)) throw new Error('want an object, such as {"maxsize":100}')
   const fields = new Map<string, unknown>(
     Object.entries(parsed ?? {}).map(([name, value]) => [name.toLowerCase(), value]),
   )
   const readLimit = (name: string, otherwise: number): number => {
     const value = fields.get(name) ?? 0
-    if (typeof value !== 'number' || !Number.isInteger(value)) throw invalid(`${name} must be an integer`)
+    if (typeof value !== 'number' || !Number.isInteger(value)) throw new Error(`${name} must be an integer`)
     return value > 0 ? value : otherwise
   }
   const readSwitch = (name: string): boolean => {
     const value = fields.get(name) ?? false
-    if (typeof value !== 'boolean') throw invalid(`${name} must be true or false`)
+    if (typeof value !== 'boolean') throw new Error(`${name} must be true or false`)
     return value
   }
   return {
