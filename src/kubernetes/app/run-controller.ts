@@ -4,7 +4,6 @@ import { existsSync } from 'node:fs'
 import { errorStack } from '../../base/error-message.ts'
 import { LifecycleClient } from '../../consensus/peer/lifecycle-client.ts'
 import { PeerClient } from '../../consensus/peer/peer-client.ts'
-import type { PeerTls } from '../../consensus/peer/peer-tls.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import { readSecret } from '../../platform/process/secret.ts'
@@ -12,8 +11,6 @@ import { controllerMetricTable } from '../../platform/telemetry/controller-table
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { startTracing } from '../../platform/telemetry/tracing.ts'
-import { type ClientPems, watchClientFiles } from '../../platform/tls/client-files.ts'
-import { dialTlsOptions } from '../../platform/tls/connect.ts'
 import type { ControllerConfig } from '../../server/config/controller-config.ts'
 import { CertificateKeeper } from '../controller/certificate-keeper.ts'
 import { Controller } from '../controller/controller.ts'
@@ -21,6 +18,7 @@ import { HttpService } from '../controller/http-service.ts'
 import type { KubeSet } from '../controller/kube.ts'
 import { KubeClient } from '../controller/kube-client.ts'
 import { LifecycleSecretKeeper } from '../controller/lifecycle-secret-keeper.ts'
+import { peerTls } from './peer-tls.ts'
 
 /** The timeout of a status request to a pod. A reconcile pass waits for all of them. */
 const statusTimeoutMs = 2_000
@@ -152,26 +150,4 @@ function formatPeerUrl({ peerUrl, statefulSet, namespace }: ControllerConfig, or
 function findPodAddress(host: string, kube: KubeClient): string | undefined {
   const [name] = host.split('.', 1)
   return kube.cached().pods.find((pod) => pod.name === name)?.ip || undefined
-}
-
-/**
- * Each new connection uses the current certificates: those that this controller issues, or else the certificate files,
- * which need not exist before the first connection.
- */
-function peerTls(
-  { peerUrl, peerTls: { caFile, certFile, keyFile }, certificates }: ControllerConfig,
-  getCredentials: () => CertificateKeeper['peerCredentials'],
-  log: Logger,
-): PeerTls | undefined {
-  if (!peerUrl.startsWith('https:')) return undefined
-  let files: ClientPems | undefined
-  const readFiles = () =>
-    (files ??= watchClientFiles({
-      ca: { flag: '--peer-trusted-ca-file', path: caFile },
-      cert: { flag: '--peer-cert-file', path: certFile },
-      key: { flag: '--peer-key-file', path: keyFile },
-      log,
-    }))
-  const load = certificates?.hosts.peer === undefined ? readFiles : getCredentials
-  return { server: () => ({}), client: () => dialTlsOptions(load()) }
 }
