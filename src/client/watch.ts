@@ -222,11 +222,12 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
         const events = fragments
         fragments = []
         this.#reachedRevision = Math.max(this.#reachedRevision, header.revision)
+        const last = events.at(-1)?.kv?.modRevision
+        // Events may lower the position, because older etcd releases let a progress notification overtake them.
+        if (last !== undefined) this.#nextRevision = last + 1
+        else if (!created) this.#nextRevision = Math.max(this.#nextRevision, header.revision + 1)
         // The first response pins the start revision. Otherwise a reconnect would lose the events that occur in between.
-        if (!created || this.#nextRevision === 0) {
-          const last = events.at(-1)?.kv?.modRevision ?? header.revision
-          this.#nextRevision = Math.max(this.#nextRevision, last + 1)
-        }
+        else this.#nextRevision ||= header.revision + 1
         if (!isWanted) continue
         progress.isReading = false
         yield { header, created, events: this.#prefix.events(events) }

@@ -109,6 +109,24 @@ describe('one endpoint', { concurrency: true, ...limit }, () => {
     assert.ok((await first).value?.header.revision > 100)
   })
 
+  test('a watch resumes after its last event, even if a progress notification overtook that event', async (t) => {
+    const watches = streamHandler(WatchService.methods.watch, ({ send }) => ({ requestUnion }) => {
+      if (requestUnion?.case !== 'createRequest') return
+      const header = { revision: 50 }
+      send({ header, created: true })
+      send({ header, watchId: -1 })
+      send({ header, events: [{ kv: { key: 'k', modRevision: requestUnion.value.startRevision } }] })
+    })
+    const { balancer, client } = await start(t, [watches])
+    const revisions: number[] = []
+    for await (const { events } of client.watch('k', { startRevision: 10 })) {
+      if (events[0] === undefined) continue
+      if (revisions.push(events[0].kv.modRevision) === 2) break
+      balancer.breakAll()
+    }
+    assert.deepEqual(revisions, [10, 11])
+  })
+
   const silentLeases = [
     unaryHandler(LeaseService.methods.leaseGrant, ({ ttl }) => ({ id: 7n, ttl })),
     streamHandler(LeaseService.methods.leaseKeepAlive, () => () => {}),
