@@ -34,7 +34,7 @@ test('the allowance of quotas and release 0.3', { skip }, async (t) => {
 
   await t.test('a mixed cluster accepts a quota, and rejects a small update on all members', async () => {
     await eventually('the quota is set', setQuota)
-    await assert.rejects(grow(), /set the quota again while all members run 0\.4/)
+    await assert.rejects(grow(), /set the quota again while all members are up and run 0\.4/)
     await assertCaughtUp(learner, leader)
   })
 

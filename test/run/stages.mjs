@@ -106,6 +106,7 @@ export const stages = {
       'test/e2e/large-values.test.ts',
       'test/e2e/log-catch-up.test.ts',
       'test/e2e/package-',
+      'test/e2e/replica-uncopied-quotas.test.ts',
       'test/fuzz/',
       'test/replica/histories.test.ts',
       'test/sim/cluster/rollback/sweep.test.ts',

@@ -43,6 +43,7 @@ import type { LeaderContext } from './leader-context.ts'
 import type { LocalCluster } from './local-cluster.ts'
 import { PauseRunner } from './pause.ts'
 import { Progress } from './progress.ts'
+import { describeUncopiedAllowance } from './quotas.ts'
 import { supervise } from './supervisor.ts'
 
 export type LeaderRequest = NonNullable<ReplicaLeaderRequest['request']>
@@ -207,7 +208,9 @@ export class ReplicaLeader implements Disposable {
     let results: ReplicaStatusInit = {}
     if (request.sourceLost) await promoteWithoutSource(context, this.#term.signal)
     else results = await following.promote(request, this.#pauses, this.#term.signal)
-    const warnings = [...context.progress.warnings, ...(await collecting)]
+    const { store, quotas } = local.member.machine
+    const allowance = store.state.usage.hasAllowance ? [] : describeUncopiedAllowance(quotas.list())
+    const warnings = [...context.progress.warnings, ...allowance, ...(await collecting)]
     for (const warning of warnings) logger.warn('check this cluster after its promotion', { warning })
     return { ...results, warnings }
   }

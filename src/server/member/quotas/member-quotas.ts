@@ -134,7 +134,9 @@ export class MemberQuotas implements QuotasPort {
     const detail =
       `prefix ${formatKey(prefix)} is limited to ${limit} ${resource} and uses ${used}, and the request adds ${added}: ` +
       'delete keys, or raise the limit' +
-      (needsAllowance ? '. To allow small updates, set the quota again while all members run 0.4 or later' : '')
+      (needsAllowance
+        ? '. To allow small updates, set the quota again while all members are up and run 0.4 or later'
+        : '')
     return new RequestError('QuotaExceeded', { detail })
   }
 
@@ -160,6 +162,8 @@ export class MemberQuotas implements QuotasPort {
    * or a tenant's write did, an upgrade alone would prevent the return to release 0.3.
    */
   async #tryEnableAllowance(): Promise<void> {
+    // A replica enforces no quota, and cannot downgrade, so it could never return to release 0.3.
+    if (this.#options.source() !== undefined) return
     const finished = new AbortController()
     await Promise.race([
       this.#options.versions.raiseLevel(ProtocolLevel.QuotaAllowance),

@@ -145,7 +145,7 @@ export class Feeder {
     const prepare = (_: ReplicaState, scope: AbortSignal) => this.#drain(scope)
     const begin = { phase: ReplicaPhase.DEMOTING }
     const pauseMs = await pauses.run(from, { begin, prepare, timeoutMs }, signal)
-    return { hashes, pauseMs, warnings: this.#context.progress.warnings }
+    return { hashes, pauseMs, warnings: sender.quotas.listDemotionWarnings() }
   }
 
   async #drain(signal: AbortSignal): Promise<Partial<ReplicaState>> {

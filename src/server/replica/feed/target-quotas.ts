@@ -14,7 +14,7 @@ import { isSendingToTarget } from '../../../state/cluster/replica-state.ts'
 import type { Event } from '../../../state/mvcc/key-value.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
-import { describeUncopiedQuotas, planQuotaUpdates, type QuotaUpdate } from '../quotas.ts'
+import { describeUncopiedAllowance, describeUncopiedQuotas, planQuotaUpdates, type QuotaUpdate } from '../quotas.ts'
 
 export class TargetQuotas {
   readonly #context: LeaderContext
@@ -60,6 +60,14 @@ export class TargetQuotas {
   /** @throws ReplicaError, because a demoted cluster would copy the target's quotas and lose its own */
   checkComplete(): void {
     if (this.#rejection !== undefined) throw new ReplicaError(this.#rejection)
+  }
+
+  /** Names the quotas that the target lacks or, if it has them all, the allowance that this cluster had enabled. */
+  listDemotionWarnings(): readonly string[] {
+    const { local, progress } = this.#context
+    const { store, quotas } = local.member.machine
+    if (progress.warnings.length > 0) return progress.warnings
+    return store.state.usage.hasAllowance ? describeUncopiedAllowance(quotas.list()) : []
   }
 
   async #send({ prefix, limits }: QuotaUpdate, signal: AbortSignal): Promise<void> {
