@@ -59,6 +59,7 @@ export interface Settings {
   readonly checkQuorum: boolean
   readonly preVote: boolean
   readonly leaseBased: boolean
+  readonly readsConfirmLeader: boolean
   readonly disableProposalForwarding: boolean
   readonly disableConfChangeValidation: boolean
   readonly stepDownOnRemoval: boolean
@@ -227,6 +228,7 @@ function checkedSettings(config: RaftConfig): Settings {
     checkQuorum,
     preVote: config.preVote ?? true,
     leaseBased: readOnly === 'leaseBased',
+    readsConfirmLeader: config.readsConfirmLeader ?? false,
     disableProposalForwarding: config.disableProposalForwarding ?? false,
     disableConfChangeValidation: config.disableConfChangeValidation ?? false,
     stepDownOnRemoval: config.stepDownOnRemoval ?? true,

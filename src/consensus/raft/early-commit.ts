@@ -27,6 +27,11 @@ export function isPairMajority(voters: Joint<MemberId>): boolean {
   return !isJoint(voters) && majoritySize(voters.incoming.length) === 2
 }
 
+/** True if these two different members are voters, and together a majority. */
+export function isPairQuorum(voters: Joint<MemberId>, leader: MemberId, follower: MemberId): boolean {
+  return isPairMajority(voters) && voters.incoming.includes(leader) && voters.incoming.includes(follower)
+}
+
 /** The current state of the leader. */
 export interface LeaderView {
   readonly voters: () => Joint<MemberId>
@@ -51,8 +56,7 @@ export class EarlyCommitLeader {
   }
 
   areMajority(leader: MemberId, follower: MemberId): boolean {
-    const voters = this.view.voters()
-    return isPairMajority(voters) && voters.incoming.includes(leader) && voters.incoming.includes(follower)
+    return isPairQuorum(this.view.voters(), leader, follower)
   }
 
   onOffered(index: Index): void {

@@ -57,7 +57,10 @@ export interface Message {
    * `MsgReadIndex`.
    */
   readonly term: Term
-  /** The term of the entry at `index`: the previous entry in `MsgApp`, or the candidate's last entry in `MsgVote`. */
+  /**
+   * The term of the entry at `index`: the previous entry in `MsgApp`, or the candidate's last entry in `MsgVote`. In
+   * `MsgReadIndex`: the reader's term after the read began, or 0.
+   */
   readonly logTerm: Term
   /**
    * `MsgApp`: the entry before `entries`. `MsgAppResp`: the last matching entry, or the rejected `index`.

@@ -211,7 +211,9 @@ export class RawNode {
    */
   readIndex(context: string): ProposeResult {
     if (this.#core.leader === noMember) return toResult('noLeader')
-    return toResult(step(this.#core, newMessage({ type: 'MsgReadIndex', to: noMember, from: this.#core.id, context })))
+    const { id, term, settings } = this.#core
+    const logTerm = settings.readsConfirmLeader ? term : 0
+    return toResult(step(this.#core, newMessage({ type: 'MsgReadIndex', to: noMember, from: id, logTerm, context })))
   }
 
   /** Asks the leader to transfer leadership to `to`. `BasicStatus.leadTransferee` and `leader` show the outcome. */

@@ -2,13 +2,17 @@
  * Decides when the leader responds to a linearizable read (Raft thesis 6.4). `ReadIndex` tracks the heartbeat rounds.
  */
 import type { Core, LeaderState } from './core.ts'
-import type { Index } from './entry.ts'
+import { isPairQuorum } from './early-commit.ts'
+import type { Index, MemberId, Term } from './entry.ts'
 import { newMessage } from './message.ts'
 import type { ReadRequest } from './read-index.ts'
 import { broadcastHeartbeat } from './replication.ts'
 
-/** Handles a read on the leader, either its own or one forwarded by a follower. */
-export function requestRead(core: Core, leading: LeaderState, read: ReadRequest): void {
+/**
+ * Handles a read on the leader, either its own or one forwarded by a follower.
+ * @param readerTerm the reader's term after the read began, or 0 if unknown
+ */
+export function requestRead(core: Core, leading: LeaderState, read: ReadRequest, readerTerm: Term = 0): void {
   // Until it has committed an entry in its term, a leader does not know what earlier leaders committed (thesis 6.4,
   // step 1).
   if (!committedInTerm(core)) {
@@ -16,8 +20,19 @@ export function requestRead(core: Core, leading: LeaderState, read: ReadRequest)
     return
   }
   const index = core.fast.offerSender?.readIndex() ?? core.log.committed
-  if (isSoleVoter(core) || leading.reads.hasLease(leading.ticks)) respondToRead(core, read, index)
+  const isConfirmed =
+    isSoleVoter(core) || leading.reads.hasLease(leading.ticks) || isConfirmedByReader(core, read.from, readerTerm)
+  if (isConfirmed) respondToRead(core, read, index)
   else leading.reads.add(read, index)
+}
+
+/**
+ * A heartbeat round proves that a quorum was still in the leader's term after the read began, so that no later leader
+ * had committed anything by then. A request with the reader's term proves the same for the reader, and the leader is
+ * in that term now. If these two are a quorum, the round would add nothing. No clock is involved.
+ */
+function isConfirmedByReader({ id, term, tracker }: Core, reader: MemberId, readerTerm: Term): boolean {
+  return readerTerm === term && reader !== id && isPairQuorum(tracker.config.voters, id, reader)
 }
 
 /** Resubmits the postponed reads once the term's first entry is committed. */

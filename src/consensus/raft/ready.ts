@@ -133,6 +133,11 @@ export interface RaftConfig {
   readonly preVote?: boolean
   /** `leaseBased` assumes bounded clock drift and requires `checkQuorum` (Raft thesis 6.4.1). */
   readonly readOnly?: 'safe' | 'leaseBased'
+  /**
+   * Makes a follower's read request count as its confirmation of the leader; see `isConfirmedByReader`. Leave it off
+   * if the application checks heartbeats before this member may respond to them, as regions do.
+   */
+  readonly readsConfirmLeader?: boolean
   /** Makes a follower drop proposals instead of forwarding them. */
   readonly disableProposalForwarding?: boolean
   /** Appends any config change, even while another is pending. The application is then responsible for safety. */

@@ -173,7 +173,7 @@ function dispatch(core: Core, message: Message): DropReason | undefined {
       return undefined
 
     case 'MsgReadIndex':
-      if (state.role === 'leader') requestRead(core, state, message)
+      if (state.role === 'leader') requestRead(core, state, message, message.logTerm)
       else if (core.leader !== noMember) forwardToLeader(core, message)
       return undefined
     case 'MsgReadIndexResp':
@@ -240,8 +240,8 @@ function followLeader(core: Core, { from, type }: Message): boolean {
 }
 
 /** Forwards a request to the leader. The original sender is kept, so the response goes directly to it. */
-function forwardToLeader(core: Core, { type, from, context }: Message): void {
-  core.send(newMessage({ type, to: core.leader, from, context }))
+function forwardToLeader(core: Core, { type, from, logTerm, context }: Message): void {
+  core.send(newMessage({ type, to: core.leader, from, logTerm, context }))
 }
 
 function onSnapshotInstalled(core: Core, { index }: Snapshot): void {

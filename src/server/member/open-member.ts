@@ -235,7 +235,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
     findOldConflict: retention && history.findConflict.bind(history),
   }
   const regions = await options.openRegions?.({ options, core, machine, peers, running })
-  node = regions?.node ?? new RawNode(core)
+  node = regions?.node ?? new RawNode({ ...core, readsConfirmLeader: true })
   const truncator = createLogTruncator(assembly, machine, retention)
   const reads = new LinearizableReads({
     // Twice the request timeout, to match etcd: there, a read first waits for the previous batch of reads to time out.

@@ -200,6 +200,7 @@ function drawRaftSettings(random: Random): RaftSettings {
     preVote: random.chance(0.7),
     checkQuorum: random.chance(0.7),
     readOnly: 'safe',
+    readsConfirmLeader: true,
     stepDownOnRemoval: random.chance(0.5),
     disableProposalForwarding: random.chance(0.1),
     maxInflightMessages,
