@@ -121,9 +121,13 @@ const pssHashBits: ReadonlyMap<string, number> = new Map([
 
 /** OpenSSL takes longer to import a key than to check a signature with it. */
 const imported = new WeakMap<PublicKey, KeyObject>()
+/** The signatures that each key is known to have made. A cached certificate is therefore checked only once. */
+const verified = new WeakMap<PublicKey, WeakSet<Signature>>()
 
 /** @throws CertificateError unless `key` made the signature with a secure algorithm */
-export function checkSignature({ algorithm, signed, value }: Signature, key: PublicKey): void {
+export function checkSignature(signature: Signature, key: PublicKey): void {
+  if (verified.get(key)?.has(signature)) return
+  const { algorithm, signed, value } = signature
   const { keyType, hash, pssSaltBytes } = findAlgorithm(algorithm)
   if (key.type !== keyType) throw new CertificateError('x509: the signature algorithm does not match the public key')
   if (keyType === 'rsa' && key.rsaBits < rsaBitsMin) {
@@ -139,6 +143,7 @@ export function checkSignature({ algorithm, signed, value }: Signature, key: Pub
     throw new CertificateError('x509: unusable public key or signature', { cause })
   }
   if (!isValid) throw new CertificateError('x509: signature verification failure')
+  verified.set(key, (verified.get(key) ?? new WeakSet()).add(signature))
 }
 
 function findAlgorithm({ oid, parameters }: AlgorithmIdentifier): Algorithm {

@@ -37,6 +37,28 @@ test('no change to one byte of a chain is accepted, and none causes another kind
   }
 })
 
+test('a chain that was just accepted is rejected once it expires, or its CA is replaced by one of the same name', () => {
+  const root = ca()
+  const chain = [leaf(root).encoded]
+  const options = { anchors: new TrustStore(toPem([root])), nowMs: Date.now() }
+  const [{ notAfterMs }] = verifyChain(chain, options)
+  assert.throws(() => verifyChain(chain, { ...options, nowMs: notAfterMs + 1 }), /has expired/)
+  const anchors = new TrustStore(toPem([ca(undefined, { name: root.name })]))
+  for (let i = 0; i < 2; i++) assert.throws(() => verifyChain(chain, { ...options, anchors }), /verification failure/)
+})
+
+test('a certificate is parsed once, until other certificates fill the cache', () => {
+  const root = ca()
+  const options = { anchors: new TrustStore(toPem([root])), nowMs: Date.now() }
+  const parse = ({ encoded }: Issued) => verifyChain([Buffer.from(encoded)], options)[0]
+  const client = leaf(root)
+  const first = parse(client)
+  assert.equal(parse(client), first)
+  const extensions = [altNames(...Array.from({ length: 2000 }, (_, i) => dns(`host-${i}.test`)))]
+  for (let i = 0; i < 5; i++) parse(leaf(root, { extensions }))
+  assert.notEqual(parse(client), first)
+})
+
 test('the search gives up on a chain that is built to be expensive', () => {
   const name = nameOf('same')
   const candidates = Array.from({ length: 101 }, () => ca(undefined, { name }))

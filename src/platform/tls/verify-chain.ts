@@ -10,7 +10,8 @@
  *     through the presented certificates in any order.
  *  3. One path must satisfy the extended key usages, name constraints and policies of all its certificates.
  */
-import { type Certificate, parseCertificate } from './certificate.ts'
+import type { Certificate } from './certificate.ts'
+import { parseCachedCertificate } from './certificate-cache.ts'
 import { CertificateError } from './der.ts'
 import { checkNameConstraints } from './name-constraints.ts'
 import { coversHost, formatIp } from './names.ts'
@@ -38,7 +39,7 @@ const signatureChecksMax = 100
  * @throws CertificateError
  */
 export function verifyChain(presented: readonly Buffer[], options: VerifyOptions): Chain {
-  const [leaf, ...others] = presented.map(parseCertificate)
+  const [leaf, ...others] = presented.map(parseCachedCertificate)
   if (leaf === undefined) throw new CertificateError('x509: no certificate')
   checkKeys([leaf, ...others])
   checkValidity(leaf, options.nowMs)
