@@ -1,7 +1,9 @@
 /** The checks that every TLS listener runs on a new connection, before any protocol reads from it. */
 import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import type { Server, TLSSocket, TlsOptions } from 'node:tls'
 import { handshakeFailure, rememberAddress } from '../io/handshake-failure.ts'
+import { parseCachedCertificate } from './certificate-cache.ts'
 import { handshakeTimeoutMs } from './context.ts'
 import { queueHandshakes } from './handshake-queue.ts'
 import { type ChainCheck, checkPresentedChain } from './presented-chain.ts'
@@ -15,6 +17,30 @@ export interface AcceptOptions {
   readonly onRejected: (socket: Socket, reason: string) => void
   /** How long a new connection may stay silent. */
   readonly firstBytesTimeoutMs?: number
+}
+
+/**
+ * The name is recorded during the check, because Node's `getPeerCertificate` decodes and hashes the certificate on each
+ * call. It is a property of the socket, because `node:http2` exposes only a proxy of the socket.
+ */
+const commonName = Symbol('verified common name')
+type NamedSocket = Duplex & { [commonName]?: string }
+
+/**
+ * Returns the common name of the client certificate that a listener has verified, which can identify a user. Returns ''
+ * if the certificate has no name, and undefined if there is no such certificate.
+ */
+export function getVerifiedCommonName(socket: NamedSocket): string | undefined {
+  return socket[commonName]
+}
+
+function verifyAndRecordName(socket: TLSSocket & NamedSocket, verifyClient: ChainCheck): string | undefined {
+  return checkPresentedChain(socket, (presented) => {
+    const problem = verifyClient(presented)
+    const [leaf] = presented
+    if (problem === undefined && leaf !== undefined) socket[commonName] = parseCachedCertificate(leaf).commonName
+    return problem
+  })
 }
 
 /**
@@ -50,7 +76,7 @@ export function installTlsChecks(server: Server, accept: AcceptOptions): void {
   const protocols = server.listeners('secureConnection')
   server.removeAllListeners('secureConnection')
   server.on('secureConnection', (socket) => {
-    const problem = checkPresentedChain(socket, verifyClient)
+    const problem = verifyAndRecordName(socket, verifyClient)
     socket.authorized = problem === undefined
     if (problem === undefined) for (const serve of protocols) serve.call(server, socket)
     else reject(socket, problem)

@@ -10,6 +10,7 @@ import {
 } from '@grpc/grpc-js'
 import { throwToProcess } from '../../base/assert.ts'
 import { formatRemoteAddress } from '../../platform/io/underlying-connection.ts'
+import { getVerifiedCommonName } from '../../platform/tls/accept.ts'
 import {
   type BidiStream,
   type CallContext,
@@ -21,7 +22,6 @@ import {
   toFailure,
   type UnaryCall,
 } from '../api/service.ts'
-import { getVerifiedCommonName } from './common-name.ts'
 import { getHttp2Session } from './grpc-js-hooks.ts'
 
 export interface CallPorts {
