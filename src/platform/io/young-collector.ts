@@ -1,4 +1,4 @@
-/** Gives `base/buffer-garbage.ts` access to V8's garbage collector. */
+/** Access to V8's garbage collector, through its young-generation collections. */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
@@ -11,4 +11,18 @@ export function collectYoungGeneration(): void {
     gc = runInNewContext('gc')
   }
   gc?.({ type: 'minor' })
+}
+
+/**
+ * Starts an incremental full collection, unless the heap has hardly grown since the last one. V8 has no call for that,
+ * but compares the heap with its limit after each young collection. The flags are reset at once, because they also
+ * apply to worker threads.
+ * @param shrinks also compacts the heap, shrinks the young generation and returns free pages to the system
+ */
+export function startFullCollection({ shrinks }: { readonly shrinks: boolean }): void {
+  setFlagsFromString('--incremental-marking-hard-trigger=1')
+  if (shrinks) setFlagsFromString('--optimize-for-size')
+  collectYoungGeneration()
+  if (shrinks) setFlagsFromString('--no-optimize-for-size')
+  setFlagsFromString('--incremental-marking-hard-trigger=0')
 }

@@ -19,3 +19,26 @@ test('V8 applies the heap growth factor, which shrinks as the heap grows', () =>
   // V8 may run an extra collection of its own.
   assert.deepEqual(factors.filter((factor, i) => factor !== factors[i - 1]).slice(-4), [4, 2.5, 2, 1.5])
 })
+
+test('V8 starts a full collection on request, which shrinks the young generation', () => {
+  const program = `
+    import { setImmediate } from 'node:timers/promises'
+    import { getHeapSpaceStatistics } from 'node:v8'
+    import { startFullCollection } from './src/platform/io/young-collector.ts'
+    const youngMiB = () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size / 2 ** 20
+    globalThis.kept = []
+    while (youngMiB() < 16) kept.push(new Array(10_000).fill(0))
+    gc()
+    for (let i = 0; i < 50; i++) kept.push(new Array(10_000).fill(0))
+    gc({ type: 'minor' })
+    startFullCollection({ shrinks: true })
+    while (youngMiB() > 4) await setImmediate()`
+  const flags = [
+    '--import=tsx',
+    '--input-type=module',
+    '--expose-gc',
+    '--no-memory-reducer',
+    '--heap-growing-percent=300',
+  ]
+  execFileSync(process.execPath, [...flags, '-e', program], { timeout: 60_000 })
+})
