@@ -672,7 +672,8 @@ export function stateMachineOptions(
 
 /** Opens an engine of the configured kind in a subdirectory of the data directory. */
 export function openStateEngine({ config, files }: Pick<OpenMemberOptions, 'config' | 'files'>, directory: string) {
-  return openEngine({ kind: config.storageEngine, directory, files })
+  const memoryBytes = config.readMemoryLimits?.().processBytes
+  return openEngine({ kind: config.storageEngine, directory, files, memoryBytes })
 }
 
 export function walOptions(options: StartOptions): WalOptions {

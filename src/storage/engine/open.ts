@@ -15,15 +15,18 @@ export interface EngineOptions {
   readonly directory: string
   /** Used only by the memory engine. RocksDB always uses the real file system. */
   readonly files?: Files
+  /** The memory limit of the process. A low one shrinks RocksDB's buffers. */
+  readonly memoryBytes?: number | undefined
   readonly rocksdb?: Partial<RocksDbTuning>
 }
 
 /** @throws StorageError with the cause and the remedy */
-export async function openEngine({ kind, directory, files = realFiles, rocksdb }: EngineOptions): Promise<Engine> {
+export async function openEngine(options: EngineOptions): Promise<Engine> {
+  const { kind, directory, files = realFiles, memoryBytes, rocksdb } = options
   if (kind === 'memory') return openMemory(directory, files)
   // Import lazily, so that the memory engine works even where the native module cannot be loaded.
   const { openRocksDb } = await import('./rocksdb.ts')
-  return openRocksDb(directory, rocksdb)
+  return openRocksDb(directory, { ...rocksdb, memoryBytes })
 }
 
 /** Detects which engine's state a directory holds. Undefined if it holds none, or a database that was never opened. */

@@ -64,6 +64,8 @@ const largeRowBytes = 2_000
 type Columns = 'keys' | 'values' | 'none'
 
 export interface RocksDbTuning {
+  /** The memory limit of the process, which scales the default sizes. */
+  readonly memoryBytes?: number | undefined
   /** The size of the cache of uncompressed blocks. */
   readonly cacheBytes: number
   /** The size of a memtable. Two may be in memory at once. */
@@ -85,6 +87,15 @@ const defaultTuning: RocksDbTuning = {
   infoLogLevel: 'none',
 }
 
+/** The buffers have their default sizes from this memory limit upwards. */
+const fullSizeMemoryBytes = 384 * MiB
+
+/** Sizes the buffers for a memory limit. The package cannot change them while the database is open. */
+function scaleTuning(memoryBytes = fullSizeMemoryBytes): Partial<RocksDbTuning> {
+  const scale = (bytes: number): number => Math.floor(bytes * Math.min(1, memoryBytes / fullSizeMemoryBytes))
+  return { cacheBytes: scale(defaultTuning.cacheBytes), writeBufferBytes: scale(defaultTuning.writeBufferBytes) }
+}
+
 /** The key that `sync` writes if no packed row has been written yet. */
 const syncMarkerKey = spaceKey('engine', 'sync')
 
@@ -94,7 +105,7 @@ const syncMarkerKey = spaceKey('engine', 'sync')
 export async function openRocksDb(directory: string, tuning: Partial<RocksDbTuning> = {}): Promise<Engine> {
   const binding = loadRocksDb()
   const { isNew } = await prepareDirectory(directory)
-  const options = openOptions({ ...defaultTuning, ...tuning })
+  const options = openOptions({ ...defaultTuning, ...scaleTuning(tuning.memoryBytes), ...tuning })
   const open = (how: OpenOptions): Promise<RocksDbHandle> => {
     return RocksDbHandle.open(binding, directory, how).catch((error: Error) => {
       throw translateOpenError(error, directory)
