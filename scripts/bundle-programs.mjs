@@ -37,6 +37,17 @@ async function restoreConstants(esbuild, text) {
   return declare(new Set(assigned.map(({ notes }) => notes[0].location.line)))
 }
 
+/**
+ * Importing `node:http` as an ES module evaluates all of its exports. One is `WebSocket`, which loads Node's whole
+ * `fetch` implementation. This function reads only the exports that are used.
+ */
+function importHttpLazily(text) {
+  return text.replace(
+    /^import (\{[^}]*\}) from "node:http";/gm,
+    (_, names) => `const ${names.replaceAll(' as ', ': ')} = process.getBuiltinModule("node:http");`,
+  )
+}
+
 /** @param root the directory that contains `node_modules` and a freshly compiled `dist` */
 export async function bundlePrograms(root) {
   // Bundle each program separately. A joint build produces more chunks, and each program loads code that only the other
@@ -66,6 +77,6 @@ async function bundle(root, program) {
   })
   for (const { path, text } of outputFiles) {
     mkdirSync(dirname(path), { recursive: true })
-    writeFileSync(path, path.endsWith('.js') ? await restoreConstants(esbuild, text) : text)
+    writeFileSync(path, path.endsWith('.js') ? await restoreConstants(esbuild, importHttpLazily(text)) : text)
   }
 }
