@@ -10,7 +10,7 @@
  * When the cache is full, the oldest segment is dropped, except for values that were read since they were stored
  * (CLOCK eviction). An unflushed value may be evicted too, because it can still be read from its buffered row.
  *
- * Replacing a value leaves a hole. Once the holes exceed 4 MiB plus a quarter of the allocated bytes, mostly empty
+ * Replacing a value leaves a hole. Once the holes exceed both 4 MiB and a quarter of the allocated bytes, mostly empty
  * segments are freed and their remaining values are moved. Otherwise a small store with many updates would fill the
  * cache with holes.
  */
@@ -114,7 +114,7 @@ export class ValueCache {
     if (recordBytes(value.length) > this.#limitBytes) return
     this.#append(slot, value)
     // One segment per call is enough, because it frees more than a replaced value can leave as a hole.
-    if (this.#sparse.size > 0 && this.#bytes - this.#liveBytes > toleratedHoleBytes + this.#bytes / 4) {
+    if (this.#sparse.size > 0 && this.#bytes - this.#liveBytes > Math.max(toleratedHoleBytes, this.#bytes / 4)) {
       const [segment] = this.#sparse
       this.#drop(segment as Segment, 'all')
     }
