@@ -113,7 +113,7 @@ export class PeerClient {
 
   /** Like `getJson`, but returns the raw text, because `JSON.parse` loses precision on 64-bit ids. */
   async getText(url: string, path: string, options: CallOptions): Promise<{ body: string; clusterId: bigint }> {
-    const reply = await this.#send(url, { method: 'GET', path, keepAlive: false, options })
+    const reply = await this.#send(url, { method: 'GET', path, keepAlive: options.idempotent === true, options })
     const id = reply.headers[clusterHeader]
     const isValidId = typeof id === 'string' && /^[0-9a-f]{1,16}$/i.test(id)
     return { body: reply.body.toString('utf8'), clusterId: isValidId ? BigInt(`0x${id}`) : 0n }

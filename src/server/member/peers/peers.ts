@@ -210,7 +210,8 @@ export class Peers implements PeerLink {
     let failure: unknown = new Error('no address of the member is known')
     for (const url of urls) {
       try {
-        return parseVersionResponse(await this.transport.getJson(url, '/version', { timeoutMs: versionTimeoutMs }))
+        const options = { timeoutMs: versionTimeoutMs, idempotent: true }
+        return parseVersionResponse(await this.transport.getJson(url, '/version', options))
       } catch (error) {
         failure = error
       }
