@@ -46,6 +46,8 @@ export class BackgroundTasks {
   readonly #compactor: AutoCompactor
   readonly #parts: BackgroundParts
   #engineSizes: EngineSizes
+  /** The flushed index when `#engineSizes` was read. Without writes, only the engine's merges change the sizes. */
+  #sizesIndex = 0
   #ticks = 0
 
   constructor(parts: BackgroundParts, isLeader: () => boolean, scrubber: Scrubber) {
@@ -98,8 +100,9 @@ export class BackgroundTasks {
     // RocksDB retries failed flushes and compactions in the background, so no call reports those failures. Poll for
     // them.
     if (machine.engine.failure !== undefined) consensus.onDiskFailure(machine.engine.failure)
-    this.refreshSizes()
-    if (this.#ticks++ % (slowCheckSeconds * ticksPerSecond) === 0) {
+    const isSlowCheck = this.#ticks++ % (slowCheckSeconds * ticksPerSecond) === 0
+    if (isSlowCheck || machine.flushedIndex !== this.#sizesIndex) this.refreshSizes()
+    if (isSlowCheck) {
       this.#followMemoryLimit()
       if (this.#ticks > 1) machine.store.checkpointIndexIfLoadIsLight(slowCheckSeconds)
     }
@@ -121,7 +124,9 @@ export class BackgroundTasks {
 
   /** Refreshes the engine's sizes without waiting for the next tick. */
   refreshSizes(): void {
-    this.#engineSizes = this.#parts.machine.engine.sizes()
+    const { engine, flushedIndex } = this.#parts.machine
+    this.#engineSizes = engine.sizes()
+    this.#sizesIndex = flushedIndex
   }
 
   /**
