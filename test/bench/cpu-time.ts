@@ -19,8 +19,6 @@ export interface Requests {
 export interface CpuCost {
   readonly perSecond: number
   readonly perCpuSecond: number
-  /** Counts only the CPU time of the event loop threads. */
-  readonly perLoopSecond: number
 }
 
 const load = { connections: 10, streams: 10 }
@@ -40,10 +38,10 @@ export async function measureCpuCost(
   }
   await Promise.all(endpoints.map((endpoint, i) => run(endpoint, i, 1)))
   const { pids } = subject
-  const [fromCpu, fromLoop, fromMs] = [cpuSeconds(pids), cpuSeconds(pids, { main: true }), performance.now()]
+  const [fromCpu, fromMs] = [cpuSeconds(pids), performance.now()]
   const ran = await Promise.all(endpoints.map((endpoint, i) => run(endpoint, i, seconds)))
-  const [cpu, loop] = [cpuSeconds(pids) - fromCpu, cpuSeconds(pids, { main: true }) - fromLoop]
+  const cpu = cpuSeconds(pids) - fromCpu
   const tookSeconds = Math.min((performance.now() - fromMs) / 1000, seconds)
   const count = ran.reduce((sum, rate) => sum + rate * seconds, 0)
-  return { perSecond: count / tookSeconds, perCpuSecond: count / cpu, perLoopSecond: count / loop }
+  return { perSecond: count / tookSeconds, perCpuSecond: count / cpu }
 }

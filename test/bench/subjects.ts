@@ -104,11 +104,11 @@ function statusBytes(pids: readonly number[], field: string): number {
 /** Clock ticks in `/proc/PID/stat`: 100 per second on every Linux that Node supports. */
 const ticksPerSecond = 100
 
-/** Total CPU time of these processes since they started. With `main`, counts only their event loop threads. */
-export function cpuSeconds(pids: readonly number[], { main = false } = {}): number {
+/** Total CPU time of these processes since they started. */
+export function cpuSeconds(pids: readonly number[]): number {
   let ticks = 0
   for (const pid of pids) {
-    const stat = readFileSync(main ? `/proc/${pid}/task/${pid}/stat` : `/proc/${pid}/stat`, 'utf8')
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
     // Skip the process name, which may contain any character. State is field 3, and user and system time are fields 14
     // and 15.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')

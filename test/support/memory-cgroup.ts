@@ -37,6 +37,13 @@ export class MemoryCgroup implements AsyncDisposable {
     return new MemoryCgroup(path, version1 !== undefined)
   }
 
+  /** Like `create`, for a caller that cannot skip its work. */
+  static require(limitBytes: number): MemoryCgroup {
+    const cgroup = MemoryCgroup.create(limitBytes)
+    if (typeof cgroup === 'string') throw new Error(`${cgroup}: run as root, or in a delegated cgroup`)
+    return cgroup
+  }
+
   get path(): string {
     return this.#path
   }

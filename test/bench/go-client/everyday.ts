@@ -5,6 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { createSecureContext } from 'node:tls'
 import { defined } from '../../../src/base/assert.ts'
 import { everydayLoad } from '../../support/load-generators.ts'
+import { MemoryCgroup } from '../../support/memory-cgroup.ts'
 import { commandOutput } from '../../support/run-command.ts'
 import { median } from '../figures.ts'
 import { catchUpMs, connectionUs } from '../overhead-workloads.ts'
@@ -15,28 +16,59 @@ import { startTlsCluster, type TlsCluster, writeCertificates } from './tls-clust
 const members = 3
 const requestsPerSecond = { usual: 100, burst: 1500 }
 /** Each phase with requests includes a compaction. The burst has as many requests as seven usual minutes. */
-const phaseSeconds = { cold: 40, burst: 30, idle: 15 }
+const phaseSeconds = { cold: 40, burst: 30, warm: 30, idle: 15, limited: 600 }
 const sectorKiB = 0.5
+const sampleMs = 500
 
-/** @param warmSeconds how long the usual load continues after the burst */
-export async function everyday(run: Run, warmSeconds: number): Promise<Figures> {
-  const figures = await measurePhases(run, warmSeconds)
+export async function everyday(run: Run): Promise<Figures> {
+  const figures = await measurePhases(run)
   await using cluster = await createCluster(run.server.build, members, join(run.directory, 'catch-up'))
   run.signal.throwIfAborted()
   return { ...figures, 'a follower starts and catches up, ms': await catchUpMs(cluster, scaled(run, 50_000)) }
 }
 
-async function measurePhases(run: Run, warmSeconds: number): Promise<Figures> {
+/** Runs the usual load with each member under a memory limit. Fails if a member is killed, because its cost is then unreadable. */
+export async function everydayInCgroups(run: Run, limitMiB: number): Promise<Figures> {
+  await writeCertificates(run.directory)
+  await using first = MemoryCgroup.require(limitMiB * MiB)
+  await using second = MemoryCgroup.require(limitMiB * MiB)
+  await using third = MemoryCgroup.require(limitMiB * MiB)
+  const cgroups = [first, second, third]
+  await using cluster = await startTlsCluster(run, 'everyday', members, (i) => cgroups[i]?.wrapper ?? [])
+  let peakBytes = 0
+  const sampler = setInterval(() => {
+    peakBytes = Math.max(peakBytes, ...cgroups.map(({ anonymousBytes }) => anonymousBytes))
+  }, sampleMs)
+  try {
+    const { fill, load } = await fillStore(run, cluster)
+    const { memoryMiB, failed } = await load(requestsPerSecond.usual, phaseSeconds.limited)
+    return {
+      'peak anonymous memory, MiB': peakBytes / MiB,
+      'anonymous memory at the end, MiB': memoryMiB,
+      'failed requests': fill.failed + failed,
+    }
+  } finally {
+    clearInterval(sampler)
+  }
+}
+
+/** Creates the objects. `load` then runs one phase. */
+async function fillStore(run: Run, cluster: TlsCluster) {
   const { directory, scale, signal } = run
-  await writeCertificates(directory)
-  await using cluster = await startTlsCluster(run, 'everyday', members)
   const flags = { endpoints: cluster.endpoints.join(','), certs: directory, objects: scaled(run, 3000) }
   const load = (rate: number, seconds: number) =>
     withCost(run, cluster, () => everydayLoad('run', { ...flags, rate, seconds: seconds * scale }, signal))
-  const fill = await everydayLoad('fill', flags, signal)
+  return { fill: await everydayLoad('fill', flags, signal), load }
+}
+
+async function measurePhases(run: Run): Promise<Figures> {
+  const { directory, scale, signal } = run
+  await writeCertificates(directory)
+  await using cluster = await startTlsCluster(run, 'everyday', members)
+  const { fill, load } = await fillStore(run, cluster)
   const cold = await load(requestsPerSecond.usual, phaseSeconds.cold)
   const burst = await load(requestsPerSecond.burst, phaseSeconds.burst)
-  const warm = await load(requestsPerSecond.usual, warmSeconds)
+  const warm = await load(requestsPerSecond.usual, phaseSeconds.warm)
   const idle = await withCost(run, cluster, () => pause(1000 * phaseSeconds.idle * scale, {}, { signal }))
   const figures: Record<string, number> = {}
   for (const [name, phase] of Object.entries({ cold, burst, warm })) {

@@ -8,7 +8,7 @@ import { etcdMissing } from '../../support/etcd-process.ts'
 import { buildGenerators, type Overload } from '../../support/load-generators.ts'
 import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
 import { apiServerWrites } from './api-server.ts'
-import { everyday } from './everyday.ts'
+import { everyday, everydayInCgroups } from './everyday.ts'
 import { sixGigabytes, twentyGigabytes, twentyGigabytesOnThree } from './large-stores.ts'
 import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from './overload.ts'
 import { repair } from './repair.ts'
@@ -24,8 +24,8 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   everyday   three members with mutual TLS, 12 MB of objects and 60 watchers: 100 requests a second for 40 s (cold),
              1,500 for 30 s (burst), 100 for 30 s (warm) and none for 15 s (idle); then new connections, and a follower
              that catches up on 50,000 puts
-  everyday-long
-             the same with a warm phase of two minutes, for the memory after a burst; without etcd
+  everyday-128
+             ten minutes of its 100 requests a second, with each member in a cgroup of 128 MiB; without etcd
   leases-3   three members with mutual TLS: a fill with 50,000 objects of 1 KiB, then node lease renewals, cold and
              after 12 s, with the members' CPU time, fsyncs, system calls and wake-ups
   leases-1   the same on one member
@@ -91,8 +91,8 @@ interface Workload {
 }
 
 const workloads: Readonly<Record<string, Workload>> = {
-  everyday: { run: (name, plan) => compare(name, plan, (run) => everyday(run, 30)) },
-  'everyday-long': { huge: true, run: (name, plan) => compare(name, plan, (run) => everyday(run, 120)) },
+  everyday: { run: (name, plan) => compare(name, plan, everyday) },
+  'everyday-128': { huge: true, run: (name, plan) => compare(name, plan, (run) => everydayInCgroups(run, 128)) },
   'leases-3': { run: (name, plan) => compare(name, plan, (run) => leases(run, 3)) },
   'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1)) },
   'api-server': { run: (name, plan) => compare(name, plan, apiServerWrites) },

@@ -100,9 +100,7 @@ export async function memoryLimit(
 ): Promise<Figures> {
   const figures: Record<string, number> = {}
   for (const overloads of groups) {
-    const created = MemoryCgroup.create(limitMiB * MiB)
-    if (typeof created === 'string') throw new Error(`${created}: run as root, or in a delegated cgroup`)
-    await using cgroup = created
+    await using cgroup = MemoryCgroup.require(limitMiB * MiB)
     const { exit, peakMiB, aboveGuideMiB, failed } = await overloadInCgroup(run, cgroup, overloads)
     const name = overloads.length > 1 ? 'all' : overloads.join()
     figures[`${name}: members that ended`] = exit === undefined ? 0 : 1
