@@ -219,3 +219,11 @@ test('an idempotent call survives a pooled connection that was closed', { timeou
   assert.equal((await call()).toString(), '1 said hi')
   assert.equal(proxy.accepted, 2)
 })
+
+test('idempotent fetches share a connection', { timeout }, async () => {
+  const [one, two] = await startPair({})
+  const proxy = closedAfterTest(await TcpProxy.start({ host: '127.0.0.1', port: two.port }))
+  for (let i = 0; i < 3; i++)
+    await one.transport.getJson(`http://127.0.0.1:${proxy.port}`, '/members', { ...soon, idempotent: true })
+  assert.equal(proxy.accepted, 1)
+})
