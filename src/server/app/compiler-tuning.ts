@@ -15,4 +15,7 @@ const turbofanInvocations = 30_000
 export function tuneCompiler(): void {
   if (Number.parseInt(process.versions.node, 10) < firstReleaseWithMaglev) return
   setFlagsFromString(`--invocation-count-for-turbofan=${turbofanInvocations}`)
+  // A full collection discards some compiled code. By default, a function that had reached TurboFan then skips Maglev,
+  // and under a light load it would run unoptimized for minutes.
+  setFlagsFromString('--no-profile-guided-optimization')
 }
