@@ -2,42 +2,48 @@
  * Decides when to collect garbage ahead of V8, so that a member's memory follows its load.
  *
  * V8 collects when the headroom is used up, and enlarges its young generation when enough objects have survived,
- * however long either takes. A nearly idle member would thus reach the size of a saturated one. Collecting only after a
- * burst is not enough, because malloc rarely returns the memory of small Buffers to the system.
+ * however long either takes. A nearly idle member would thus reach the size of a saturated one.
  *
  * A full collection therefore starts at a few megabytes of garbage, but only after an interval that bounds its cost.
  * Under heavy load, V8 reaches its own limit first.
  */
 
 const MiB = 2 ** 20
-const garbageBytesMin = 4 * MiB
+const garbageBytesMin = 6 * MiB
 /** A collection takes a few milliseconds per MiB of heap, so these collections use about 1% of a core at most. */
-const intervalMsPerHeapMiB = 250
-/** Up to this allocation rate, the smallest young generation is large enough. */
-const lightBytesPerSecond = 8 * MiB
-/** The weight of the newest sample in the allocation rate. */
-const sampleWeight = 1 / 4
+const intervalMsPerHeapMiB = 400
+/** Deleted data and closed connections become garbage without any growth, so an idle member also collects. */
+const intervalsMax = 30
+/** While the main thread is busy for less than this share of the time, memory is worth more than CPU time. */
+const lightUtilization = 0.5
+/** A pause in a heavy load that is shorter than this does not shrink anything. */
+const lightMsMin = 3000
+const smallYoungBytes = 4 * MiB
+/** V8 ignores a request while it is collecting, and the user's flags may rule out a small young generation. */
+const shrinkAttemptsMax = 4
 
 export interface HeapSample {
   /** The time since the previous sample. */
   readonly elapsedMs: number
-  /** Allocated in the young generation since the previous sample. */
-  readonly allocatedBytes: number
+  /** The share of that time in which the event loop was busy. */
+  readonly utilization: number
+  /** The memory of the young generation, used or not. */
+  readonly youngBytes: number
   readonly oldBytes: number
   /** The memory of Buffers. */
   readonly externalBytes: number
 }
 
 export class HeapShrinker {
-  #bytesPerSecond = 0
-  /** True if the young generation may have grown since it was last shrunk. It also grows during startup. */
-  #mayHaveGrown = true
+  #lightMs = 0
+  /** Requests to shrink since the load became light. */
+  #shrinkAttempts = 0
   #sinceCollectionMs = 0
   /** The lowest usage since the last full collection, which approximates the live size. */
   #lowestBytes = Number.POSITIVE_INFINITY
 
   get isLoadLight(): boolean {
-    return this.#bytesPerSecond < lightBytesPerSecond
+    return this.#lightMs >= lightMsMin
   }
 
   onFullCollection(): void {
@@ -46,17 +52,20 @@ export class HeapShrinker {
   }
 
   /** Returns the kind of full collection to start now, if any. */
-  onSample({ elapsedMs, allocatedBytes, oldBytes, externalBytes }: HeapSample): 'collect' | 'shrink' | undefined {
-    this.#bytesPerSecond += sampleWeight * ((1000 * allocatedBytes) / elapsedMs - this.#bytesPerSecond)
-    this.#mayHaveGrown ||= !this.isLoadLight
+  onSample(sample: HeapSample): 'collect' | 'shrink' | undefined {
+    const { elapsedMs, utilization, youngBytes, oldBytes, externalBytes } = sample
+    this.#lightMs = utilization < lightUtilization ? this.#lightMs + elapsedMs : 0
+    if (!this.isLoadLight) this.#shrinkAttempts = 0
     this.#sinceCollectionMs += elapsedMs
     const usedBytes = oldBytes + externalBytes
     this.#lowestBytes = Math.min(this.#lowestBytes, usedBytes)
-    if (this.#sinceCollectionMs < (intervalMsPerHeapMiB * oldBytes) / MiB) return undefined
-    const shrinks = this.isLoadLight && this.#mayHaveGrown
-    if (!shrinks && usedBytes - this.#lowestBytes < Math.max(garbageBytesMin, this.#lowestBytes / 8)) return undefined
+    const intervals = this.#sinceCollectionMs / ((intervalMsPerHeapMiB * oldBytes) / MiB)
+    if (intervals < 1) return undefined
+    const shrinks = this.isLoadLight && youngBytes > smallYoungBytes && this.#shrinkAttempts < shrinkAttemptsMax
+    const hasGrown = usedBytes - this.#lowestBytes >= Math.max(garbageBytesMin, this.#lowestBytes / 8)
+    if (!shrinks && !hasGrown && intervals < intervalsMax) return undefined
     this.#sinceCollectionMs = 0
-    if (shrinks) this.#mayHaveGrown = false
+    if (shrinks) this.#shrinkAttempts++
     return shrinks ? 'shrink' : 'collect'
   }
 }

@@ -24,8 +24,9 @@ import { adviseOnLostData, logFailedStart, logStart, warnOfLowMemory } from './s
 export async function runServer(config: Config, logger: Logger): Promise<number> {
   logStart(config, logger)
   if (!checkPlatform(process.platform, logger)) return 1
-  warnOfLowMemory(config, memoryLimits(config.memoryLimitBytes), logger)
-  startHeapGrowthTuning()
+  const limits = memoryLimits(config.memoryLimitBytes)
+  warnOfLowMemory(config, limits, logger)
+  startHeapGrowthTuning(limits.processBytes, logger)
   setYoungCollector(collectYoungGeneration)
   enableHardwareCrc(logger)
   const shutdownSignals = new ShutdownSignals()
