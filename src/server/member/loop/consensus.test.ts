@@ -513,3 +513,17 @@ test('heartbeats tell a follower which of its applied entries all members have',
   })
   assert.deepEqual(learned, [0, 1, 1])
 })
+
+test("a peer's messages are processed at once, unless other input is waiting", async () => {
+  const { consensus, sent, settled } = member()
+  const receiveHeartbeat = () =>
+    consensus.receive(() => consensus.step(newMessage({ type: 'MsgHeartbeat', from: 2n, to: 1n, term: 1 })))
+  await settled()
+  receiveHeartbeat()
+  assert.equal(sent.length, 1)
+  consensus.wake()
+  receiveHeartbeat()
+  assert.equal(sent.length, 1)
+  await settled()
+  assert.equal(sent.length, 2)
+})

@@ -1,8 +1,8 @@
 /**
  * The loop that connects the Raft core to the disk, the peers and the state machine.
  *
- * All input from one event loop iteration (proposals, messages, reads) becomes one step of the core. The core's output
- * then takes three paths concurrently:
+ * All input from one event loop iteration (proposals, messages, reads) becomes one step of the core, except that a
+ * peer's messages do not wait if nothing else does. The core's output then takes three paths concurrently:
  *
  *   MsgStorageAppend -> WAL        one fdatasync per batch; the responses are stepped once it is durable
  *   MsgStorageApply  -> apply      in order, synchronous while everything is in memory
@@ -227,6 +227,24 @@ export class Consensus {
     if (this.#stopped) return
     for (let i = 0; i < count; i++) this.#node.tick()
     this.#schedule()
+  }
+
+  /**
+   * Calls `input`, which steps the messages of one read from a peer, and processes them at once. If other input is
+   * already waiting for the end of the event loop iteration, they join it instead.
+   */
+  receive(input: () => void): void {
+    if (this.#scheduled || this.#early !== undefined) {
+      input()
+      return
+    }
+    this.#scheduled = true
+    try {
+      input()
+    } finally {
+      this.#scheduled = false
+    }
+    this.#runIteration()
   }
 
   step(message: TracedMessage): void {

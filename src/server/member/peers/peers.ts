@@ -115,10 +115,12 @@ export class Peers implements PeerLink {
       handlers: {
         onMessages: (from, messages) => {
           const member = options.member()
-          for (const message of messages) {
-            if (message.type === 'parcel') member?.onRegionMessage(from, message.bytes)
-            else member?.consensus.step(message)
-          }
+          member?.consensus.receive(() => {
+            for (const message of messages) {
+              if (message.type === 'parcel') member.onRegionMessage(from, message.bytes)
+              else member.consensus.step(message)
+            }
+          })
         },
         onUnreachable: (id) => options.member()?.consensus.reportUnreachable(id),
         onGone: (id) => options.member()?.consensus.reportGone(id),
