@@ -12,9 +12,9 @@ type Ffi = typeof import('ffi-rs')
 const requireFfi = (): Ffi => createRequire(import.meta.url)('ffi-rs')
 
 /** The sizes from which malloc maps a block separately, and releases the end of an arena. */
-export const mallocThresholds = {
+const mallocThresholds = {
   /** Costs page faults for large values. */
-  memory: { mmap: 160 * 1024, trim: 2 * 2 ** 20 },
+  memory: { mmap: 160 * 1024, trim: 256 * 1024 },
   /** Reuses the memory of values. The larger blocks of RocksDB's write buffer would pile up in every thread's arena. */
   speed: { mmap: 2 * 2 ** 20, trim: 64 * 2 ** 20 },
 } as const

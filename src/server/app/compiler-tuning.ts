@@ -5,17 +5,17 @@
  * first minute under load, which takes a quarter of the member's CPU time. Node.js 24 has a cheaper compiler, Maglev,
  * whose code is nearly as fast for most of them. Older releases lack Maglev, so they keep the default.
  */
-import { setFlagsFromString } from 'node:v8'
+import { setV8Flag } from '../../platform/io/v8-flags.ts'
 
 const firstReleaseWithMaglev = 24
-/** Ten times V8's default. */
-const turbofanInvocations = 30_000
+/** V8's default is 3,000. With a much higher count, a small cluster would take half an hour to reach full speed. */
+const turbofanInvocations = 10_000
 
-/** Call it after startup, because a changed flag makes Node.js recompile the built-in modules that it loads later. */
+/** Call it after startup; see `setV8Flag`. */
 export function tuneCompiler(): void {
   if (Number.parseInt(process.versions.node, 10) < firstReleaseWithMaglev) return
-  setFlagsFromString(`--invocation-count-for-turbofan=${turbofanInvocations}`)
+  setV8Flag('invocation-count-for-turbofan', turbofanInvocations)
   // A full collection discards some compiled code. By default, a function that had reached TurboFan then skips Maglev,
   // and under a light load it would run unoptimized for minutes.
-  setFlagsFromString('--no-profile-guided-optimization')
+  setV8Flag('profile-guided-optimization', false)
 }

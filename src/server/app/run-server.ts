@@ -12,9 +12,9 @@ import type { Host } from '../member/host.ts'
 import { exitCodeForError, StartupError, startupExitCodes } from '../member/start/startup-error.ts'
 import { checkPlatform } from './check-platform.ts'
 import { tuneCompiler } from './compiler-tuning.ts'
-import { startHeapGrowthTuning } from './heap-growth.ts'
 import { memoryLimits } from './heap-limit.ts'
 import type { RunningComponent } from './process-context.ts'
+import { startRuntimeTuning } from './runtime-tuning.ts'
 import { type ShutdownReason, ShutdownSignals } from './shutdown-signals.ts'
 import { stopOrKill } from './slow-stop.ts'
 import { clientListeners, start } from './start.ts'
@@ -26,7 +26,7 @@ export async function runServer(config: Config, logger: Logger): Promise<number>
   if (!checkPlatform(process.platform, logger)) return 1
   const limits = memoryLimits(config.memoryLimitBytes)
   warnOfLowMemory(config, limits, logger)
-  startHeapGrowthTuning(limits.processBytes, logger)
+  startRuntimeTuning(limits.processBytes, logger)
   setYoungCollector(collectYoungGeneration)
   enableHardwareCrc(logger)
   const shutdownSignals = new ShutdownSignals()
