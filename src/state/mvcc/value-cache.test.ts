@@ -54,10 +54,10 @@ test('updates of a few values do not fill the cache with holes, or evict the oth
   for (let slot = 0; slot <= 1000; slot++) assert.notEqual(cache.peek(slot), undefined)
 })
 
-test('holes take about a quarter of a small store with many updates', () => {
+test('holes take about an eighth of a small store with many updates', () => {
   const cache = new ValueCache(256 * MiB)
   const value = Buffer.alloc(4088)
   for (let slot = 0; slot < 3072; slot++) cache.set(slot, value)
   for (let i = 0; i < 5000; i++) cache.set(i % 10 === 0 ? 1 + i / 10 : 0, value)
-  assert.ok(cache.bytes < 17 * MiB, `${cache.bytes} bytes hold 12 MiB`)
+  assert.ok(cache.bytes < 15 * MiB, `${cache.bytes} bytes hold 12 MiB`)
 })

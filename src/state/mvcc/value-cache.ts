@@ -10,7 +10,7 @@
  * When the cache is full, the oldest segment is dropped, except for values that were read since they were stored
  * (CLOCK eviction). An unflushed value may be evicted too, because it can still be read from its buffered row.
  *
- * Replacing a value leaves a hole. Once the holes exceed both 4 MiB and a quarter of the allocated bytes, mostly empty
+ * Replacing a value leaves a hole. Once the holes exceed both 1 MiB and an eighth of the allocated bytes, mostly empty
  * segments are freed and their remaining values are moved. Otherwise a small store with many updates would fill the
  * cache with holes.
  */
@@ -25,8 +25,8 @@ const readFlag = 1
 const segmentBytesMax = 128 << 10
 /** A record larger than this fraction of a segment gets a segment of its own. */
 const sharedFraction = 1 / 8
-/** This many bytes of holes are always tolerated. Most segments then empty by themselves, and nothing is moved. */
-const toleratedHoleBytes = 4 << 20
+/** This many bytes of holes are always tolerated. In a tiny store, most segments then empty by themselves. */
+const toleratedHoleBytes = 1 << 20
 
 class Segment {
   readonly id: number
@@ -114,7 +114,7 @@ export class ValueCache {
     if (recordBytes(value.length) > this.#limitBytes) return
     this.#append(slot, value)
     // One segment per call is enough, because it frees more than a replaced value can leave as a hole.
-    if (this.#sparse.size > 0 && this.#bytes - this.#liveBytes > Math.max(toleratedHoleBytes, this.#bytes / 4)) {
+    if (this.#sparse.size > 0 && this.#bytes - this.#liveBytes > Math.max(toleratedHoleBytes, this.#bytes / 8)) {
       const [segment] = this.#sparse
       this.#drop(segment as Segment, 'all')
     }
