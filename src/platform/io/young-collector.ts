@@ -14,15 +14,14 @@ export function collectYoungGeneration(): void {
 }
 
 /**
- * Starts an incremental full collection, unless the heap has hardly grown since the last one. V8 has no call for that,
- * but compares the heap with its limit after each young collection. The flags are reset at once, because they also
- * apply to worker threads.
+ * Starts an incremental full collection. V8 has no call for that, but decides after each young collection whether to
+ * start one. The flags are reset at once, because they also apply to worker threads.
  * @param shrinks also compacts the heap, shrinks the young generation and returns free pages to the system
  */
 export function startFullCollection({ shrinks }: { readonly shrinks: boolean }): void {
-  setFlagsFromString('--incremental-marking-hard-trigger=1')
+  setFlagsFromString('--stress-incremental-marking')
   if (shrinks) setFlagsFromString('--optimize-for-size')
   collectYoungGeneration()
   if (shrinks) setFlagsFromString('--no-optimize-for-size')
-  setFlagsFromString('--incremental-marking-hard-trigger=0')
+  setFlagsFromString('--no-stress-incremental-marking')
 }

@@ -35,7 +35,7 @@ test('the heap shrinks once after startup and once after a burst, but not during
 })
 
 test('a light load is collected at a few megabytes of garbage', () => {
-  assert.deepEqual(simulateHeap(20)(100, { utilization: 0.2, garbage: 0.15 }), ['shrink', 'collect', 'collect'])
+  assert.deepEqual(simulateHeap(20)(100, { utilization: 0.2, garbage: 0.125 }), ['shrink', 'collect', 'collect'])
 })
 
 test('a larger heap is collected less often, however much garbage there is', () => {

@@ -9,7 +9,7 @@
  */
 
 const MiB = 2 ** 20
-const garbageBytesMin = 6 * MiB
+const garbageBytesMin = 5 * MiB
 /** A collection takes a few milliseconds per MiB of heap, so these collections use about 1% of a core at most. */
 const intervalMsPerHeapMiB = 400
 /** Deleted data and closed connections become garbage without any growth, so an idle member also collects. */
