@@ -2,7 +2,7 @@
  * Makes glibc's malloc, which serves Buffers and RocksDB, return freed memory to the system.
  *
  * By itself, malloc releases only the end of each arena, and only beyond a threshold that rises to 64 MiB. The memory of
- * a past burst would stay resident for good. Node.js does not expose the two functions that change this.
+ * a past burst would stay resident permanently. Node.js does not expose the two functions that change this.
  */
 import { createRequire } from 'node:module'
 import { errorMessage } from '../../base/error-message.ts'
@@ -52,7 +52,7 @@ function bindAllocator(ffi: Ffi): Allocator {
   const trim = { library, funcName: 'malloc_trim', retType: I32, paramsType: [U64], paramsValue: [0] }
   const mallopt = { library, funcName: 'mallopt', retType: I32, paramsType: [I32, I32] }
   ffi.open({ library, path: library })
-  // Throws if another C library answers to that name.
+  // Throws if the C library is not glibc.
   ffi.load(trim)
   const { MALLOC_MMAP_THRESHOLD_, MALLOC_TRIM_THRESHOLD_, GLIBC_TUNABLES = '' } = process.env
   const isFixed =

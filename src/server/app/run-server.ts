@@ -24,9 +24,8 @@ import { adviseOnLostData, logFailedStart, logStart, warnOfLowMemory } from './s
 export async function runServer(config: Config, logger: Logger): Promise<number> {
   logStart(config, logger)
   if (!checkPlatform(process.platform, logger)) return 1
-  const limits = memoryLimits(config.memoryLimitBytes)
-  warnOfLowMemory(config, limits, logger)
-  startRuntimeTuning(limits.processBytes, logger)
+  warnOfLowMemory(config, memoryLimits(config.memoryLimitBytes), logger)
+  startRuntimeTuning(() => memoryLimits(config.memoryLimitBytes).processBytes, logger)
   setYoungCollector(collectYoungGeneration)
   enableHardwareCrc(logger)
   const shutdownSignals = new ShutdownSignals()

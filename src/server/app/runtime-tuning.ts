@@ -26,10 +26,10 @@ const firstReductionSeconds = 8
 
 /**
  * Runs for the lifetime of the process.
- * @param memoryBytes the memory limit of the process
+ * @param readMemoryBytes returns the memory limit of the process, which can change
  */
-export function startRuntimeTuning(memoryBytes: number, logger: Logger): void {
-  const isMemoryLow = memoryBytes < lowMemoryBytes
+export function startRuntimeTuning(readMemoryBytes: () => number, logger: Logger): void {
+  let isMemoryLow = readMemoryBytes() < lowMemoryBytes
   const shrinker = new HeapShrinker()
   const allocator = loadAllocator(logger)
   let loop = performance.eventLoopUtilization()
@@ -47,7 +47,9 @@ export function startRuntimeTuning(memoryBytes: number, logger: Logger): void {
     Buffer.poolSize = poolBytes[goal]
     allocator?.optimizeFor(goal)
     if (collection !== undefined) startFullCollection({ shrinks: collection === 'shrink' })
-    if (++samples % samplesPerTrim === 0 && goal === 'memory')
+    if (++samples % samplesPerTrim !== 0) return
+    isMemoryLow = readMemoryBytes() < lowMemoryBytes
+    if (goal === 'memory')
       allocator?.trim().catch((error: unknown) => logger.warn('failed to return free memory to the system', { error }))
   }, sampleMs).unref()
 }
@@ -74,7 +76,8 @@ function measureHeap(): Pick<HeapSample, 'youngBytes' | 'oldBytes' | 'externalBy
 
 /**
  * V8's memory reducer would repeat the shrinker's work twice when a member becomes idle. V8 aborts if the count is
- * lowered after the reducer has started, so a slow start keeps it. So do releases in which a count of 0 is untested.
+ * lowered after the reducer has started. It therefore stays enabled after a slow start, and on releases other than
+ * Node.js 24, where a count of 0 is untested.
  */
 function disableMemoryReducer(): void {
   if (!process.versions.node.startsWith('24.') || process.uptime() > firstReductionSeconds / 2) return
