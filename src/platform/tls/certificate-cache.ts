@@ -4,7 +4,7 @@
  */
 import { type Certificate, parseCertificate } from './certificate.ts'
 
-/** Counts DER bytes: about a hundred certificates. A full cache starts over. */
+/** Counts DER bytes: about a hundred certificates. A full cache is cleared. */
 const cachedBytesMax = 128 * 1024
 
 const cache = new Map<string, Certificate>()
