@@ -41,6 +41,15 @@ export const mutants: readonly Mutant[] = [
   ...mutate('client/stranded-calls.ts', {
     'a finished call is interrupted': ['if (link.calls.has(call)) ', ''],
   }),
+  ...mutate(
+    'consensus/raft/reads.ts',
+    {
+      'a reader in another term confirms the leader': ['readerTerm === term && ', ''],
+      'the leader confirms itself': ['reader !== id && ', ''],
+      'a minority confirms the leader': [' && isPairQuorum(tracker.config.voters, id, reader)', ''],
+    },
+    'test/raft/follower-reads.test.ts',
+  ),
   ...mutate('operations/archive/chain-writer.ts', {
     'cut records still count': ['this.#recordBytes = 0', ''],
   }),

@@ -2,7 +2,8 @@
  * The loop that connects the Raft core to the disk, the peers and the state machine.
  *
  * All input from one event loop iteration (proposals, messages, reads) becomes one step of the core, except that a
- * peer's messages do not wait if nothing else does. The core's output then takes three paths concurrently:
+ * peer's messages are processed at once if no other input is waiting. The core's output then takes
+ * three paths concurrently:
  *
  *   MsgStorageAppend -> WAL        one fdatasync per batch; the responses are stepped once it is durable
  *   MsgStorageApply  -> apply      in order, synchronous while everything is in memory
@@ -230,7 +231,7 @@ export class Consensus {
   }
 
   /**
-   * Calls `input`, which steps the messages of one read from a peer, and processes them at once. If other input is
+   * Calls `input`, which steps the messages of one socket read, and processes them at once. If other input is
    * already waiting for the end of the event loop iteration, they join it instead.
    */
   receive(input: () => void): void {
