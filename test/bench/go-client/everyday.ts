@@ -15,8 +15,8 @@ import { startTlsCluster, type TlsCluster, writeCertificates } from './tls-clust
 
 const members = 3
 const requestsPerSecond = { usual: 100, burst: 1500 }
-/** Each phase with requests includes a compaction. The burst has as many requests as seven usual minutes. */
-const phaseSeconds = { cold: 40, burst: 30, warm: 30, idle: 15, limited: 600 }
+/** The cold and warm phases include a compaction at 30 s. The burst has as many requests as seven usual minutes. */
+const phaseSeconds = { cold: 40, burst: 30, warm: 40, idle: 15, limited: 600 }
 const sectorKiB = 0.5
 const sampleMs = 500
 

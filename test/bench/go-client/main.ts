@@ -22,7 +22,7 @@ const help = `npm run bench -- go-client [flags]
 Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
 
   everyday   three members with mutual TLS, 12 MB of objects and 60 watchers: 100 requests a second for 40 s (cold),
-             1,500 for 30 s (burst), 100 for 30 s (warm) and none for 15 s (idle); then new connections, and a follower
+             1,500 for 30 s (burst), 100 for 40 s (warm) and none for 15 s (idle); then new connections, and a follower
              that catches up on 50,000 puts
   everyday-128
              ten minutes of its 100 requests a second, with each member in a cgroup of 128 MiB; without etcd
