@@ -29,7 +29,7 @@ function simulateHeap(heapMiB: number) {
 
 test('the heap shrinks once after startup and once after a burst, but not during the burst', () => {
   const run = simulateHeap(20)
-  assert.deepEqual(run(200), ['shrink'])
+  assert.deepEqual(run(100), ['shrink'])
   assert.deepEqual(run(60, { utilization: 0.9 }), [])
   assert.deepEqual(run(200, { utilization: 0.2 }), ['shrink'])
 })
