@@ -8,8 +8,8 @@
 import { setV8Flag } from '../../platform/io/v8-flags.ts'
 
 const firstReleaseWithMaglev = 24
-/** V8's default is 3,000. With a much higher count, a small cluster would take half an hour to reach full speed. */
-const turbofanInvocations = 10_000
+/** Ten times V8's default. */
+const turbofanInvocations = 30_000
 
 /** Call it after startup; see `setV8Flag`. */
 export function tuneCompiler(): void {

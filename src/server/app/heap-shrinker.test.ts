@@ -30,7 +30,7 @@ function simulateHeap(heapMiB: number) {
 test('the heap shrinks once after startup and once after a burst, but not during the burst', () => {
   const run = simulateHeap(20)
   assert.deepEqual(run(100), ['shrink'])
-  assert.deepEqual(run(60, { utilization: 0.9 }), [])
+  assert.deepEqual(run(60, { utilization: 1 }), [])
   assert.deepEqual(run(200, { utilization: 0.2 }), ['shrink'])
 })
 
@@ -39,7 +39,7 @@ test('a light load is collected at a few megabytes of garbage', () => {
 })
 
 test('a larger heap is collected less often, however much garbage there is', () => {
-  const counts = [20, 200].map((heapMiB) => simulateHeap(heapMiB)(160, { utilization: 0.9, garbage: 10 }).length)
+  const counts = [20, 200].map((heapMiB) => simulateHeap(heapMiB)(160, { utilization: 1, garbage: 10 }).length)
   assert.deepEqual(counts, [20, 2])
 })
 

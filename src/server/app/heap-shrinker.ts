@@ -15,7 +15,9 @@ const intervalMsPerHeapMiB = 400
 /** Deleted data and closed connections become garbage without any growth, so an idle member also collects. */
 const intervalsMax = 30
 /** While the main thread is busy for less than this share of the time, memory is worth more than CPU time. */
-const lightUtilization = 0.5
+const lightUtilization = 0.3
+/** The weight of the newest sample in the utilization. One collection or compaction does not make a load heavy. */
+const sampleWeight = 1 / 3
 /** A pause in a heavy load that is shorter than this does not shrink anything. */
 const lightMsMin = 3000
 const smallYoungBytes = 4 * MiB
@@ -35,6 +37,7 @@ export interface HeapSample {
 }
 
 export class HeapShrinker {
+  #utilization = 0
   #lightMs = 0
   /** Requests to shrink since the load became light. */
   #shrinkAttempts = 0
@@ -54,7 +57,8 @@ export class HeapShrinker {
   /** Returns the kind of full collection to start now, if any. */
   onSample(sample: HeapSample): 'collect' | 'shrink' | undefined {
     const { elapsedMs, utilization, youngBytes, oldBytes, externalBytes } = sample
-    this.#lightMs = utilization < lightUtilization ? this.#lightMs + elapsedMs : 0
+    this.#utilization += sampleWeight * (utilization - this.#utilization)
+    this.#lightMs = this.#utilization < lightUtilization ? this.#lightMs + elapsedMs : 0
     if (!this.isLoadLight) this.#shrinkAttempts = 0
     this.#sinceCollectionMs += elapsedMs
     const usedBytes = oldBytes + externalBytes
