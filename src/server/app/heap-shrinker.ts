@@ -5,7 +5,6 @@
  * however long either takes. A nearly idle member would thus reach the size of a saturated one.
  *
  * A full collection therefore starts at a few megabytes of garbage, but only after an interval that bounds its cost.
- * Under heavy load, V8 reaches its own limit first.
  */
 
 const MiB = 2 ** 20

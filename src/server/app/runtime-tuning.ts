@@ -18,7 +18,7 @@ const sampleMs = 1000
 const lowMemoryBytes = 192 * MiB
 const lowHeadroomBytes = 12 * MiB
 /** Trimming is periodic, because RocksDB and V8's compilers free memory without notice. */
-const samplesPerTrim = 5
+const samplesPerTrim = 10
 /** Under a light load, a larger block of the Buffer pool outlives the young generation before it is used up. */
 const poolBytes = { memory: 8 * 1024, speed: Buffer.poolSize }
 /** V8's memory reducer does not start earlier than this. */
@@ -46,7 +46,7 @@ export function startRuntimeTuning(readMemoryBytes: () => number, logger: Logger
     setV8Flag('semi-space-growth-factor', goal === 'memory' ? 1 : 2)
     Buffer.poolSize = poolBytes[goal]
     allocator?.optimizeFor(goal)
-    if (collection !== undefined) startFullCollection({ shrinks: collection === 'shrink' })
+    if (goal === 'memory' && collection !== undefined) startFullCollection({ shrinks: collection === 'shrink' })
     if (++samples % samplesPerTrim !== 0) return
     isMemoryLow = readMemoryBytes() < lowMemoryBytes
     if (goal === 'memory')
