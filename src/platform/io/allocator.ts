@@ -14,7 +14,7 @@ const requireFfi = (): Ffi => createRequire(import.meta.url)('ffi-rs')
 /** The sizes from which malloc maps a block separately, and releases the end of an arena. */
 const mallocThresholds = {
   /** Costs page faults for large values. */
-  memory: { mmap: 160 * 1024, trim: 512 * 1024 },
+  memory: { mmap: 160 * 1024, trim: 256 * 1024 },
   /** Reuses the memory of values. The larger blocks of RocksDB's write buffer would pile up in every thread's arena. */
   speed: { mmap: 2 * 2 ** 20, trim: 64 * 2 ** 20 },
 } as const

@@ -17,8 +17,8 @@ const sampleMs = 1000
 /** Below this memory limit, the settings for speed would leave too little for the data. */
 const lowMemoryBytes = 192 * MiB
 const lowHeadroomBytes = 12 * MiB
-/** Trimming is periodic, because RocksDB and V8's compilers free memory without notice. */
-const samplesPerTrim = 10
+/** A trim follows each full collection. RocksDB and V8's compilers free memory without notice, so it is also periodic. */
+const samplesPerTrim = 5
 /** Under a light load, a larger block of the Buffer pool outlives the young generation before it is used up. */
 const poolBytes = { memory: 8 * 1024, speed: Buffer.poolSize }
 /** V8's memory reducer does not start earlier than this. */
@@ -33,8 +33,11 @@ export function startRuntimeTuning(readMemoryBytes: () => number, logger: Logger
   const shrinker = new HeapShrinker()
   const allocator = loadAllocator(logger)
   let loop = performance.eventLoopUtilization()
-  let samples = 0
-  onFullCollection(() => shrinker.onFullCollection())
+  let samplesUntilTrim = samplesPerTrim
+  onFullCollection(() => {
+    shrinker.onFullCollection()
+    samplesUntilTrim = 1
+  })
   setTimeout(disableMemoryReducer, sampleMs).unref()
   setInterval(() => {
     const heap = measureHeap()
@@ -47,7 +50,8 @@ export function startRuntimeTuning(readMemoryBytes: () => number, logger: Logger
     Buffer.poolSize = poolBytes[goal]
     allocator?.optimizeFor(goal)
     if (goal === 'memory' && collection !== undefined) startFullCollection({ shrinks: collection === 'shrink' })
-    if (++samples % samplesPerTrim !== 0) return
+    if (--samplesUntilTrim > 0) return
+    samplesUntilTrim = samplesPerTrim
     isMemoryLow = readMemoryBytes() < lowMemoryBytes
     if (goal === 'memory')
       allocator?.trim().catch((error: unknown) => logger.warn('failed to return free memory to the system', { error }))

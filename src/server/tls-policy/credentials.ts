@@ -123,7 +123,8 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
 
 function checkPair(cert: NamedFile, key: NamedFile, options: SecureContextOptions): void {
   try {
-    createSecureContext(options)
+    // Without `ca`, Node.js would load its root certificates and keep them in memory.
+    createSecureContext({ ca: [], ...options })
   } catch (cause) {
     const reason = opensslReason(cause)
     const isMismatch = reason === 'key values mismatch'
