@@ -123,8 +123,7 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
 
 function checkPair(cert: NamedFile, key: NamedFile, options: SecureContextOptions): void {
   try {
-    // Without `ca`, Node.js would load its root certificates and keep them in memory.
-    createSecureContext({ ca: [], ...options })
+    createSecureContext(options)
   } catch (cause) {
     const reason = opensslReason(cause)
     const isMismatch = reason === 'key values mismatch'
