@@ -202,7 +202,9 @@ export async function catchUpMs(cluster: Cluster, count: number): Promise<number
   const key = 'last'
   await writer.put(key, 'v')
   const fromMs = performance.now()
-  await follower.start()
+  // etcd's follower sometimes does not finish starting until the leader appends another entry.
+  const started = follower.start().then(() => true)
+  while (!(await Promise.race([started, pause(250, false)]))) await writer.put('another', 'v')
   using reader = new TestClient(follower.endpoint)
   await until(async () => (await reader.call(methods.range, { key, serializable: true })).count === 1)
   return performance.now() - fromMs
