@@ -3,9 +3,9 @@
  * reaching the member by pointing the page's own domain name at the member's address (DNS rebinding).
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { TLSSocket } from 'node:tls'
 import { stripBrackets, stripPort } from '../../base/address.ts'
 import { getUnderlyingConnection, isEncrypted } from '../../platform/io/underlying-connection.ts'
-import { getVerifiedCommonName } from '../../platform/tls/accept.ts'
 import { isPossibleRebinding, isUntrustedOrigin, type OriginRules } from './cross-origin.ts'
 import { sendText } from './reply.ts'
 
@@ -107,7 +107,8 @@ const commonNameIgnoredText =
  * instead of running under an unexpected identity.
  */
 function hasCommonName(request: IncomingMessage): boolean {
-  return Boolean(getVerifiedCommonName(getUnderlyingConnection(request.socket)))
+  const socket = getUnderlyingConnection(request.socket)
+  return socket instanceof TLSSocket && socket.authorized && Boolean(socket.getPeerCertificate().subject?.CN)
 }
 
 export function isHostAllowed(whitelist: ReadonlySet<string>, host: string | undefined): boolean {
