@@ -1,8 +1,7 @@
 /** The CA, certificate and key with which a program connects to a cluster, kept up to date with their files. */
-import { createSecureContext } from 'node:tls'
 import { errorMessage } from '../../base/error-message.ts'
 import { contextOptions } from './context.ts'
-import { normalizePem, type PemKind, pemProblem } from './pem.ts'
+import { checkKeyPair, parsePemFile } from './pem-files.ts'
 import { type NamedFile, type ReloadLog, WatchedFiles } from './watched-files.ts'
 
 export interface ClientPems {
@@ -61,20 +60,12 @@ export function watchClientFiles(options: ClientFiles): ClientPems & Pick<Client
 }
 
 function parsePems({ ca, cert, key, check }: ClientFiles, read: (file: NamedFile) => Buffer | undefined): ClientPems {
-  const parse = (file: NamedFile, kind: PemKind): Buffer | undefined => {
-    const bytes = read(file)
-    if (bytes === undefined) return undefined
-    const problem = pemProblem(bytes, kind) ?? (bytes.includes('-----END ') ? undefined : 'is truncated')
-    if (problem !== undefined) throw new Error(`${file.flag} ${file.path} ${problem}`)
-    return normalizePem(bytes)
+  const pems = {
+    ca: parsePemFile(ca, read(ca), 'certificate'),
+    cert: parsePemFile(cert, read(cert), 'certificate'),
+    key: parsePemFile(key, read(key), 'private key'),
   }
-  const pems = { ca: parse(ca, 'certificate'), cert: parse(cert, 'certificate'), key: parse(key, 'private key') }
-  try {
-    if (pems.cert && pems.key) createSecureContext({ ...contextOptions(), ...pems })
-  } catch (cause) {
-    const pair = `${cert.flag} ${cert.path} and ${key.flag} ${key.path}`
-    throw new Error(`${pair} cannot be used: ${errorMessage(cause)}`)
-  }
+  if (pems.cert && pems.key) checkKeyPair(cert, key, { ...contextOptions(), ...pems })
   check?.(pems)
   return pems
 }

@@ -5,7 +5,8 @@ import { loadX509 } from '../../platform/io/x509.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { DialTlsOptions } from '../../platform/tls/connect.ts'
 import { checkChain, contextOptions, requireClientCertificate } from '../../platform/tls/context.ts'
-import { normalizePem, type PemKind, pemProblem } from '../../platform/tls/pem.ts'
+import { normalizePem, type PemKind } from '../../platform/tls/pem.ts'
+import { checkKeyPair, opensslReason, parsePemFile } from '../../platform/tls/pem-files.ts'
 import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
 import { systemTrustStore } from '../../platform/tls/system-trust.ts'
 import { TrustStore } from '../../platform/tls/trust-store.ts'
@@ -76,30 +77,26 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
     ),
   }
   const build = (contents: readonly Buffer[]): Credentials => {
-    const readPem = (file: NamedFile, kind?: PemKind): Buffer | undefined => {
-      const bytes = contents[given.indexOf(file)]
-      const problem = bytes === undefined || kind === undefined ? undefined : pemProblem(bytes, kind)
-      if (problem !== undefined) throw new Error(`${file.flag} ${file.path} ${problem}`)
-      return bytes === undefined ? undefined : normalizePem(bytes)
-    }
+    const read = (file: NamedFile): Buffer | undefined => contents[given.indexOf(file)]
+    const readPem = (file: NamedFile, kind: PemKind): Buffer | undefined => parsePemFile(file, read(file), kind)
     const ca = readPem(named.ca, 'certificate')
     const store = ca === undefined ? undefined : parseWith(named.ca, () => openTrustStore(ca))
     for (const error of store?.skipped ?? [])
       log.warn('ignoring a certificate in the trusted CA file', { file: named.ca.path, error })
     const trusted = ca === undefined ? {} : { ca }
     const pair = { cert: readPem(named.cert, 'certificate'), key: readPem(named.key, 'private key') }
-    checkPair(named.cert, named.key, { ...shared, ...trusted, ...pair })
+    checkKeyPair(named.cert, named.key, { ...shared, ...trusted, ...pair })
     reportExpiry(named.cert, pair.cert, options)
     const clientPair =
       files.clientCertFile === ''
         ? pair
         : { cert: readPem(named.clientCert, 'certificate'), key: readPem(named.clientKey, 'private key') }
     if (clientPair !== pair) {
-      checkPair(named.clientCert, named.clientKey, { ...shared, ...clientPair })
+      checkKeyPair(named.clientCert, named.clientKey, { ...shared, ...clientPair })
       reportExpiry(named.clientCert, clientPair.cert, options)
     }
-    const crl = readPem(named.crl)
-    const revoked = crl && x509 && parseWith(named.crl, () => parseRevocationList(crl, x509))
+    const crl = read(named.crl)
+    const revoked = crl && x509 && parseWith(named.crl, () => parseRevocationList(normalizePem(crl), x509))
     const trust = () => ({ anchors: store ?? systemTrustStore(), nowMs: wallMs() })
     const verifyServer: NonNullable<DialTlsOptions['verifyServer']> = (presented, serverHost) =>
       checkChain(presented, { ...trust(), serverHost }, ([leaf]) => checkAllowLists(leaf, files))
@@ -119,19 +116,6 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
     }
   }
   return new WatchedFiles({ files: given, build, log })
-}
-
-function checkPair(cert: NamedFile, key: NamedFile, options: SecureContextOptions): void {
-  try {
-    createSecureContext(options)
-  } catch (cause) {
-    const reason = opensslReason(cause)
-    const isMismatch = reason === 'key values mismatch'
-    const advice = isMismatch ? ' (the key must belong to the first certificate in the file; CAs come after it)' : ''
-    throw new Error(`${cert.flag} ${cert.path} and ${key.flag} ${key.path} cannot be used: ${reason}${advice}`, {
-      cause,
-    })
-  }
 }
 
 /** @throws Error if a certificate is damaged, as in a half-written file, or if none is usable */
@@ -157,12 +141,6 @@ function reportExpiry({ path }: NamedFile, pem: Buffer | undefined, options: Cre
   const { validTo } = new X509Certificate(pem)
   onCertificate?.(path, Date.parse(validTo))
   if (Date.parse(validTo) < wallMs()) log.warn('a certificate has expired', { file: path, 'not-after': validTo })
-}
-
-/** Returns OpenSSL's reason without its source locations. */
-function opensslReason(cause: unknown): string {
-  if (!(cause instanceof Error)) return String(cause)
-  return 'reason' in cause && typeof cause.reason === 'string' ? cause.reason : cause.message
 }
 
 /** Formats the settings for logging, as etcd does. */
