@@ -445,6 +445,11 @@ test('keelsonctl check perf: measures, prints a verdict and cleans up', async ()
   assert.equal((await onShared(['get', '--prefix', 'perf/'])).stdout, '')
 })
 
+test("keelsonctl make-mirror: an error names the destination's flag", async () => {
+  const { stderr } = await onShared(['make-mirror', '--dest-cacert=/dev/null', shared.endpoint])
+  assert.match(stderr, /--dest-cacert \/dev\/null is empty/)
+})
+
 test('keelsonctl make-mirror: copies from one server to another until interrupted', async () => {
   await using other = await freshServer()
   await onShared(['put', 'mirrored/1', 'one'])

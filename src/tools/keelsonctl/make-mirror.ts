@@ -101,6 +101,7 @@ async function connect(
       key: flags['dest-key'],
       insecureTransport: flags['dest-insecure-transport'],
       skipVerify: false,
+      flagPrefix: 'dest-',
     }),
     credentials: await session.credentials(flags['dest-user'], flags['dest-password'], 'Destination Password: '),
     token: undefined,

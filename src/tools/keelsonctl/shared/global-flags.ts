@@ -97,17 +97,19 @@ export function readTlsFiles(
     readonly key: string
     readonly insecureTransport: boolean
     readonly skipVerify: boolean
+    /** Precedes the names of the flags in errors. */
+    readonly flagPrefix?: string
   },
   hooks: Pick<ClientFiles, 'log' | 'check'> = {},
 ): TlsOptions | undefined {
-  const { cacert, cert, key, insecureTransport, skipVerify } = named
+  const { cacert, cert, key, insecureTransport, skipVerify, flagPrefix = '' } = named
   const wanted = [cacert, cert, key].some((path) => path !== '') || skipVerify
   if (!wanted && insecureTransport) return undefined
   try {
     return watchClientFiles({
-      ca: { flag: '--cacert', path: cacert },
-      cert: { flag: '--cert', path: cert },
-      key: { flag: '--key', path: key },
+      ca: { flag: `--${flagPrefix}cacert`, path: cacert },
+      cert: { flag: `--${flagPrefix}cert`, path: cert },
+      key: { flag: `--${flagPrefix}key`, path: key },
       insecureSkipVerify: skipVerify,
       ...hooks,
     })
