@@ -74,13 +74,13 @@ export const bytes: FlagKind<number> = {
   },
 }
 
-/** Restricts a numeric kind to the range 1 to `max`. */
-export function withMax(kind: FlagKind<number>, max: number): FlagKind<number> {
+/** Restricts a numeric kind to the range `min` to `max`. */
+export function withMax(kind: FlagKind<number>, max: number, { min } = { min: 1 }): FlagKind<number> {
   return {
     ...kind,
     parse: (given) => {
       const value = kind.parse(given)
-      if (value < 1 || value > max) throw new Error(`want 1 to ${kind.show(max)}`)
+      if (value < min || value > max) throw new Error(`want ${min} to ${kind.show(max)}`)
       return value
     },
   }

@@ -192,7 +192,7 @@ export const flags = {
   'log-outputs': logging(list, ['default'], 'Log destinations: default (stderr), stderr, stdout, or file paths.'),
   'audit-log': logging(text, '', 'Write an audit log of JSON lines to this file, or to stdout. Off by default.'),
   'audit-log-level': logging(choice(['admin', 'writes', 'all']), 'writes', 'What the audit log records: logins and administration, also writes, or also reads. Every level records denied requests.'),
-  'audit-log-max-bytes': logging(bytes, 100 * 2 ** 20, 'Rotate the audit log file at this size. 0 leaves rotation to another program, such as logrotate.'),
+  'audit-log-max-bytes': logging(withMax(bytes, 2 ** 40, { min: 0 }), 100 * 2 ** 20, 'Rotate the audit log file at this size. 0 leaves rotation to another program, such as logrotate.'),
   'audit-log-max-files': logging(withMax(int, 1000), 5, 'Number of rotated audit log files to keep, from 1 to 1000.'),
   'audit-log-on-failure': logging(choice(['drop', 'reject']), 'drop', 'If the audit log is too slow or cannot be written: drop and count lines, or reject the requests that it must record.'),
   'enable-log-rotation': logging(bool, false, 'Rotate the one file in --log-outputs. Rotated files are named NAME-TIME.EXT, as in etcd.'),

@@ -37,6 +37,11 @@ test('a size of 0 turns the rotation of the audit log off', () => {
   assert.equal(parse(['--audit-log=a.log', '--audit-log-max-bytes=0']).audit?.maxBytes, unlimited)
 })
 
+test('a size of over 1 TiB is rejected', () => {
+  const result = parseCommandLine([`--audit-log-max-bytes=${2 ** 40 + 1}`], {}, () => '')
+  assert.match(JSON.stringify(result), /audit-log-max-bytes: want 0 to /)
+})
+
 test('log rotation settings are read as etcd reads them', () => {
   assert.equal(parse(['--log-rotation-config-json={']).logRotation, undefined)
   assert.deepEqual(parse(rotating('{"maxsize":0,"maxage":null,"other":1}')).logRotation, {
