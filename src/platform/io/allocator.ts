@@ -19,6 +19,15 @@ const mallocThresholds = {
   speed: { mmap: 2 * 2 ** 20, trim: 64 * 2 ** 20 },
 } as const
 
+/**
+ * The environment of a process with a memory limit, which favors memory at any load. By default, glibc raises the mmap
+ * threshold to the size of the largest buffer freed, and large values then fragment the arenas of all threads.
+ */
+export const fixedMallocThresholds: Readonly<Record<string, string>> = {
+  MALLOC_MMAP_THRESHOLD_: String(mallocThresholds.memory.mmap),
+  MALLOC_TRIM_THRESHOLD_: String(2 * 2 ** 20),
+}
+
 /** `M_TRIM_THRESHOLD` and `M_MMAP_THRESHOLD` of `malloc.h`. */
 const parameters = { trim: -1, mmap: -3 }
 

@@ -1,13 +1,13 @@
 /** Access to V8's garbage collector, through its young-generation collections. */
-import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { setV8Flag } from './v8-flags.ts'
 
 let gc: ((options: { readonly type: 'minor' }) => void) | undefined
 
 /** Collects the young generation. The flag is set on first use, because a changed flag slows startup. */
 export function collectYoungGeneration(): void {
   if (gc === undefined) {
-    setFlagsFromString('--expose-gc')
+    setV8Flag('expose-gc', true)
     gc = runInNewContext('gc')
   }
   gc?.({ type: 'minor' })
@@ -19,9 +19,9 @@ export function collectYoungGeneration(): void {
  * @param shrinks also compacts the heap, shrinks the young generation and returns free pages to the system
  */
 export function startFullCollection({ shrinks }: { readonly shrinks: boolean }): void {
-  setFlagsFromString('--stress-incremental-marking')
-  if (shrinks) setFlagsFromString('--optimize-for-size')
+  setV8Flag('stress-incremental-marking', true)
+  if (shrinks) setV8Flag('optimize-for-size', true)
   collectYoungGeneration()
-  if (shrinks) setFlagsFromString('--no-optimize-for-size')
-  setFlagsFromString('--no-stress-incremental-marking')
+  if (shrinks) setV8Flag('optimize-for-size', false)
+  setV8Flag('stress-incremental-marking', false)
 }

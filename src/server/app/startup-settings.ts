@@ -3,21 +3,11 @@
  * itself with `execve`, which keeps its process ID. Node.js 20 has no `execve`.
  */
 import { availableParallelism, totalmem } from 'node:os'
+import { fixedMallocThresholds } from '../../platform/io/allocator.ts'
 import type { Config } from '../config/config.ts'
 import type { MemoryLimits } from '../member/background/memory-budget.ts'
 import { largerHeapMiB, memoryLimits, nodeOptions } from './heap-limit.ts'
 import { runtimeEnvironment } from './runtime-environment.ts'
-
-/**
- * By default, glibc raises the size above which it maps an allocation separately to that of the largest buffer freed.
- * Large values then fragment the arenas of all threads, and hundreds of megabytes never return to the system. Fixed
- * thresholds cost page faults for large values, so they are set only under a memory limit. Without one, they follow
- * the load (`runtime-tuning.ts`).
- */
-const mallocThresholds: Readonly<Record<string, string>> = {
-  MALLOC_MMAP_THRESHOLD_: String(160 * 1024),
-  MALLOC_TRIM_THRESHOLD_: String(2 * 1024 * 1024),
-}
 
 /**
  * Node.js gives V8 this many background threads, whatever the number of processors. A garbage collection uses all of
@@ -52,7 +42,7 @@ export function missingSettings(situation: Situation): StartupSettings {
   const threads = Math.max(1, processors - 1)
   const pool = threads >= v8ThreadsDefault || has(/^--v8[-_]pool[-_]size/) ? [] : [`--v8-pool-size=${threads}`]
   const { NODE_OPTIONS: youngOption, ...variables } = runtimeEnvironment
-  const malloc = limits.processBytes < machineBytes ? mallocThresholds : {}
+  const malloc = limits.processBytes < machineBytes ? fixedMallocThresholds : {}
   const young = has(/^--max[-_]semi[-_]space[-_]size/) ? [] : [youngOption]
   const unset = Object.entries({ ...variables, ...malloc }).filter(([name]) => env[name] === undefined)
   return { nodeOptions: [...heap, ...young, ...pool], env: Object.fromEntries(unset) }
