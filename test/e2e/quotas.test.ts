@@ -265,6 +265,32 @@ test('quotas leave a cluster with its backups', async (t) => {
     assert.equal((await client.kv.get('slow/', { prefix: true })).count, 4)
   })
 
+  await t.test('both reverts undo a rename at a quota, although the creates precede the deletes', async () => {
+    const location = `${data.path}/renamed/`
+    const putAll = async (prefix: string): Promise<number> => {
+      await client.kv.delete('full/', { prefix: true })
+      for (const i of [1, 2]) await client.kv.put(`${prefix}${i}`, Buffer.alloc(800_000))
+      return (await client.kv.get('full/')).header.revision
+    }
+    const revision = await putAll('full/a')
+    await using archiver = startArchiver(await openArchive(location), [server.endpoint])
+    await archiver.catchUp()
+    const flags = [`--endpoints=${server.endpoint}`, `--to-revision=${revision}`]
+    for (const command of [['revert'], ['archive', 'revert', `file:${location}`]]) {
+      const revert = () => runKeelsonctl([...command, 'full/', ...flags])
+      await client.quotas.set('full/', { keys: 2 })
+      await putAll('full/z')
+      const { status, stderr } = await revert()
+      assert.equal(status, 0, stderr)
+      const { kvs } = await client.kv.get('full/', { prefix: true, keysOnly: true })
+      assert.equal(kvs.map(({ key }) => key).join(), 'full/a1,full/a2')
+
+      await client.kv.delete('full/', { prefix: true })
+      await client.quotas.set('full/', { keys: 1 })
+      assert.match((await revert()).stderr, /quota exceeded/)
+    }
+  })
+
   await t.test('a tenant sees only its own quota, and cannot change it', async () => {
     await enableTestAuth(server.endpoint)
     await using ann = new Client({ endpoints: [server.endpoint], credentials: annLogin, ...timeouts })

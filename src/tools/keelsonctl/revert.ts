@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { EditResponse, ExplorerService, type RevertInit } from '../../generated/keelson/explorer.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { integer } from '../../platform/command-line/flags.ts'
-import { createBulkWriter } from './shared/bulk-writer.ts'
+import { writeBatches } from './shared/bulk-writer.ts'
 import { command } from './shared/command.ts'
 import { callExplorer, parseKeyArgument } from './shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from './shared/revert.ts'
@@ -86,16 +86,16 @@ async function applyBatches(session: Session, batches: readonly Batch[]): Promis
   // The advice comes first, because a process that is killed cannot print it.
   if (batches.length > 1)
     session.printStderr(`Reverting in ${batches.length} transactions. If this is interrupted, ${resumeAdvice}.`)
-  const write = createBulkWriter(session)
   let header: EditResponse['header']
-  for (const [i, { edit, preview }] of batches.entries()) {
-    try {
-      const request = { edit, digest: preview.digest }
-      header = (await write(() => callExplorer(session, ExplorerService.methods.apply, request))).header
-    } catch (error) {
-      if (i > 0) session.printStderr(`${i} of ${batches.length} transactions were applied: ${resumeAdvice}.`)
-      throw error
-    }
+  let applied = 0
+  try {
+    await writeBatches(session, batches, async ({ edit, preview }) => {
+      header = (await callExplorer(session, ExplorerService.methods.apply, { edit, digest: preview.digest })).header
+      applied++
+    })
+  } catch (error) {
+    if (applied > 0) session.printStderr(`${applied} of ${batches.length} transactions were applied: ${resumeAdvice}.`)
+    throw error
   }
   return header
 }

@@ -11,7 +11,7 @@ import { badArguments, ExitCode, Failure } from '../../../platform/command-line/
 import { bool } from '../../../platform/command-line/flags.ts'
 import type { EditPlan } from '../../../protocols/api/explorer/plan.ts'
 import type { KeyValue } from '../../../state/mvcc/key-value.ts'
-import { createBulkWriter } from '../shared/bulk-writer.ts'
+import { writeBatches } from '../shared/bulk-writer.ts'
 import { command } from '../shared/command.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from '../shared/revert.ts'
@@ -151,18 +151,14 @@ async function apply(session: Session, plans: readonly EditPlan[]): Promise<Resp
   const total = txns.reduce((sum, { success }) => sum + success.length, 0)
   let header: ResponseHeader | undefined
   let written = 0
-  const write = createBulkWriter(session)
-  for (const txn of txns) {
-    const stopped = (reason: string, cause?: unknown): Failure =>
-      new Failure(ExitCode.Error, `${reason}. ${written} of ${total} keys are reverted: run the command again`, {
-        cause,
-      })
-    const response = await write(() => session.call(KvService.methods.txn, txn)).catch((cause: Error) => {
-      throw stopped(cause.message, cause)
-    })
-    if (!response.succeeded) throw stopped('a key has changed in the meantime')
+  await writeBatches(session, txns, async (txn) => {
+    const response = await session.call(KvService.methods.txn, txn)
+    if (!response.succeeded) throw new Error('a key has changed in the meantime')
     header = response.header
     written += txn.success.length
-  }
+  }).catch((cause: Error) => {
+    const progress = `${written} of ${total} keys are reverted: run the command again`
+    throw new Failure(ExitCode.Error, `${cause.message}. ${progress}`, { cause })
+  })
   return header
 }
