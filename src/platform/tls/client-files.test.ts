@@ -10,9 +10,9 @@ import { type ClientFiles, watchClientFiles } from './client-files.ts'
 const authority = new TestCa('files')
 const [old, renewed] = [authority.issue(), authority.issue()]
 
-async function watch(t: TestContext, check?: ClientFiles['check']) {
+async function watch(t: TestContext, check?: ClientFiles['check'], bundle = authority.cert) {
   const directory = testDirectory(t)
-  const ca = await replaceFile(join(directory, 'ca.pem'), authority.cert)
+  const ca = await replaceFile(join(directory, 'ca.pem'), bundle)
   const { cert, key } = await writePair(directory, 'client', old)
   const warnings: string[] = []
   const tls = watchClientFiles({
@@ -30,6 +30,7 @@ test('the previous files stay in use until a renewal is complete', async (t) => 
   const steps = [
     [() => replaceFile(cert, renewed.cert), /--cert .* and --key .* cannot be used/],
     [() => replaceFile(ca, authority.cert.slice(0, 100)), /--cacert .* is truncated/],
+    [() => replaceFile(ca, old.cert + authority.cert.slice(0, -10)), /--cacert .* is truncated/],
     [() => rm(key), /--key .* cannot be read/],
   ] as const
   for (const [change, warning] of steps) {
@@ -54,4 +55,10 @@ test("renewed files must pass the owner's check too", async (t) => {
   const { directory, tls, warnings } = await watch(t, ({ cert }) => assert.equal(String(cert), old.cert))
   await writePair(directory, 'client', renewed)
   assert.deepEqual([String(tls.cert), warnings.length], [old.cert, 1])
+})
+
+test('a bundle that has always ended inside a block does not prevent a renewal', async (t) => {
+  const { directory, tls, warnings } = await watch(t, undefined, authority.cert + old.cert.slice(0, 100))
+  await writePair(directory, 'client', renewed)
+  assert.deepEqual([String(tls.cert), warnings], [renewed.cert, []])
 })

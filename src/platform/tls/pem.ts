@@ -41,6 +41,12 @@ export function pemProblem(file: Buffer, kind: PemKind): string | undefined {
   return `${describeFormat(file)}, where a ${kind} in PEM belongs`
 }
 
+/** True if the file ends inside a block. */
+export function hasOpenBlock(file: Buffer): boolean {
+  const last = file.lastIndexOf(begin)
+  return last !== -1 && !/-----END [^-]+-----/.test(file.toString('latin1', last))
+}
+
 function kindOf(label: string): string {
   if (label.endsWith('PRIVATE KEY')) return 'private key'
   return /^(X509 |TRUSTED )?CERTIFICATE$/.test(label) ? 'certificate' : label.toLowerCase()

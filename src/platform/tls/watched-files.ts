@@ -8,6 +8,7 @@
  */
 import { readFileSync, statSync } from 'node:fs'
 import { errorMessage } from '../../base/error-message.ts'
+import { hasOpenBlock } from './pem.ts'
 
 /** The part of a logger that reloads need. The client library has no logger. */
 export interface ReloadLog {
@@ -36,6 +37,8 @@ export class WatchedFiles<Value> {
   #value: Value
   /** The files' fingerprint at the last read attempt, successful or not. */
   #lastFingerprint: string
+  /** The files that ended with a whole block when the value was built. */
+  #completeFiles: readonly NamedFile[] = []
 
   /** @throws Error that names the flag and the unusable file */
   constructor(options: WatchedFilesOptions<Value>) {
@@ -64,8 +67,16 @@ export class WatchedFiles<Value> {
     return this.#options.files.map(({ path }) => fileFingerprint(path)).join('\n')
   }
 
+  /** As in Go, a bundle may end inside a block. If it did not before, it is half written, and may lack a CA that is in use. */
   #read(): Value {
-    return this.#options.build(this.#options.files.map(readNamed))
+    const { files, build } = this.#options
+    const read = files.map((file) => ({ file, bytes: readNamed(file) }))
+    const complete = read.filter(({ bytes }) => !hasOpenBlock(bytes)).map(({ file }) => file)
+    const truncated = this.#completeFiles.find((file) => !complete.includes(file))
+    if (truncated !== undefined) throw new Error(`${truncated.flag} ${truncated.path} is truncated`)
+    const value = build(read.map(({ bytes }) => bytes))
+    this.#completeFiles = complete
+    return value
   }
 }
 
