@@ -265,29 +265,32 @@ test('quotas leave a cluster with its backups', async (t) => {
     assert.equal((await client.kv.get('slow/', { prefix: true })).count, 4)
   })
 
-  await t.test('both reverts undo a rename at a quota, although the creates precede the deletes', async () => {
+  await t.test('both reverts delete first if that makes room, and delete nothing if it does not', async () => {
     const location = `${data.path}/renamed/`
-    const putAll = async (prefix: string): Promise<number> => {
+    const replaceAll = async (sizes: Record<string, number>): Promise<void> => {
       await client.kv.delete('full/', { prefix: true })
-      for (const i of [1, 2]) await client.kv.put(`${prefix}${i}`, Buffer.alloc(800_000))
-      return (await client.kv.get('full/')).header.revision
+      for (const [key, bytes] of Object.entries(sizes)) await client.kv.put(`full/${key}`, Buffer.alloc(bytes))
     }
-    const revision = await putAll('full/a')
+    const list = () => client.kv.get('full/', { prefix: true, keysOnly: true })
+    const names = async () => (await list()).kvs.map(({ key }) => String(key).at(-1)).join('')
+    // Each key needs a transaction of its own, but a and c would fit into one.
+    await replaceAll({ a: 600_000, b: 1_000_000, c: 600_000, d: 1_000_000 })
+    const flags = [`--endpoints=${server.endpoint}`, `--to-revision=${(await list()).header.revision}`]
     await using archiver = startArchiver(await openArchive(location), [server.endpoint])
     await archiver.catchUp()
-    const flags = [`--endpoints=${server.endpoint}`, `--to-revision=${revision}`]
-    for (const command of [['revert'], ['archive', 'revert', `file:${location}`]]) {
+    const bytes = 3_200_000 + 4 * 'full/a'.length
+    for (const [command, tooLow, enough] of [
+      [['revert'], { keys: 3 }, { keys: 4 }],
+      [['archive', 'revert', `file:${location}`], { bytes: bytes - 1 }, { bytes }],
+    ] as const) {
       const revert = () => runKeelsonctl([...command, 'full/', ...flags])
-      await client.quotas.set('full/', { keys: 2 })
-      await putAll('full/z')
-      const { status, stderr } = await revert()
-      assert.equal(status, 0, stderr)
-      const { kvs } = await client.kv.get('full/', { prefix: true, keysOnly: true })
-      assert.equal(kvs.map(({ key }) => key).join(), 'full/a1,full/a2')
-
-      await client.kv.delete('full/', { prefix: true })
-      await client.quotas.set('full/', { keys: 1 })
+      await replaceAll({ b: 1, d: 1, y: 1_500_000, z: 1_500_000 })
+      await client.quotas.set('full/', tooLow)
       assert.match((await revert()).stderr, /quota exceeded/)
+      assert.equal(await names(), 'bdyz')
+      await client.quotas.set('full/', enough)
+      const { status, stderr } = await revert()
+      assert.deepEqual([status, await names()], [0, 'abcd'], stderr)
     }
   })
 

@@ -67,7 +67,7 @@ export class WatchedFiles<Value> {
     return this.#options.files.map(({ path }) => fileFingerprint(path)).join('\n')
   }
 
-  /** As in Go, a bundle may end inside a block. If it did not before, it is half written, and may lack a CA that is in use. */
+  /** Rejects a file that was complete and now ends inside a block. At startup, such a file is accepted, as in Go. */
   #read(): Value {
     const { files, build } = this.#options
     const read = files.map((file) => ({ file, bytes: readNamed(file) }))

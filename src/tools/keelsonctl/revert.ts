@@ -4,10 +4,10 @@ import { createHash } from 'node:crypto'
 import { EditResponse, ExplorerService, type RevertInit } from '../../generated/keelson/explorer.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { integer } from '../../platform/command-line/flags.ts'
-import { writeBatches } from './shared/bulk-writer.ts'
 import { command } from './shared/command.ts'
 import { callExplorer, parseKeyArgument } from './shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from './shared/revert.ts'
+import { writeBatches } from './shared/revert-batches.ts'
 import type { Session } from './shared/session.ts'
 
 /** One transaction of a revert. */
@@ -24,7 +24,7 @@ export const revert = command({
   summary: 'Restores the keys under a prefix to their state at a revision',
   description: `Restores changed and deleted keys, and deletes newly created ones. This creates a new revision, so a revert can itself be
 reverted. Up to 10,000 keys or the member's --max-request-bytes are written in one transaction, and more in several. If a key
-changes concurrently, its transaction and the later ones are not written. After an interruption, run the command again
+changes concurrently, the command stops before that key's transaction. After an interruption, run the command again
 before the revision is compacted: keys that are already restored stay as they are.`,
   flags: {
     'to-revision': integer('the revision to restore'),
@@ -88,9 +88,10 @@ async function applyBatches(session: Session, batches: readonly Batch[]): Promis
     session.printStderr(`Reverting in ${batches.length} transactions. If this is interrupted, ${resumeAdvice}.`)
   let header: EditResponse['header']
   let applied = 0
+  const previews = batches.map(({ edit, preview }) => ({ ...preview, edit }))
   try {
-    await writeBatches(session, batches, async ({ edit, preview }) => {
-      header = (await callExplorer(session, ExplorerService.methods.apply, { edit, digest: preview.digest })).header
+    await writeBatches(session, previews, async ({ edit, digest }) => {
+      header = (await callExplorer(session, ExplorerService.methods.apply, { edit, digest })).header
       applied++
     })
   } catch (error) {

@@ -11,10 +11,10 @@ import { badArguments, ExitCode, Failure } from '../../../platform/command-line/
 import { bool } from '../../../platform/command-line/flags.ts'
 import type { EditPlan } from '../../../protocols/api/explorer/plan.ts'
 import type { KeyValue } from '../../../state/mvcc/key-value.ts'
-import { writeBatches } from '../shared/bulk-writer.ts'
 import { command } from '../shared/command.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from '../shared/revert.ts'
+import { writeBatches } from '../shared/revert-batches.ts'
 import type { Session } from '../shared/session.ts'
 import { readArchivedKeys } from './diff.ts'
 import {
@@ -38,7 +38,7 @@ export const archiveRevert = command({
   usage: 'archive revert <archive> <prefix> --to-time <time> | --to-revision <revision> [options]',
   summary: 'Restores the keys under a prefix of a running cluster from an archive',
   description: `Like 'revert', but works after compaction, and with etcd. Up to ${txnKeysMax} keys or 1 MiB are written in one transaction, and more in
-several. If a key changes concurrently, its transaction and the later ones are not written. Run the command again to continue.
+several. If a key changes concurrently, the command stops before that key's transaction. Run it again to continue.
 
 ${timeHelp}
 
@@ -147,11 +147,11 @@ function summarize(plans: readonly EditPlan[], header: ResponseHeader | undefine
 
 /** Returns the header of the last transaction, if there was one. */
 async function apply(session: Session, plans: readonly EditPlan[]): Promise<ResponseHeader | undefined> {
-  const txns = plans.map(({ txn }) => txn).filter(({ success }) => success.length > 0)
-  const total = txns.reduce((sum, { success }) => sum + success.length, 0)
+  const batches = plans.filter(({ txn }) => txn.success.length > 0)
+  const total = batches.reduce((sum, { txn }) => sum + txn.success.length, 0)
   let header: ResponseHeader | undefined
   let written = 0
-  await writeBatches(session, txns, async (txn) => {
+  await writeBatches(session, batches, async ({ txn }) => {
     const response = await session.call(KvService.methods.txn, txn)
     if (!response.succeeded) throw new Error('a key has changed in the meantime')
     header = response.header
