@@ -2,6 +2,7 @@
 import { availableParallelism, constants } from 'node:os'
 import { parseArgs } from 'node:util'
 import { optionsOrExit, wholeNumber } from '../../support/command-line.ts'
+import { directedPlan } from './directed-plans.ts'
 import { mutants } from './mutants.ts'
 import { generatePlan } from './plan.ts'
 import type { Outcome } from './run.ts'
@@ -17,7 +18,7 @@ npm run sim -- mutants [--mutant A,B] [--from SEED] [--jobs N]                  
 --mutant NAME also breaks a rule in a search or a single run. See docs/internals/testing.md.`
 
 /** A mutant that survives this many seeds counts as undetected. */
-const seedsPerMutant = 2_000
+const seedsPerMutant = 500
 const progressMs = 60_000
 
 type Options = ReturnType<typeof parseOptions>
@@ -124,9 +125,10 @@ async function findKillingSeed(
   { simulator, totals, from }: { simulator: Simulator; totals: Totals; from: number },
 ): Promise<Outcome | undefined> {
   for (let seed = from; seed < from + seedsPerMutant; seed++) {
-    const outcome = await simulator.run({ seed, mutant: name })
+    const request = { seed, plan: directedPlan(name, seed) }
+    const outcome = await simulator.run({ ...request, mutant: name })
     totals.add(outcome)
-    if (outcome.violation !== undefined && (await simulator.run({ seed })).violation === undefined) return outcome
+    if (outcome.violation !== undefined && (await simulator.run(request)).violation === undefined) return outcome
   }
   return undefined
 }

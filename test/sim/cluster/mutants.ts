@@ -141,6 +141,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     patch('server/member/loop/proposer.ts', 'limits.proposals.bound', '(BROKEN ? Infinity : limits.proposals.bound)'),
   ],
   'apply-backlog-without-bound': [
+    patch('server/member/member.ts', 'isBacklogged: () =>', 'isBacklogged: () => !BROKEN &&'),
     patch(
       'server/member/loop/proposer.ts',
       'limits.applyBacklog.bound',

@@ -8,7 +8,7 @@ export interface RunRequest {
   /** Numbers of the faults to keep. */
   readonly only?: readonly number[] | undefined
   /** Overrides the plan that the seed would generate. */
-  readonly plan?: Omit<Plan, 'seed'>
+  readonly plan?: Omit<Plan, 'seed'> | undefined
   /** One of the mutants that the simulator was opened with. */
   readonly mutant?: string | undefined
   readonly verbose?: boolean | undefined
