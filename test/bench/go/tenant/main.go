@@ -109,6 +109,8 @@ func connect() (*clientv3.Client, error) {
 	return clientv3.New(clientv3.Config{
 		Endpoints: strings.Split(*endpoints, ","),
 		TLS:       config,
+		// The client reports a lease as lost if its first renewal takes longer than this, whatever the TTL.
+		DialTimeout: time.Duration(*ttlSeconds) * time.Second,
 		// Only pings make this client leave a frozen member. gRPC allows no shorter interval.
 		DialKeepAliveTime:    10 * time.Second,
 		DialKeepAliveTimeout: 3 * time.Second,
