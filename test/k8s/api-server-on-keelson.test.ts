@@ -14,6 +14,8 @@ import { KubeApi } from '../support/kubernetes/kube-api.ts'
 
 const many = full ? 10_000 : 1_000
 const callers = 32
+/** A paged list expires after one to two intervals, so more objects need a longer one. */
+const compactionSeconds = full ? 30 : 5
 
 let store: ApiServerStore | undefined
 let plane: ControlPlane | undefined
@@ -31,7 +33,7 @@ function parts(): { store: ApiServerStore; plane: ControlPlane; configMaps: Conf
 
 before(async () => {
   if (skip) return
-  store = await ApiServerStore.start(['--etcd-compaction-interval=5s'])
+  store = await ApiServerStore.start([`--etcd-compaction-interval=${compactionSeconds}s`])
   plane = await ControlPlane.up(store.programs)
   api = new KubeApi(plane.kubeconfig, callers + 2)
   configMaps = new ConfigMaps(api)

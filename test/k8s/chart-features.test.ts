@@ -81,7 +81,7 @@ test('console.enabled: the instructions in the notes reach the console', { skip 
   assert.equal(await consoleStatus(), 404)
   const notes = await release.upgrade('console.enabled=true')
   await release.rolledOut()
-  const [, path, words = ''] = /localhost:8379(\S+) after:\n +kubectl (.*)/.exec(notes) ?? []
+  const [, path, words = ''] = /localhost:8379(\S+):\n +kubectl (.*)/.exec(notes) ?? assert.fail(notes)
   // Without a local port, kubectl picks a free one.
   const forward = spawn(join(programsFolder(), 'kubectl'), [
     `--kubeconfig=${release.plane.kubeconfig}`,

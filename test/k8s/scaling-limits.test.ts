@@ -4,19 +4,15 @@
  * `KEELSON_SEED` its seed.
  */
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
 import { test } from 'node:test'
-import { fileURLToPath } from 'node:url'
-import { promisify } from 'node:util'
 import { AlarmAction, AlarmType } from '../../src/generated/etcdserverpb/maintenance.ts'
 import { methods, TestClient } from '../support/client.ts'
 import { eventually } from '../support/eventually.ts'
 import { type ControlPlane, skipLong } from '../support/kubernetes/control-plane.ts'
+import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { SeededEntropy } from '../support/simulated/entropy.ts'
 import { parseEventOrdinal, seed, settledSet } from './loaded-set.ts'
 
-const run = promisify(execFile)
-const ctl = fileURLToPath(new URL('../../dist/cli/keelsonctl.js', import.meta.url))
 const walkSteps = Number(process.env['KEELSON_WALK'] ?? 30)
 
 const set = settledSet(skipLong)
@@ -99,7 +95,10 @@ test('scaling works with authentication enabled and a password that the controll
   skip: skipLong,
 }, async () => {
   const [pod] = await set().members()
-  const keelsonctl = (...words: string[]) => run(process.execPath, [ctl, `--endpoints=${pod?.ip}:2379`, ...words])
+  const keelsonctl = async (...words: string[]) => {
+    const { status, stderr } = await runKeelsonctl([`--endpoints=${pod?.ip}:2379`, ...words])
+    assert.equal(status, 0, stderr)
+  }
   await keelsonctl('user', 'add', 'root:nobody knows')
   await keelsonctl('role', 'add', 'root')
   await keelsonctl('user', 'grant-role', 'root', 'root')
