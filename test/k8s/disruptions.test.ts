@@ -43,7 +43,10 @@ for (const replicas of [3, 5, 2, 1]) {
     await plane.scale(replicas)
     await plane.settled(replicas)
     const from = await set().countEvents()
-    const before = await set().members()
+    const before = await eventually('the pods of removed members are gone', async () => {
+      const pods = await set().members()
+      return pods.length === replicas ? pods : undefined
+    })
     await eventually('one disruption is allowed', async () => ((await disruptionsAllowed()) === 1 ? true : undefined))
     assert.deepEqual((await evictAll()).sort(), [201, ...before.slice(1).map(() => 429)])
 
@@ -96,7 +99,8 @@ test('a member awaiting removal loses its node: it is removed, and its pod exits
 }, async () => {
   const { plane, journal } = set()
   await plane.scale(5)
-  await plane.settled(5)
+  // Two learners in turn copy the data of the previous test.
+  await plane.settled(5, 240_000)
   const from = await set().countEvents()
   // The controllers can still tell the pod why it is terminating, but cannot reach any member that could remove it.
   const controllers = await plane.pods('keelson-controller')

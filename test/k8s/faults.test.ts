@@ -146,7 +146,7 @@ test('changing the start ordinal moves all members and their data to the new pod
   assert.ok(left.length === 6 && left.every((voters) => voters >= 3), left.join())
 })
 
-test('a rolling update while a member is down holds back the next restart and reports it', {
+test('a restart while another member is down is held back and reported', {
   skip: skipLong,
 }, async () => {
   const { plane, journal } = await atRest()
@@ -156,10 +156,16 @@ test('a rolling update while a member is down holds back the next restart and re
     const { data } = (await plane.json('configmap', 'keelson-membership')) as { data: Record<string, string> }
     return /active voters beyond a quorum: 0/.test(data['status.yaml'] ?? '') || undefined
   })
-  await plane.kubectl('rollout', 'restart', 'statefulset/keelson')
-  assert.match(await happened(from, 'LeaveHeld'), /pod 2 is waiting for permission to restart/)
-  await journal.waitForWrites(200)
-  await plane.fault('heal', 'keelson-0')
+  const [, , last] = await set().members()
+  try {
+    // A rolling update does this before Kubernetes 1.37, and since then only until the other pod is marked as not ready.
+    await plane.kubectl('delete', 'pod', 'keelson-2', '--wait=false')
+    assert.match(await happened(from, 'LeaveHeld'), /pod 2 is waiting for permission to restart/)
+    await journal.waitForWrites(200)
+  } finally {
+    await plane.fault('heal', 'keelson-0')
+  }
+  await eventually('the pod restarts', async () => (await set().members())[2]?.uid !== last?.uid || undefined)
   await plane.kubectl('rollout', 'status', 'statefulset/keelson', '--timeout=170s')
   await plane.settled(3)
   assert.deepEqual(await set().eventsSince(from, ...changes), [])
@@ -176,8 +182,8 @@ test('a broken template takes down one member until it is reverted', { skip: ski
   })
   await journal.waitForWrites(200)
   await patch(`{"op":"remove","path":"${place}/0"}`)
-  // Kubernetes keeps waiting for a broken pod even after the template is fixed.
-  await plane.kubectl('delete', 'pod', 'keelson-2', '--wait=false')
+  // Before 1.37, Kubernetes keeps waiting for a broken pod even after the template is fixed.
+  await plane.kubectl('delete', 'pod', 'keelson-2', '--wait=false', '--ignore-not-found')
   await plane.kubectl('rollout', 'status', 'statefulset/keelson', '--timeout=170s')
   await plane.settled(3)
 })
