@@ -171,7 +171,10 @@ test('match stays below next under any sequence of operations', () => {
         (member: Progress) =>
           void member.reject({ rejected, hint }),
     ),
-    index.map((count) => (member: Progress) => member.paused || member.sentEntries(count, count)),
+    index.map((count) => (member: Progress) => {
+      // Like the leader, send an empty append while the window is full.
+      if (!member.paused) member.sentEntries(member.inflightFull ? 0 : count, count)
+    }),
     index.map((to) => (member: Progress) => member.freeInflights(to)),
     index.map((ahead) => (member: Progress) => member.becomeSnapshot(member.match + ahead)),
     fc.constant((member: Progress) => member.becomeProbe()),
