@@ -31,6 +31,12 @@ test('the hosts file takes precedence over DNS, in both directions', async () =>
   assert.deepEqual(dns.queries, [])
 })
 
+test('an IP address resolves to itself, without a query', async () => {
+  using dns = await startDnsServer(() => 'NXDOMAIN')
+  for (const address of ['127.0.0.5', '::1']) assert.deepEqual(await resolverFor([dns]).addressesOf(address), [address])
+  assert.deepEqual(dns.queries, [])
+})
+
 test('search domains are tried in order, before or after the name as ndots says', async () => {
   using dns = await startDnsServer(zoneOf({ 'm1.db': '127.0.0.1', 'm1.db.b': '127.0.0.2', 'm1.db.c': '127.0.0.3' }))
   const lookup = (host: string, ndots: number) =>

@@ -31,6 +31,8 @@ export class StubResolver implements NameService {
 
   /** IPv4 addresses come first. */
   async addressesOf(host: string): Promise<readonly string[]> {
+    // Some certificates list an address as a DNS name. Whether a DNS server resolves such a name varies.
+    if (isIP(host) !== 0) return [host]
     const name = host.toLowerCase().replace(/\.$/, '')
     const listed = this.#config.hosts().addresses.get(name)
     if (listed !== undefined) return listed.toSorted((a, b) => isIP(a) - isIP(b))
