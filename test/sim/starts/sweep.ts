@@ -62,7 +62,7 @@ async function endAt(
 }
 
 /** Removes the lock files, which name this still running test process. */
-async function forgetLocks(disk: SimulatedDisk): Promise<void> {
+export async function forgetLocks(disk: SimulatedDisk): Promise<void> {
   const files = disk.start()
   for (const folder of [dataDir, `${dataDir}/member`, '/wal']) {
     const names = (await files.stat(folder)) === undefined ? [] : await files.list(folder)

@@ -78,6 +78,7 @@ export interface PrepareOptions extends Omit<StartOptions, 'config'>, StartSourc
 /** @returns whether this start bootstrapped a new cluster, rather than reopening or joining one */
 export async function prepareStart(options: PrepareOptions): Promise<{ readonly bootstrapped: boolean }> {
   const { files, directory, backup } = options
+  await syncDirectories(files, directory)
   const etcd = await findEtcdData(files, directory)
   const isMember = await hasLog(files, directory, etcd)
   if (isMember) await rejectMixedData(files, directory, etcd)
@@ -107,6 +108,16 @@ export async function prepareStart(options: PrepareOptions): Promise<{ readonly 
     (etcd !== undefined && (await hasNoVoter(files, directory)) ? 'keepRevisions' : undefined)
   if (forceMode !== undefined) await runForceNewCluster(options, forceMode)
   return { bootstrapped: false }
+}
+
+/**
+ * A process that was killed between a rename and the sync of its directory leaves a name that a power failure can still
+ * undo. Restores, state swaps and the first WAL all end with such a rename, and this start is about to rely on it.
+ */
+async function syncDirectories(files: Files, { path, member, wal }: DataDirectory): Promise<void> {
+  for (const directory of [wal, member, path]) {
+    if ((await files.stat(directory))?.isDirectory === true) await files.syncDirectory(directory)
+  }
 }
 
 async function warnOfStaleDatabase({ files, logger }: PrepareOptions, { database }: EtcdData): Promise<void> {
