@@ -24,6 +24,10 @@ async function fillAndDamage(member: ClusterMember): Promise<void> {
   await damageTables(member)
 }
 
+async function damageLog(log: string): Promise<void> {
+  await flipBit(join(log, (await readdir(log)).findLast((name) => name.endsWith('.wal')) ?? assert.fail()), 20)
+}
+
 async function assertRepaired(member: ClusterMember, peer: ClusterMember): Promise<void> {
   await logged(member, 'repaired the state from a peer')
   const { header } = await eventually('the member accepts writes', () => member.client.put('after', 'repair'))
@@ -60,13 +64,23 @@ test('a member of a region repairs the damage that a read finds', async () => {
   await cluster.assertConsistent()
 })
 
+test('a member replaces a damaged log before it closes to repair the damage that a read finds', async () => {
+  await using cluster = await startCluster({ args })
+  const [member = assert.fail(), healthy = assert.fail()] = await cluster.followers()
+  await fillStore(member)
+  await damageLog(join(member.dataDir, 'member/wal'))
+  await damageTables(member)
+  await assert.rejects(member.client.call(methods.range, largeKeys))
+  await assertRepaired(member, healthy)
+})
+
 test("a scrub repairs a state together with both logs of a region's member, which exits if it loses the region's log", async () => {
   await using cluster = await startCluster({ args, prepare: (created) => enableCRaft(splitIntoRegions(created)) })
   const [member = assert.fail(), healthy = assert.fail()] = await cluster.followers()
-  await fillAndDamage(member)
+  await fillStore(member)
   const wal = join(member.dataDir, 'member/wal')
-  for (const log of [wal, join(wal, 'region')])
-    await flipBit(join(log, (await readdir(log)).findLast((name) => name.endsWith('.wal')) ?? assert.fail()), 20)
+  for (const log of [wal, join(wal, 'region')]) await damageLog(log)
+  await damageTables(member)
   await runKeelsonctl([`--endpoints=${member.clientUrl}`, 'doctor', '--scrub'])
   await assertRepaired(member, healthy)
 

@@ -114,7 +114,8 @@ export class DamageMonitor {
       if (obstacle !== undefined) tracker.onObstacle(obstacle)
       else if (sources.length === 0) tracker.onNoSource()
       else if (lacksSpace) tracker.onObstacle('noSpace')
-      else if (clock.monotonicMs() >= retryAtMs && !member.background.scrubber.hasDamagedLog) {
+      else if (clock.monotonicMs() >= retryAtMs && (await member.background.scrubber.canReopenLogs())) {
+        if (this.#isDone) return
         this.#attempts = attempts + 1
         if (await this.#mark()) this.#leave()
       } else if (attempts >= attemptsBeforeObstacle) tracker.onObstacle('transfersFail')

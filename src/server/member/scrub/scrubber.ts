@@ -74,6 +74,7 @@ export class Scrubber {
   readonly #stopped = new AbortController()
   #record = noScrubRecord
   #watching: Promise<void> | undefined
+  #verifyingLogs: Promise<void> | undefined
   #scrub: { readonly status: Status; readonly canceled: AbortController; readonly done: Promise<void> } | undefined
 
   constructor(options: ScrubberOptions) {
@@ -105,12 +106,27 @@ export class Scrubber {
   async close(): Promise<void> {
     this.#stopped.abort()
     this.#scrub?.canceled.abort()
-    await Promise.all([this.#watching, this.#scrub?.done])
+    await Promise.all([this.#watching, this.#verifyingLogs, this.#scrub?.done])
   }
 
   /** Starts a scrub of all files. It replaces a running one, which may have passed a file before that was damaged. */
   scrubNow({ background }: { readonly background: boolean }): void {
     this.#begin({ ...(background ? backgroundRate : requestedRate), lastTable: 0 })
+  }
+
+  /**
+   * Verifies the logs, and starts to replace any damaged segment, which only a running member can do. Returns false
+   * while such a segment is still needed. Calls must not overlap.
+   */
+  async canReopenLogs(): Promise<boolean> {
+    const { signal } = this.#stopped
+    if (this.#isOnDisk && !this.hasDamagedLog && !signal.aborted) {
+      this.#verifyingLogs = this.#verifyLogs(signal).catch((error: unknown) => {
+        if (!signal.aborted) this.#options.logger.warn('cannot verify the WAL', { error })
+      })
+      await this.#verifyingLogs
+    }
+    return !this.hasDamagedLog
   }
 
   /** Returns the status of the latest scrub once that has finished, or after `waitMs`. */
@@ -230,15 +246,24 @@ export class Scrubber {
     logger.warn("replaced RocksDB's damaged log", { reason: repaired, advice: 'check the disk' })
   }
 
+  async #verifyLogs(signal: AbortSignal): Promise<void> {
+    const { bytesPerSecond } = requestedRate
+    for await (const { file, fault } of verifyFiles({ files: this.#listSegments(), bytesPerSecond }, signal)) {
+      if (file.kind === 'segment' && fault !== undefined) await this.#retire(file, fault)
+    }
+  }
+
+  #listSegments(): ScrubbedFile[] {
+    return this.#logs.flatMap(({ segments }) => segments).map((segment) => ({ kind: 'segment', ...segment }))
+  }
+
   #listFiles(lastTable: number): ScrubbedFile[] {
     const { engine } = this.#options
     const tables = [...(engine.liveFiles?.tables() ?? [])]
       .filter(([name]) => tableNumber(name) > lastTable)
       .sort(([a], [b]) => tableNumber(a) - tableNumber(b))
     return [
-      ...this.#logs
-        .flatMap(({ segments }) => segments)
-        .map((segment): ScrubbedFile => ({ kind: 'segment', ...segment })),
+      ...this.#listSegments(),
       ...tables.map(([name, bytes]): ScrubbedFile => ({ kind: 'table', path: join(engine.directory, name), bytes })),
     ]
   }
