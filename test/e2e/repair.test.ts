@@ -1,8 +1,10 @@
 /** Repairs between real processes. No test restarts a member that has found its damage. */
 import assert from 'node:assert/strict'
-import { readdir, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { realFiles } from '../../src/platform/io/real-files.ts'
+import { listSegments } from '../../src/storage/wal/reader.ts'
 import { methods } from '../support/client.ts'
 import { type ClusterMember, startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
@@ -25,7 +27,7 @@ async function fillAndDamage(member: ClusterMember): Promise<void> {
 }
 
 async function damageLog(log: string): Promise<void> {
-  await flipBit(join(log, (await readdir(log)).findLast((name) => name.endsWith('.wal')) ?? assert.fail()), 20)
+  await flipBit(join(log, (await listSegments(realFiles, log)).at(-1) ?? assert.fail()), 20)
 }
 
 async function assertRepaired(member: ClusterMember, peer: ClusterMember): Promise<void> {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { dirname } from 'node:path'
 import { test } from 'node:test'
 import type { Files } from '../../../src/platform/io/files.ts'
+import { listSegments } from '../../../src/storage/wal/reader.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
 import { dataDir, keysOf, openMemberOnDisk, put } from '../../support/starts/member-on-disk.ts'
 import { withDrainedMember } from './drained-member.ts'
@@ -45,7 +46,7 @@ test('a first start is not completed before its log is durable', async () => {
       await (await openMemberOnDisk(files)).stop()
       await files.rename(`${member}/state`, `${member}/state.next`)
       await files.syncDirectory(member)
-      const segment = (await files.list(`${member}/wal`)).find((name) => name.endsWith('.wal'))
+      const [segment] = await listSegments(files, `${member}/wal`)
       await leaveRenameUnsynced(files, `${member}/wal/staged`, `${member}/wal/${segment}`)
     },
     cut: (files) => openMemberOnDisk(files),

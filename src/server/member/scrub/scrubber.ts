@@ -90,7 +90,7 @@ export class Scrubber {
   }
 
   /** True while a damaged segment is still needed, so that the member could not start again. */
-  get hasDamagedLog(): boolean {
+  get #hasDamagedLog(): boolean {
     return this.#logs.some(({ retiredIndex }) => retiredIndex !== undefined)
   }
 
@@ -120,13 +120,13 @@ export class Scrubber {
    */
   async canReopenLogs(): Promise<boolean> {
     const { signal } = this.#stopped
-    if (this.#isOnDisk && !this.hasDamagedLog && !signal.aborted) {
+    if (this.#isOnDisk && !this.#hasDamagedLog && !signal.aborted) {
       this.#verifyingLogs = this.#verifyLogs(signal).catch((error: unknown) => {
         if (!signal.aborted) this.#options.logger.warn('cannot verify the WAL', { error })
       })
       await this.#verifyingLogs
     }
-    return !this.hasDamagedLog
+    return !this.#hasDamagedLog
   }
 
   /** Returns the status of the latest scrub once that has finished, or after `waitMs`. */
@@ -284,11 +284,11 @@ export class Scrubber {
   async #waitForLogRepair(signal: AbortSignal): Promise<boolean> {
     const { clock } = this.#options
     const endMs = clock.monotonicMs() + logRepairWaitMs
-    while (this.hasDamagedLog && clock.monotonicMs() < endMs) {
+    while (this.#hasDamagedLog && clock.monotonicMs() < endMs) {
       await sleep(clock, logRepairPollMs, signal)
       signal.throwIfAborted()
     }
-    return !this.hasDamagedLog
+    return !this.#hasDamagedLog
   }
 
   async #save(record: ScrubRecord): Promise<void> {
