@@ -136,6 +136,7 @@ interface WalInitialState {
   readonly segments: readonly RecoveredSegment[]
   readonly current: OpenSegment
   readonly entries?: readonly LogEntry[]
+  readonly slots?: readonly LogSlot[]
 }
 
 export class Wal {
@@ -148,6 +149,8 @@ export class Wal {
   readonly #segments: { path: string; sequence: number; highestIndex: number; bytes: number }[]
   /** The segments up to this sequence number are deleted as soon as a snapshot marker covers them. */
   #retiredSequence = -1
+  /** No uncommitted slot has a higher index. A slot can be beyond the last entry. */
+  #highestSlotIndex = 0
   #current: OpenSegment
   /** The state that would survive a power failure. */
   #durable: { state: LogState; chain: number }
@@ -216,7 +219,8 @@ export class Wal {
     }
   }
 
-  private constructor(options: WalOptions, { metadata, state, chain, segments, current, entries }: WalInitialState) {
+  private constructor(options: WalOptions, initial: WalInitialState) {
+    const { metadata, state, chain, segments, current, entries, slots = [] } = initial
     this.#options = options
     this.history = new LogHistory(options.files, entries?.at(-1) ?? state.snapshot)
     this.#segmentBytes = options.segmentBytes ?? 64 * MiB
@@ -228,6 +232,7 @@ export class Wal {
     this.#preallocationZeros = Buffer.alloc(options.unsafeNoFsync ? 0 : (options.preparedBytes ?? preparedBytes))
     this.#metadata = metadata
     this.#segments = segments.map((segment) => ({ ...segment }))
+    this.#trackSlots(slots)
     this.#current = current
     this.#durable = { state, chain }
     this.#filling = new RecordBatch({ bytes: Buffer.allocUnsafeSlow(firstBufferBytes), chain, state })
@@ -253,11 +258,17 @@ export class Wal {
       .map(({ path, sequence, bytes }) => ({ path, sequence, bytes, isClosed: sequence < this.#current.sequence }))
   }
 
+  /** True from the call of `retire` until `release` deletes the retired segments. */
+  get hasRetiredSegments(): boolean {
+    return (this.#segments[0]?.sequence ?? 0) <= this.#retiredSequence
+  }
+
   /** The index that a snapshot marker must reach for `release` to delete the retired segments, if there are any. */
   get retiredIndex(): number | undefined {
-    if ((this.#segments[0]?.sequence ?? 0) > this.#retiredSequence || this.#current.sequence <= this.#retiredSequence)
-      return undefined
-    return highestIndexOf(this.#segments.filter(({ sequence }) => sequence <= this.#retiredSequence))
+    if (!this.hasRetiredSegments || this.#current.sequence <= this.#retiredSequence) return undefined
+    const written = highestIndexOf(this.#segments.filter(({ sequence }) => sequence <= this.#retiredSequence))
+    // A new leader may have discarded entries, and an idle cluster never reaches their indexes again.
+    return Math.min(written, Math.max(this.#durable.state.lastIndex, this.#highestSlotIndex))
   }
 
   /** The most recently completed flush. When an append resolves, this is the flush that made it durable. */
@@ -282,6 +293,7 @@ export class Wal {
     if (rejection !== undefined) return Promise.reject(rejection)
     checkWrite(this.#filling.state, write)
     this.#filling.add(write)
+    if (write.slots !== undefined) this.#trackSlots(write.slots)
     if (write.snapshot !== undefined) this.history.restart(write.snapshot)
     this.history.onAppend(write.entries)
     return write.mustSync ? this.#flushed() : Promise.resolve()
@@ -371,6 +383,10 @@ export class Wal {
     })
     // Sync before deleting the next segment, or a crash could restore this one without its successor.
     if (!unsafeNoFsync) await files.syncDirectory(directory)
+  }
+
+  #trackSlots(slots: readonly LogSlot[]): void {
+    for (const { index } of slots) this.#highestSlotIndex = Math.max(this.#highestSlotIndex, index)
   }
 
   #unavailableError(): Error | undefined {
@@ -466,12 +482,16 @@ export class Wal {
 
   async #release(index: number): Promise<number> {
     if (this.#failure !== undefined) throw this.#failure
-    const bound = Math.min(Math.max(index, this.retiredIndex ?? 0), this.#durable.state.snapshot.index)
+    const { retiredIndex } = this
+    const markedIndex = this.#durable.state.snapshot.index
+    const bound = Math.min(Math.max(index, retiredIndex ?? 0), markedIndex)
+    const coveredSequence = retiredIndex !== undefined && retiredIndex <= markedIndex ? this.#retiredSequence : -1
     let released = 0
     try {
       for (;;) {
         const [first, second] = this.#segments
-        if (first === undefined || second === undefined || first.highestIndex > bound) return released
+        if (first === undefined || second === undefined) return released
+        if (first.highestIndex > bound && first.sequence > coveredSequence) return released
         await this.#deleteOldest()
         released++
       }
