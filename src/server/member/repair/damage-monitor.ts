@@ -114,11 +114,13 @@ export class DamageMonitor {
       if (obstacle !== undefined) tracker.onObstacle(obstacle)
       else if (sources.length === 0) tracker.onNoSource()
       else if (lacksSpace) tracker.onObstacle('noSpace')
-      else if (clock.monotonicMs() >= retryAtMs && (await member.background.scrubber.canReopenLogs())) {
+      else if (clock.monotonicMs() < retryAtMs) {
+        if (attempts >= attemptsBeforeObstacle) tracker.onObstacle('transfersFail')
+      } else if (await member.background.scrubber.prepareLogsForReopen()) {
         if (this.#isDone) return
         this.#attempts = attempts + 1
         if (await this.#mark()) this.#leave()
-      } else if (attempts >= attemptsBeforeObstacle) tracker.onObstacle('transfersFail')
+      }
       await sleep(clock, surveyIntervalMs, this.#stop.signal)
     }
   }

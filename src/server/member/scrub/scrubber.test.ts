@@ -28,7 +28,9 @@ async function openFiles(t: TestContext) {
   // The second flush is larger than the scrubber's buffer.
   for (const [i, bytes] of [10, 1_100_000, 10].entries())
     await wal.append({ entries: [{ term: 1, index: i + 1, type: 'normal', data: randomBytes(bytes) }], mustSync: true })
-  const logger = createLoggerTo({ write: () => undefined, close: () => undefined }, { level: 'warn', format: 'json' })
+  const lines: string[] = []
+  const sink = { write: (line: string) => void lines.push(line), close: () => undefined }
+  const logger = createLoggerTo(sink, { level: 'warn', format: 'json' })
   const fatal: unknown[] = []
   const [table = assert.fail()] = engine.liveFiles?.tables().keys() ?? []
   let scrubber: Scrubber | undefined
@@ -38,6 +40,7 @@ async function openFiles(t: TestContext) {
     engine,
     wal,
     fatal,
+    lines,
     table,
     async restart(): Promise<Scrubber> {
       await scrubber?.close()
@@ -94,6 +97,26 @@ test('a deleted or truncated open segment is replaced, and released only once a 
       assert.equal(await disk.wal.release(0), index - 2)
     }
   }
+})
+
+test('a member that still needs a damaged segment says once that it must not be restarted', async (t) => {
+  await using disk = await openFiles(t)
+  await disk.restart()
+  await rm(disk.wal.segments[0]?.path ?? '')
+  const countAdvice = () => disk.lines.filter((line) => line.includes('do not restart this member')).length
+  await disk.advance(2_000)
+  assert.equal(countAdvice(), 0)
+  for (let i = 0; i < 12; i++) await disk.advance(2_000)
+  assert.equal(countAdvice(), 1)
+})
+
+test('a verification that is interrupted by closing does not approve the logs', async (t) => {
+  await using disk = await openFiles(t)
+  const scrubber = await disk.restart()
+  assert.equal(await scrubber.prepareLogsForReopen(), true)
+  const interrupted = scrubber.prepareLogsForReopen()
+  await scrubber.close()
+  assert.equal(await interrupted, false)
 })
 
 test('a data directory that is replaced by a copy stops the member', async (t) => {

@@ -30,6 +30,8 @@ const requestedRate = { bytesPerSecond: 128 * MiB, pagePauseMs: 8 }
 /** A damaged segment is deleted once its entries are committed, which needs a quorum. */
 const logRepairWaitMs = 30_000
 const logRepairPollMs = 50
+/** The member logs `neededSegmentAdvice` when this many consecutive checks have found a damaged segment. */
+const checksBeforeAdvice = 5
 const neededSegmentAdvice =
   'a damaged WAL segment is still needed: restore the quorum, and do not restart this member until then'
 
@@ -91,7 +93,7 @@ export class Scrubber {
 
   /** True while a damaged segment is still needed, so that the member could not start again. */
   get #hasDamagedLog(): boolean {
-    return this.#logs.some(({ retiredIndex }) => retiredIndex !== undefined)
+    return this.#logs.some(({ hasRetiredSegments }) => hasRetiredSegments)
   }
 
   get #isOnDisk(): boolean {
@@ -116,9 +118,10 @@ export class Scrubber {
 
   /**
    * Verifies the logs, and starts to replace any damaged segment, which only a running member can do. Returns false
-   * while such a segment is still needed. Calls must not overlap.
+   * while such a segment is still needed, and after `close`. An error that is not damage is only logged, so that it
+   * cannot prevent the repair of the state. Calls must not overlap.
    */
-  async canReopenLogs(): Promise<boolean> {
+  async prepareLogsForReopen(): Promise<boolean> {
     const { signal } = this.#stopped
     if (this.#isOnDisk && !this.#hasDamagedLog && !signal.aborted) {
       this.#verifyingLogs = this.#verifyLogs(signal).catch((error: unknown) => {
@@ -126,7 +129,7 @@ export class Scrubber {
       })
       await this.#verifyingLogs
     }
-    return !this.#hasDamagedLog
+    return !signal.aborted && !this.#hasDamagedLog
   }
 
   /** Returns the status of the latest scrub once that has finished, or after `waitMs`. */
@@ -145,10 +148,13 @@ export class Scrubber {
       logger.warn('cannot read the time of the last scrub', { error })
       return noScrubRecord
     })
+    let checksWithDamage = 0
     for (; !signal.aborted; await sleep(clock, checkIntervalMs, signal)) {
       await this.#checkDirectories().catch((error: unknown) =>
         logger.debug('cannot check the data directory', { error }),
       )
+      checksWithDamage = this.#hasDamagedLog ? checksWithDamage + 1 : 0
+      if (checksWithDamage === checksBeforeAdvice) logger.error(neededSegmentAdvice)
       // The wall clock may have been set back.
       const isDue = Math.abs(clock.wallMs() - this.completedMs) >= scrubIntervalMs
       if (!isDue || clock.monotonicMs() < earliestMs || this.#scrub?.status.running) continue

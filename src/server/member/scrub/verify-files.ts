@@ -4,7 +4,7 @@ import { Worker } from 'node:worker_threads'
 import type { WrittenSegment } from '../../../storage/wal/verify-segment.ts'
 import type { Wal } from '../../../storage/wal/wal.ts'
 
-export type ScrubbedLog = Pick<Wal, 'directory' | 'segments' | 'retire' | 'retiredIndex' | 'release'>
+export type ScrubbedLog = Pick<Wal, 'directory' | 'segments' | 'retire' | 'hasRetiredSegments' | 'release'>
 
 export type ScrubbedFile =
   | { readonly kind: 'table'; readonly path: string; readonly bytes: number }
