@@ -328,7 +328,7 @@ export class Wal {
 
   /**
    * Stops using a damaged segment and all older ones. Resolves once a later segment holds the term and the vote. The
-   * entries and slots are safe again when a snapshot marker reaches `retiredIndex`.
+   * log is intact again when a snapshot marker has reached `retiredIndex` and `release` has deleted the segments.
    */
   async retire(sequence: number): Promise<void> {
     const rejection = this.#unavailableError()
