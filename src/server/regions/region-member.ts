@@ -224,7 +224,11 @@ export class RegionMember implements RegionsPort {
     }
     return {
       write: (write, done) =>
-        whenDone(wal.append({ ...write, snapshot: write.snapshot && toSnapshotMarker(write.snapshot) }), done),
+        whenDone(wal.append({ ...write, snapshot: write.snapshot && toSnapshotMarker(write.snapshot) }), () => {
+          done()
+          // A received snapshot can cover a retired segment, and no `trim` follows it.
+          if (write.snapshot !== undefined) whenDone(wal.release(0))
+        }),
       retiredIndex: () => wal.retiredIndex,
       trim: (snapshot) =>
         whenDone(wal.markSnapshot(toSnapshotMarker(snapshot)), () => whenDone(wal.release(snapshot.index))),
