@@ -33,7 +33,7 @@ const logRepairPollMs = 50
 /** The member logs `neededSegmentAdvice` when this many consecutive checks have found a damaged segment. */
 const checksBeforeAdvice = 5
 const neededSegmentAdvice =
-  'a damaged WAL segment is still needed: restore the quorum, and do not restart this member until then'
+  'a damaged WAL segment is still needed: do not restart this member; restore the quorum, or write a few keys if the cluster is idle'
 
 export interface ScrubberOptions {
   readonly files: Files
