@@ -16,8 +16,10 @@ import { firstKey } from './request-keys.ts'
 
 const put = '/etcdserverpb.KV/Put'
 
+type Options = Pick<AuditLogOptions, 'level' | 'onFailure'> & Partial<AuditLogOptions>
+
 /** An audit log whose output accepts nothing until `flush`. */
-function createAuditLog(options: Pick<AuditLogOptions, 'level' | 'onFailure'>, clientId = 'user:ann', hasAuth = true) {
+function createAuditLog(options: Options, clientId = 'user:ann', hasAuth = true) {
   const clock = new SimulatedClock()
   let text = ''
   let unblock = (): void => undefined
@@ -30,13 +32,13 @@ function createAuditLog(options: Pick<AuditLogOptions, 'level' | 'onFailure'>, c
   }
   const output = { write, close: () => undefined }
   const audit = new AuditLog({
-    ...options,
     output,
     clock,
     log: silentLogger,
     memberName: 'm',
     memberId: 1n,
     isAuthEnabled: () => hasAuth,
+    ...options,
   })
   const client = { id: clientId, connection: {} }
   const record = (path: string, request: unknown, code: Code = Code.OK, statusText = ''): void => {
@@ -115,6 +117,19 @@ test('closing the log writes the lines that wait', async () => {
   record(put, { key: 'k' })
   await audit.close()
   assert.equal(audit.queue.writtenLines, 1)
+})
+
+test('a stop while the output fails reports both the queued and the dropped lines as lost', async (t) => {
+  const error = t.mock.method(silentLogger, 'error')
+  const output = { write: () => Promise.reject(new Error('no space left on device')), close: () => undefined }
+  const { audit, clock, record } = createAuditLog({ level: 'writes', onFailure: 'drop', output })
+  record(put, { key: 'queued' })
+  clock.advance(flushDelayMs)
+  await nextIteration()
+  record(put, { key: 'dropped' })
+  assert.equal(audit.totals.dropped, 1)
+  await audit.close()
+  assert.deepEqual(error.mock.calls.at(-1)?.arguments[1], { 'lost-lines': 2 })
 })
 
 test('a quota is logged with the limits that it sets, and a write that it rejects with the reason', async () => {

@@ -102,7 +102,7 @@ export class AuditLog {
 
   /** Writes the remaining lines, unless the output is failing or slow. */
   async close(): Promise<void> {
-    const lines = await this.queue.close()
+    const lines = (await this.queue.close()) + this.#unreportedDrops
     if (lines > 0)
       this.#options.log.error('stopped before the audit log was written completely', { 'lost-lines': lines })
   }
