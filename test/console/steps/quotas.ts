@@ -30,4 +30,30 @@ export const quotaSteps: Steps = {
     await tab.sees('No prefix that you may read has a quota.')
     assert.equal((await client.kv.delete(prefix, { prefix: true })).deleted, 4)
   },
+
+  async 'a restore at a quota deletes first if that makes room, and deletes nothing otherwise'({ tab, client }) {
+    const prefix = '/full/'
+    const list = () => client.kv.get(prefix, { prefix: true, keysOnly: true })
+    const names = async () => (await list()).kvs.map(({ key }) => String(key).at(-1)).join('')
+    // The two values do not fit into one transaction.
+    for (const name of 'ab') await client.kv.put(prefix + name, Buffer.alloc(800_000))
+    const { revision } = (await list()).header
+    await client.kv.delete(prefix, { prefix: true })
+    for (const name of 'yz') await client.kv.put(prefix + name, Buffer.alloc(700_000))
+    const bytes = 2 * (800_000 + '/full/a'.length)
+    await client.quotas.set(prefix, { bytes: bytes - 1 })
+    await tab.go(`keys/${prefix}?rev=${revision}`)
+    await tab.click('Restore')
+    await tab.submit('Preview')
+    await tab.sees('is applied as 2, one after another')
+    await tab.submit('Apply 4 changes', { Type: prefix })
+    await tab.sees('Quota exceeded', tab.dialog)
+    assert.equal(await names(), 'yz')
+
+    await client.quotas.set(prefix, { bytes })
+    await tab.finish('Apply 4 changes')
+    assert.equal(await names(), 'ab')
+    await client.quotas.remove(prefix)
+    await client.kv.delete(prefix, { prefix: true })
+  },
 }

@@ -2,12 +2,14 @@
 
 import { GitCompareArrows } from 'lucide-preact'
 import { useMemo, useState } from 'preact/hooks'
+import { type SizeChange, writeWithinQuotas } from '../../../../base/edit-order.ts'
 import { retryAtWriteRate } from '../../../../base/write-rate.ts'
 import { type Bytes, escapeBytes } from '../../../../operations/key-files/bytes.ts'
 import { type Base64, type Edit, type EditResponse, routes } from '../../messages.ts'
 import { describeError } from '../formats/errors.ts'
 import { formatCount, formatQuantity } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
+import { listSizeQuotas } from '../server/quotas.ts'
 import { call } from '../server/requests.ts'
 import { Dialog, FormDialog } from '../ui/dialog.tsx'
 import { Badge, Button, Excerpt, KeyText, Notice } from '../ui/parts.tsx'
@@ -39,6 +41,15 @@ function excerpt(value: Base64 | undefined, size = 0, offset = 0) {
       <Excerpt value={decodeBase64(value)} size={size} />
     </>
   )
+}
+
+function sizeChanges(preview: EditResponse | undefined): SizeChange[] {
+  return (preview?.changes ?? []).map(({ key, action, before_bytes = 0, after_bytes = 0 }) => ({
+    key: decodeBase64(key),
+    action,
+    beforeBytes: before_bytes,
+    afterBytes: after_bytes,
+  }))
 }
 
 function Changes({ changes, unchanged }: { changes: readonly PlannedChange[]; unchanged: number }) {
@@ -92,11 +103,11 @@ function Preview({ title, name, edits, next, previews }: Plan & { previews: read
     <Changes changes={changes} unchanged={previews.reduce((sum, one) => sum + int64ToNumber(one.unchanged), 0)} />
   )
   // A refresh may replace the previews with those of the remaining changes, and the count then starts again.
-  const applied = useMemo(() => ({ current: 0 }), [previews])
+  const applied = useMemo(() => new Set<number>(), [previews])
   const explain = (cause: Error) => {
-    if (applied.current === 0) throw cause
+    if (applied.size === 0) throw cause
     throw new Error(
-      `${applied.current} of ${edits.length} transactions were applied before this error: ${describeError(cause.message)}\n${resumeAdvice}`,
+      `${applied.size} of ${edits.length} transactions were applied before this error: ${describeError(cause.message)}\n${resumeAdvice}`,
       { cause },
     )
   }
@@ -106,10 +117,15 @@ function Preview({ title, name, edits, next, previews }: Plan & { previews: read
     return new Promise<void>((resolve) => setTimeout(resolve, ms))
   }
   const work = async () => {
-    for (; applied.current < edits.length; applied.current++) {
-      const request = { ...edits[applied.current], digest: previews[applied.current]?.digest }
-      await retryAtWriteRate(() => call(routes.apply, request), wait).catch(explain)
-    }
+    const pending = [...edits.keys()].filter((i) => !applied.has(i))
+    await writeWithinQuotas(pending, {
+      changesOf: (i) => sizeChanges(previews[i]),
+      listQuotas: listSizeQuotas,
+      write: async (i) => {
+        await retryAtWriteRate(() => call(routes.apply, { ...edits[i], digest: previews[i]?.digest }), wait)
+        applied.add(i)
+      },
+    }).catch(explain)
     if (next !== undefined) location.assign(next)
     return `Changed ${formatQuantity(writes.length, 'key')}.`
   }

@@ -6,19 +6,13 @@ import type { Base64, Int64 } from '../../messages.ts'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatCount, formatSize } from '../formats/units.ts'
 import { decodeBase64, etcd, int64ToNumber } from '../server/etcd.ts'
+import { listQuotas, type Quota } from '../server/quotas.ts'
 import { DialogButton } from '../ui/action.tsx'
 import { FormDialog } from '../ui/dialog.tsx'
 import { Field, type FormValues } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Badge, Bar, Card, Heading, KeyText } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
-
-interface Quota {
-  readonly prefix: Base64
-  readonly limits: { readonly bytes?: Int64; readonly keys?: Int64; readonly write_bytes_per_second?: Int64 }
-  readonly used_bytes?: Int64
-  readonly used_keys?: Int64
-}
 
 const pollMs = 3000
 /** The same threshold as in the alert `KeelsonPrefixQuotaNearlyFull`. */
@@ -137,7 +131,7 @@ const columns = {
 }
 
 export function QuotasScreen() {
-  const load = useLoad((signal) => etcd<{ quotas?: readonly Quota[] }>('quota/list', {}, signal), '', pollMs)
+  const load = useLoad(listQuotas, '', pollMs)
   return (
     <>
       <Heading title="Quotas" about="Limits on the size, keys and write rate of a prefix.">
