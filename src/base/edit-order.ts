@@ -27,6 +27,7 @@ export interface BatchWriter<B> {
 /**
  * Writes batches that are sorted by key. A batch that a size quota rejects waits for the later ones, if their deletes
  * make room for it. Otherwise the edit stops at once, instead of deleting keys whose predecessors it cannot restore.
+ * Only the final usage is checked, so with several tight limits a postponed batch can be rejected again.
  */
 export async function writeWithinQuotas<B>(batches: readonly B[], writer: BatchWriter<B>): Promise<void> {
   const postponed: B[] = []
