@@ -3,6 +3,7 @@ import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts'
@@ -80,7 +81,9 @@ test('the history returns the entries that the log holds, after any overwrites a
           const result = await read(wal, index)
           assert.ok(result !== 'compacted', `entry ${index} is missing`)
           assert.equal(result.previousTerm, (model[at - 1] ?? base).term)
-          assert.deepEqual(result.entries, model.slice(at, at + result.entries.length))
+          // A failing `assert.deepEqual` would format a diff of megabytes at each step of shrinking.
+          const isEqual = isDeepStrictEqual(result.entries, model.slice(at, at + result.entries.length))
+          assert.ok(isEqual, `the entries from ${index} on differ`)
         }
       }
       for (const { overwritten, count, bytes, isSnapshot, sharesFlush, reads } of steps) {
