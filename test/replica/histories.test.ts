@@ -42,6 +42,8 @@ const scenarios: readonly Scenario[] = [
 
 const root = { user: 'root', password: 'rootpw' }
 const cheapPasswords = '--bcrypt-cost=4'
+/** A busy machine can exceed the default timeouts, for example when a replica hashes the large base. */
+const timeouts = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 }
 
 /** The settings of etcd, of the replica and of the test's clients. */
 async function configureSecurity({ security }: Scenario, directory: string) {
@@ -69,7 +71,7 @@ async function configureSecurity({ security }: Scenario, directory: string) {
 }
 
 async function enableAuth(endpoints: readonly string[]): Promise<void> {
-  await using client = new Client({ endpoints })
+  await using client = new Client({ endpoints, ...timeouts })
   await client.auth.addUser(root.user, root.password)
   await client.auth.grantRole(root.user, 'root')
   await client.auth.enable()
@@ -116,12 +118,12 @@ for (const [number, scenario] of scenarios.entries()) {
       : startEtcdCluster({ ...etcd, release: from, members: 1 }))
     const urls = 'urls' in sourceCluster ? sourceCluster.urls : sourceCluster.endpoints.map((at) => `http://${at}`)
     if (credentials !== undefined) await enableAuth(urls)
-    await using source = new Client({ endpoints: urls, credentials, tls })
+    await using source = new Client({ endpoints: urls, credentials, tls, ...timeouts })
     if (base !== 'empty') await change({ writable: [source], usersAt: source })
     if (base === 'large') for (let i = 0; i < 30; i++) await putMany(source, `base/${i}/`, 1_000, randomBytes(1_000))
 
     await using cluster = await startReplica(urls, { args: [...replicaArgs, cheapPasswords] })
-    await using keelson = new Client({ endpoints: cluster.endpoints, credentials })
+    await using keelson = new Client({ endpoints: cluster.endpoints, credentials, ...timeouts })
     await assertSameState('after loading the base', keelson, source)
     await Promise.all([change({ writable: [source, keelson], copy: keelson, usersAt: source }), expireLease(source, 2)])
     // This revision is larger than a request may be, and has more events than the copy puts into one log entry.
@@ -134,7 +136,7 @@ for (const [number, scenario] of scenarios.entries()) {
 
     await using targetCluster = await EtcdCluster.create({ ...etcd, release: to, members: 1 })
     await feedNewEtcd(keelson, targetCluster)
-    await using target = new Client({ endpoints: targetCluster.urls, credentials, tls })
+    await using target = new Client({ endpoints: targetCluster.urls, credentials, tls, ...timeouts })
     await reuseLease(keelson, 10n, 3_000)
     await reuseLease(keelson, 11n, 6_000)
     await Promise.all([change({ writable: [keelson], copy: target }), expireLease(keelson, 5)])
