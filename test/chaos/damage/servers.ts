@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { cp, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
-import { ScrubberService } from '../../../src/generated/keelson/scrub.ts'
+import { ScrubberService, type ScrubStatus } from '../../../src/generated/keelson/scrub.ts'
 import { realFiles } from '../../../src/platform/io/real-files.ts'
 import { readLog } from '../../../src/storage/wal/reader.ts'
 import { methods, type TestClient } from '../../support/client.ts'
@@ -15,7 +15,7 @@ export type Member = ClusterMember | EtcdMember
 export interface Server {
   startCluster(): Promise<TestCluster | EtcdCluster>
   /** Runs the server's periodic check of its files now. Rejects unless the files are intact. */
-  scrub(client: TestClient): Promise<void>
+  scrub(client: TestClient, onProgress: (progress: ScrubStatus) => void): Promise<void>
   /** The log segments that a stopped, intact member cannot do without, relative to its data directory. */
   neededLog(member: Member): Promise<string[]>
 }
@@ -44,10 +44,10 @@ export async function prepareKeelson(directory: string): Promise<Server> {
   const env = { NODE_COMPILE_CACHE: join(directory, 'compiled') }
   return {
     startCluster: () => startCluster({ program, env, args }),
-    scrub: async (client) => {
+    scrub: async (client, onProgress) => {
       const { scrub } = ScrubberService.methods
       let progress = await client.call(scrub, { start: true })
-      while (progress.running) progress = await client.call(scrub, {})
+      for (onProgress(progress); progress.running; onProgress(progress)) progress = await client.call(scrub, {})
       const problems = [...progress.damage, ...(await client.call(methods.status, {})).errors]
       assert.ok(progress.complete && problems.length === 0, `the scrub reports: ${problems} ${progress.error}`)
     },

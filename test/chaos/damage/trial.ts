@@ -1,6 +1,10 @@
 /** One trial of the damage sweep: damages a file of one member under load, and observes what becomes of the member. */
+import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { defined } from '../../../src/base/assert.ts'
+import type { ScrubStatus } from '../../../src/generated/keelson/scrub.ts'
+import { realFiles } from '../../../src/platform/io/real-files.ts'
+import { readScrubRecord } from '../../../src/server/member/scrub/scrub-record.ts'
 import { methods } from '../../support/client.ts'
 import { DeadlineError } from '../../support/deadline.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -136,6 +140,10 @@ export class Trial {
   async #awaitRecovery(): Promise<Outcome> {
     const { server, load } = this.#cluster
     const victim = this.#victim
+    let scrub: ScrubStatus | undefined
+    const onProgress = (progress: ScrubStatus): void => {
+      scrub = progress
+    }
     const outcome = await this.#poll(`${victim.name} recovers`, async (): Promise<Outcome> => {
       if (victim.process?.exit !== undefined) {
         await victim.kill()
@@ -150,10 +158,20 @@ export class Trial {
       await load.readEverything(victim.endpoint)
       await load.write(3)
       await this.#hash(victim, 0)
-      await load.withClient(victim.endpoint, server.scrub)
+      await load.withClient(victim.endpoint, (client) => server.scrub(client, onProgress))
       return 'healthy'
     })
+    if (outcome === undefined && scrub?.running) await this.#reportUnfinishedScrub(scrub)
     return outcome ?? 'unhealthy'
+  }
+
+  /** A scrub records its completion after its thread has exited, and before it compares its data with the peers. */
+  async #reportUnfinishedScrub({ verifiedBytes, totalBytes }: ScrubStatus): Promise<void> {
+    const { completedMs } = await readScrubRecord(realFiles, join(this.#victim.dataDir, 'member/state'))
+    const completed = completedMs === 0 ? 'never' : new Date(completedMs).toISOString()
+    this.#findings.push(
+      `the scrub is still running, at ${verifiedBytes} of ${totalBytes} bytes (last recorded completion: ${completed})`,
+    )
   }
 
   async #haveEqualHashes(members: readonly Member[]): Promise<boolean> {
