@@ -4,6 +4,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { createBulkParts, openLargeState } from '../../../../test/support/fixtures/large-state.ts'
+import { assertThreadExitsExplicitly } from '../../../../test/support/preload/thread-end.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { FullScanOperations } from '../background/full-scan-operations.ts'
@@ -46,6 +47,10 @@ test('the hash from the thread is the same', async () => {
   assert.equal(await scans.hash(), await inline.hash())
   assert.deepEqual([started, lines], [['hash'], []])
   await assertReleased()
+})
+
+test('the thread exits without waiting for the background tasks of V8', async () => {
+  await assertThreadExitsExplicitly(() => withThread().scans.hash())
 })
 
 test('HashKV from the thread is the same, before and after a compaction', async () => {

@@ -3,6 +3,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { defined } from '../../../base/assert.ts'
 import { setYoungCollector } from '../../../base/buffer-garbage.ts'
+import { exitThread } from '../../../platform/io/exit-thread.ts'
 import { enableHardwareCrc } from '../../../platform/io/hardware-crc.ts'
 import { collectYoungGeneration } from '../../../platform/io/young-collector.ts'
 import { openRocksDbCopy } from '../../../storage/engine/rocksdb.ts'
@@ -69,4 +70,4 @@ port.on('message', (message: ToThread) => {
 })
 await run(workerData as BulkJob)
 port.postMessage('done' satisfies FromThread)
-port.unref()
+exitThread()

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { eventually } from '../../../../test/support/eventually.ts'
 import { flipBit } from '../../../../test/support/flip-bit.ts'
+import { assertThreadExitsExplicitly } from '../../../../test/support/preload/thread-end.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
 import { realFiles as files } from '../../../platform/io/real-files.ts'
@@ -62,6 +63,12 @@ async function openFiles(t: TestContext) {
     },
   }
 }
+
+test('the thread exits without waiting for the background tasks of V8', async (t) => {
+  await using disk = await openFiles(t)
+  await disk.restart()
+  await assertThreadExitsExplicitly(async () => assert.ok((await disk.advance(hourMs)).complete))
+})
 
 test('a member that restarts every ten hours is scrubbed once a day, and the scrub names a damaged table', async (t) => {
   await using disk = await openFiles(t)

@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { parentPort, workerData } from 'node:worker_threads'
 import { defined } from '../../../base/assert.ts'
+import { exitThread } from '../../../platform/io/exit-thread.ts'
 import { enableHardwareCrc } from '../../../platform/io/hardware-crc.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { findFault } from '../../../storage/engine/damage.ts'
@@ -24,4 +25,4 @@ for (const file of files) {
   )
   port.postMessage({ file, fault } satisfies VerifiedFile)
 }
-port.unref()
+exitThread()
