@@ -6,6 +6,7 @@ import { Client } from '../../src/client/index.ts'
 import { methods, TestClient } from '../support/client.ts'
 import { startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
+import { truncateLog } from '../support/large-store.ts'
 import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from './auth-setup.ts'
 
 // A member that falls further behind than this receives a snapshot.
@@ -41,15 +42,15 @@ test('a token from one member is valid on all immediately, and a revoked permiss
 
 test('a member that was down learns users from a snapshot and enforces the same permissions', async () => {
   await using cluster = await startCluster({ args: cheap })
-  await cluster.leader()
+  const here = await cluster.leader()
   const [away] = await cluster.followers()
   assert.ok(away !== undefined)
   await away.stop()
-  const [here] = cluster.running
-  assert.ok(here !== undefined)
   await enableTestAuth(here.endpoint)
   await using root = new Client({ endpoints: [here.endpoint], credentials: rootLogin })
-  for (let i = 0; i < 60; i++) await root.kv.put(`key/${i}`, 'x')
+  await root.kv.put('key/1', 'x')
+  const token = await fetchAuthToken(here.client, rootLogin.user, rootLogin.password)
+  for (const member of cluster.running) await truncateLog(member, { token })
   await away.start()
   await away.running.waitForLine(({ msg }) => msg === 'applied database snapshot')
   using client = new TestClient(away.endpoint)

@@ -10,6 +10,7 @@ import { methods } from '../support/client.ts'
 import { startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
 import type { LogLine } from '../support/keelson-process.ts'
+import { truncateLog } from '../support/large-store.ts'
 
 test('a member that falls behind the log receives a snapshot, and can do so again', async () => {
   await using cluster = await startCluster({ args: ['--snapshot-count=100', '--snapshot-catchup-entries=20'] })
@@ -24,6 +25,7 @@ test('a member that falls behind the log receives a snapshot, and can do so agai
     const puts = Array.from({ length: 500 }, (_, i) => leader.client.put(`${round}/${i}`, value))
     await Promise.all(puts)
     await leader.client.call(methods.compact, { revision: 200 * round })
+    await truncateLog(leader)
     if (round === 1) await behind.start()
     else behind.resume()
     await cluster.assertConsistent()

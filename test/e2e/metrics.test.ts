@@ -11,6 +11,7 @@ import { TestClient } from '../support/client.ts'
 import { startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { truncateLog } from '../support/large-store.ts'
 import { parseMetricSamples, scrape, smallSession } from '../support/metrics-session.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
@@ -179,8 +180,7 @@ function silent(page: string): string[] {
 
 test('after a small session every metric has a sample or a listed reason for having none', async () => {
   await using data = await temporaryDirectory()
-  // Use a small cache, so that some values are read from the engine.
-  await using server = await KeelsonProcess.start({ dataDir: data.path, args: ['--value-cache-bytes=16384'] })
+  await using server = await KeelsonProcess.start({ dataDir: data.path })
   using client = new TestClient(server.endpoint)
   await smallSession(client, server.endpoint)
   const page = await eventually('the figures of the last minute have been sampled', async () => {
@@ -211,13 +211,7 @@ test('three members record metrics for peer traffic, snapshot markers and a sent
   const [behind] = await cluster.followers()
   assert.ok(behind !== undefined)
   await behind.kill()
-  const leader = await cluster.leader()
-  for (let i = 0; i < 10; i++) await Promise.all(Array.from({ length: 20 }, (_, j) => leader.client.put(`k${j}`, 'v')))
-  // The log is truncated gradually, so the missing entries may still be available at first.
-  await eventually('a snapshot marker was written', async () => {
-    await leader.client.put('k', 'v')
-    return nonZeroMetrics(await scrape(leader.endpoint)).has(metricTable.snapSave.name) ? true : undefined
-  })
+  await truncateLog(await cluster.leader())
   await behind.start()
   await cluster.assertConsistent()
   const expected = Object.entries(zeroOnSingleMember).flatMap(([name, reason]) =>

@@ -147,6 +147,7 @@ test('three members enforce quotas alike', async (t) => {
     for (let i = 0; i < 50; i++) await client.kv.put('/b/1', '')
     await second.start()
     await assertUsageEverywhere(cluster, { '/a/': [1, 4], '/leased/': [1, 10], '/many/': [33_280, 33_280 * 12] })
+    await second.running.waitForLine(({ msg }) => msg === 'applied database snapshot')
   })
 
   await t.test('a downgrade needs the quotas removed, and then blocks new ones', async () => {

@@ -11,6 +11,7 @@ import { RegionsService } from '../../src/generated/keelson/region_admin.ts'
 import { methods } from '../support/client.ts'
 import { type ClusterMember, TestCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
+import { truncateLog } from '../support/large-store.ts'
 import { enableCRaft, splitIntoRegions } from '../support/regions.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 
@@ -108,6 +109,7 @@ test('flags that contradict the data fail startup, and a region that was down ca
   await rename(log, `${south.dataDir}.aside`)
   await refusedStart(south, [], /the log of region south is missing/)
   await rename(`${south.dataDir}.aside`, log)
+  for (const member of [east, west]) await truncateLog(member)
   for (let i = 0; i < 80; i++) await put(east, 'count', String(i))
   await Promise.all([east.kill(), west.kill()])
   await cluster.startAll()

@@ -29,11 +29,16 @@ export async function damageTables({ dataDir }: ClusterMember): Promise<void> {
   }
 }
 
-/** Writes until the log no longer has any of its present entries. */
-export async function truncateLog(leader: ClusterMember): Promise<void> {
-  const { raftIndex } = await leader.status()
+/**
+ * Writes until the log no longer has any of its present entries. A fixed number of writes would not ensure that, because
+ * truncation waits for the write-behind buffer.
+ * @param metadata a root token, if authentication is enabled
+ */
+export async function truncateLog(leader: ClusterMember, metadata: Record<string, string> = {}): Promise<void> {
+  const { raftIndex } = await leader.client.call(methods.status, {}, { metadata })
+  const value = Buffer.from(`${raftIndex}`)
   await eventually('the log is truncated', async () => {
-    for (let i = 0; i < 10; i++) await leader.client.put(`small/${i}`, `${raftIndex}`)
+    for (let i = 0; i < 10; i++) await leader.client.call(methods.put, { key: `small/${i}`, value }, { metadata })
     const page = await (await fetch(`${leader.clientUrl}/metrics`)).text()
     return Number(/^keelson_raft_log_first_index (\d+)/m.exec(page)?.[1]) > raftIndex + 2 || undefined
   })

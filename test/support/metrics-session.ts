@@ -32,7 +32,7 @@ export async function smallSession(client: TestClient, endpoint: string): Promis
   const value = Buffer.alloc(1000, 'v')
   for (let i = 0; i < 5; i++) await Promise.all(Array.from({ length: 20 }, (_, j) => client.put(`k${j}`, value)))
   await events.next()
-  // A cache hit: the value written last is cached, even in a small cache.
+  // A cache hit: the value written last is always cached.
   await client.put('k2', value)
   await client.get('k2')
   await client.call(methods.txn, {
@@ -49,7 +49,7 @@ export async function smallSession(client: TestClient, endpoint: string): Promis
   renewals.end()
   await client.call(methods.leaseRevoke, { id })
   await client.call(methods.compact, { revision: 60, physical: true })
-  // A cache miss: old revisions are never cached, and the physical compaction has flushed the write-behind buffer.
+  // A cache miss: k1 has a newer value, and the physical compaction has flushed this one from the write-behind buffer.
   await client.get('k1', 60)
   await client.call(methods.hash, {})
   await client.call(methods.hashKv, {})
