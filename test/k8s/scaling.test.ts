@@ -236,7 +236,8 @@ test('membership converges after force-deleting one departing pod and one wanted
   await cluster().settled(4)
   const from = await countEvents()
   await cluster().scale(3)
-  await cluster().kubectl('delete', 'pod', 'keelson-3', '--force', '--grace-period=0')
+  // On a busy machine, the pod can finish leaving before kubectl starts.
+  await cluster().kubectl('delete', 'pod', 'keelson-3', '--force', '--grace-period=0', '--ignore-not-found')
   await cluster().kubectl('delete', 'pod', 'keelson-1', '--force', '--grace-period=0')
   await eventually('the member at ordinal 3 is removed', async () => (await eventsSince(from, 'MemberRemoved'))[0])
   await eventually('three are ready', async () =>
