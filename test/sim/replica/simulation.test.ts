@@ -1,6 +1,7 @@
 /** The short form of the replica simulation. `npm run sim -- replica --sweep` runs the whole sweep. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
+import { Simulator } from '../cluster/runner/simulator.ts'
 import { mutants } from './mutants.ts'
 import { generatePlan, scenarioNames } from './plan.ts'
 import { findKillingRun, formatReport, openSimulator, planSweep } from './search.ts'
@@ -45,4 +46,15 @@ test('a seed runs identically in another process and with tracing', async () => 
   const { fingerprint } = await pass(plan)
   simulator.restart()
   assert.equal((await pass({ ...plan, verbose: true })).fingerprint, fingerprint)
+})
+
+test('a seed runs identically when it takes longer than the timeouts of the HTTP server', async () => {
+  const patches = ['headersTimeoutMs', 'connectionsCheckMs'].map((name) => ({
+    file: 'src/consensus/peer/peer-server.ts',
+    find: `const ${name} = `,
+    put: `const ${name} = 1 // `,
+  }))
+  using impatient = await Simulator.openWorker<RunRequest, Outcome>(new URL('worker.ts', import.meta.url), patches)
+  const plan = generatePlan(2, 'demote')
+  assert.equal((await impatient.run(plan)).fingerprint, (await pass(plan)).fingerprint)
 })

@@ -66,6 +66,8 @@ const seams: readonly Patch[] = [
   },
   // The limit is kept per operating system process, which all simulated members share.
   { file: 'src/consensus/peer/peer-server.ts', find: 'connectionLimits.peer.applyTo(server, log)', put: '' },
+  // Node.js measures this timeout in real time, so a run on a busy machine would not follow its seed.
+  { file: 'src/consensus/peer/peer-server.ts', find: 'headersTimeout: headersTimeoutMs', put: 'headersTimeout: 0' },
   { file: 'src/server/member/state/state-machine.ts', find: 'options.watchFragmentBytes', put: '500' },
   // One run damages a state more often than a failing disk does in a day.
   {
