@@ -214,8 +214,8 @@ export class ClusterMember {
     this.running.signal('SIGCONT')
   }
 
-  status(deadlineMs = 5_000): Promise<StatusResponse> {
-    return this.client.call(methods.status, {}, { deadlineMs })
+  status(deadlineMs = 5_000, metadata: Record<string, string> = {}): Promise<StatusResponse> {
+    return this.client.call(methods.status, {}, { deadlineMs, metadata })
   }
 
   async close(): Promise<void> {

@@ -35,7 +35,7 @@ export async function damageTables({ dataDir }: ClusterMember): Promise<void> {
  * @param metadata a root token, if authentication is enabled
  */
 export async function truncateLog(leader: ClusterMember, metadata: Record<string, string> = {}): Promise<void> {
-  const { raftIndex } = await leader.client.call(methods.status, {}, { metadata })
+  const { raftIndex } = await leader.status(undefined, metadata)
   const value = Buffer.from(`${raftIndex}`)
   await eventually('the log is truncated', async () => {
     for (let i = 0; i < 10; i++) await leader.client.call(methods.put, { key: `small/${i}`, value }, { metadata })
