@@ -73,16 +73,15 @@ export class StateFetch {
   async run({
     canServe,
     outvotedBy,
-  }: { readonly canServe: boolean } & Pick<OwnLog, 'outvotedBy'>): Promise<FetchOutcome> {
+    isUnchecked,
+  }: { readonly canServe: boolean } & Pick<OwnLog, 'outvotedBy' | 'isUnchecked'>): Promise<FetchOutcome> {
     const { files, directory, tracker, listen } = this.#options
     const { metadata, state, entries, fastPath } = await readLog(files, directory.wal)
-    const log: OwnLog = { ...state, entries, needsFastPath: fastPath.anywhere, outvotedBy }
+    const log: OwnLog = { ...state, entries, needsFastPath: fastPath.anywhere, outvotedBy, isUnchecked }
     const identity = decodeIdentity(metadata)
     const others = possibleMembers(log)
     const obstacle = tracker.findObstacle({ isAlone: others.delete(identity.memberId) && others.size === 0 })
     if (obstacle !== undefined) return obstacle
-    if (outvotedBy === undefined && (await readMarker(files, directory.member)) === undefined)
-      await writeMarker(files, directory.member, { damage: tracker.status.damage, halted: false, attempts: 0 })
     this.#minIndex = minStateIndex(log)
     const received = await this.#fetch(await listen(identity), log, canServe)
     if (typeof received === 'string') return received
@@ -116,6 +115,7 @@ export class StateFetch {
         peers,
         ids,
         minIndex: this.#minIndex,
+        needsLeader: log.isUnchecked === true,
         logger,
       })
       const source = sources[failures % sources.length]
@@ -153,7 +153,7 @@ export class StateFetch {
     }
     this.#expected = { accept, fail }
     // A source ignores the request while it is still busy with an earlier snapshot for this member.
-    const request = (): void => void requestState(peers, source).catch(fail)
+    const request = (): void => void requestState(peers, source, log.isUnchecked === true).catch(fail)
     const repeat = clock.every(maxRetryMs, request)
     request()
     await sleep(clock, transferStartMs, signal ? AbortSignal.any([signal, decided.signal]) : decided.signal)
@@ -179,6 +179,9 @@ export class StateFetch {
   async #install(log: OwnLog, { snapshot: { index, term, confState }, plan }: ReceivedState): Promise<void> {
     const { files, directory, tracker, logger } = this.#options
     const snapshot = plan.keepsEntries ? undefined : { index, term, data: encodeConfState(confState) }
+    // A marker that is written earlier would make the next start skip the check of the log.
+    if (log.outvotedBy === undefined && (await readMarker(files, directory.member)) === undefined)
+      await writeMarker(files, directory.member, { damage: tracker.status.damage, halted: false, attempts: 0 })
     // The log keeps its format, because only the state shows whether the flags may change it.
     const { wal } = await Wal.open({ ...walOptions(this.#options), fastPath: log.needsFastPath })
     try {

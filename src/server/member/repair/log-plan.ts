@@ -9,6 +9,8 @@ import type { OpenedWal } from '../../../storage/wal/wal.ts'
 export type OwnLog = Pick<OpenedWal, 'hardState' | 'snapshot' | 'entries' | 'needsFastPath'> & {
   /** Set if the log may belong to another history than that of these members. Its terms then prove nothing. */
   readonly outvotedBy?: readonly bigint[] | undefined
+  /** True if the state does not open, so that nothing shows whether the log has lost its end. */
+  readonly isUnchecked?: boolean | undefined
 }
 
 /** The lowest index of a state that may fit the log. A log of another history must be replaced completely. */

@@ -41,7 +41,7 @@ export async function openOrRepair(steps: OpenSteps): Promise<void> {
       return await open(marker === undefined || (await resolveMarker(steps, marker)) ? undefined : marker)
     } catch (error) {
       if (!isStateDamage(error) || keepsState || !(await Wal.exists(files, directory.wal))) throw error
-      await repair(steps, error.message, false)
+      await repair(steps, error.message, false, true)
     }
   }
 }
@@ -79,9 +79,14 @@ async function repairIfOutvoted({
 }
 
 /** Returns false if the member should run on its damaged state. */
-async function repair({ tracker, fetch }: OpenSteps, damage: string, canServe: boolean): Promise<boolean> {
+async function repair(
+  { tracker, fetch }: OpenSteps,
+  damage: string,
+  canServe: boolean,
+  isUnchecked = false,
+): Promise<boolean> {
   tracker.onDamage(damage)
-  const outcome = await fetch.run({ canServe })
+  const outcome = await fetch.run({ canServe, isUnchecked })
   if (outcome === 'repaired' || outcome === 'noSource') return outcome === 'repaired'
   tracker.onObstacle(outcome)
   if (canServe) return false

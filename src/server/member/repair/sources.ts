@@ -1,6 +1,6 @@
 /**
  * Both sides of the two peer calls of a repair. `repairStatus` asks whether a peer can be the source, and `repairSend`
- * makes that peer send an ordinary snapshot. Neither needs a leader or a quorum.
+ * makes that peer send an ordinary snapshot. A member that cannot check its log needs a leader with a quorum.
  */
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
@@ -51,13 +51,24 @@ export function repairHandlers(
     },
     repairSend: {
       from: 'members',
-      handle: async (to) => {
+      handle: async (to, body) => {
+        if (body.length > 0) await confirmLogIsApplied(member())
         const { memberId } = requireSource(member(), to)
         sendSnapshot(newMessage({ type: 'MsgSnap', to, from: memberId, context: repairContext }))
         return noBody
       },
     },
   }
+}
+
+/** @throws RequestError unless `member` leads a quorum, and has applied every entry that a follower may have acknowledged */
+async function confirmLogIsApplied(member: Member): Promise<void> {
+  const { lastIndex, term } = member.consensus.status()
+  await member.confirmLeader()
+  // The first round may precede the commit of the newest entries.
+  if (member.machine.appliedIndex < lastIndex) await member.confirmLeader()
+  if (!member.isLeader || member.raftTerm !== term) throw new RequestError('NotLeader')
+  if (member.machine.appliedIndex < lastIndex) throw new RequestError('Timeout')
 }
 
 /** @throws RequestError if the state of `member` must not be copied to `receiver` */
@@ -76,6 +87,7 @@ export async function surveyPeers(options: {
   readonly peers: Pick<PeerLink, 'call'>
   readonly ids: readonly bigint[]
   readonly minIndex: number
+  readonly needsLeader?: boolean
   readonly logger: Logger
 }): Promise<Survey> {
   const { peers, ids, minIndex, logger } = options
@@ -94,6 +106,7 @@ export async function surveyPeers(options: {
   // The sort is stable, so the nearest follower comes first.
   const sources = healthy
     .filter(({ appliedIndex }) => appliedIndex >= Math.max(minIndex, 1))
+    .filter(({ isLeader }) => isLeader || options.needsLeader !== true)
     .sort((a, b) => Number(b.isLeader) - Number(a.isLeader))
     .map(({ id }) => id)
   const hasHealthyLeader = healthy.some(({ isLeader }) => isLeader)
@@ -101,6 +114,6 @@ export async function surveyPeers(options: {
 }
 
 /** Resolves once `source` has agreed to send its state. */
-export async function requestState(peers: Pick<PeerLink, 'call'>, source: bigint): Promise<void> {
-  await peers.call(source, 'repairSend', noBody, callTimeoutMs)
+export async function requestState(peers: Pick<PeerLink, 'call'>, source: bigint, needsLeader: boolean): Promise<void> {
+  await peers.call(source, 'repairSend', needsLeader ? Buffer.of(1) : noBody, callTimeoutMs)
 }
