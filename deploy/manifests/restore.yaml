@@ -44,7 +44,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: restore
-          image: keelson:0.3.0
+          image: keelson:0.5.0
           command:
             - keelsonctl
             - snapshot

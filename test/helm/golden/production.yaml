@@ -7,11 +7,11 @@ metadata:
   name: keelson
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -64,11 +64,11 @@ metadata:
   name: keelson-controller
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -97,11 +97,11 @@ metadata:
   name: keelson
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -119,11 +119,11 @@ metadata:
   name: keelson-controller
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -140,11 +140,11 @@ metadata:
   name: keelson-controller
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -156,11 +156,11 @@ metadata:
   name: keelson
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -171,11 +171,11 @@ metadata:
   name: keelson-backup
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
@@ -195,11 +195,11 @@ metadata:
   name: keelson-controller
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 rules:
   - apiGroups: [apps]
@@ -234,11 +234,11 @@ metadata:
   name: keelson-controller
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -256,11 +256,11 @@ metadata:
   name: keelson-controller
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -278,11 +278,11 @@ metadata:
   name: keelson-peers
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: peers
   annotations:
@@ -310,11 +310,11 @@ metadata:
   name: keelson
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: clients
 spec:
@@ -333,11 +333,11 @@ metadata:
   name: keelson-controller
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   replicas: 2
@@ -446,11 +446,11 @@ metadata:
   name: keelson
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     # The last replicaCount. With followLive, an upgrade that does not change it keeps the live count.
@@ -641,22 +641,22 @@ metadata:
   name: keelson-backup-bind-698e7b0f
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   backoffLimit: 2
   template:
     metadata:
       labels:
-        helm.sh/chart: keelson-0.4.0
+        helm.sh/chart: keelson-0.5.0
         app.kubernetes.io/name: keelson
         app.kubernetes.io/instance: keelson
         app.kubernetes.io/component: script
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
     spec:
       restartPolicy: Never
@@ -723,11 +723,11 @@ metadata:
   name: keelson-backup
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   schedule: "0 * * * *"
@@ -743,11 +743,11 @@ spec:
       template:
         metadata:
           labels:
-            helm.sh/chart: keelson-0.4.0
+            helm.sh/chart: keelson-0.5.0
             app.kubernetes.io/name: keelson
             app.kubernetes.io/instance: keelson
             app.kubernetes.io/component: script
-            app.kubernetes.io/version: "0.4.0"
+            app.kubernetes.io/version: "0.5.0"
             app.kubernetes.io/managed-by: Helm
         spec:
           restartPolicy: Never
@@ -814,11 +814,11 @@ metadata:
   name: keelson-defrag
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   schedule: "0 3 * * 0"
@@ -835,11 +835,11 @@ spec:
       template:
         metadata:
           labels:
-            helm.sh/chart: keelson-0.4.0
+            helm.sh/chart: keelson-0.5.0
             app.kubernetes.io/name: keelson
             app.kubernetes.io/instance: keelson
             app.kubernetes.io/component: script
-            app.kubernetes.io/version: "0.4.0"
+            app.kubernetes.io/version: "0.5.0"
             app.kubernetes.io/managed-by: Helm
         spec:
           restartPolicy: Never
@@ -907,11 +907,11 @@ metadata:
   name: keelson-peer-ca
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   isCA: true
@@ -928,11 +928,11 @@ metadata:
   name: keelson-peer
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   commonName: keelson-peer
@@ -960,11 +960,11 @@ metadata:
   name: keelson-client-ca
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   isCA: true
@@ -981,11 +981,11 @@ metadata:
   name: keelson-client
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   commonName: keelson-client
@@ -1016,11 +1016,11 @@ metadata:
   name: keelson-selfsigned
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selfSigned: {}
@@ -1032,11 +1032,11 @@ metadata:
   name: keelson-peer
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   ca: { secretName: keelson-peer-ca }
@@ -1048,11 +1048,11 @@ metadata:
   name: keelson-client
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   ca: { secretName: keelson-client-ca }
@@ -1064,11 +1064,11 @@ metadata:
   name: keelson
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     release: prometheus
 spec:
@@ -1096,11 +1096,11 @@ metadata:
   name: keelson-controller
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     release: prometheus
 spec:
@@ -1127,11 +1127,11 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: keelson.keelson-scale-floor
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   failurePolicy: Fail
@@ -1164,11 +1164,11 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: keelson.keelson-scale-floor
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   policyName: keelson.keelson-scale-floor
@@ -1181,11 +1181,11 @@ metadata:
   name: keelson-test-cluster
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -1259,11 +1259,11 @@ metadata:
   name: keelson-test-smoke
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -1336,11 +1336,11 @@ metadata:
   name: keelson-auth
   namespace: keelson
   labels:
-    helm.sh/chart: keelson-0.4.0
+    helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: post-install,post-upgrade
@@ -1354,11 +1354,11 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: keelson-0.4.0
+        helm.sh/chart: keelson-0.5.0
         app.kubernetes.io/name: keelson
         app.kubernetes.io/instance: keelson
         app.kubernetes.io/component: script
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/managed-by: Helm
     spec:
       restartPolicy: Never
