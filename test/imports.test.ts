@@ -102,7 +102,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   ],
   // The errors of the log and the engine decide whether a pod's member is replaced.
   'server/managed': [member, api, raft, peer, wal, engine, cluster, io, telemetry],
-  'server/tls-policy': [config, peer, rpc, io, tls, telemetry],
+  // The member names the directory of the self-signed certificates.
+  'server/tls-policy': [config, member, peer, rpc, io, tls, telemetry],
   // The server's composition root.
   'server/app': [
     ...[config, member, 'server/regions', 'server/replica', 'server/managed', 'server/tls-policy'],

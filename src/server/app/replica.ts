@@ -11,6 +11,7 @@ import { bootstrapMembers } from '../../state/cluster/membership.ts'
 import { hasSource, standaloneState } from '../../state/cluster/replica-state.ts'
 import type { Config } from '../config/config.ts'
 import { checkSingleInitialMember } from '../config/follow.ts'
+import { memberDirectory, memberNames } from '../member/data-files.ts'
 import type { Host, HostOptions } from '../member/host.ts'
 import { openSourceSnapshot } from '../replica/follow/source-snapshot.ts'
 import { Replica, type ReplicaOptions } from '../replica/replica.ts'
@@ -71,7 +72,7 @@ export function checkFollowFlag(
 
 /** Downloads go into the data directory, because a snapshot can be larger than a container's temporary directory. */
 function downloadDirectory({ dataDir }: Config): string {
-  return join(dataDir, 'member', 'downloads')
+  return join(memberDirectory(dataDir), memberNames.downloads)
 }
 
 /** Loads the gRPC client on first use, because most clusters never connect to another cluster. */

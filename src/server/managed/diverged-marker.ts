@@ -8,8 +8,9 @@
 import { join } from 'node:path'
 import type { Files } from '../../platform/io/files.ts'
 import { replaceFile } from '../../platform/io/replace-file.ts'
+import { memberDirectory, memberNames } from '../member/data-files.ts'
 
-const markerPath = (dataDir: string): string => join(dataDir, 'member', 'DIVERGED')
+const markerPath = (dataDir: string): string => join(memberDirectory(dataDir), memberNames.legacyDivergenceMarker)
 
 export function markDiverged(files: Files, dataDir: string, reason: string): Promise<void> {
   return replaceFile(files, markerPath(dataDir), `${reason}\n`)

@@ -8,8 +8,8 @@
 import { basename, dirname, join, resolve } from 'node:path'
 import { errorCode, type Files } from '../../platform/io/files.ts'
 import { listSegments } from '../../storage/wal/reader.ts'
+import { memberDirectory, stateDirectories, walDirectory } from '../member/data-files.ts'
 import { findEtcdData } from '../member/start/import-etcd-data.ts'
-import { stateDirectories } from '../member/transfer/incoming-state.ts'
 
 export interface VolumeConfig {
   readonly dataDir: string
@@ -29,9 +29,9 @@ const etcdDirectoryName = /^data$|etcd$/
 export async function rejectEtcdVolume(files: Files, config: VolumeConfig): Promise<void> {
   if (!config.managed && !config.advertisePeerUrls.some((url) => podUrl.test(url))) return
   const own = resolve(config.dataDir)
-  if ((await files.stat(stateDirectories(join(own, 'member')).current)) !== undefined) return
+  if ((await files.stat(stateDirectories(memberDirectory(own)).current)) !== undefined) return
   // The log is either this member's, or etcd's, which the start imports.
-  const segments = await orIfInaccessible(listSegments(files, join(own, 'member', 'wal')), [])
+  const segments = await orIfInaccessible(listSegments(files, walDirectory(memberDirectory(own))), [])
   if (segments.length > 0) return
   const startsFromCopy = config.restoreFrom !== '' || config.follow !== undefined
   for (const path of startsFromCopy ? [own] : await listCandidates(files, own)) {
@@ -59,8 +59,8 @@ async function listCandidates(files: Files, own: string): Promise<string[]> {
 }
 
 async function describeEtcdData(files: Files, path: string, own: string): Promise<string | undefined> {
-  const member = join(path, 'member')
-  const found = findEtcdData(files, { member, wal: join(member, 'wal') }).then(
+  const member = memberDirectory(path)
+  const found = findEtcdData(files, { member, wal: walDirectory(member) }).then(
     (data) => data && `this volume holds etcd's data in ${path}`,
     (error: unknown) => {
       const bitnamiPaths = [own, dirname(own)].map((root) => join(root, bitnamiDirectory))

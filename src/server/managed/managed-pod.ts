@@ -22,6 +22,7 @@ import { LogDiverged } from '../../consensus/raft/divergence.ts'
 import { MemberChangeKind, SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { sleep } from '../../platform/io/clock.ts'
 import { Wal } from '../../storage/wal/wal.ts'
+import { dataNames } from '../member/data-files.ts'
 import { Host, type HostOptions } from '../member/host.ts'
 import { describeObstacle, type RepairStatus } from '../member/repair/status.ts'
 import { type DataDirectory, lockDataDirectory } from '../member/start/data-directory.ts'
@@ -79,8 +80,6 @@ const cleanupIntervalMs = 10_000
 const intentPollMs = 5_000
 /** How long the status mentions a completed repair, so that the controller sees it. */
 const repairReportMs = 60_000
-/** Starts the name of a directory that holds a removed member's data. */
-const removedPrefix = 'removed-'
 
 export class ManagedPod {
   readonly #options: ManagedOptions
@@ -233,7 +232,7 @@ export class ManagedPod {
    */
   async #setAside({ path, member }: DataDirectory, volume: VolumeRecord): Promise<void> {
     const { files, entropy, logger } = this.#options.host
-    const aside = join(path, `${removedPrefix}${hexId(volume.memberId)}`)
+    const aside = join(path, `${dataNames.removedPrefix}${hexId(volume.memberId)}`)
     await rm(aside, { recursive: true, force: true })
     await files.rename(member, aside)
     await files.syncDirectory(path)
@@ -384,7 +383,8 @@ export class ManagedPod {
       timer.cancel()
       const cleanUp = async (): Promise<void> => {
         for (const name of await files.list(config.dataDir)) {
-          if (name.startsWith(removedPrefix)) await rm(join(config.dataDir, name), { recursive: true, force: true })
+          if (name.startsWith(dataNames.removedPrefix))
+            await rm(join(config.dataDir, name), { recursive: true, force: true })
         }
       }
       cleanUp().catch((error: unknown) => logger.warn('failed to delete the data of a removed member', { error }))

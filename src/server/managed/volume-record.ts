@@ -9,6 +9,7 @@ import { hexId } from '../../base/bytes.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Files } from '../../platform/io/files.ts'
 import { replaceFile } from '../../platform/io/replace-file.ts'
+import { dataNames } from '../member/data-files.ts'
 
 export interface VolumeRecord {
   /** 128 random bits in hex. */
@@ -28,8 +29,6 @@ export interface VolumeRecord {
 
 export class VolumeRecordDamaged extends Error {}
 
-const fileName = 'volume.json'
-
 export function newVolumeRecord(entropy: Entropy, slot: string): VolumeRecord {
   const volumeId = entropy.bytes(16).toString('hex')
   return { volumeId, slot, clusterId: 0n, memberId: 0n, beginning: false, removed: false, recover: '' }
@@ -40,7 +39,7 @@ export function newVolumeRecord(entropy: Entropy, slot: string): VolumeRecord {
  * @throws VolumeRecordDamaged
  */
 export async function readVolumeRecord(files: Files, directory: string): Promise<VolumeRecord | undefined> {
-  const path = join(directory, fileName)
+  const path = join(directory, dataNames.volumeRecord)
   if ((await files.stat(path)) === undefined) return undefined
   const text = (await files.readFile(path)).toString()
   try {
@@ -65,5 +64,5 @@ export async function readVolumeRecord(files: Files, directory: string): Promise
 export async function writeVolumeRecord(files: Files, directory: string, record: VolumeRecord): Promise<void> {
   const { clusterId, memberId, ...rest } = record
   const text = JSON.stringify({ ...rest, clusterId: hexId(clusterId), memberId: hexId(memberId) })
-  await replaceFile(files, join(directory, fileName), `${text}\n`)
+  await replaceFile(files, join(directory, dataNames.volumeRecord), `${text}\n`)
 }

@@ -9,12 +9,12 @@ import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import { errorCode, type Files } from '../../platform/io/files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import { memberNames } from './data-files.ts'
 
 const intervalMs = 2_000
 const chunkBytes = 1024 * 1024
 /** The probe writes as much as a starting member may write at once: both of RocksDB's write buffers. */
 const chunks = 32
-const probeName = 'disk-probe.tmp'
 
 export interface DiskRecoveryOptions {
   readonly files: Files
@@ -34,7 +34,7 @@ export async function waitForWritableDisk(options: DiskRecoveryOptions): Promise
     await sleep(clock, intervalMs)
     if (isCancelled()) return false
     try {
-      for (const directory of directories) await probe(files, join(directory, probeName), chunk)
+      for (const directory of directories) await probe(files, join(directory, memberNames.diskProbe), chunk)
       return !isCancelled()
     } catch (error) {
       if (errorCode(error) === undefined) throw error

@@ -27,6 +27,7 @@ import { LogRetention } from './background/log-retention.ts'
 import { LogTruncator } from './background/log-truncator.ts'
 import { MemoryBudget, noMemoryLimits } from './background/memory-budget.ts'
 import type { StateCopies } from './bulk/state-copies.ts'
+import { stateDirectories } from './data-files.ts'
 import { HistoryCheck } from './history/history-check.ts'
 import { MemberLeases } from './leases/member-leases.ts'
 import { limits } from './limits.ts'
@@ -63,7 +64,6 @@ import { observeWithSpans } from './tracing/work-spans.ts'
 import { CatchUpPins } from './transfer/catch-up.ts'
 import { stepDownIfDamaged } from './transfer/damaged-sender.ts'
 import { FileSender } from './transfer/file-sender.ts'
-import { stateDirectories } from './transfer/incoming-state.ts'
 
 /**
  * How long a small batch of applied rows waits for more before it is written to the engine. Until then the rows are

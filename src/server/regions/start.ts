@@ -13,15 +13,13 @@ import type { SnapshotMarker } from '../../storage/wal/entry.ts'
 import { Wal } from '../../storage/wal/wal.ts'
 import type { CRaftConfig } from '../config/c-raft.ts'
 import { formatTopology, topologyProblem } from '../config/topology.ts'
+import { walNames } from '../member/data-files.ts'
 import type { RegionsParts } from '../member/open-member.ts'
 import { walOptions } from '../member/open-member.ts'
 import { bootstrapIndex, bootstrapTerm } from '../member/start/bootstrap.ts'
 import { StartupError } from '../member/start/startup-error.ts'
 import { deriveRegions, initialMemberPlacement } from './layout.ts'
 import { firstLocalLog, type LocalLog } from './tiers/local-group.ts'
-
-/** The directory of the region's log, inside the WAL directory. */
-export const regionLogName = 'region'
 
 export interface OpenedPlacement {
   readonly placement: Placement
@@ -89,7 +87,7 @@ async function openLocalLog(
   { founders, region }: Placement,
   hasServed: boolean,
 ): Promise<Omit<OpenedPlacement, 'placement'>> {
-  const options = { ...walOptions(parts.options), directory: join(parts.options.directory.wal, regionLogName) }
+  const options = { ...walOptions(parts.options), directory: join(parts.options.directory.wal, walNames.regionLog) }
   if (!(await Wal.exists(options.files, options.directory))) {
     const lost = `the log of region ${region} is missing from ${options.directory}: restore it, or remove this member and add it again`
     if (hasServed) throw new StartupError('dataLost', lost)

@@ -1,9 +1,14 @@
-import { dirname, join, resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { quoteShellWord } from '../../base/shell-word.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { detectEngineKind, type EngineKind } from '../../storage/engine/open.ts'
-import { etcdDatabasePath } from '../member/start/import-etcd-data.ts'
-import { divergenceMarkerPath, stateDirectories } from '../member/transfer/incoming-state.ts'
+import {
+  divergenceMarkerPath,
+  etcdDatabasePath,
+  memberDirectory,
+  stateDirectories,
+  walDirectory,
+} from '../member/data-files.ts'
 
 export interface SourceLocation {
   readonly kind: EngineKind
@@ -22,7 +27,7 @@ export interface SourceLocation {
  */
 export async function locateSource(path: string): Promise<SourceLocation> {
   if ((await realFiles.stat(path))?.isDirectory !== true) throw new Error('it is not a directory')
-  const members = [join(path, 'member'), path]
+  const members = [memberDirectory(path), path]
   const states = members.map((member) => stateDirectories(member)).flatMap(({ current, next }) => [current, next])
   for (const state of [...states, path].map((each) => resolve(each))) {
     const kind = await detectEngineKind(state)
@@ -30,7 +35,7 @@ export async function locateSource(path: string): Promise<SourceLocation> {
     const { current, next } = stateDirectories(dirname(state))
     const received = next !== state && (await detectEngineKind(next)) !== undefined ? next : undefined
     const isDiverged = (await realFiles.stat(divergenceMarkerPath(state))) !== undefined
-    return { kind, state, wal: state === current ? join(dirname(state), 'wal') : undefined, received, isDiverged }
+    return { kind, state, wal: state === current ? walDirectory(dirname(state)) : undefined, received, isDiverged }
   }
   for (const database of members.map(etcdDatabasePath)) {
     if ((await realFiles.stat(database)) === undefined) continue

@@ -5,9 +5,10 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import { WalCorruptError } from '../../storage/wal/errors.ts'
 import { listSegments, readLog } from '../../storage/wal/reader.ts'
 import { type SalvagedRecord, salvageLog } from '../../storage/wal/salvage.ts'
+import { walNames } from '../member/data-files.ts'
 import { decodeIdentity } from '../member/start/bootstrap.ts'
 import type { StateMachine } from '../member/state/state-machine.ts'
-import { fromSnapshotMarker, regionLogName } from '../regions/start.ts'
+import { fromSnapshotMarker } from '../regions/start.ts'
 import { decodeWrite } from '../regions/tiers/global-store.ts'
 import { LogTail } from './log-tail.ts'
 
@@ -36,7 +37,7 @@ export async function replayLog(
   const tail = new LogTail({ index: stateIndex, term: machine.appliedTerm })
   let lastIndex = 0
   let endsInGap = false
-  for (const log of [salvageLog(realFiles, directory), readRegionLog(join(directory, regionLogName))]) {
+  for (const log of [salvageLog(realFiles, directory), readRegionLog(join(directory, walNames.regionLog))]) {
     for await (const records of log) {
       for (const record of records) {
         signal.throwIfAborted()

@@ -8,6 +8,7 @@ import type { ListenTls } from '../../protocols/rpc/client-port.ts'
 import type { Config } from '../config/config.ts'
 import type { SharedTlsSettings, TlsConfig } from '../config/tls.ts'
 import type { Url } from '../config/urls.ts'
+import { dataNames } from '../member/data-files.ts'
 import { checkCertificateAddress } from './address-check.ts'
 import {
   type Credentials,
@@ -41,7 +42,7 @@ export interface PortTls {
 export function openClientTls(config: Config, deps: TlsDeps): Promise<ClientTls> {
   const { clientTls, tls, dataDir, advertiseClientUrls } = config
   const urls = [...clientSideUrls(config), ...advertiseClientUrls]
-  const selfSigned = { directory: join(dataDir, 'fixtures', 'client'), hosts: urlHosts(urls) }
+  const selfSigned = { directory: join(dataDir, dataNames.certificates, 'client'), hosts: urlHosts(urls) }
   return openPortTls({ files: clientTls, limits: tls, selfSigned }, deps)
 }
 

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import type { PeerTls } from '../../consensus/peer/peer-tls.ts'
 import { resolver } from '../../platform/io/dns/lookup.ts'
 import type { Config } from '../config/config.ts'
+import { dataNames } from '../member/data-files.ts'
 import { checkCertificateAddress } from './address-check.ts'
 import { openPortCredentials, type TlsDeps, urlHosts } from './client-tls.ts'
 import { requiresClientCertificate } from './credentials.ts'
@@ -15,7 +16,7 @@ import { selectLocalAddress } from './local-address.ts'
 export async function openPeerTls(config: Config, deps: TlsDeps): Promise<PeerTls> {
   const { peerTls: files, tls: limits, dataDir, listenPeerUrls, advertisePeerUrls } = config
   const hosts = urlHosts([...listenPeerUrls, ...advertisePeerUrls])
-  const selfSigned = { directory: join(dataDir, 'fixtures', 'peer'), hosts }
+  const selfSigned = { directory: join(dataDir, dataNames.certificates, 'peer'), hosts }
   const credentials = await openPortCredentials('peer', { files, limits, selfSigned }, deps)
   const localAddress = chooseLocalAddress(config, deps.log)
   const settings: PeerTls = {

@@ -13,6 +13,7 @@ import type { Clock } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { stateNames } from '../data-files.ts'
 
 /** Limits the writes for a retention of a few seconds. */
 const saveIntervalMinMs = 1_000
@@ -38,7 +39,7 @@ export class RevisionSamples {
   constructor(options: RevisionSamplesOptions, retentionMs: number) {
     this.#options = options
     this.#retentionMs = retentionMs
-    this.#path = join(options.directory, 'revision.samples')
+    this.#path = join(options.directory, stateNames.revisionSamples)
   }
 
   /** Takes the first sample, and loads those of earlier runs in the background. */

@@ -13,6 +13,7 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import { type Applied, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { StorageError } from '../../../storage/engine/storage-error.ts'
+import { memberNames } from '../data-files.ts'
 
 const MiB = 1024 * 1024
 /** A smaller state is read row by row in less time than it takes to copy its files and start a thread. */
@@ -24,7 +25,6 @@ export const spareDiskBytes = 128 * MiB
 const freeStepBytes = 64 * MiB
 const freePauseMs = 50
 
-const namePrefix = 'state.copy.'
 /** The errors of `link` on a file system without hard links. */
 const noHardLinks = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EXDEV'])
 
@@ -46,7 +46,7 @@ export interface StateCopiesOptions {
 /** Removes the copies that a crash has left. */
 export async function removeLeftoverCopies(files: Files, directory: string): Promise<void> {
   for (const name of await files.list(directory)) {
-    if (name.startsWith(namePrefix)) await files.remove(join(directory, name))
+    if (name.startsWith(memberNames.stateCopyPrefix)) await files.remove(join(directory, name))
   }
 }
 
@@ -76,7 +76,7 @@ export class StateCopies {
     if (this.#isClosed) throw new RequestError('Stopped')
     if (!this.#hasHardLinks) return undefined
     const { files, logger } = this.#options
-    const directory = join(this.#options.directory, `${namePrefix}${++this.#count}`)
+    const directory = join(this.#options.directory, `${memberNames.stateCopyPrefix}${++this.#count}`)
     const filling = this.#fill(engine, directory)
     let removal: Promise<void> | undefined
     const remove = (): Promise<void> => {

@@ -2,8 +2,8 @@
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
+import { divergenceMarkerPath, stateDirectories } from '../data-files.ts'
 import { readFields } from '../repair/records.ts'
-import { divergenceMarkerPath, stateDirectories } from '../transfer/incoming-state.ts'
 
 export interface Divergence {
   readonly reason: string

@@ -5,7 +5,7 @@
 import { dirname, join } from 'node:path'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
-import { damageMarkerPath } from '../transfer/incoming-state.ts'
+import { damageMarkerPath, memberNames } from '../data-files.ts'
 
 export interface DamageMarker {
   readonly damage: string
@@ -20,8 +20,6 @@ export interface RepairHistory {
   /** The wall clock times of the latest repairs. */
   readonly recentMs: readonly number[]
 }
-
-const historyName = 'repairs.json'
 
 /** @param directory the directory that contains `state` */
 export async function readMarker(files: Files, directory: string): Promise<DamageMarker | undefined> {
@@ -44,12 +42,12 @@ export async function writeMarker(files: Files, directory: string, marker: Damag
 }
 
 export async function readHistory(files: Files, directory: string): Promise<RepairHistory> {
-  const { total, recentMs } = (await readFields(files, join(directory, historyName))) ?? {}
+  const { total, recentMs } = (await readFields(files, join(directory, memberNames.repairHistory))) ?? {}
   return { total: toCount(total), recentMs: Array.isArray(recentMs) ? recentMs.filter(Number.isFinite) : [] }
 }
 
 export function writeHistory(files: Files, directory: string, history: RepairHistory): Promise<void> {
-  return replaceFile(files, join(directory, historyName), `${JSON.stringify(history)}\n`)
+  return replaceFile(files, join(directory, memberNames.repairHistory), `${JSON.stringify(history)}\n`)
 }
 
 /** Returns undefined if the file does not exist, and no fields if it is damaged. */

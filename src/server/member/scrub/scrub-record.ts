@@ -8,8 +8,8 @@
 import { join } from 'node:path'
 import { crc32c } from '../../../base/crc32c.ts'
 import { type Files, isDataLoss } from '../../../platform/io/files.ts'
+import { stateNames } from '../data-files.ts'
 
-const recordName = 'scrub.progress'
 const crcAt = 16
 
 export interface ScrubRecord {
@@ -23,7 +23,7 @@ export const noScrubRecord: ScrubRecord = { completedMs: 0, lastTable: 0 }
 
 export async function readScrubRecord(files: Files, directory: string): Promise<ScrubRecord> {
   try {
-    const bytes = await files.readFile(join(directory, recordName))
+    const bytes = await files.readFile(join(directory, stateNames.scrubRecord))
     if (bytes.length !== crcAt + 4 || bytes.readUInt32LE(crcAt) !== crc32c(bytes, 0, 0, crcAt)) return noScrubRecord
     return { completedMs: bytes.readDoubleLE(0), lastTable: bytes.readDoubleLE(8) }
   } catch (error) {
@@ -37,7 +37,7 @@ export async function writeScrubRecord(files: Files, directory: string, record: 
   bytes.writeDoubleLE(record.completedMs, 0)
   bytes.writeDoubleLE(record.lastTable, 8)
   bytes.writeUInt32LE(crc32c(bytes, 0, 0, crcAt), crcAt)
-  const path = join(directory, recordName)
+  const path = join(directory, stateNames.scrubRecord)
   await files.remove(path)
   const file = await files.open(path, { mode: 'create' })
   await file.write([bytes], 0).finally(() => file.close())

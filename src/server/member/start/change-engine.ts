@@ -8,7 +8,8 @@ import { appliedKey, encodeApplied, readApplied } from '../../../storage/engine/
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { replicatedSpaces, spaceRange } from '../../../storage/engine/keyspace.ts'
 import { type EngineKind, openEngine } from '../../../storage/engine/open.ts'
-import { buildNextState, divergenceMarkerPath, stateDirectories, swapInNextState } from '../transfer/incoming-state.ts'
+import { divergenceMarkerPath, stateDirectories } from '../data-files.ts'
+import { buildNextState, swapInNextState } from '../transfer/incoming-state.ts'
 
 /** @param directory the directory that contains `state`, which must be closed and complete */
 export async function changeEngine(

@@ -1,11 +1,8 @@
 /**
- * Locks and lays out the data directory.
+ * Locks the data directory.
  *
  *   DATA/lock.*               the outer lock, which restores and release 0.3 also take
  *   DATA/member/lock.*        the member's lock, held for as long as the directory is in use
- *   DATA/member/state/        the storage engine
- *   DATA/member/wal/          the WAL, unless `--wal-dir` is set
- *   DATA/member.restoring/    becomes `member` when a restore completes; blocks startup until then
  *
  * etcd's tools expect DATA to be empty once `member` is moved away, even after a crash. A member therefore gives up the
  * outer lock while RocksDB has the state open: RocksDB's own lock then excludes 0.3, and `member` excludes a restore.
@@ -16,9 +13,7 @@ import { type DirectoryLock, lockDirectory } from '../../../platform/io/director
 import type { Files } from '../../../platform/io/files.ts'
 import { guardDirectory } from '../../../platform/io/guarded-files.ts'
 import { realProcesses } from '../../../platform/io/processes.ts'
-
-/** The subdirectory in which a restore is built. It is renamed to `member` when complete. */
-export const restoreStagingName = 'member.restoring'
+import { dataNames, memberDirectory, walDirectory } from '../data-files.ts'
 
 export interface DataDirectory {
   readonly path: string
@@ -50,8 +45,8 @@ function cannotAccess(cause: unknown): Error {
  * was interrupted
  */
 export async function lockDataDirectory(files: Files, path: string, walDir: string): Promise<LockedDataDirectory> {
-  const member = join(path, 'member')
-  const wal = walDir === '' ? join(member, 'wal') : walDir
+  const member = memberDirectory(path)
+  const wal = walDirectory(member, walDir)
   try {
     await files.makeDirectory(path)
     await files.list(path)
@@ -100,7 +95,7 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
 }
 
 async function rejectUnfinishedRestore(files: Files, path: string, walDir: string): Promise<void> {
-  const unfinished = join(path, restoreStagingName)
+  const unfinished = join(path, dataNames.restoreStaging)
   if ((await files.stat(unfinished)) === undefined) return
   throw new Error(
     `${unfinished} was left by an interrupted restore, so this member would start without the restored data. ` +

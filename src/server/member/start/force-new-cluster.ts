@@ -20,10 +20,10 @@ import { type Entry, isConfChange, noData } from '../../../consensus/raft/entry.
 import type { Files } from '../../../platform/io/files.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { type OpenedWal, Wal } from '../../../storage/wal/wal.ts'
+import { memberNames, stateDirectories } from '../data-files.ts'
 import { openStateEngine, type StartOptions, stateMachineOptions, walOptions } from '../open-member.ts'
 import { isRegionMember } from '../regions-port.ts'
 import type { StateMachine } from '../state/state-machine.ts'
-import { stateDirectories } from '../transfer/incoming-state.ts'
 import { decodeIdentity, loadStorage, type OpenedLog } from './bootstrap.ts'
 import { skipRevisions } from './import-backup.ts'
 import type { JoinOptions } from './join.ts'
@@ -33,16 +33,13 @@ import { checkClusterIsDown } from './running-cluster.ts'
 /** `skipRevisions` bumps the revision, so that clients cannot mistake new revisions for lost ones. */
 export type ForceNewClusterMode = 'keepRevisions' | 'skipRevisions'
 
-/** The mode's marker directory exists next to `state` while data is being changed. It reveals an interruption. */
-const markerNames = { keepRevisions: 'going-alone', skipRevisions: 'going-alone.skipping' } as const
-
 /** Returns the mode of an interrupted `--force-new-cluster`, or undefined if there was none. */
 export async function findInterruptedForceNewCluster(
   files: Files,
   member: string,
 ): Promise<ForceNewClusterMode | undefined> {
   for (const mode of ['skipRevisions', 'keepRevisions'] as const) {
-    if ((await files.stat(join(member, markerNames[mode]))) !== undefined) return mode
+    if ((await files.stat(join(member, memberNames.forcingMarkers[mode]))) !== undefined) return mode
   }
   return undefined
 }
@@ -68,7 +65,7 @@ export async function runForceNewCluster(options: ForceNewClusterOptions, mode: 
     const { advertisePeerUrls } = options.config
     await checkClusterIsDown({ ...options, membership, memberId, advertisePeerUrls, knowsOwnRemoval })
   }
-  const marker = join(directory.member, markerNames[mode])
+  const marker = join(directory.member, memberNames.forcingMarkers[mode])
   await files.makeDirectory(marker)
   await forceNewCluster(options, machine, log, memberId)
   const { revision } = machine.store

@@ -1,14 +1,3 @@
-/**
- * Imports an etcd data directory that was created by `etcdutl snapshot restore` or left by a stopped single-member
- * etcd.
- *
- *   DATA/member/snap/db       etcd's database, which is copied into the storage engine
- *   DATA/member/wal/*.wal     etcd's WAL, which holds the member's identity; moved to `wal/etcd`
- *
- * Neither is modified. The data of a multi-member cluster that has already run is rejected, because its members may
- * have applied different numbers of entries, and only etcd's own log could reconcile them.
- */
-import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
 import { FileLocksUnsupported, type Files } from '../../../platform/io/files.ts'
 import { EtcdDatabase } from '../../../state/etcd-database/database.ts'
@@ -16,6 +5,7 @@ import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { filterConfiguredMembers } from '../../../storage/etcd-files/configuration.ts'
 import { etcdLogFiles, readEtcdLog } from '../../../storage/etcd-files/etcd-wal.ts'
+import { etcdDatabasePath } from '../data-files.ts'
 import { type FirstWrite, type MemberIdentity, writeInitialState } from './bootstrap.ts'
 import { copyState } from './import-backup.ts'
 
@@ -37,11 +27,6 @@ export async function findEtcdData(
   const database = etcdDatabasePath(member)
   const log = await etcdLogFiles(files, wal)
   return log.length > 0 || (await files.stat(database)) !== undefined ? { database, log } : undefined
-}
-
-/** Returns the path of etcd's database in its `member` directory. */
-export function etcdDatabasePath(member: string): string {
-  return join(member, 'snap', 'db')
 }
 
 export interface EtcdImportResult extends MemberIdentity {

@@ -2,12 +2,13 @@
  * Detects an incomplete etcd data directory: a database without its WAL, or a WAL without its database. A new cluster
  * started there would look healthy but be empty, so startup fails with a hint on where to find the missing part.
  */
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import type { Files } from '../../../platform/io/files.ts'
 import { BoltCorruptError, BoltReader } from '../../../storage/etcd-files/bolt/reader.ts'
 import { etcdLogFiles } from '../../../storage/etcd-files/etcd-wal.ts'
+import { etcdDatabasePath, walDirectory } from '../data-files.ts'
 import type { DataDirectory } from './data-directory.ts'
-import { type EtcdData, etcdDatabasePath } from './import-etcd-data.ts'
+import type { EtcdData } from './import-etcd-data.ts'
 
 /**
  * Checks a directory that Keelson has not used before.
@@ -57,7 +58,7 @@ async function isUnused(files: Files, database: string, bytes: number): Promise<
 }
 
 async function missingWalHint(files: Files, { member, wal }: DataDirectory): Promise<string> {
-  const defaultWal = join(member, 'wal')
+  const defaultWal = walDirectory(member)
   if (defaultWal !== wal && (await etcdLogFiles(files, defaultWal)).length > 0)
     return `It is in ${defaultWal}: start without --wal-dir.`
   return 'If etcd ran with --wal-dir, pass the same value. If only the database was copied, copy the wal directory too.'

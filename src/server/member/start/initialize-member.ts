@@ -17,11 +17,9 @@ import type { Engine } from '../../../storage/engine/engine.ts'
 import { type EngineKind, openEngine } from '../../../storage/engine/open.ts'
 import { listSegments } from '../../../storage/wal/reader.ts'
 import { Wal, type WalOptions } from '../../../storage/wal/wal.ts'
+import { walNames } from '../data-files.ts'
 import { buildNextState, moveCurrentStateAside, swapInNextState } from '../transfer/incoming-state.ts'
 import { encodeIdentity, type FirstWrite, type MemberIdentity } from './bootstrap.ts'
-
-/** The subdirectory of the WAL directory in which a new WAL is built. */
-export const walStagingName = 'beginning'
 
 /** The initial contents of the WAL. There is no `firstWrite` for a member that receives everything from the leader. */
 export interface InitialLog extends MemberIdentity {
@@ -54,7 +52,7 @@ export async function initializeMember<T extends InitialLog>(options: {
 /** Steps 2 and 3. */
 async function createInitialLog(wal: WalOptions, { firstWrite, ...identity }: InitialLog): Promise<void> {
   const { files, directory } = wal
-  const stagingDirectory = join(directory, walStagingName)
+  const stagingDirectory = join(directory, walNames.staging)
   await files.remove(stagingDirectory)
   const log = await Wal.create({ ...wal, directory: stagingDirectory, metadata: encodeIdentity(identity) })
   if (firstWrite !== undefined) await log.append(firstWrite)

@@ -9,15 +9,14 @@ import { join } from 'node:path'
 import { crc32c } from '../../../base/crc32c.ts'
 import { errorCode, type Files, isDataLoss } from '../../../platform/io/files.ts'
 import { BoltCorruptError, BoltReader } from '../../../storage/etcd-files/bolt/reader.ts'
-import { etcdDatabasePath } from './import-etcd-data.ts'
+import { etcdDatabasePath, memberDirectory, memberNames } from '../data-files.ts'
 
-const recordPrefix = 'known.'
 const absent = 'none'
 const unreadable = 'unreadable'
 
 /** Returns the paths whose data has appeared or changed since `recordKnownBackups`. */
 export async function findNewBackups(files: Files, member: string): Promise<string[]> {
-  const known = (await findRecord(files, member))?.slice(recordPrefix.length).split('.')
+  const known = (await findRecord(files, member))?.slice(memberNames.knownBackupPrefix.length).split('.')
   if (known === undefined) return []
   const places = await inspectPlaces(files, member)
   return places.filter(({ content }, i) => isNew(content, known[i])).map(({ path }) => path)
@@ -32,7 +31,8 @@ function isNew(content: string, known: string | undefined): boolean {
 /** Does nothing if there is a record. */
 export async function recordKnownBackups(files: Files, member: string): Promise<void> {
   if ((await findRecord(files, member)) !== undefined) return
-  const name = recordPrefix + (await inspectPlaces(files, member)).map(({ content }) => content).join('.')
+  const name =
+    memberNames.knownBackupPrefix + (await inspectPlaces(files, member)).map(({ content }) => content).join('.')
   await (await files.open(join(member, name), { mode: 'create' })).close()
 }
 
@@ -43,11 +43,11 @@ export async function forgetKnownBackups(files: Files, member: string): Promise<
 }
 
 async function findRecord(files: Files, member: string): Promise<string | undefined> {
-  return (await files.list(member)).find((name) => name.startsWith(recordPrefix))
+  return (await files.list(member)).find((name) => name.startsWith(memberNames.knownBackupPrefix))
 }
 
 async function inspectPlaces(files: Files, member: string): Promise<{ path: string; content: string }[]> {
-  const [database, nested] = [etcdDatabasePath(member), join(member, 'member')]
+  const [database, nested] = [etcdDatabasePath(member), memberDirectory(member)]
   return [
     { path: database, content: await hashLastRevision(files, database) },
     { path: nested, content: (await files.stat(nested)) === undefined ? absent : 'nested' },

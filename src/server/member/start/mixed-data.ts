@@ -11,7 +11,7 @@ import { findOverriddenManifest } from '../../../storage/engine/rocksdb-files.ts
 import { WalCorruptError } from '../../../storage/wal/errors.ts'
 import { listSegments, type RecoveredLog, readSegments } from '../../../storage/wal/reader.ts'
 import { segmentName } from '../../../storage/wal/segment.ts'
-import { stateDirectories } from '../transfer/incoming-state.ts'
+import { stateDirectories, walDirectory } from '../data-files.ts'
 import { bootstrapIndex } from './bootstrap.ts'
 import type { DataDirectory } from './data-directory.ts'
 import type { EtcdData } from './import-etcd-data.ts'
@@ -82,7 +82,7 @@ async function findRestoredLog(
 ): Promise<string | undefined> {
   const first = segmentName({ sequence: 0, firstIndex: bootstrapIndex })
   const names = await listOwnSegments(files, wal, etcd)
-  for (const directory of new Set([resolve(wal), resolve(member, 'wal')])) {
+  for (const directory of new Set([resolve(wal), resolve(walDirectory(member))])) {
     const isInUse = directory === resolve(wal)
     if (isInUse && names.length === 1) continue
     const path = join(directory, first)

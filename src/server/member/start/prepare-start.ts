@@ -14,8 +14,9 @@ import { detectEngineKind, openEngine } from '../../../storage/engine/open.ts'
 import { StorageError } from '../../../storage/engine/storage-error.ts'
 import { moveEtcdLogAside } from '../../../storage/etcd-files/etcd-wal.ts'
 import { listSegments, readLog } from '../../../storage/wal/reader.ts'
+import { stateDirectories, walNames } from '../data-files.ts'
 import { type StartOptions, walOptions } from '../open-member.ts'
-import { recoverStateSwap, stateDirectories } from '../transfer/incoming-state.ts'
+import { recoverStateSwap } from '../transfer/incoming-state.ts'
 import { bootstrapEngine, type InitialMember } from './bootstrap.ts'
 import { changeEngine } from './change-engine.ts'
 import type { DataDirectory } from './data-directory.ts'
@@ -23,7 +24,7 @@ import { type ForceNewClusterMode, findInterruptedForceNewCluster, runForceNewCl
 import { defaultRevisionBump, importBackup } from './import-backup.ts'
 import { type EtcdData, findEtcdData, importEtcdData } from './import-etcd-data.ts'
 import { requireCompleteEtcdData } from './incomplete-etcd-data.ts'
-import { type InitialLog, initializeMember, walStagingName } from './initialize-member.ts'
+import { type InitialLog, initializeMember } from './initialize-member.ts'
 import { rejectMissingWal, removeUnfinishedLog } from './interrupted-start.ts'
 import { type JoinInfo, type JoinOptions, joinCluster, writeJoinState } from './join.ts'
 import { forgetKnownBackups, recordKnownBackups } from './known-backups.ts'
@@ -143,7 +144,7 @@ async function hasLog(files: Files, { wal }: DataDirectory, etcd: EtcdData | und
 async function recoverState({ files, directory, logger, config }: PrepareOptions): Promise<void> {
   const { member, wal } = directory
   const { current, next } = stateDirectories(member)
-  await files.remove(join(wal, walStagingName))
+  await files.remove(join(wal, walNames.staging))
   await removeWalDirClaim({ files, dataDir: directory.path, walDir: wal })
   const done = await recoverStateSwap({
     files,

@@ -18,8 +18,8 @@ import type { Files } from '../../../platform/io/files.ts'
 import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
+import { dataNames, memberDirectory, walDirectory } from '../data-files.ts'
 import { bootstrapEngine, type InitialMember, type MemberIdentity } from './bootstrap.ts'
-import { restoreStagingName } from './data-directory.ts'
 import { importBackup } from './import-backup.ts'
 import { initializeMember } from './initialize-member.ts'
 import {
@@ -65,13 +65,13 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreRes
   // Check again under the lock, because another restore may have finished meanwhile and its files must not be removed.
   await checkEmptyDataDir(options)
   await checkEmptyWalDir(options)
-  const stagingPath = join(dataDir, restoreStagingName)
+  const stagingPath = join(dataDir, dataNames.restoreStaging)
   try {
     await claimWalDir(options)
     await files.remove(stagingPath) // left by an interrupted restore
     await using state = await options.openState()
     const restored = await build(options, state, stagingPath)
-    await files.rename(stagingPath, join(dataDir, 'member'))
+    await files.rename(stagingPath, memberDirectory(dataDir))
     await files.syncDirectory(dataDir)
     await removeWalDirClaim(options)
     return restored
@@ -91,7 +91,7 @@ async function build(options: RestoreOptions, state: BackupState, stagingPath: s
   const { files, clock, walDir, storageEngine, name, initialCluster, token, bumpRevision } = options
   const { memberId, clusterId, revision, rows } = await initializeMember({
     directory: stagingPath,
-    wal: { files, clock, directory: walDir === '' ? join(stagingPath, 'wal') : walDir },
+    wal: { files, clock, directory: walDirectory(stagingPath, walDir) },
     storageEngine,
     fill: async (engine) => {
       const counts = new RowCounter()

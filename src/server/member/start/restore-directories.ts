@@ -11,10 +11,10 @@ import { createHash } from 'node:crypto'
 import { join, resolve } from 'node:path'
 import { isLockName } from '../../../platform/io/directory-lock.ts'
 import type { Files } from '../../../platform/io/files.ts'
-import { restoreStagingName } from './data-directory.ts'
+import { dataNames } from '../data-files.ts'
 
 /** The entries that a file system puts in the root of a volume, and the certificates of `--auto-tls`. */
-const unrelatedNames = ['lost+found', '.snapshot', '.snapshots', '.zfs', 'fixtures']
+const unrelatedNames = ['lost+found', '.snapshot', '.snapshots', '.zfs', dataNames.certificates]
 
 export interface RestoreDirectories {
   readonly files: Files
@@ -31,7 +31,7 @@ export async function checkEmptyDataDir({ files, dataDir }: RestoreDirectories):
   const found = await files.stat(dataDir)
   if (found === undefined) return false
   const names = found.isDirectory ? await listData(files, dataDir) : [dataDir]
-  if (names.every((name) => name === restoreStagingName)) return true
+  if (names.every((name) => name === dataNames.restoreStaging)) return true
   throw new Error(`data-dir ${JSON.stringify(dataDir)} not empty or could not be read`)
 }
 

@@ -6,7 +6,7 @@
 import type { Files } from '../../../platform/io/files.ts'
 import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { readLog } from '../../../storage/wal/reader.ts'
-import { stateDirectories } from '../transfer/incoming-state.ts'
+import { stateDirectories } from '../data-files.ts'
 import { bootstrapIndex } from './bootstrap.ts'
 import type { DataDirectory } from './data-directory.ts'
 import { inspectState } from './interrupted-start.ts'

@@ -33,7 +33,7 @@ import { realFiles } from '../../../platform/io/real-files.ts'
 import { encodeVersion, supportedLevel } from '../../../state/cluster/protocol-level.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
-import { stateDirectories } from '../transfer/incoming-state.ts'
+import { stateDirectories } from '../data-files.ts'
 import { receiveStateSnapshot, sendStateSnapshot } from '../transfer/snapshot-transfer.ts'
 import type { StateMachine } from './state-machine.ts'
 

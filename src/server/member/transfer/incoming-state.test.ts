@@ -8,7 +8,8 @@ import { realFiles } from '../../../platform/io/real-files.ts'
 import { appliedKey, encodeApplied, RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
-import { promoteIncomingState, recoverStateSwap, stateDirectories, swapInNextState } from './incoming-state.ts'
+import { stateDirectories } from '../data-files.ts'
+import { promoteIncomingState, recoverStateSwap, swapInNextState } from './incoming-state.ts'
 
 const open = (folder: string): Promise<Engine> => openEngine({ kind: 'memory', directory: folder, files: realFiles })
 

@@ -15,33 +15,7 @@ import type { Files } from '../../../platform/io/files.ts'
 import { readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { spaceKey } from '../../../storage/engine/keyspace.ts'
-
-export interface StateDirectories {
-  readonly current: string
-  readonly incoming: string
-  readonly next: string
-  readonly old: string
-}
-
-/** @param directory the directory that contains `state` */
-export function stateDirectories(directory: string): StateDirectories {
-  return {
-    current: join(directory, 'state'),
-    incoming: join(directory, 'state.incoming'),
-    next: join(directory, 'state.next'),
-    old: join(directory, 'state.old'),
-  }
-}
-
-/** The file that marks a state as damaged. It is inside the state, so that whatever replaces the state removes it. */
-export function damageMarkerPath(directory: string): string {
-  return join(stateDirectories(directory).current, 'DAMAGED')
-}
-
-/** The file that keeps the state in `stateDirectory` from being deleted. See `history/divergence-marker.ts`. */
-export function divergenceMarkerPath(stateDirectory: string): string {
-  return join(stateDirectory, 'DIVERGED')
-}
+import { damageMarkerPath, divergenceMarkerPath, memberNames, stateDirectories } from '../data-files.ts'
 
 /** Removes `state.old`, or keeps it as `state.diverged.N` if it is marked as diverged. */
 async function discardOldState(files: Files, directory: string): Promise<void> {
@@ -49,8 +23,8 @@ async function discardOldState(files: Files, directory: string): Promise<void> {
   if ((await files.stat(divergenceMarkerPath(old))) === undefined) return files.remove(old)
   const names = await files.list(directory)
   let number = 1
-  while (names.includes(`state.diverged.${number}`)) number++
-  await files.rename(old, join(directory, `state.diverged.${number}`))
+  while (names.includes(memberNames.keptStatePrefix + number)) number++
+  await files.rename(old, join(directory, memberNames.keptStatePrefix + number))
   await files.syncDirectory(directory)
 }
 

@@ -1,0 +1,84 @@
+/**
+ * Names the files of a data directory. The storage engine, the WAL and the directory lock name their own files.
+ * Earlier releases use the same names, so none of them may change.
+ */
+import { join } from 'node:path'
+
+/** The entries of the data directory. */
+export const dataNames = {
+  member: 'member',
+  /** Becomes `member` when a restore completes. It blocks startup until then. */
+  restoreStaging: 'member.restoring',
+  /** The certificates of `--auto-tls` and `--peer-auto-tls`. */
+  certificates: 'fixtures',
+  /** On Kubernetes, the identity of the volume. */
+  volumeRecord: 'volume.json',
+  /** On Kubernetes, followed by an ID: the former `member` of a member that was removed. */
+  removedPrefix: 'removed-',
+} as const
+
+/** The entries of `member`, apart from those of `stateDirectories`. */
+export const memberNames = {
+  /** Unless `--wal-dir` is set. */
+  wal: 'wal',
+  /** Followed by a number: a replaced state that may hold the only copy of some writes. */
+  keptStatePrefix: 'state.diverged.',
+  stateCopyPrefix: 'state.copy.',
+  knownBackupPrefix: 'known.',
+  repairHistory: 'repairs.json',
+  downloads: 'downloads',
+  diskProbe: 'disk-probe.tmp',
+  /** One of these exists while `--force-new-cluster` changes the data. */
+  forcingMarkers: { keepRevisions: 'going-alone', skipRevisions: 'going-alone.skipping' },
+  /** A pod of release 0.4 wrote it in addition to the state's marker. This release only reads it. */
+  legacyDivergenceMarker: 'DIVERGED',
+} as const
+
+/** The member's files inside a state's directory. Whatever replaces the state replaces them too. */
+export const stateNames = {
+  damageMarker: 'DAMAGED',
+  divergenceMarker: 'DIVERGED',
+  scrubRecord: 'scrub.progress',
+  revisionSamples: 'revision.samples',
+} as const
+
+/** The subdirectories of the WAL's directory. */
+export const walNames = { staging: 'beginning', regionLog: 'region' } as const
+
+/** The state, and its names during a swap. See `transfer/incoming-state.ts`. */
+export interface StateDirectories {
+  readonly current: string
+  readonly incoming: string
+  readonly next: string
+  readonly old: string
+}
+
+export function memberDirectory(dataDir: string): string {
+  return join(dataDir, dataNames.member)
+}
+
+/** @param walDir the value of `--wal-dir` */
+export function walDirectory(member: string, walDir = ''): string {
+  return walDir === '' ? join(member, memberNames.wal) : walDir
+}
+
+export function stateDirectories(member: string): StateDirectories {
+  return {
+    current: join(member, 'state'),
+    incoming: join(member, 'state.incoming'),
+    next: join(member, 'state.next'),
+    old: join(member, 'state.old'),
+  }
+}
+
+export function damageMarkerPath(member: string): string {
+  return join(stateDirectories(member).current, stateNames.damageMarker)
+}
+
+export function divergenceMarkerPath(state: string): string {
+  return join(state, stateNames.divergenceMarker)
+}
+
+export function etcdDatabasePath(member: string): string {
+  return join(member, 'snap', 'db')
+}
