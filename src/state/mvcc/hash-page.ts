@@ -9,7 +9,7 @@ import { RequestError } from '../../base/errors.ts'
 import { parseRevisionKey, revisionKey } from '../../storage/engine/keyspace.ts'
 import { notFound } from './key-index.ts'
 import type { RowRef } from './requests.ts'
-import { RowReader } from './row.ts'
+import { decodeRow, RowReader } from './row.ts'
 import type { StoreState } from './state.ts'
 
 const pageRows = 1024
@@ -31,13 +31,32 @@ export interface PageHash {
 }
 
 /** @throws RequestError Compacted unless the store has the requested compact revision throughout */
-export async function hashPage(state: StoreState, { from, revision, compactRevision }: PageRequest): Promise<PageHash> {
+export async function hashPage(state: StoreState, request: PageRequest): Promise<PageHash> {
+  let hash = 0
+  const next = await visitPage(state, request, (key, value) => {
+    hash = crc32c(value, crc32c(key, hash))
+  })
+  return next === undefined ? { hash } : { hash, next }
+}
+
+/** Returns the distinct keys of a page's rows. @throws as `hashPage` does */
+export async function readPageKeys(state: StoreState, request: PageRequest): Promise<string[]> {
+  const keys = new Set<string>()
+  await visitPage(state, request, (_, value) => keys.add(decodeRow(value).key))
+  return [...keys]
+}
+
+/** Returns the start of the next page, if there is one. */
+async function visitPage(
+  state: StoreState,
+  { from, revision, compactRevision }: PageRequest,
+  visit: (key: Buffer, value: Buffer) => void,
+): Promise<RowRef | undefined> {
   const checkCompaction = (): void => {
     if (state.compactRevision !== compactRevision) throw new RequestError('Compacted')
   }
   const range = { from: revisionKey(from.main, from.sub), to: revisionKey(revision + 1, 0) }
   const reader = new RowReader()
-  let hash = 0
   let rowCount = 0
   let bytes = 0
   for await (const rows of state.engine.scan(range)) {
@@ -48,15 +67,15 @@ export async function hashPage(state: StoreState, { from, revision, compactRevis
         reader.read(value)
         if (!isVisibleAtCompaction(state, reader.key, { main, sub })) continue
       }
-      if (rowCount >= pageRows || bytes >= pageBytes) return { hash, next: { main, sub } }
-      hash = crc32c(value, crc32c(key, hash))
+      if (rowCount >= pageRows || bytes >= pageBytes) return { main, sub }
+      visit(key, value)
       rowCount++
       bytes += value.length
     }
     await state.waitForTurn()
   }
   checkCompaction()
-  return { hash }
+  return undefined
 }
 
 function isVisibleAtCompaction({ index, compactRevision }: StoreState, key: string, { main, sub }: RowRef): boolean {

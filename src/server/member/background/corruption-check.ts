@@ -21,6 +21,7 @@ import { HashKVRequest, HashKVResponse } from '../../../generated/etcdserverpb/m
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { HashKv } from '../../../protocols/api/member-port.ts'
+import { Vote } from '../history/vote.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 
 export interface CorruptionCheckOptions {
@@ -42,12 +43,6 @@ export interface CorruptionCheckOptions {
   readonly compactionHashes: () => readonly HashKv[]
   /** 0 disables the check. */
   readonly compactionCheckIntervalMs: number
-}
-
-interface PeerHash {
-  readonly id: bigint
-  /** Undefined if the peer was unreachable or returned an error. */
-  readonly response: HashKVResponse | undefined
 }
 
 export class CorruptionCheck {
@@ -80,7 +75,7 @@ export class CorruptionCheck {
    */
   async findDivergedMembers(): Promise<bigint[]> {
     const own = await this.#options.hashKv(0)
-    const groups = this.#groupByHash(own, await this.#fetchHashes(own.hashRevision)).byHash
+    const { groups } = await this.#vote(own)
     return [...groups].flatMap(([hash, ids]) => (hash === own.hash ? [] : ids))
   }
 
@@ -112,10 +107,10 @@ export class CorruptionCheck {
   async #checkNow(): Promise<void> {
     const { hashKv, logger, raiseCorrupt } = this.#options
     const own = await hashKv(0)
-    const { byHash, compared } = this.#groupByHash(own, await this.#fetchHashes(own.hashRevision))
-    const trustedHash = this.#quorumHash(byHash) ?? own.hash
-    for (const [hash, ids] of byHash) if (hash !== trustedHash) for (const id of ids) raiseCorrupt(id)
-    logger.info('finished peer corruption check', { 'number-of-peers-checked': compared })
+    const { groups, majority, responses } = await this.#vote(own)
+    const trustedHash = majority ?? own.hash
+    for (const [hash, ids] of groups) if (hash !== trustedHash) for (const id of ids) raiseCorrupt(id)
+    logger.info('finished peer corruption check', { 'number-of-peers-checked': responses.size - 1 })
   }
 
   /** Checks compactions from the newest backwards, until one can be compared with all members or shows a mismatch. */
@@ -126,13 +121,12 @@ export class CorruptionCheck {
     for (const own of compactionHashes().toReversed()) {
       if (own.hashRevision <= this.#comparedRevision) break
       checked++
-      const responses = await this.#fetchHashes(own.hashRevision)
-      const { byHash, compared } = this.#groupByHash(own, responses)
-      if (byHash.size > 1) {
-        this.#reportMismatch(own, byHash)
+      const vote = await this.#vote(own)
+      if (vote.groups.size > 1) {
+        this.#reportMismatch(own, vote)
         break
       }
-      if (compared === responses.length) {
+      if (this.#options.others().every((id) => vote.responses.has(id))) {
         this.#comparedRevision = own.hashRevision
         break
       }
@@ -140,11 +134,10 @@ export class CorruptionCheck {
     logger.info('finished compaction hash check', { 'number-of-hashes-checked': checked })
   }
 
-  #reportMismatch(own: HashKv, byHash: ReadonlyMap<number, readonly bigint[]>): void {
+  #reportMismatch(own: HashKv, { groups, majority: trustedHash }: Vote<number>): void {
     const { logger, raiseCorrupt } = this.#options
-    const trustedHash = this.#quorumHash(byHash)
     if (trustedHash === undefined) raiseCorrupt(0n)
-    for (const [hash, ids] of byHash) {
+    for (const [hash, ids] of groups) {
       if (hash === trustedHash) continue
       logger.error('Detected compaction hash mismatch', {
         'leader-revision': own.hashRevision,
@@ -158,17 +151,22 @@ export class CorruptionCheck {
     }
   }
 
-  /** Groups all members, including this one, by hash. Members that cannot be compared are omitted. */
-  #groupByHash(own: HashKv, responses: readonly PeerHash[]): { byHash: Map<number, bigint[]>; compared: number } {
+  /** Groups all members, including this one, by hash. As in etcd, learners count towards the quorum. */
+  async #vote(own: HashKv): Promise<Vote<number>> {
+    const { memberId, others, hashesAreComparable } = this.#options
+    const vote = new Vote<number>([memberId, ...others()])
+    vote.cast(memberId, own.hash)
+    if (hashesAreComparable()) vote.ask(others(), (id) => this.#fetchComparableHash(id, own))
+    await vote.wait()
+    return vote
+  }
+
+  async #fetchComparableHash(id: bigint, own: HashKv): Promise<number | undefined> {
     const { memberId, logger } = this.#options
-    const byHash = new Map([[own.hash, [memberId]]])
-    let compared = 0
-    for (const { id, response } of responses) {
-      if (response === undefined) continue
-      if (response.compactRevision !== own.compactRevision || response.hashRevision !== own.hashRevision) continue
-      compared++
-      byHash.set(response.hash, [...(byHash.get(response.hash) ?? []), id])
-      if (response.hash === own.hash) continue
+    const response = await this.#fetchHash(id, own.hashRevision)
+    if (response?.compactRevision !== own.compactRevision || response.hashRevision !== own.hashRevision)
+      return undefined
+    if (response.hash !== own.hash) {
       logger.error('found hash mismatch with another member', {
         'local-member-id': hexId(memberId),
         'remote-peer-id': hexId(id),
@@ -177,28 +175,16 @@ export class CorruptionCheck {
         'remote-hash': response.hash,
       })
     }
-    return { byHash, compared }
+    return response.hash
   }
 
-  #quorumHash(byHash: ReadonlyMap<number, readonly bigint[]>): number | undefined {
-    const members = this.#options.others().length + 1
-    for (const [hash, ids] of byHash) if (2 * ids.length > members) return hash
-    return undefined
-  }
-
-  #fetchHashes(revision: number): Promise<PeerHash[]> {
-    return Promise.all(this.#options.others().map((id) => this.#fetchHash(id, revision)))
-  }
-
-  async #fetchHash(id: bigint, revision: number): Promise<PeerHash> {
-    const { hashesAreComparable, peers, callTimeoutMs, logger } = this.#options
-    if (!hashesAreComparable()) return { id, response: undefined }
+  async #fetchHash(id: bigint, revision: number): Promise<HashKVResponse | undefined> {
+    const { peers, callTimeoutMs, logger } = this.#options
     try {
-      const body = await peers.call(id, 'hashKv', HashKVRequest.encode({ revision }), callTimeoutMs)
-      return { id, response: HashKVResponse.decode(body) }
+      return HashKVResponse.decode(await peers.call(id, 'hashKv', HashKVRequest.encode({ revision }), callTimeoutMs))
     } catch (error) {
       logger.warn('failed hash kv request', { 'remote-peer-id': hexId(id), 'requested-revision': revision, error })
-      return { id, response: undefined }
+      return undefined
     }
   }
 }

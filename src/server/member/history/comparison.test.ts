@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { withDeadline } from '../../../../test/support/deadline.ts'
+import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { Comparison, type ComparisonOptions } from './comparison.ts'
@@ -17,6 +18,7 @@ test('with C-Raft, a tally waits for all connected voters, but not for a disconn
     regions: { electionTimeoutMs: 5_000 },
     machine: { membership: { members: () => voters }, store: { state: {} }, auth: {}, leases: {} },
     peers: { call, connectivity: { isConnected } },
+    clock: new SimulatedClock(),
     logger: silentLogger,
   } as unknown as ComparisonOptions)
   const { old } = await withDeadline('the tally', comparison.tally({ keys: [], withValues: true }))

@@ -1,23 +1,24 @@
 /**
- * Both sides of the peer calls that compare two members' data. The bodies are JSON.
+ * Compares this member's data with its peers'. docs/internals/histories.md has the design.
  *
- * Every reading follows a ReadIndex or names its revision, so a difference is a violation of linearizability that a client could see too.
- * Any failure of a call leaves its peer out of the result.
+ * A voter that cannot give the requested reading, because it is behind, halted or damaged, is heard as a witness: its
+ * state is compared as it is, by the rules of `evidence.ts`. Any failure of a call leaves its peer out of a vote.
  */
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../base/errors.ts'
-import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
-import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
-import { hashPage, type PageHash, type PageRequest } from '../../../state/mvcc/hash-page.ts'
+import { sleep } from '../../../platform/io/clock.ts'
+import { type PageHash, type PageRequest, readPageKeys } from '../../../state/mvcc/hash-page.ts'
 import { hashSample, type KeySample } from '../../../state/mvcc/key-sample.ts'
 import { memberRequestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
-import type { PeerCall } from '../peers/peer-link.ts'
-import { type Counters, findContradiction, readCounters } from './counters.ts'
+import { findContradiction, readCounters } from './counters.ts'
+import { describeFork, type EvidenceRequest, type EvidenceSource, gatherEvidence } from './evidence.ts'
+import { type HistoryCall, historyCalls, isUnknownCall, type RequestOf, type ResponseOf } from './messages.ts'
+import { Readings } from './readings.ts'
+import { isMajorityOf, Vote } from './vote.ts'
 
 export interface ComparisonOptions
-  extends Pick<MemberParts, 'config' | 'regions' | 'memberId' | 'machine' | 'peers' | 'logger'> {
+  extends Pick<MemberParts, 'config' | 'regions' | 'memberId' | 'machine' | 'peers' | 'logger' | 'clock'> {
   readonly linearize: () => Promise<void>
 }
 
@@ -31,15 +32,23 @@ export interface Tally {
   readonly old: readonly bigint[]
 }
 
-interface Reading extends Counters {
-  readonly hash: string
+type Difference = `member ${string}`
+type Opinion = 'agrees' | 'old' | Difference
+
+/** The result of comparing a witness with another member. */
+interface Testimony {
+  readonly fork: Difference | undefined
+  /** True if the witness has never held a key. */
+  readonly isEmpty: boolean
 }
 
 export class Comparison {
+  readonly readings: Readings
   readonly #options: ComparisonOptions
 
   constructor(options: ComparisonOptions) {
     this.#options = options
+    this.readings = new Readings(options.machine, options.linearize)
   }
 
   get otherVoters(): bigint[] {
@@ -51,57 +60,70 @@ export class Comparison {
   }
 
   isMajority(ids: readonly bigint[]): boolean {
-    const voters = this.#voters
-    return voters.filter((id) => ids.includes(id)).length >= majoritySize(voters.length)
+    return isMajorityOf(this.#voters, ids)
+  }
+
+  /**
+   * Describes why this member's state and a peer's cannot be one history, whichever is ahead. It needs no leader.
+   * @returns undefined if nothing contradicts, or if the peer's release is too old to tell
+   * @throws the error of a call that failed otherwise
+   */
+  async findFork(id: bigint, withValues: boolean): Promise<string | undefined> {
+    const { machine, memberId } = this.#options
+    // A joining member has no state yet.
+    if (machine.appliedIndex === 0) return undefined
+    try {
+      return (await this.#hear(id, memberId, { keys: [], withValues, revision: machine.store.revision })).fork
+    } catch (error) {
+      if (isUnknownCall(error)) return undefined
+      throw error
+    }
   }
 
   /**
    * Compares the sample with all voters. Resolves as soon as a majority agrees with this member. If that majority needs
    * voters that cannot compare, it waits for the connected voters only. So it does with C-Raft, whose quorum can be a
    * minority of the voters.
+   * @param opponents the members that differed in earlier rounds
    */
-  async tally(sample: KeySample): Promise<Tally> {
-    const tally = { agreeing: [this.#options.memberId], differing: new Map<bigint, string>(), old: [] as bigint[] }
-    const pending = new Set(this.otherVoters)
-    const isUnopposed = (): boolean =>
-      tally.differing.size === 0 &&
-      (this.#options.regions !== undefined || this.isMajority([...tally.agreeing, ...tally.old])) &&
-      ![...pending].some(this.#options.peers.connectivity.isConnected)
-    await new Promise<unknown>((resolve, reject) => {
-      const count = async (id: bigint): Promise<void> => {
-        try {
-          const difference = await this.#compareWith(id, sample)
-          if (difference === undefined) tally.agreeing.push(id)
-          else tally.differing.set(id, `member ${hexId(id)} ${difference}`)
-        } catch (error) {
-          if (error instanceof PeerCallError && error.status === 404) tally.old.push(id)
-          this.skip(error, id)
-        }
-        pending.delete(id)
-        if (this.isMajority(tally.agreeing) || isUnopposed()) resolve(undefined)
-      }
-      Promise.all(this.otherVoters.map(count)).then(resolve, reject)
-    })
-    return tally
+  async tally(sample: KeySample, opponents: readonly bigint[] = []): Promise<Tally> {
+    const { memberId, regions, peers } = this.#options
+    const vote = new Vote<Opinion>(this.#voters)
+    const hasWon = (): boolean => vote.majority === 'agrees'
+    const isUnopposed = (): boolean => {
+      const { agreeing, differing, old } = toTally(vote)
+      if (differing.size > 0 || vote.pending.some(peers.connectivity.isConnected)) return false
+      return regions !== undefined || this.isMajority([...agreeing, ...old])
+    }
+    vote.cast(memberId, 'agrees')
+    vote.ask(this.otherVoters, (id) =>
+      this.#compareWith(id, sample).catch((error: unknown) => (isUnknownCall(error) ? 'old' : this.skip(error, id))),
+    )
+    const responded = vote.wait(() => hasWon() || isUnopposed())
+    await this.#waitBriefly(responded)
+    if (hasWon()) return toTally(vote)
+    const counted = this.#countWitnesses(vote, sample, opponents)
+    await Promise.race([counted, responded.then(() => (hasWon() ? undefined : counted))])
+    return toTally(vote)
   }
 
   /** Asks each of `ids` for its own tally, and returns a majority that agrees without this member. */
   async findOtherMajority(ids: readonly bigint[], sample: KeySample): Promise<bigint[] | undefined> {
     const timeoutMs = 2 * memberRequestTimeoutMs(this.#options)
     const ask = (id: bigint) =>
-      this.#call<string[]>(id, 'historyTally', sample, timeoutMs).catch((error: unknown) => this.skip(error, id))
-    const groups = (await Promise.all(ids.map(ask))).map((group = []) => group.map(BigInt))
+      this.#call(id, 'historyTally', sample, timeoutMs).catch((error: unknown) => this.skip(error, id))
+    const groups = (await Promise.all(ids.map(ask))).map((group = []) => [...group])
     return groups.find((group) => this.isMajority(group) && !group.includes(this.#options.memberId))
   }
 
   /** The fewest connected voters that form a majority with this member. The leader is the last choice. */
-  chooseWitnesses(leader: bigint): bigint[] {
+  chooseVoters(leader: bigint): bigint[] {
     const { memberId, peers } = this.#options
     const connected = this.otherVoters.filter(peers.connectivity.isConnected)
-    const witnesses: bigint[] = []
+    const chosen: bigint[] = []
     for (const id of connected.sort((a, b) => Number(a === leader) - Number(b === leader)))
-      if (!this.isMajority([memberId, ...witnesses])) witnesses.push(id)
-    return witnesses
+      if (!this.isMajority([memberId, ...chosen])) chosen.push(id)
+    return chosen
   }
 
   /** Groups this member and the `others` that respond by their hash of a page. This member's group is first. */
@@ -111,35 +133,23 @@ export class Comparison {
   ): Promise<{ readonly groups: bigint[][]; readonly next: PageHash['next'] }> {
     const { machine, memberId } = this.#options
     const request = { ...page, compactRevision: machine.store.compactRevision }
-    const timeoutMs = memberRequestTimeoutMs(this.#options)
-    const ask = (id: bigint) =>
-      this.#call<PageHash>(id, 'historyHash', request, timeoutMs).catch((error: unknown) => this.skip(error, id))
-    const pages = await Promise.all([this.hashPage(request), ...others.map(ask)])
-    // `next` is compared too, because it reveals a row that is missing between two pages.
-    const results = pages.map((each) => each && JSON.stringify(each))
-    const distinct = [...new Set(results)].filter((result) => result !== undefined)
-    const groups = distinct.map((result) => [memberId, ...others].filter((_, i) => results[i] === result))
-    return { groups, next: pages[0].next }
-  }
-
-  /** Serves `historySample`. */
-  async read(sample: KeySample): Promise<Reading> {
-    const { machine, linearize } = this.#options
-    await linearize()
-    const counters = readCounters(machine)
-    return { ...counters, hash: await hashSample(machine.store.state, sample, counters.revision) }
-  }
-
-  /** Serves `historyHash`. */
-  async hashPage(request: PageRequest): Promise<PageHash> {
-    const { machine, linearize } = this.#options
-    const { store } = machine
-    if (store.revision < request.revision || store.compactRevision < request.compactRevision) await linearize()
-    const isFlushed = (): boolean => store.state.log.flushedRevision >= Math.min(request.revision, store.revision)
-    if (!isFlushed()) await machine.drain()
-    // A paused apply withholds its rows, which would look like a difference.
-    if (!isFlushed()) throw new RequestError('FutureRevision')
-    return hashPage(store.state, request)
+    const vote = new Vote<string>(this.#voters)
+    const isDecided = (): boolean => vote.majority !== undefined
+    vote.ask(others, (id) =>
+      this.#call(id, 'historyHash', request).then(formatPage, (error: unknown) => this.skip(error, id)),
+    )
+    const own = await this.readings.hashPage(request)
+    vote.cast(memberId, formatPage(own))
+    await vote.wait(() => isDecided() || vote.groups.size > 1)
+    await this.#waitBriefly(vote.wait(isDecided))
+    const witnesses = this.#findWitnesses(vote, others)
+    if (!isDecided() && vote.groups.size > 1 && witnesses.length > 0) {
+      const keys = await readPageKeys(machine.store.state, request)
+      await this.#groupWitnesses(vote, witnesses, { keys, withValues: true, revision: own.next?.main ?? page.revision })
+    }
+    await vote.wait(isDecided)
+    const otherGroups = [...vote.groups.values()].filter((group) => !group.includes(memberId))
+    return { groups: [vote.membersWith(formatPage(own)), ...otherGroups], next: own.next }
   }
 
   /** Logs why a comparison has no result. @throws the error if it is a bug */
@@ -148,19 +158,103 @@ export class Comparison {
     this.#options.logger.debug("cannot compare a member's data", { 'member-id': hexId(id), error })
   }
 
-  async #compareWith(id: bigint, sample: KeySample): Promise<string | undefined> {
+  async #compareWith(id: bigint, sample: KeySample): Promise<Opinion> {
     const { machine, linearize } = this.#options
     const before = readCounters(machine)
-    const peer = await this.#call<Reading>(id, 'historySample', sample, memberRequestTimeoutMs(this.#options))
+    const peer = await this.#call(id, 'historySample', sample)
     await linearize()
-    const contradiction = findContradiction(before, peer, readCounters(machine))
-    if (contradiction !== undefined) return contradiction
-    const hash = await hashSample(machine.store.state, sample, peer.revision)
-    return hash === peer.hash ? undefined : `has other keys or values at revision ${peer.revision}`
+    let difference = findContradiction(before, peer, readCounters(machine))
+    if (!difference && peer.hash !== (await hashSample(machine.store.state, sample, peer.revision)))
+      difference = `has other keys or values at revision ${peer.revision}`
+    return difference === undefined ? 'agrees' : `member ${hexId(id)} ${difference}`
   }
 
-  async #call<T>(id: bigint, name: PeerCall, request: KeySample | PageRequest, timeoutMs: number): Promise<T> {
-    const response = await this.#options.peers.call(id, name, Buffer.from(JSON.stringify(request)), timeoutMs)
-    return JSON.parse(response.toString()) as T
+  /** Waits for at most an election timeout, because a voter that cannot catch up fails only at its request timeout. */
+  async #waitBriefly(responded: Promise<void>): Promise<void> {
+    const { clock, config, regions } = this.#options
+    const finished = new AbortController()
+    const timeout = sleep(clock, (regions ?? config).electionTimeoutMs, finished.signal)
+    await Promise.race([responded, timeout]).finally(() => finished.abort())
   }
+
+  #findWitnesses({ responses }: Pick<Vote<string>, 'responses'>, asked: readonly bigint[]): bigint[] {
+    return asked.filter((id) => !responses.has(id) && this.#options.peers.connectivity.isConnected(id))
+  }
+
+  /** A witness agrees only if it contradicts every opponent, because a state from before a fork fits both sides. */
+  async #countWitnesses(vote: Vote<Opinion>, sample: KeySample, earlierOpponents: readonly bigint[]): Promise<void> {
+    const { machine, memberId } = this.#options
+    const request = { ...sample, revision: machine.store.revision }
+    const fitting: bigint[] = []
+    const unheard: bigint[] = []
+    const compareWithSelf = async (id: bigint): Promise<void> => {
+      const testimony = await this.#tryToHear(id, memberId, request)
+      if (testimony === undefined) unheard.push(id)
+      else if (testimony.fork !== undefined) vote.cast(id, testimony.fork)
+      else if (!testimony.isEmpty) fitting.push(id)
+    }
+    await Promise.all(this.#findWitnesses(vote, this.otherVoters).map(compareWithSelf))
+    // A slow voter that runs 0.4 cannot be a witness, but its reading may still arrive.
+    await vote.wait(() => !vote.pending.some((id) => unheard.includes(id)))
+    const { agreeing, differing } = toTally(vote)
+    const opponents = this.otherVoters.filter(
+      (id) => differing.has(id) || (earlierOpponents.includes(id) && !agreeing.includes(id)),
+    )
+    const compareWithOpponents = async (id: bigint): Promise<void> => {
+      if (await this.#contradictsAll(id, opponents, request)) vote.cast(id, 'agrees')
+    }
+    await Promise.all(fitting.map(compareWithOpponents))
+  }
+
+  /** Adds each witness to the group that it fits, if it contradicts all other groups. */
+  async #groupWitnesses(vote: Vote<string>, witnesses: readonly bigint[], request: EvidenceRequest): Promise<void> {
+    const members = [...vote.responses]
+    const place = async (witness: bigint): Promise<void> => {
+      const testimonies = await Promise.all(members.map(([id]) => this.#tryToHear(witness, id, request)))
+      if (testimonies.some((testimony) => testimony === undefined || testimony.isEmpty)) return
+      const [fitting, ...more] = new Set(members.flatMap(([, hash], i) => (testimonies[i]?.fork ? [] : [hash])))
+      if (fitting !== undefined && more.length === 0) vote.cast(witness, fitting)
+    }
+    await Promise.all(witnesses.map(place))
+  }
+
+  async #contradictsAll(witness: bigint, ids: readonly bigint[], request: EvidenceRequest): Promise<boolean> {
+    const testimonies = await Promise.all(ids.map((id) => this.#tryToHear(witness, id, request)))
+    return testimonies.every((testimony) => testimony?.fork !== undefined)
+  }
+
+  #tryToHear(witness: bigint, other: bigint, request: EvidenceRequest): Promise<Testimony | undefined> {
+    return this.#hear(witness, other, request).catch((error: unknown) => this.skip(error, witness))
+  }
+
+  async #hear(witness: bigint, other: bigint, request: EvidenceRequest): Promise<Testimony> {
+    const { own, peer } = await gatherEvidence(this.#sourceOf(other), this.#sourceOf(witness), request)
+    const fork = describeFork(own, peer)
+    return { fork: fork === undefined ? undefined : `member ${hexId(witness)} ${fork}`, isEmpty: peer.revision <= 1 }
+  }
+
+  #sourceOf(id: bigint): EvidenceSource {
+    if (id === this.#options.memberId) return (request) => this.readings.readEvidence(request)
+    return (request) => this.#call(id, 'historyEvidence', request)
+  }
+
+  async #call<Call extends HistoryCall>(
+    id: bigint,
+    name: Call,
+    request: RequestOf<Call>,
+    timeoutMs = memberRequestTimeoutMs(this.#options),
+  ): Promise<ResponseOf<Call>> {
+    const codecs = historyCalls[name]
+    return codecs.response.decode(await this.#options.peers.call(id, name, codecs.request.encode(request), timeoutMs))
+  }
+}
+
+function toTally(vote: Vote<Opinion>): Tally {
+  const differing = new Map([...vote.responses].filter(([, opinion]) => opinion !== 'agrees' && opinion !== 'old'))
+  return { agreeing: vote.membersWith('agrees'), differing, old: vote.membersWith('old') }
+}
+
+/** Includes `next`, because it reveals a row that is missing between two pages. */
+function formatPage({ hash, next }: PageHash): string {
+  return `${hash} ${next?.main} ${next?.sub}`
 }

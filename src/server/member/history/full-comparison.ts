@@ -34,7 +34,7 @@ async function comparePage(
   for (let attempt = 0; attempt < attemptsPerPage; attempt++) {
     if (attempt > 0) await pace()
     if (leader() === 0n) continue
-    const ids = attempt === 0 ? comparison.chooseWitnesses(leader()) : comparison.otherVoters
+    const ids = attempt === 0 ? comparison.chooseVoters(leader()) : comparison.otherVoters
     const page = await comparison.groupByPage(ids, { from, revision }).catch((error: unknown) => comparison.skip(error))
     const [own = [], ...others] = page?.groups ?? []
     if (comparison.isMajority(own)) return { verdict: 'equal', next: page?.next }

@@ -1,30 +1,39 @@
 import { RequestError } from '../../../base/errors.ts'
 import type { PeerRpc } from '../../../consensus/peer/handlers.ts'
-import type { PageRequest } from '../../../state/mvcc/hash-page.ts'
-import type { KeySample } from '../../../state/mvcc/key-sample.ts'
 import { toUnavailableError } from '../../../state/mvcc/store-closed.ts'
-import type { Member } from '../member.ts'
+import type { StateMachine } from '../state/state-machine.ts'
 import type { HistoryCheck } from './history-check.ts'
+import { type HistoryCall, historyCalls, type RequestOf, type ResponseOf } from './messages.ts'
+
+interface Responder {
+  readonly history: Pick<HistoryCheck, 'comparison' | 'serveTally'>
+  readonly machine: Pick<StateMachine, 'membership'>
+}
 
 /** @param member returns the running member, or throws */
-export function historyHandlers(
-  member: () => Member,
-): Record<'historySample' | 'historyTally' | 'historyHash', PeerRpc> {
-  const serve = <Request>(run: (history: HistoryCheck, request: Request) => Promise<unknown>): PeerRpc => ({
+export function historyHandlers(member: () => Responder): Record<HistoryCall, PeerRpc> {
+  const serve = <Call extends HistoryCall>(
+    name: Call,
+    run: (history: Responder['history'], request: RequestOf<Call>) => Promise<ResponseOf<Call>>,
+  ): PeerRpc => ({
     from: 'members',
     handle: async (from, body) => {
       const { history, machine } = member()
-      const response = await run(history, JSON.parse(body.toString()) as Request).catch((error: unknown) => {
+      const response = await run(history, historyCalls[name].request.decode(body)).catch((error: unknown) => {
         throw toUnavailableError(error) ?? error
       })
-      // After --force-new-cluster, this member's history is no longer meant to match its former peers'.
-      if (machine.membership.member(from) === undefined) throw new RequestError('MemberNotFound')
-      return Buffer.from(JSON.stringify(response))
+      // After --force-new-cluster, this member's history is no longer meant to match its former peers'. A witness may
+      // be too far behind to know the caller, so it rejects only members that it has removed.
+      const { membership } = machine
+      if (name === 'historyEvidence' ? membership.isRemoved(from) : membership.member(from) === undefined)
+        throw new RequestError('MemberNotFound')
+      return historyCalls[name].response.encode(response)
     },
   })
   return {
-    historySample: serve(({ comparison }, sample: KeySample) => comparison.read(sample)),
-    historyTally: serve(async (history, sample: KeySample) => (await history.serveTally(sample)).map(String)),
-    historyHash: serve(({ comparison }, page: PageRequest) => comparison.hashPage(page)),
+    historySample: serve('historySample', ({ comparison }, sample) => comparison.readings.readSample(sample)),
+    historyTally: serve('historyTally', (history, sample) => history.serveTally(sample)),
+    historyHash: serve('historyHash', ({ comparison }, page) => comparison.readings.hashPage(page)),
+    historyEvidence: serve('historyEvidence', ({ comparison }, request) => comparison.readings.readEvidence(request)),
   }
 }

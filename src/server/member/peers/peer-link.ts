@@ -48,10 +48,11 @@ export type PeerCall =
   /** The calls of a damaged member, see `repair/sources.ts`. Release 0.3 does not serve them. */
   | 'repairStatus'
   | 'repairSend'
-  /** The calls that compare members' data, see `history/comparison.ts`. Release 0.3 does not serve them. */
+  /** The calls that compare members' data, see `history/messages.ts`. */
   | 'historySample'
   | 'historyTally'
   | 'historyHash'
+  | 'historyEvidence'
   /** ReplicaLeaderRequest -> ReplicaLeaderResponse; to the leader. */
   | 'replica'
 

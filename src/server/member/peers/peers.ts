@@ -51,6 +51,7 @@ const idempotentCalls: ReadonlySet<PeerCall> = new Set([
   'repairStatus',
   'historySample',
   'historyHash',
+  'historyEvidence',
 ])
 
 export interface PeersOptions {

@@ -1,0 +1,49 @@
+import { RequestError } from '../../../base/errors.ts'
+import { hashPage, type PageHash, type PageRequest } from '../../../state/mvcc/hash-page.ts'
+import {
+  hashSample,
+  type KeySample,
+  readSample,
+  sampleKeys,
+  sampleUnflushedKeys,
+} from '../../../state/mvcc/key-sample.ts'
+import type { StateMachine } from '../state/state-machine.ts'
+import { readCounters } from './counters.ts'
+import type { Evidence, EvidenceRequest } from './evidence.ts'
+import type { SampleReading } from './messages.ts'
+
+/** Reads this member's state for a comparison, its own or a peer's. */
+export class Readings {
+  readonly #machine: StateMachine
+  readonly #linearize: () => Promise<void>
+
+  constructor(machine: StateMachine, linearize: () => Promise<void>) {
+    this.#machine = machine
+    this.#linearize = linearize
+  }
+
+  async readSample(sample: KeySample): Promise<SampleReading> {
+    await this.#linearize()
+    const counters = readCounters(this.#machine)
+    return { ...counters, hash: await hashSample(this.#machine.store.state, sample, counters.revision) }
+  }
+
+  async hashPage(request: PageRequest): Promise<PageHash> {
+    const { store } = this.#machine
+    if (store.revision < request.revision || store.compactRevision < request.compactRevision) await this.#linearize()
+    const isFlushed = (): boolean => store.state.log.flushedRevision >= Math.min(request.revision, store.revision)
+    if (!isFlushed()) await this.#machine.drain()
+    // A paused apply withholds its rows, which would look like a difference.
+    if (!isFlushed()) throw new RequestError('FutureRevision')
+    return hashPage(store.state, request)
+  }
+
+  /** Waits for no leader, apply or flush, and tolerates damaged rows. */
+  async readEvidence({ keys, withValues, revision }: EvidenceRequest): Promise<Evidence> {
+    const { state } = this.#machine.store
+    const ownKeys = [...sampleUnflushedKeys(state, revision), ...(await sampleKeys(state.engine, revision))]
+    const sample = { keys: [...new Set([...keys, ...ownKeys])], withValues }
+    const position = { appliedIndex: this.#machine.appliedIndex, revision: state.revision }
+    return { ...position, ...(await readSample(state, sample, revision)) }
+  }
+}
