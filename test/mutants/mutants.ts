@@ -181,6 +181,12 @@ export const mutants: readonly Mutant[] = [
   ...mutate('server/member/bulk/bulk-jobs.ts', {
     'a stopped job keeps its memory': ['reservation.release()', ''],
   }),
+  ...mutate('server/member/history/comparison.ts', {
+    'a witness that fits both sides counts': ['if (await this.#contradictsAll(id, opponents, request)) ', ''],
+    'a witness that fits both page hashes counts': [' && more.length === 0', ''],
+    'lagging witnesses are not asked': ['this.#findWitnesses(vote, this.otherVoters)', '[]'],
+    'an empty witness counts': ['if (!testimony.isEmpty) ', ''],
+  }),
   ...mutate('server/member/leases/unapplied-revokes.ts', {
     'the position of an earlier term is kept': ['this.#scannedIndex = 0', ''],
     'the last visible entry is not read': ['index <= last', 'index < last'],
