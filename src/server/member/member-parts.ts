@@ -6,36 +6,45 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Tracer } from '../../platform/telemetry/tracing.ts'
 import type { Resources } from '../../resources/resources.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
+import type { Wal } from '../../storage/wal/wal.ts'
 import type { AccessConfig } from './access/access.ts'
 import type { LogTruncator } from './background/log-truncator.ts'
 import type { MemoryBudget } from './background/memory-budget.ts'
+import type { MemoryGuard } from './background/memory-guard.ts'
 import type { BulkJobs } from './bulk/bulk-jobs.ts'
+import type { StateCopies } from './bulk/state-copies.ts'
 import type { Consensus } from './loop/consensus.ts'
-import type { Log } from './loop/log.ts'
 import type { Proposals } from './loop/proposals.ts'
 import type { LinearizableReads } from './loop/reads.ts'
 import type { MemberConfig } from './member-config.ts'
 import type { MemberObserver } from './observer.ts'
 import type { PeerLink } from './peers/peer-link.ts'
+import type { QuotaEnforcer } from './quotas/quota-enforcer.ts'
 import type { RegionsPort } from './regions-port.ts'
+import type { DataDirectory } from './start/data-directory.ts'
+import type { StorageConfig } from './start-options.ts'
 import type { StateMachine } from './state/state-machine.ts'
 
 /** The member takes ownership of these components, and closes them. */
 export interface MemberParts {
-  readonly config: MemberConfig
+  readonly config: MemberConfig & StorageConfig
+  readonly directory: DataDirectory
   readonly memberId: bigint
   readonly clusterId: bigint
   readonly clock: Clock
   readonly files: Files
   /** Replaces `clock` for lease expiry, so that a test can skip time without causing timeouts. */
-  readonly leaseClock?: Clock
+  readonly leaseClock?: Clock | undefined
   readonly logger: Logger
   readonly resources: Resources
   /** Shared with the members that replace this one, and closed by the host. */
   readonly bulkJobs: BulkJobs
+  readonly copies: StateCopies
   readonly memoryBudget: MemoryBudget
+  readonly memory: MemoryGuard
+  readonly quotaEnforcer: QuotaEnforcer
   readonly engine: Engine
-  readonly log: Log
+  readonly log: Wal
   readonly machine: StateMachine
   readonly consensus: Consensus
   readonly proposals: Proposals
@@ -51,9 +60,11 @@ export interface MemberParts {
   /** Called when this member is removed from the cluster. */
   readonly onRemoved: () => void
   /** A disk write has failed, and the member stays up to serve reads. */
-  readonly onReadOnly?: () => void
+  readonly onReadOnly: (() => void) | undefined
   /** Damage to the state keeps the member from applying its log. */
-  readonly onHalted?: (damage: Error) => void
+  readonly onHalted: ((damage: Error) => void) | undefined
+  /** The member differs from a majority, and the next opening of its data directory repairs it. */
+  readonly onOutvoted: (() => void) | undefined
   /** Called on a fatal error, such as a disk failure when the cluster can continue without this member. */
   readonly onFatal: (error: unknown) => void
 }

@@ -4,51 +4,40 @@ import { RequestError } from '../../base/errors.ts'
 import type { Role } from '../../consensus/raft/ready.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import type { Span } from '../../platform/telemetry/tracing.ts'
-import {
-  type Call,
-  type CommandRequest,
-  type CommandResults,
-  type Done,
-  type MemberPort,
-  type ReadScope,
-  toPromise,
+import type {
+  Call,
+  CommandRequest,
+  CommandResults,
+  Done,
+  MemberPort,
+  ReadScope,
 } from '../../protocols/api/member-port.ts'
 import type { Resources } from '../../resources/resources.ts'
-import type { Caller } from '../../state/auth/auth-store.ts'
-import { acceptsWrites, isCopying, isSendingToTarget } from '../../state/cluster/replica-state.ts'
-import { toUnavailableError } from '../../state/mvcc/store-closed.ts'
+import { acceptsWrites } from '../../state/cluster/replica-state.ts'
 import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Access } from './access/access.ts'
 import type { KeyReads } from './access/key-reads.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
 import type { HistoryCheck } from './history/history-check.ts'
 import type { MemberLeases } from './leases/member-leases.ts'
-import { limits } from './limits.ts'
 import type { Consensus } from './loop/consensus.ts'
-import type { DiskStallHandler } from './loop/disk-stall-handler.ts'
 import type { Log } from './loop/log.ts'
-import type { Finish, Proposals } from './loop/proposals.ts'
+import type { Proposals } from './loop/proposals.ts'
 import type { LinearizableReads, ReadOptions } from './loop/reads.ts'
-import { WriteAdmission } from './loop/write-admission.ts'
+import type { WriteAdmission } from './loop/write-admission.ts'
 import type { Maintenance } from './maintenance.ts'
 import type { MemberConfig } from './member-config.ts'
 import type { MemberParts } from './member-parts.ts'
 import type { ClusterMembers } from './members/cluster-members.ts'
 import type { Leadership } from './members/leadership.ts'
-import type { VersionMonitor } from './members/version-monitor.ts'
 import type { MemberQuotas } from './quotas/member-quotas.ts'
 import type { ReplicaPort } from './replica-port.ts'
-import type { FirstElection } from './start/first-election.ts'
+import type { Services } from './services.ts'
 import { hasNeverParticipated, type NewcomerOptions, recordParticipation, verifyMemberIsNew } from './start/newcomer.ts'
 import { rejectOlderServer } from './start/startup-error.ts'
 import { checkBlockingAlarm } from './state/alarm-check.ts'
-import { isDataWrite, rulesOf } from './state/command-table.ts'
 import type { StateMachine } from './state/state-machine.ts'
-import { type RequestSpans, withReadIndexSpanEnd, withRequestSpanEnd } from './tracing/request-spans.ts'
 import type { TracedMessage } from './tracing/traced-message.ts'
-import type { CatchUpPins } from './transfer/catch-up.ts'
-import type { FileSender } from './transfer/file-sender.ts'
 import { type SendSnapshot, sendStateSnapshot } from './transfer/snapshot-transfer.ts'
 
 /** How often sizes are refreshed and background work runs. */
@@ -58,36 +47,7 @@ const publishRetryMs = 500
 /** How often expired tokens are removed, as in etcd. */
 const tokenExpiryMs = 1_000
 
-/** The components that `open-member.ts` builds on top of the `MemberParts`. The member starts and stops them. */
-export interface MemberServices
-  extends Pick<
-    Member,
-    'limits' | 'leadership' | 'background' | 'keys' | 'leases' | 'auth' | 'cluster' | 'maintenance' | 'quotas'
-  > {
-  readonly history: HistoryCheck
-  readonly requestSpans: RequestSpans
-  readonly versions: VersionMonitor
-  readonly catchUp: CatchUpPins
-  readonly fileSender: FileSender
-  readonly onSnapshotFailed: (error: unknown) => Promise<void>
-  readonly firstElection: FirstElection
-  readonly stalled: DiskStallHandler
-  /** If undefined, the member cannot follow or feed another cluster. */
-  readonly openReplica?: ((member: Member) => ReplicaPort) | undefined
-}
-
-/** Rethrows any error that is not an expected failure of a request. */
-function toRequestError(error: unknown): RequestError {
-  const expected = error instanceof RequestError ? error : toUnavailableError(error)
-  if (expected === undefined) throw error
-  return expected
-}
-
-function rejectAsDifferent(finish: Finish): void {
-  setImmediate(() => finish(new RequestError('HistoryDiffers'), undefined))
-}
-
-/** One running member. It routes requests to its components, and runs their timers. */
+/** One running member. It starts and stops its components, runs their timers, and presents them as a `MemberPort`. */
 export class Member implements MemberPort {
   readonly clusterId: bigint
   readonly memberId: bigint
@@ -109,9 +69,8 @@ export class Member implements MemberPort {
   readonly quotas: MemberQuotas
   readonly replica: ReplicaPort | undefined
   readonly #parts: MemberParts
-  readonly #services: MemberServices
+  readonly #services: Services
   readonly #config: MemberConfig
-  readonly #requestSpans: RequestSpans
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #timers: Timer[] = []
@@ -122,12 +81,11 @@ export class Member implements MemberPort {
   /** Resolves once this member has published its name and URLs, and compared its history. It serves clients from then on. */
   readonly published: Promise<void>
 
-  constructor(parts: MemberParts, services: MemberServices) {
+  constructor(parts: MemberParts, services: Services, openReplica?: (member: Member) => ReplicaPort) {
     const { config, clock, machine } = parts
     this.#parts = parts
     this.#services = services
     this.#config = config
-    this.#requestSpans = services.requestSpans
     this.#clock = clock
     this.#logger = parts.logger
     this.clusterId = parts.clusterId
@@ -138,15 +96,7 @@ export class Member implements MemberPort {
     this.proposals = parts.proposals
     this.limits = services.limits
     this.resources = parts.resources
-    this.writes = new WriteAdmission({
-      resources: parts.resources,
-      nowMs: () => clock.monotonicMs(),
-      soon: setImmediate,
-      requestTimeoutMs: services.limits.requestTimeoutMs,
-      windowBytesMax: () => parts.memoryBudget.boundOf('writeWindow'),
-      isBacklogged: () => parts.consensus.applyBacklog > limits.applyBacklog.bound,
-      propose: (request, call, finish, span) => this.#proposeAdmitted(request, call, finish, span),
-    })
+    this.writes = services.writes.admission
     this.leadership = services.leadership
     this.auth = services.auth
     this.background = services.background
@@ -159,7 +109,8 @@ export class Member implements MemberPort {
     this.published = new Promise((resolve) => {
       this.#published = () => resolve(this.history.checked)
     })
-    this.replica = services.openReplica?.(this)
+    this.replica = openReplica?.(this)
+    if (this.replica !== undefined) services.router.addReplica(this.replica)
   }
 
   get stopping(): boolean {
@@ -194,7 +145,7 @@ export class Member implements MemberPort {
     // Notify the quota of compactions from before this start, including those in a received snapshot, so that it can
     // disarm a NOSPACE alarm.
     if (this.machine.store.finishedCompactRevision > 0) this.background.space.onCompacted()
-    this.#parts.regions?.start()
+    this.#parts.regions?.start(this.consensus, this.#services.catchUp)
     this.consensus.start()
     this.replica?.onChange()
     // A sole voter does not need to wait for an election timeout.
@@ -206,7 +157,7 @@ export class Member implements MemberPort {
 
   /** Transfers leadership to a member that has all committed entries. Resolves even if that fails. */
   stepDown(): Promise<void> {
-    return this.#parts.regions?.stepDown() ?? this.leadership.stepDown({ minIndex: this.consensus.status().commit })
+    return this.#services.stepDown()
   }
 
   /** Stops gracefully: transfers leadership, finishes in-flight work, and flushes everything to the engine. */
@@ -261,7 +212,7 @@ export class Member implements MemberPort {
     await this.#parts.log.close()
   }
 
-  // --- Callbacks from the state machine and the Raft core ---
+  // --- Reactions to events and peer messages ---
 
   onLeader({ leader, role, term }: { leader: bigint; role: Role; term: number }): void {
     const isLeader = role === 'leader'
@@ -296,8 +247,8 @@ export class Member implements MemberPort {
     } catch (error) {
       this.#parts.onFatal(error)
     }
-    // The new version may enable proposal ids, which need an epoch. Check only after this entry is fully applied,
-    // because the entry itself sets the epoch if this member proposed it.
+    // The new version may enable proposal ids, which need an epoch. Check only after this batch has completed
+    // its requests, because one of them may be this member's publication.
     this.#clock.setTimer(0, () => this.#beginEpoch())
     // A new leader may propose the same version as its predecessor.
     if (from === to) return
@@ -409,101 +360,20 @@ export class Member implements MemberPort {
     call: Call,
     done: Done<CommandResults[K]>,
   ): void {
-    let finish = done as Finish
-    let span: Span | undefined
-    if (call.span !== undefined) {
-      span = this.#requestSpans.begin(call.span, request, this.raftTerm)
-      finish = withRequestSpanEnd(span, finish)
-    }
-    if (this.history.differs && ['data', 'users'].includes(rulesOf(request).changes)) rejectAsDifferent(finish)
-    else this.writes.submit(request, call, finish, span)
+    this.#services.writes.propose(request, call, done)
   }
 
-  #proposeAdmitted(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
-    const { memory } = this.background
-    const tooLarge = memory.checkCommand(request)
-    if (tooLarge !== undefined) {
-      setImmediate(() => finish(tooLarge, undefined))
-      return
-    }
-    // A replica receives the response from its source in one message.
-    const checking = memory.checkValues(request, call.replyInChunks === undefined || !this.acceptsWrites, async () => {
-      await this.resources.scheduler.turn(this.resources.clients.identify(call))
-      if (call.canceled) throw new RequestError('Canceled')
-    })
-    if (checking === undefined) this.#proposeChecked(request, call, finish, span)
-    else {
-      checking
-        .catch(toRequestError)
-        .then((error) => {
-          if (error === undefined && !call.canceled) this.#proposeChecked(request, call, finish, span)
-          else finish(error ?? new RequestError('Canceled'), undefined)
-        })
-        .catch(this.#parts.onFatal)
-    }
-  }
-
-  #proposeChecked(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
-    if (this.machine.auth.enabled) this.auth.propose(request, call, finish, span)
-    else this.submit(request, finish, undefined, span, call)
-  }
-
-  /**
-   * Sends an authorized command to the log, or to the replica module if another cluster is or may become the primary.
-   * @param call the client's call, which the replica module does not forward once it is abandoned
-   */
-  submit(
-    request: CommandRequest,
-    finish: Finish,
-    caller: Caller | undefined,
-    span: Span | undefined,
-    call?: Call,
-  ): void {
-    const state = this.machine.membership.replica
-    // On a replica, the source's quotas decide.
-    const admitted = acceptsWrites(state) ? this.quotas.admit(request, finish) : finish
-    if (admitted === undefined) return
-    if ((acceptsWrites(state) && !isSendingToTarget(state)) || this.replica === undefined || !isDataWrite(request)) {
-      this.consensus.propose(request, admitted, caller, span)
-    } else this.#finishWith(this.replica.write(request, { caller, span, call }), admitted)
-  }
-
-  linearize(call: Call, done: Done<void>, scope: ReadScope = 'keys'): void {
-    const [finish, options] = this.#prepareRead(call, done)
-    // Check the replica phase after the read index, because until then this member may not know of a demotion.
-    this.consensus.linearize((error) => {
-      const needsSource = error === undefined && scope === 'keys' && isCopying(this.machine.membership.replica)
-      if (this.history.differs) rejectAsDifferent(finish)
-      else if (needsSource && this.replica !== undefined) this.#finishWith(this.replica.catchUpWithSource(), finish)
-      else finish(error, undefined)
-    }, options)
-  }
-
-  #finishWith(work: Promise<unknown>, finish: Finish): void {
-    const fail = (error: unknown): void => finish(toRequestError(error), undefined)
-    work.then((result) => finish(undefined, result), fail).catch(this.#parts.onFatal)
+  linearize(call: Call, done: Done<void>, scope?: ReadScope): void {
+    this.#services.router.linearize(call, done, scope)
   }
 
   linearizeWithWriteErrors(call: Call, done: Done<void>): void {
-    const [finish, options] = this.#prepareRead(call, done)
-    this.consensus.linearizeWithWriteErrors(finish, options)
+    this.#services.router.linearizeWithWriteErrors(call, done)
   }
 
-  #prepareRead({ span: parent, deadlineMs }: Call, done: Done<void>): [Finish, ReadOptions] {
-    const span = parent?.child('raft.read_index')
-    return [span === undefined ? (done as Finish) : withReadIndexSpanEnd(span, done as Finish), { span, deadlineMs }]
-  }
-
-  /**
-   * Resolves once a quorum has confirmed the leader and, unless `quorumOnly` is set, everything committed at that point
-   * is applied here.
-   * @throws RequestError
-   */
+  /** See `Consensus.confirmLeader`. */
   confirmLeader(options?: Pick<ReadOptions, 'quorumOnly'>): Promise<void> {
-    // Fail immediately before `start`, because no timer runs yet to time the read out. Waiting peer calls would reach
-    // the concurrency limit, and the initial members could no longer query each other.
-    if (this.#timers.length === 0) return Promise.reject(new RequestError('NoLeader'))
-    return toPromise((finish) => this.consensus.linearize(finish, options))
+    return this.consensus.confirmLeader(options)
   }
 
   /** The first index of the in-memory log. */

@@ -5,13 +5,18 @@
  */
 
 import type { RawNode } from '../../consensus/raft/raw-node.ts'
+import type { RaftConfig } from '../../consensus/raft/ready.ts'
 import type { ClusterPort, MemberInfo } from '../../protocols/api/member-port.ts'
 import { Membership } from '../../state/cluster/membership.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
+import type { Consensus } from './loop/consensus.ts'
+import type { PeerLink } from './peers/peer-link.ts'
 import type { ScrubbedLog } from './scrub/verify-files.ts'
 import { StartupError } from './start/startup-error.ts'
-import type { ReceiverProgress } from './transfer/catch-up.ts'
+import type { StartOptions } from './start-options.ts'
+import type { StateMachine } from './state/state-machine.ts'
+import type { CatchUpPins, ReceiverProgress } from './transfer/catch-up.ts'
 
 /**
  * The membership changes that differ between a plain cluster and a multi-region cluster. The caller is already
@@ -23,6 +28,15 @@ export interface MemberChanger {
   promote(id: bigint): Promise<readonly MemberInfo[]>
 }
 
+/** What C-Raft needs to build its Raft core. */
+export interface RegionsParts {
+  readonly options: StartOptions
+  /** The configuration that a plain member's Raft core would get. */
+  readonly core: RaftConfig
+  readonly machine: StateMachine
+  readonly peers: PeerLink
+}
+
 export interface RegionsPort {
   readonly node: RawNode
   /** The region's own log. Undefined until the first snapshot. */
@@ -32,7 +46,8 @@ export interface RegionsPort {
   readonly members: MemberChanger
   /** On the leader, true if another region may have acknowledged a write that is not applied here. */
   readonly mayHaveUnappliedWrites: () => boolean
-  start(): void
+  /** @param consensus the loop that drives `node` */
+  start(consensus: Consensus, catchUp: CatchUpPins): void
   receive(from: bigint, bytes: Buffer): void
   /** The progress of a member that this member has sent a snapshot to. Any member can send one, not only a leader. */
   progressOf(id: bigint): ReceiverProgress | undefined

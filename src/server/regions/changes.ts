@@ -15,7 +15,7 @@ import { memberId } from '../../state/cluster/ids.ts'
 import type { Member, Membership } from '../../state/cluster/membership.ts'
 import { isRegionName, regionNameRule } from '../config/topology.ts'
 import { requestTimeoutMs } from '../member/member-config.ts'
-import type { RegionsParts } from '../member/open-member.ts'
+import type { RegionsParts } from '../member/regions-port.ts'
 import { initialMemberPlacement, type PlacedMember, type Region } from './layout.ts'
 import type { RegionMember } from './region-member.ts'
 
@@ -191,13 +191,11 @@ export class RegionChanges {
   }
 
   #propose(type: ConfChangeType, change: MemberChangeInit & { readonly id: bigint }): void {
-    this.#parts
-      .running()
-      .consensus.proposeConfChange({ id: 0n, type, nodeId: change.id, context: MemberChange.encode(change) })
+    this.#self.consensus?.proposeConfChange({ id: 0n, type, nodeId: change.id, context: MemberChange.encode(change) })
   }
 
   #catchUp(): Promise<void> {
-    return this.#parts.running().confirmLeader()
+    return this.#self.consensus?.confirmLeader() ?? Promise.reject(new RequestError('NoLeader'))
   }
 
   /** A member has client URLs once it has received a snapshot and published itself. */

@@ -27,13 +27,12 @@ async function startFollower() {
     options: { clock, logger: silentLogger, onFatal: assert.ifError, config },
     machine: { appliedIndex: 0, membership: { members: () => [] } },
     peers: {},
-    running: () => ({ consensus }),
   }
   const opened = { wal, log, placement: { regionId: 1n, initialTopology: '' } }
   const settings = { electionTimeoutMs: 5000, heartbeatIntervalMs: 500 }
   const member = new RegionMember(...([parts, settings, opened, {}] as unknown as Arguments))
   member.link.send = () => undefined
-  member.start()
+  member.start(...([consensus, { receivers: [] }] as unknown as Parameters<RegionMember['start']>))
   const local = member.tiers?.local
   assert.ok(local !== undefined)
   const receive = async (message: Omit<Parameters<typeof newMessage>[0], 'to'>): Promise<void> => {

@@ -5,10 +5,10 @@ import { sleep, type Timer } from '../../platform/io/clock.ts'
 import type { MemberRow } from '../../state/cluster/membership.ts'
 import type { Wal } from '../../storage/wal/wal.ts'
 import type { CRaftConfig } from '../config/c-raft.ts'
+import type { Consensus } from '../member/loop/consensus.ts'
 import { stallThresholdTicks } from '../member/loop/disk-stall-detector.ts'
-import type { RegionsParts } from '../member/open-member.ts'
-import type { RegionsPort } from '../member/regions-port.ts'
-import type { ReceiverProgress } from '../member/transfer/catch-up.ts'
+import type { RegionsParts, RegionsPort } from '../member/regions-port.ts'
+import type { CatchUpPins, ReceiverProgress } from '../member/transfer/catch-up.ts'
 import { RegionChanges } from './changes.ts'
 import { FirstSnapshot } from './first-snapshot.ts'
 import { GlobalView, toGlobalEntry } from './global-view.ts'
@@ -40,6 +40,8 @@ export class RegionMember implements RegionsPort {
   readonly electionTimeoutMs: number
   /** The local and global Raft groups. Undefined before `start`, after `close`, and until the first snapshot. */
   tiers: Tiers | undefined
+  /** The loop that drives `node`. Undefined before `start`. */
+  consensus: Consensus | undefined
   readonly #parts: RegionsParts
   readonly #config: CRaftConfig
   readonly #opened: OpenedPlacement | undefined
@@ -64,14 +66,13 @@ export class RegionMember implements RegionsPort {
     return this.#opened?.wal
   }
 
-  start(): void {
+  start(consensus: Consensus, catchUp: CatchUpPins): void {
+    this.consensus = consensus
     const opened = this.#opened
     if (opened === undefined) return
-    const tiers = new Tiers(this.#settings(opened), this.#ports(opened.wal), opened.log)
+    const tiers = new Tiers(this.#settings(opened), this.#ports(opened.wal, consensus, catchUp), opened.log)
     this.tiers = tiers
-    this.#parts
-      .running()
-      .consensus.disk.include(() => ({ silentTicks: tiers.local.silentTicks, heldTicks: tiers.heldTicks }))
+    consensus.disk.include(() => ({ silentTicks: tiers.local.silentTicks, heldTicks: tiers.heldTicks }))
   }
 
   progressOf(id: bigint): ReceiverProgress | undefined {
@@ -144,7 +145,7 @@ export class RegionMember implements RegionsPort {
   }
 
   #wake(): void {
-    if (this.tiers !== undefined) this.#parts.running().consensus.wake()
+    if (this.tiers !== undefined) this.consensus?.wake()
   }
 
   #settings({ placement }: OpenedPlacement): TierSettings {
@@ -164,12 +165,12 @@ export class RegionMember implements RegionsPort {
     }
   }
 
-  #ports(wal: Wal): TierPorts {
+  #ports(wal: Wal, consensus: Consensus, catchUp: CatchUpPins): TierPorts {
     const { core, options, peers } = this.#parts
     return {
       ...this.#observer,
-      committed: this.#committedLog(),
-      disk: this.#localDisk(wal),
+      committed: this.#committedLog(catchUp),
+      disk: this.#localDisk(wal, consensus),
       send: (to, packet) => this.link.send(to, packet),
       isConnected: (id) => peers.connectivity.isConnected(id),
       regions: () => this.regions(),
@@ -188,8 +189,8 @@ export class RegionMember implements RegionsPort {
     }
   }
 
-  #committedLog(): CommittedLog {
-    const { core, machine, peers, running } = this.#parts
+  #committedLog(catchUp: CatchUpPins): CommittedLog {
+    const { core, machine, peers } = this.#parts
     const { storage } = core
     return {
       lastIndex: () => this.node.lastIndex,
@@ -204,13 +205,13 @@ export class RegionMember implements RegionsPort {
         })
         return typeof entries === 'string' ? undefined : entries.map(toGlobalEntry)
       },
-      snapshotReceivers: () => running().snapshotReceivers,
+      snapshotReceivers: () => catchUp.receivers,
       sendSnapshot: (to) => peers.send([newMessage({ type: 'MsgSnap', to, from: core.id, term: machine.appliedTerm })]),
     }
   }
 
-  #localDisk(wal: Wal): LocalDisk {
-    const { options, running } = this.#parts
+  #localDisk(wal: Wal, consensus: Consensus): LocalDisk {
+    const { options } = this.#parts
     const whenDone = (work: Promise<unknown>, next?: () => void): void => {
       work
         .then(
@@ -218,7 +219,7 @@ export class RegionMember implements RegionsPort {
             if (this.tiers !== undefined) next?.()
             this.#wake()
           },
-          (error: unknown) => running().consensus.onDiskFailure(error),
+          (error: unknown) => consensus.onDiskFailure(error),
         )
         .catch(options.onFatal)
     }

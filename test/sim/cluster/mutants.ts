@@ -19,7 +19,7 @@ function respondBeforeSync(type: string): Patch {
 export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'vote-before-sync': [respondBeforeSync('MsgVoteResp')],
   'acknowledgement-before-sync': [respondBeforeSync('MsgAppResp')],
-  'log-never-synced': [patch('server/member/open-member.ts', 'options.config.unsafeNoFsync', 'BROKEN')],
+  'log-never-synced': [patch('server/member/start-options.ts', 'options.config.unsafeNoFsync', 'BROKEN')],
   // A leader treats its own copy as a quorum.
   'apply-before-commit': [
     patch(
@@ -82,7 +82,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   ],
   'offer-below-protocol-level': [
     patch(
-      'server/member/open-member.ts',
+      'server/member/raft-config.ts',
       'machine.membership.protocolLevel >= ProtocolLevel.EarlyCommit',
       '(BROKEN || machine.membership.protocolLevel >= ProtocolLevel.EarlyCommit)',
     ),
@@ -96,8 +96,8 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'removed-member-votes': [
     patch(
       'server/member/state/state-machine.ts',
-      'this.#confState = this.#hooks.applyConfChange(change)',
-      'if (!BROKEN || !changes.some(({ type }) => /remove/i.test(type))) this.#confState = this.#hooks.applyConfChange(change)',
+      'this.#confState = this.#context.applyConfChange(change)',
+      'if (!BROKEN || !changes.some(({ type }) => /remove/i.test(type))) this.#confState = this.#context.applyConfChange(change)',
     ),
   ],
   'proposal-recorded-before-its-end': [
@@ -141,7 +141,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     patch('server/member/loop/proposer.ts', 'limits.proposals.bound', '(BROKEN ? Infinity : limits.proposals.bound)'),
   ],
   'apply-backlog-without-bound': [
-    patch('server/member/member.ts', 'isBacklogged: () =>', 'isBacklogged: () => !BROKEN &&'),
+    patch('server/member/requests/client-writes.ts', 'isBacklogged: () =>', 'isBacklogged: () => !BROKEN &&'),
     patch(
       'server/member/loop/proposer.ts',
       'limits.applyBacklog.bound',
@@ -194,7 +194,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'send-queue-without-bound': [patch('consensus/peer/send-queue.ts', 'const fits =', 'const fits = BROKEN ||')],
   'appends-without-bound': [
     patch(
-      'server/member/open-member.ts',
+      'server/member/raft-config.ts',
       'limits.inflightMessages.bound',
       'BROKEN ? 512 : limits.inflightMessages.bound',
     ),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { CRaftConfig } from '../../../src/server/config/c-raft.ts'
-import type { RegionsParts } from '../../../src/server/member/open-member.ts'
+import type { RegionsParts } from '../../../src/server/member/regions-port.ts'
 import { RegionMember } from '../../../src/server/regions/region-member.ts'
 import { openRegionPlacement } from '../../../src/server/regions/start.ts'
 import { readLog } from '../../../src/storage/wal/reader.ts'

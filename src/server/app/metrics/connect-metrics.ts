@@ -20,8 +20,8 @@ import { type FeatureGate, featureGates } from '../../config/feature-gates.ts'
 import { keelsonVersion, serverVersion } from '../../config/version.ts'
 import type { Host } from '../../member/host.ts'
 import type { Member } from '../../member/member.ts'
+import type { ApplyMetrics } from '../../member/state/apply-context.ts'
 import type { CommandKind } from '../../member/state/command-table.ts'
-import type { StateMachineHooks } from '../../member/state/hooks.ts'
 import { refreshEngineMetrics } from './engine-metrics.ts'
 import { refreshFastPathMetrics } from './fast-path-metrics.ts'
 import { refreshPeerMetrics, refreshReplicationMetrics } from './peer-metrics.ts'
@@ -120,7 +120,7 @@ export function refreshLabeledMetrics(metrics: Metrics, host: Host): void {
 }
 
 /** Records apply durations and logs slow applies. */
-export function applyObserver(metrics: Metrics, log: Logger, warnMs: number): StateMachineHooks['onApplied'] {
+export function applyObserver(metrics: Metrics, log: Logger, warnMs: number): ApplyMetrics['onApplied'] {
   const succeeded = new Map<CommandKind, Histogram>()
   const rejected = new Map<CommandKind, Histogram>()
   return (kind, ok, seconds, span) => {

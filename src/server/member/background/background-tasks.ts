@@ -8,7 +8,7 @@ import { AutoCompactor } from './auto-compactor.ts'
 import { getCompactionLimit } from './compaction-hold.ts'
 import { CorruptionCheck } from './corruption-check.ts'
 import { FullScanOperations } from './full-scan-operations.ts'
-import { MemoryGuard } from './memory-guard.ts'
+import type { MemoryGuard } from './memory-guard.ts'
 import { SpaceQuota } from './space-quota.ts'
 import { SpaceReclaimer } from './space-reclaimer.ts'
 
@@ -26,6 +26,7 @@ type BackgroundParts = Pick<
   | 'logger'
   | 'resources'
   | 'memoryBudget'
+  | 'memory'
   | 'engine'
   | 'machine'
   | 'consensus'
@@ -55,7 +56,7 @@ export class BackgroundTasks {
     this.#parts = parts
     this.#engineSizes = parts.machine.engine.sizes()
     this.fullScans = new FullScanOperations(parts)
-    this.memory = new MemoryGuard(parts.memoryBudget, parts.machine)
+    this.memory = parts.memory
     this.space = createSpaceQuota(parts, isLeader, this.memory)
     this.#reclaimer = new SpaceReclaimer(parts)
     this.#compactor = createCompactor(parts, () => this.compactionLimit)

@@ -26,10 +26,9 @@ for (const { name, replicated, storeMiB = 2000, freeMiB = 1e6, pinnedMiB = 0, re
       history,
       storeBytes: () => storeMiB * MiB,
       freeDiskBytes: async () => freeMiB * MiB,
-      replicatedIndex: () => replicated,
     })
     await retention.refresh(pinnedMiB * MiB)
-    assert.equal(retention.releasableIndex(990), releasable)
+    assert.equal(retention.releasableIndex(990, replicated), releasable)
   })
 }
 
@@ -39,10 +38,9 @@ test('a nearly full disk retains nothing, because even one old entry would keep 
     history: { ...history, bytes: 70 * MiB, firstIndex: 931 },
     storeBytes: () => 2000 * MiB,
     freeDiskBytes: async () => 10 * MiB,
-    replicatedIndex: () => 0,
   })
   await retention.refresh(0)
-  assert.equal(retention.releasableIndex(995), 995)
+  assert.equal(retention.releasableIndex(995, 0), 995)
 })
 
 test('the log is kept for a member only if its next entry is on disk and the budget suffices', async () => {
@@ -50,7 +48,6 @@ test('the log is kept for a member only if its next entry is on disk and the bud
     history: { ...history, firstIndex: 11 },
     storeBytes: () => 2000 * MiB,
     freeDiskBytes: async () => 1e6 * MiB,
-    replicatedIndex: () => 10,
   })
   assert.equal(retention.read(11), 'compacted')
   await retention.refresh(0)
@@ -58,5 +55,5 @@ test('the log is kept for a member only if its next entry is on disk and the bud
     [retention.keeps(10, 500 * MiB), retention.keeps(9, 1), retention.keeps(10, 501 * MiB)],
     [true, false, false],
   )
-  assert.deepEqual([retention.isNeeded(10), retention.isNeeded(11), retention.read(11)], [false, true, 'unavailable'])
+  assert.equal(retention.read(11), 'unavailable')
 })

@@ -21,8 +21,6 @@ export interface LogRetentionOptions {
   readonly history: Pick<LogHistory, 'bytes' | 'firstIndex' | 'firstIndexWithin' | 'freeCache' | 'read'>
   readonly storeBytes: () => number
   readonly freeDiskBytes: () => Promise<number>
-  /** The highest index that all members have, or infinity if this member is not the leader. */
-  readonly replicatedIndex: () => number
   /** Replaces the budget, for tests. */
   readonly budgetBytes?: number | undefined
 }
@@ -60,19 +58,14 @@ export class LogRetention {
     return this.#budgetBytes === 0 ? 'compacted' : this.#options.history.read(index)
   }
 
-  /** True if a member may still need the entry at `index`. */
-  isNeeded(index: number): boolean {
-    return this.#options.replicatedIndex() < index
-  }
-
   /** Drops the blocks that were read for members that are behind. They are read again if needed. */
   freeCache(): void {
     this.#options.history.freeCache()
   }
 
   /** Returns the index up to which the log on disk may be deleted, if memory no longer needs it up to `index`. */
-  releasableIndex(index: number): number {
-    const { history, replicatedIndex } = this.#options
-    return Math.min(index, Math.max(replicatedIndex(), history.firstIndexWithin(this.#budgetBytes) - 1))
+  releasableIndex(index: number, replicatedIndex: number): number {
+    const { history } = this.#options
+    return Math.min(index, Math.max(replicatedIndex, history.firstIndexWithin(this.#budgetBytes) - 1))
   }
 }

@@ -7,6 +7,7 @@ import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { damageError } from '../../../storage/engine/damage.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
+import { LogRetention } from './log-retention.ts'
 import { LogTruncator, type LogTruncatorOptions } from './log-truncator.ts'
 
 const confState = { voters: [1n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
@@ -203,3 +204,34 @@ test('a damaged member keeps its log until the entries reach their memory limit'
     assert.equal(truncator.markedIndex, markedIndex)
   }
 })
+
+for (const [reason, change] of [
+  ['all members have it', { replicated: 60 }],
+  ['this member no longer leads', { isFollower: true }],
+] as const) {
+  test(`the retained log is released once ${reason}`, async (t) => {
+    const { log, storage } = await logOfSixty()
+    const release = t.mock.method(log, 'release')
+    const indexes = { appliedIndex: 60, flushedIndex: 60, syncedIndex: 60 }
+    const machine = { ...indexes, appliedBytes: 0, confStateRecord: encodeConfState(confState), sync: async () => 60 }
+    const retention = new LogRetention({
+      history: log.history,
+      storeBytes: () => 2 ** 30,
+      freeDiskBytes: async () => 2 ** 40,
+    })
+    const state = { replicated: 59, isFollower: false }
+    const role = { replicatedIndex: () => state.replicated, isFollower: () => state.isFollower }
+    const rest = { logger: silentLogger, snapshotCount: 20, keepEntries: 0, onFailure: assert.ifError }
+    const truncator = new LogTruncator({ machine, storage, log, retention, ...role, ...rest }, 0)
+    await truncator.truncate(0)
+    for (const next of [{}, change]) {
+      Object.assign(state, next)
+      truncator.onApplied()
+      await truncator.waitUntilIdle()
+    }
+    assert.deepEqual(
+      release.mock.calls.map((call) => call.arguments[0]),
+      [59, 60],
+    )
+  })
+}

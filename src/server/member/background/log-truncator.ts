@@ -101,7 +101,7 @@ export class LogTruncator {
 
   /** Called after each applied batch, and periodically. */
   onApplied(): void {
-    const { machine, log, snapshotCount, appliedBytesMax, retention, damage } = this.#options
+    const { machine, log, snapshotCount, appliedBytesMax, damage } = this.#options
     if (this.#running !== undefined || this.#failed) return
     this.#dropReplicatedEntries()
     const entries = machine.appliedIndex - this.#markedIndex
@@ -115,7 +115,7 @@ export class LogTruncator {
     } else if (retiredIndex !== undefined && retiredIndex <= machine.appliedIndex) {
       const isCovered = retiredIndex <= this.#markedIndex
       this.#run(isCovered ? log.release(retiredIndex).then(() => undefined) : this.truncate(this.#options.keepEntries))
-    } else if (retained !== undefined && retention?.isNeeded(retained) === false) this.#run(this.#release(retained))
+    } else if (retained !== undefined && retained <= this.#unneededIndex()) this.#run(this.#release(retained))
   }
 
   #run(work: Promise<void>): void {
@@ -191,9 +191,15 @@ export class LogTruncator {
   async #release(index: number): Promise<void> {
     const { log, retention } = this.#options
     retention?.freeCache()
-    const releasable = retention?.releasableIndex(index) ?? index
+    const releasable = retention?.releasableIndex(index, this.#unneededIndex()) ?? index
     this.#retainedIndex = releasable < index ? index : undefined
     await log.release(releasable)
+  }
+
+  /** No other member needs this member's log up to this index. Only a leader supplies entries. */
+  #unneededIndex(): number {
+    const { isFollower, replicatedIndex } = this.#options
+    return isFollower?.() ? Number.POSITIVE_INFINITY : (replicatedIndex?.() ?? 0)
   }
 
   /** Must not run during `truncate`, which needs the term of the entry that it is syncing. */

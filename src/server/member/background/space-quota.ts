@@ -24,18 +24,27 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import { AlarmType, type CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { Alarms } from '../../../state/cluster/alarms.ts'
 
-export interface SpaceQuotaOptions {
-  readonly nowMs: () => number
-  readonly memberId: bigint
+interface SpaceUsage {
   /** A value of 0 or less disables the quota. */
   readonly quotaBytes: number
-  readonly autoDisarm: boolean
-  readonly alarms: Alarms
-  readonly logger: Logger
   /** The current size of all rows. */
   readonly logicalBytes: () => number
   /** The used fraction of the memory budget. */
   readonly memoryUsage: () => number
+}
+
+/** True if `costBytes` more would not fit. */
+export function exceedsSpaceQuota({ quotaBytes, logicalBytes, memoryUsage }: SpaceUsage, costBytes: number): boolean {
+  const fits = (quotaBytes <= 0 || logicalBytes() + costBytes < quotaBytes) && memoryUsage() < 1
+  return !fits
+}
+
+export interface SpaceQuotaOptions extends SpaceUsage {
+  readonly nowMs: () => number
+  readonly memberId: bigint
+  readonly autoDisarm: boolean
+  readonly alarms: Alarms
+  readonly logger: Logger
   readonly isLeader: () => boolean
   readonly isMember: (id: bigint) => boolean
   /** True if the member was removed or is not connected. */
@@ -77,8 +86,7 @@ export class SpaceQuota {
 
   /** Returns true and raises the alarm if `costBytes` more would not fit. */
   raiseAlarmIfExceeded(costBytes: number): boolean {
-    const { quotaBytes, logicalBytes, memoryUsage } = this.#options
-    if ((quotaBytes <= 0 || logicalBytes() + costBytes < quotaBytes) && memoryUsage() < 1) return false
+    if (!exceedsSpaceQuota(this.#options, costBytes)) return false
     this.#raise()
     return true
   }

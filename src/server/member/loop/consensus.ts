@@ -23,7 +23,7 @@ import type { Message } from '../../../consensus/raft/message.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { ProposeResult, Role } from '../../../consensus/raft/ready.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import { type CommandRequest, toPromise } from '../../../protocols/api/member-port.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
 import type { EntrySpans, LogPosition } from '../tracing/entry-spans.ts'
@@ -119,6 +119,10 @@ export class Consensus {
     return this.#failure !== undefined && isStateDamage(this.#failure)
   }
 
+  get isStopped(): boolean {
+    return this.#stopped
+  }
+
   get failure(): Error | undefined {
     return this.#failure
   }
@@ -192,6 +196,18 @@ export class Consensus {
       )
     }
     this.linearize(onDone, { deadlineMs: Math.min(deadlineMs, sinceMs + requestTimeoutMs), span })
+  }
+
+  /**
+   * Resolves once a quorum has confirmed the leader and, unless `quorumOnly` is set, everything committed at that point
+   * is applied here.
+   * @throws RequestError
+   */
+  confirmLeader(options?: Pick<ReadOptions, 'quorumOnly'>): Promise<void> {
+    // Fail immediately before `start`, because no timer runs yet to time the read out. Waiting peer calls would reach
+    // the concurrency limit, and the initial members could no longer query each other.
+    if (this.#early !== undefined) return Promise.reject(new RequestError('NoLeader'))
+    return toPromise((finish) => this.linearize(finish, options))
   }
 
   /** Advances Raft's logical clock by one tick. */

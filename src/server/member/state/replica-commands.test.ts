@@ -23,18 +23,18 @@ const del = (key: string, modRevision: number): EventInit => ({ type: EventType.
 async function openReplica(t: TestContext) {
   const directory = testDirectory(t)
   let outcome: unknown
+  const finish = (error: { reason: string } | undefined, result: unknown) => {
+    outcome = error?.reason ?? result
+  }
   const open = async (isNew: boolean) => {
     const engine = await openEngine({ kind: 'rocksdb', directory, files: realFiles })
     if (isNew) await newState(engine)
-    const finish = (error: { reason: string } | undefined, result: unknown) => {
-      outcome = error?.reason ?? result
-    }
-    return openStateMachine(engine, { take: (data) => ({ data, sinceMs: 0, finish }) })
+    return openStateMachine(engine)
   }
   const replica = {
     machine: await open(true),
     async apply(request: CommandInit['request']) {
-      await applyAndFlush(replica.machine, [{ type: 'normal', data: Command.encode({ request }) }])
+      await applyAndFlush(replica.machine, [{ type: 'normal', data: Command.encode({ request }) }], finish)
       return outcome
     },
     copy: (value: SourceChangesInit) => replica.apply({ case: 'sourceChanges', value }),

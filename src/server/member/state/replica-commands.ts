@@ -24,7 +24,7 @@ import type { Leases } from '../../../state/lease/leases.ts'
 import { mapOutcome, type Outcome } from '../../../state/mvcc/requests.ts'
 import type { Store } from '../../../state/mvcc/store.ts'
 import { isDataWrite, rulesOf } from './command-table.ts'
-import type { StateMachineHooks } from './hooks.ts'
+import type { ApplyEvent } from './events.ts'
 
 interface ReplicatedState {
   readonly store: Store
@@ -76,7 +76,7 @@ export function applyStateChange(
 export function applySourceChanges(
   replicated: ReplicatedState,
   changes: SourceChanges,
-  hooks: Pick<StateMachineHooks, 'onUsersReplaced'>,
+  applyEvents: ApplyEvent[],
 ): Outcome<CopyResult> {
   const { store, leases, auth, membership } = replicated
   const { stateVersion, events, revokedLeases, compactRevision, contactTimeMs, memberUrls } = changes
@@ -84,7 +84,7 @@ export function applySourceChanges(
   const isOtherState = stateVersion !== 0 && stateVersion !== state.version
   const isOutOfOrder = events[0] !== undefined && events[0].kv?.modRevision !== store.revision + 1
   if (state.phase === ReplicaPhase.DIVERGED && changes.auth !== undefined) {
-    hooks.onUsersReplaced(auth.replace(changes.auth))
+    applyEvents.push({ type: 'usersReplaced', outdatedUsers: auth.replace(changes.auth) })
     return { ok: { mismatch: undefined } }
   }
   if (!isCopying(state) || isOtherState || isOutOfOrder) return { failed: 'ReplicaStateChanged' }
@@ -98,7 +98,8 @@ export function applySourceChanges(
     for (const id of revokedLeases) if (!leases.hasKeys(id)) leases.revoke(id)
     // The store rejects a revision that is already compacted, and so a repeated compaction has no effect.
     if (compactRevision > 0) store.applyCompaction(compactRevision)
-    if (changes.auth !== undefined) hooks.onUsersReplaced(auth.replace(changes.auth))
+    if (changes.auth !== undefined)
+      applyEvents.push({ type: 'usersReplaced', outdatedUsers: auth.replace(changes.auth) })
     if (contactTimeMs > 0) membership.setReplica({ ...state, contactTimeMs })
     if (memberUrls.length > 0) membership.setReplica({ ...membership.replica, memberUrls })
     return { mismatch }

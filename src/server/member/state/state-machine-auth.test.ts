@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openStateMachine } from '../../../../test/support/fixtures/state-machine.ts'
+import { openStateMachine, waitingContext } from '../../../../test/support/fixtures/state-machine.ts'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
@@ -18,21 +18,17 @@ async function scene() {
   await bootstrapEngine({ engine, name: 'm', initialCluster, token: 't' })
   const told: [string, number][] = []
   let outcome = ''
-  const machine = await openStateMachine(engine, {
-    take: (data) => ({
-      data,
-      sinceMs: 0,
-      finish: (error) => {
-        outcome = error?.reason ?? 'done'
-      },
-    }),
-    onAuthApplied: (request, index) => told.push([request.case, index]),
+  const machine = await openStateMachine(engine, (event) => {
+    if (event.type === 'authApplied') told.push([event.request.case, event.index])
+  })
+  const context = waitingContext(machine, (error) => {
+    outcome = error?.reason ?? 'done'
   })
   /** Applies one command and returns its failure reason, or `done`. */
   const apply = async (request: CommandRequest, header?: Asked): Promise<string> => {
     const data = Command.encode({ id: 7n, term: 0n, header, request })
     outcome = 'unanswered'
-    await machine.apply([{ type: 'normal', index: machine.appliedIndex + 1, term: 1, data }])
+    await machine.apply([{ type: 'normal', index: machine.appliedIndex + 1, term: 1, data }], context)
     return outcome
   }
   return { machine, apply, told }

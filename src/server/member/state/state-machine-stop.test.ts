@@ -35,10 +35,11 @@ for (const { name, blockMs, willReopen, isWritten, failures } of [
       nowMs += blockMs
     }
     const reported: string[] = []
-    const onCheckpointFailed = ({ message }: Error): void => void reported.push(message)
     const machine = await openStateMachine(
       Object.assign(memory, { checkpointStorage: copy }),
-      { onCheckpointFailed },
+      (event) => {
+        if (event.type === 'checkpointFailed') reported.push(event.error.message)
+      },
       () => nowMs,
     )
     const request = { case: 'put' as const, value: PutRequest.create({ key: 'a' }) }

@@ -45,9 +45,10 @@ import { decodeCommandBody } from '../loop/command-prefix.ts'
 import type { Finish } from '../loop/proposals.ts'
 import { checkBlockingAlarm } from './alarm-check.ts'
 import { AppliedProposals } from './applied-proposals.ts'
+import type { ApplyContext, ApplyMetrics } from './apply-context.ts'
 import { applyAuthCommand } from './auth-commands.ts'
 import { checkCommandPermission, quotaCost, rulesOf } from './command-table.ts'
-import type { StateMachineHooks } from './hooks.ts'
+import type { ApplyEvent, StateEvent } from './events.ts'
 import { applyMemberChange } from './member-commands.ts'
 import { applySourceChanges, applyStateChange, checkReplicaPhase } from './replica-commands.ts'
 
@@ -62,7 +63,8 @@ export interface StateMachineOptions {
   readonly nowMs: () => number
   /** See `WriteBehindOptions`. */
   readonly scheduleWrite?: WriteBehindOptions['scheduleWrite']
-  readonly hooks: StateMachineHooks
+  readonly metrics?: ApplyMetrics | undefined
+  readonly emit: (event: StateEvent) => void
 }
 
 /**
@@ -104,15 +106,20 @@ export class StateMachine {
   /** Why startup could not take the number of revision rows from the applied record. Undefined if it did. */
   readonly reasonToCount: string | undefined
   readonly #counts: RowCounter
-  readonly #hooks: StateMachineHooks
+  readonly #metrics: ApplyMetrics | undefined
+  readonly #emit: (event: StateEvent) => void
   readonly #nowMs: () => number
   /** When the last command finished. */
   #observedMs = 0
   readonly #writeBehind: WriteBehind
   readonly #yieldToLoop: () => Promise<void>
+  /** The context of the `apply` call in progress. */
+  #context: ApplyContext | undefined
+  /** The events of the entry that is being applied. */
+  readonly #events: ApplyEvent[] = []
   #completions: PendingCompletion[] = []
   /** This batch's configuration changes, reported once the whole batch is applied. */
-  #confChanges: { readonly changeId: bigint; readonly failed: Reason | undefined }[] = []
+  #confChanges: ApplyEvent[] = []
   #confState: ConfState
   #confStateRecord: Buffer
   appliedIndex: number
@@ -154,7 +161,7 @@ export class StateMachine {
       fragmentBytes: options.watchFragmentBytes,
       watcherBytesMax: options.watcherBytesMax,
       roundBytesMax: options.watchRoundBytesMax,
-      onFailure: (error) => options.hooks.onDiskFailure(error),
+      onFailure: (error) => options.emit({ type: 'storageFailed', error }),
     })
     this.leases = parts.leases
     this.auth = parts.auth
@@ -169,7 +176,8 @@ export class StateMachine {
     this.appliedTerm = parts.term
     this.#confState = parts.confState
     this.#confStateRecord = encodeConfState(parts.confState)
-    this.#hooks = options.hooks
+    this.#metrics = options.metrics
+    this.#emit = options.emit
     this.#yieldToLoop = options.store.yieldToLoop
     this.#nowMs = options.nowMs
     this.#writeBehind = new WriteBehind(options.engine, parts.index, {
@@ -180,10 +188,10 @@ export class StateMachine {
       onFlushed: (index, flush) => {
         this.store.flushed(index)
         this.store.checkpointIndexIfDue()
-        options.hooks.spans?.onFlushed(index, flush)
+        options.emit({ type: 'flushed', index, flush })
       },
-      onWrite: (seconds) => options.hooks.onBackendCommit(seconds),
-      onError: (error) => options.hooks.onDiskFailure(error),
+      onWrite: (seconds) => options.metrics?.onBackendCommit(seconds),
+      onError: (error) => options.emit({ type: 'storageFailed', error }),
     })
   }
 
@@ -213,9 +221,9 @@ export class StateMachine {
         assert(machine !== undefined, 'background work begins after the start')
         return machine.#flush()
       },
-      onCompacted: () => options.hooks.onCompacted(),
-      onFailure: (error) => options.hooks.onDiskFailure(error),
-      onCheckpointFailed: (error) => options.hooks.onCheckpointFailed(error),
+      onCompacted: () => options.emit({ type: 'compacted' }),
+      onFailure: (error) => options.emit({ type: 'storageFailed', error }),
+      onCheckpointFailed: (error) => options.emit({ type: 'checkpointFailed', error }),
     })
     verifyRowCounts(applied.rows, counts, engine.directory)
     const quotas = new Quotas(store)
@@ -280,7 +288,8 @@ export class StateMachine {
   }
 
   /** Applies committed entries in order. Returns undefined if it finished synchronously, otherwise a promise. */
-  apply(entries: readonly Entry[]): Promise<void> | undefined {
+  apply(entries: readonly Entry[], context?: ApplyContext): Promise<void> | undefined {
+    this.#context = context
     if (entries.length <= 1.5 * sliceEntries) return this.#applySlice(entries)
     return this.#applySlices(entries)
   }
@@ -345,7 +354,7 @@ export class StateMachine {
       if (willReopen) {
         await this.store.writeFinalCheckpoint()
         const reason = await this.engine.recordStopAndClose?.(this.flushedIndex)
-        if (reason !== undefined) this.#hooks.onStopNotRecorded?.(reason)
+        if (reason !== undefined) this.#emit({ type: 'stopNotRecorded', reason })
       }
     }
     await this.engine.close()
@@ -385,9 +394,9 @@ export class StateMachine {
     const confChanges = this.#confChanges
     this.#completions = []
     this.#confChanges = []
-    for (const { changeId, failed } of confChanges) this.#hooks.onConfChange(changeId, failed)
+    for (const event of confChanges) this.#emit(event)
     for (const { finish, error, result } of completions) finish(error, result)
-    const { spans } = this.#hooks
+    const spans = this.#context?.spans
     if (spans === undefined) this.hub.flush()
     else spans.dispatch(this.hub)
     // Done last, so that the WAL flush triggered by the completions above starts before the engine write.
@@ -457,32 +466,36 @@ export class StateMachine {
     }
     this.appliedProposals.record(entry.data)
     this.#observe(entry.index, request, ok, failed === undefined || failed === 'Compacted')
-    const waiting = this.#hooks.take(entry.data, this.appliedProposals.idsEnabled ? entry.index : 0)
-    if (waiting !== undefined) {
-      let error: RequestError | undefined
-      if (failed !== undefined)
-        error = outcome.excess ? this.#hooks.onQuotaExceeded(outcome.excess) : new RequestError(failed)
-      else if (this.#exceededQuota(request)) error = new RequestError('NoSpace')
-      this.#completions.push({ finish: waiting.finish, error, result: ok })
-    }
+    if (this.#context !== undefined) this.#queueCompletion(this.#context, entry, request, outcome)
     return this.#onApplied(entry)
+  }
+
+  /** Queues the response, if a local request waits for this entry. */
+  #queueCompletion(context: ApplyContext, entry: Entry, request: CommandRequest, outcome: Outcome<unknown>): void {
+    const waiting = context.take(entry.data, this.appliedProposals.idsEnabled ? entry.index : 0)
+    if (waiting === undefined) return
+    let error: RequestError | undefined
+    if (outcome.failed === undefined) error = this.#checkSpace(context, request)
+    else error = outcome.excess ? context.rejectExcess(outcome.excess) : new RequestError(outcome.failed)
+    this.#completions.push({ finish: waiting.finish, error, result: outcome.ok })
   }
 
   #onApplied(entry: Entry): undefined {
     this.appliedIndex = entry.index
     if (entry.term !== this.appliedTerm) {
       this.appliedTerm = entry.term
-      this.#hooks.onTerm(entry.term)
+      this.#events.push({ type: 'termStarted', term: entry.term })
     }
     this.appliedBytes += entry.data.length
+    if (this.#events.length > 0) for (const event of this.#events.splice(0)) this.#emit(event)
   }
 
   /** A command's duration is measured from the end of the previous one, which needs only one clock read per command. */
   #observe(index: number, request: CommandRequest, result: unknown, ok: boolean): void {
     const nowMs = this.#nowMs()
     const startMs = this.#observedMs
-    const span = this.#hooks.spans?.onCommand(index, request.case, result, startMs)
-    this.#hooks.onApplied(request.case, ok, (nowMs - startMs) / 1000, span)
+    const span = this.#context?.spans?.onCommand(index, request.case, result, startMs)
+    this.#metrics?.onApplied(request.case, ok, (nowMs - startMs) / 1000, span)
     this.#observedMs = nowMs
   }
 
@@ -505,7 +518,7 @@ export class StateMachine {
         const granted = this.leases.grant({ id: request.value.id, ttlSeconds: request.value.ttl })
         if ('failed' in granted) return granted
         this.totals.leasesGranted++
-        this.#hooks.onLeaseGranted(granted.ok)
+        this.#events.push({ type: 'leaseGranted', lease: granted.ok })
         return { ok: { id: granted.ok.id, ttlSeconds: granted.ok.ttlSeconds, revision: this.store.revision } }
       }
       case 'leaseRevoke':
@@ -513,7 +526,7 @@ export class StateMachine {
       case 'leaseCheckpoint': {
         for (const { id, remainingTtl } of request.value.checkpoints) {
           const updated = this.leases.checkpoint(id, remainingTtl)
-          if ('ok' in updated) this.#hooks.onLeaseCheckpoint?.(updated.ok)
+          if ('ok' in updated) this.#events.push({ type: 'leaseCheckpointed', lease: updated.ok })
         }
         return { ok: undefined }
       }
@@ -533,14 +546,14 @@ export class StateMachine {
         const change = this.membership.setVersion(request.value.ver)
         this.appliedProposals.setIdsEnabled(this.membership.protocolLevel >= ProtocolLevel.ProposalIds, index)
         this.#updateQuotaRules()
-        this.#hooks.onClusterVersion(change)
+        this.#events.push({ type: 'clusterVersionSet', from: change.from, to: change.to })
         return { ok: undefined }
       }
       case 'downgradeInfoSet': {
         const { enabled, ver } = request.value
         if (enabled && this.quotas.size > 0) return { failed: 'DowngradeWithQuotas' }
         this.membership.setDowngrade(enabled ? ver : '')
-        this.#hooks.onDowngrade()
+        this.#events.push({ type: 'downgradeChanged' })
         return { ok: undefined }
       }
       case 'downgradeVersionTest':
@@ -555,10 +568,12 @@ export class StateMachine {
         return { ok: undefined }
       }
       case 'replicaStateChange':
-        return mapOutcome(applyStateChange(this, request.value), () => this.#hooks.onReplicaState())
+        return mapOutcome(applyStateChange(this, request.value), () => {
+          this.#events.push({ type: 'replicaStateChanged' })
+        })
       case 'sourceChanges':
-        return mapOutcome(applySourceChanges(this, request.value, this.#hooks), (result) => {
-          this.#hooks.onCopied()
+        return mapOutcome(applySourceChanges(this, request.value, this.#events), (result) => {
+          this.#events.push({ type: 'sourceChangesCopied' })
           return result
         })
       case 'authenticate':
@@ -573,7 +588,7 @@ export class StateMachine {
       default: {
         const failed = applyAuthCommand(this.auth, request, protocolLevel)
         if (failed !== undefined) return { failed }
-        this.#hooks.onAuthApplied(request, index)
+        this.#events.push({ type: 'authApplied', request, index })
         return { ok: { revision: this.store.revision } }
       }
     }
@@ -591,7 +606,7 @@ export class StateMachine {
     if (!this.auth.enabled) return { failed: 'AuthNotEnabled' }
     const user = this.auth.user(request.value.name)
     if (user === undefined || user.options?.noPassword) return { failed: 'AuthFailed' }
-    this.#hooks.onAuthApplied(request, index)
+    this.#events.push({ type: 'authApplied', request, index })
     return { ok: { index, revision: this.auth.revision } }
   }
 
@@ -601,7 +616,7 @@ export class StateMachine {
       const revoked = this.leases.revoke(id)
       assert('ok' in revoked, 'a lease that exists can be revoked', id)
       this.totals.leasesRevoked++
-      this.#hooks.onLeaseRevoked(id)
+      this.#events.push({ type: 'leaseRevoked', id })
       return { revision, deleted }
     })
   }
@@ -618,7 +633,7 @@ export class StateMachine {
 
   #notifyQuotaChange(prefix: string, outcome: Outcome<unknown>): Outcome<unknown> {
     return mapOutcome(outcome, (result) => {
-      this.#hooks.onQuotaChanged(prefix)
+      this.#events.push({ type: 'quotaChanged', prefix })
       return result
     })
   }
@@ -637,9 +652,11 @@ export class StateMachine {
     }
   }
 
-  #exceededQuota(request: CommandRequest): boolean {
+  #checkSpace(context: ApplyContext, request: CommandRequest): RequestError | undefined {
     const costBytes = quotaCost(request)
-    return costBytes > 0 && this.#hooks.overQuota(costBytes)
+    if (costBytes <= 0 || !context.exceedsSpaceQuota(costBytes)) return undefined
+    this.#events.push({ type: 'spaceExceeded', costBytes })
+    return new RequestError('NoSpace')
   }
 
   /**
@@ -656,11 +673,11 @@ export class StateMachine {
       for (const { type } of changes) failed ??= applyMemberChange(this.membership, type, memberChange)
       this.appliedProposals.dropRemovedMembers()
     }
-    if (failed === undefined) {
-      this.#confState = this.#hooks.applyConfChange(change)
+    if (failed === undefined && this.#context !== undefined) {
+      this.#confState = this.#context.applyConfChange(change)
       this.#confStateRecord = encodeConfState(this.#confState)
     }
     const changeId = isConfChangeV1(change) ? change.id : 0n
-    this.#confChanges.push({ changeId, failed })
+    this.#confChanges.push({ type: 'confChanged', changeId, failed })
   }
 }

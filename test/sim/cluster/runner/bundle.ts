@@ -78,7 +78,7 @@ const seams: readonly Patch[] = [
   // Lets `checks/queues.ts` make this queue smaller than the largest request.
   { file: 'src/server/member/limits.ts', find: 'maxRequestBytes + entryOverheadBytes', put: '0' },
   {
-    file: 'src/server/member/open-member.ts',
+    file: 'src/server/member/raft-config.ts',
     find: 'maxSizePerMessage: 1024 * 1024',
     put: 'maxSizePerMessage: Math.min(1024 * 1024, limits.inflightBytes.bound)',
   },

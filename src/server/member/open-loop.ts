@@ -1,0 +1,196 @@
+/** Builds the Raft core on a loaded state machine, then the loop that drives both, then the log's truncation. */
+
+import { hexId } from '../../base/bytes.ts'
+import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+import { RawNode } from '../../consensus/raft/raw-node.ts'
+import type { RaftConfig } from '../../consensus/raft/ready.ts'
+import type { Tracer } from '../../platform/telemetry/tracing.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
+import type { Wal } from '../../storage/wal/wal.ts'
+import { LogRetention } from './background/log-retention.ts'
+import { LogTruncator } from './background/log-truncator.ts'
+import type { MemoryGuard } from './background/memory-guard.ts'
+import { exceedsSpaceQuota } from './background/space-quota.ts'
+import type { Emit, MemberEvent } from './events.ts'
+import { Consensus } from './loop/consensus.ts'
+import type { ConsensusOptions } from './loop/consensus-options.ts'
+import { createMixedFlagsWarner } from './loop/fast-path-report.ts'
+import { Proposals } from './loop/proposals.ts'
+import { LinearizableReads } from './loop/reads.ts'
+import { memberRequestTimeoutMs } from './member-config.ts'
+import type { Disk } from './open-state.ts'
+import type { PeerLink } from './peers/peer-link.ts'
+import type { QuotaEnforcer } from './quotas/quota-enforcer.ts'
+import { raftConfig } from './raft-config.ts'
+import type { RegionsParts, RegionsPort } from './regions-port.ts'
+import type { StartOptions } from './start-options.ts'
+import type { ApplyContext } from './state/apply-context.ts'
+import type { StateMachine } from './state/state-machine.ts'
+import { ElectionSpans } from './tracing/election-spans.ts'
+import { EntrySpans } from './tracing/entry-spans.ts'
+
+/** Stands for the clients of the other members, whose writes share the log with this member's clients. */
+const otherMembers = { id: 'other members' }
+
+const batchApplied: MemberEvent = { type: 'batchApplied' }
+
+export interface LoopOptions extends StartOptions {
+  /** Undefined if tracing is disabled. */
+  readonly tracer?: Tracer | undefined
+  readonly openRegions?: ((parts: RegionsParts) => Promise<RegionsPort>) | undefined
+}
+
+interface LoopParts {
+  readonly disk: Disk
+  readonly machine: StateMachine
+  readonly memory: MemoryGuard
+  readonly quotaEnforcer: QuotaEnforcer
+  readonly peers: PeerLink
+  readonly emit: Emit
+}
+
+export async function openLoop(options: LoopOptions, { disk, machine, memory, quotaEnforcer, peers, emit }: LoopParts) {
+  const { config, clock, logger, resources } = options
+  const { memberId, log, storage } = disk
+  const { history } = log.wal
+  const memoryBudget = memory.budget
+  const proposals = new Proposals({ memberId, wallMs: clock.wallMs() })
+  // Regions read the log in memory to supply their own members.
+  const retention = options.openRegions === undefined ? createLogRetention(options, log.wal, machine) : undefined
+  const core: RaftConfig = {
+    ...raftConfig(options, { memberId, storage, machine, peers, memoryBudget }),
+    readOldEntries: retention?.read.bind(retention),
+    findOldConflict: retention && history.findConflict.bind(history),
+  }
+  const regions = await options.openRegions?.({ options, core, machine, peers })
+  const node = regions?.node ?? new RawNode({ ...core, readsConfirmLeader: true })
+  const spans = createSpans(options, machine, node)
+  const reads = new LinearizableReads({
+    // Twice the request timeout, to match etcd: there, a read first waits for the previous batch of reads to time out.
+    timeoutMs: 2 * memberRequestTimeoutMs({ config, regions }),
+    contextPrefix: `${hexId(memberId)}-${clock.wallMs()}`,
+    soon: setImmediate,
+  })
+
+  const space = {
+    quotaBytes: config.quotaBackendBytes,
+    logicalBytes: () => machine.logicalBytes,
+    memoryUsage: () => memory.usage,
+  }
+  const context: ApplyContext = {
+    take: (data, epoch) => {
+      const waiting = proposals.take(data, epoch)
+      if (waiting === undefined) resources.clients.noteActive(otherMembers)
+      // Disabling proposal ids makes the proposer resend pending requests, so the applied request must be taken first.
+      if (epoch === 0 && proposals.hasEpoch) emit({ type: 'proposalIdsDisabled' })
+      return waiting
+    },
+    applyConfChange: (change) => node.applyConfChange(change),
+    exceedsSpaceQuota: (costBytes) => exceedsSpaceQuota(space, costBytes),
+    rejectExcess: (excess) => quotaEnforcer.onExcess(excess),
+    spans: spans?.entries,
+  }
+  const consensus = new Consensus({
+    memberId,
+    node,
+    storage,
+    log: log.wal,
+    proposals,
+    reads,
+    requestTimeoutMs: memberRequestTimeoutMs({ config, regions }),
+    electionTimeoutMs: config.electionTimeoutMs,
+    heartbeatIntervalMs: config.heartbeatIntervalMs,
+    maxRequestBytes: config.maxRequestBytes,
+    groupsCommits: config.fastPath === undefined && regions === undefined,
+    nowMs: () => clock.monotonicMs(),
+    observe: options.observe,
+    spans,
+    soon: setImmediate,
+    setTimer: (ms, run) => clock.setTimer(ms, run),
+    apply: (entries) => {
+      try {
+        const pending = machine.apply(entries, context)
+        emit(batchApplied)
+        return pending
+      } catch (error) {
+        // An exception would interrupt the loop, which must go on to transfer leadership.
+        if (isStateDamage(error)) return Promise.reject(error)
+        throw error
+      }
+    },
+    applyProgress: () => machine.progress,
+    send: (messages) => peers.send(messages),
+    onHeartbeatResponse: createMixedFlagsWarner(logger, memberId, config.fastPath !== undefined),
+    onLeader: (change) => emit({ type: 'leaderChanged', change }),
+    onDiskFailure: (error) => emit({ type: 'writesStopped', error }),
+    onFatal: options.onFatal,
+  })
+
+  if (retention !== undefined) {
+    history.listener = {
+      onRead: () => consensus.resumeReplication(),
+      onReadFailed: (error) =>
+        logger.warn('cannot read the log on disk: members that are behind get a snapshot', { error }),
+    }
+  }
+  const truncator = new LogTruncator(
+    {
+      machine,
+      storage,
+      log: log.wal,
+      logger,
+      snapshotCount: config.snapshotCount,
+      keepEntries: config.snapshotCatchupEntries,
+      damage: machine.engine.damage,
+      // Regions read the log to supply their own members, which the Raft core does not track.
+      replicatedIndex: options.openRegions === undefined ? () => consensus.replicatedIndex : undefined,
+      isFollower: () => consensus.role !== 'leader',
+      retention,
+      pinnedBytesMax: () => memoryBudget.pinnedLogBytesMax,
+      appliedBytesMax: () => memoryBudget.boundOf('logInMemory'),
+      onFailure: (error) => consensus.onDiskFailure(error),
+      onSnapshotMarked: (seconds) => options.observe?.onWork('mark', seconds),
+      nowMs: () => clock.monotonicMs(),
+    },
+    log.snapshot.index,
+  )
+  return { consensus, proposals, reads, truncator, regions, spans }
+}
+
+function createLogRetention(
+  { config, directory, files, logger }: StartOptions,
+  { history }: Wal,
+  machine: StateMachine,
+): LogRetention {
+  return new LogRetention({
+    history,
+    storeBytes: () => machine.logicalBytes,
+    freeDiskBytes: async () => {
+      const free = await files.freeBytes?.(directory.wal).catch((error: unknown) => {
+        logger.warn('cannot read the free disk space: members that are behind get a snapshot', { error })
+        return 0
+      })
+      return free ?? Number.POSITIVE_INFINITY
+    },
+    budgetBytes: config.retainedLogBytes,
+  })
+}
+
+function createSpans(
+  { tracer, clock, observe }: LoopOptions,
+  machine: StateMachine,
+  node: RawNode,
+): ConsensusOptions['spans'] {
+  if (tracer === undefined) return undefined
+  return {
+    elections: new ElectionSpans(tracer),
+    entries: new EntrySpans({
+      tracer,
+      nowMs: () => clock.monotonicMs(),
+      inflight: (id) => node.status().progress.get(id)?.inflightMessages ?? 0,
+      others: () => machine.membership.members().length - 1,
+      quorum: () => majoritySize(machine.confState.voters.length),
+      observe,
+    }),
+  }
+}

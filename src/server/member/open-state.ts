@@ -1,0 +1,82 @@
+/** Loads the log and the state machine from an opened data directory, and logs what was found. */
+
+import { hexId } from '../../base/bytes.ts'
+import type { MemoryStorage } from '../../consensus/raft/memory-storage.ts'
+import type { Engine } from '../../storage/engine/engine.ts'
+import type { OpenedWal } from '../../storage/wal/wal.ts'
+import type { MemoryBudget } from './background/memory-budget.ts'
+import type { Emit } from './events.ts'
+import type { MemberObserver } from './observer.ts'
+import { decodeIdentity, loadStorage, type MemberIdentity } from './start/bootstrap.ts'
+import { rejectMissingProposalTable, rejectOlderServer } from './start/startup-error.ts'
+import { type StartOptions, stateMachineOptions, walOptions } from './start-options.ts'
+import { StateMachine, type StateMachineOptions } from './state/state-machine.ts'
+
+/** The opened contents of the data directory. */
+export interface Disk extends MemberIdentity {
+  readonly engine: Engine
+  readonly log: OpenedWal
+  readonly storage: MemoryStorage
+}
+
+export async function readDisk(engine: Engine, log: OpenedWal, options: StartOptions): Promise<Disk> {
+  const { logger } = options
+  const { memberId, clusterId } = decodeIdentity(log.metadata)
+  if (log.tornTail !== undefined) {
+    const { file, offset, bytes } = log.tornTail
+    logger.warn('truncated a torn WAL record', { file, offset, bytes })
+  }
+  if (log.skipped !== undefined) {
+    const { file, offset, what: reason } = log.skipped.damage
+    logger.warn('deleted damaged WAL segments that are no longer needed', {
+      file,
+      offset,
+      reason,
+      deleted: log.skipped.paths,
+    })
+  }
+  if (log.needsFastPath && !walOptions(options).fastPath) {
+    logger.info('the WAL still contains undecided fast-path writes', {
+      advice: 'before downgrading to a release without the fast path, restart this member once more',
+    })
+  }
+  const storage = await loadStorage(engine, log)
+  storage.putSlots(log.slots)
+  logger.info('starting local member', {
+    'local-member-id': hexId(memberId),
+    'cluster-id': hexId(clusterId),
+    'log-entries': log.entries.length,
+    'commit-index': storage.initialState().hardState.commit,
+  })
+  return { engine, log, storage, memberId, clusterId }
+}
+
+interface MachineParts {
+  readonly engine: Engine
+  readonly memoryBudget: MemoryBudget
+  readonly metrics: StateMachineOptions['metrics']
+  readonly emit: Emit
+}
+
+/** @throws StartupError if this release cannot run the state */
+export async function openMachine(
+  { config, clock, logger, resources }: StartOptions,
+  { engine, memoryBudget, metrics, emit }: MachineParts,
+): Promise<StateMachine> {
+  const onWork: MemberObserver['onWork'] = (work, seconds) => emit({ type: 'compactionTimed', work, seconds })
+  const settings = stateMachineOptions({ config, clock, observe: { onWork } }, resources, memoryBudget)
+  const machine = await StateMachine.open({ ...settings, engine, metrics, emit })
+  const { checkpointLoadResult: checkpointResult } = machine.store
+  if (checkpointResult !== undefined && 'unusable' in checkpointResult) {
+    logger.info('read all rows because the index checkpoint was unusable', { reason: checkpointResult.unusable })
+  } else if (checkpointResult !== undefined) {
+    logger.info('loaded the index checkpoint', {
+      'newer-rows': checkpointResult.rowsBehind,
+      'counted-rows': machine.reasonToCount !== undefined,
+      reason: machine.reasonToCount,
+    })
+  }
+  rejectOlderServer(config.serverVersion, machine.membership)
+  rejectMissingProposalTable(machine)
+  return machine
+}

@@ -1,0 +1,71 @@
+/** Derives the Raft core's configuration from the member's. */
+
+import { hexId } from '../../base/bytes.ts'
+import type { FastPathOptions } from '../../consensus/raft/fast/options.ts'
+import type { MemoryStorage } from '../../consensus/raft/memory-storage.ts'
+import type { LogFields, RaftConfig } from '../../consensus/raft/ready.ts'
+import { ProtocolLevel } from '../../state/cluster/protocol-level.ts'
+import type { MemoryBudget } from './background/memory-budget.ts'
+import { limits } from './limits.ts'
+import { readProposalId } from './loop/command-prefix.ts'
+import type { PeerLink } from './peers/peer-link.ts'
+import type { StartOptions } from './start-options.ts'
+import type { StateMachine } from './state/state-machine.ts'
+
+interface CoreParts {
+  readonly memberId: bigint
+  readonly storage: MemoryStorage
+  readonly machine: StateMachine
+  readonly peers: PeerLink
+  readonly memoryBudget: MemoryBudget
+}
+
+export function raftConfig(
+  options: StartOptions,
+  { memberId, storage, machine, peers, memoryBudget }: CoreParts,
+): RaftConfig {
+  const { config, entropy, logger } = options
+  const raftLogger = logger.child('consensus/raft/core.ts', { name: 'raft' })
+  return {
+    id: memberId,
+    electionTicks: Math.round(config.electionTimeoutMs / config.heartbeatIntervalMs),
+    heartbeatTicks: 1,
+    storage,
+    applied: machine.appliedIndex,
+    asyncStorageWrites: true,
+    maxSizePerMessage: 1024 * 1024,
+    maxCommittedSizePerReady: limits.applyBytes.bound,
+    maxUncommittedEntriesSize: limits.uncommitted.bound,
+    maxInflightMessages: limits.inflightMessages.bound,
+    maxInflightBytes: memoryBudget.boundOf('inflightBytes'),
+    checkQuorum: true,
+    preVote: config.preVote,
+    fastPath: fastPathOptions(options, peers, machine),
+    stepDownOnRemoval: true,
+    random: (n) => entropy.below(n),
+    log: (level, sentence, fields) => raftLogger[level](sentence, formatMemberIds(fields)),
+  }
+}
+
+function fastPathOptions(
+  { config, openRegions }: StartOptions,
+  peers: PeerLink,
+  machine: StateMachine,
+): FastPathOptions | undefined {
+  if (config.fastPath === undefined) return undefined
+  const { minRoundTripMs = 0, ...bounds } = config.fastPath
+  const isNear = (id: bigint): boolean => peers.roundTripMs(id) < minRoundTripMs
+  // With regions the voters of the fast path are whole regions, which are assumed to be far apart.
+  const byDistance = minRoundTripMs > 0 && openRegions === undefined
+  // Regions implement early commit without offer messages: see `regions/tiers/decisive-appends.ts`.
+  const supportsOffers = (): boolean =>
+    openRegions === undefined && machine.membership.protocolLevel >= ProtocolLevel.EarlyCommit
+  return { ...bounds, idOf: readProposalId, isNear: byDistance ? isNear : undefined, supportsOffers }
+}
+
+/** Formats member ids in hex, as all other log lines do. */
+function formatMemberIds(fields: LogFields): Record<string, unknown> {
+  return Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => [name, typeof value === 'bigint' ? hexId(value) : value]),
+  )
+}

@@ -1,0 +1,98 @@
+import { RequestError } from '../../../base/errors.ts'
+import type { Clock } from '../../../platform/io/clock.ts'
+import type { Span } from '../../../platform/telemetry/tracing.ts'
+import type { Call, CommandRequest, CommandResults, Done } from '../../../protocols/api/member-port.ts'
+import type { Resources } from '../../../resources/resources.ts'
+import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
+import type { Access } from '../access/access.ts'
+import type { MemoryGuard } from '../background/memory-guard.ts'
+import { limits } from '../limits.ts'
+import type { Consensus } from '../loop/consensus.ts'
+import type { Finish } from '../loop/proposals.ts'
+import { WriteAdmission } from '../loop/write-admission.ts'
+import { rulesOf } from '../state/command-table.ts'
+import type { StateMachine } from '../state/state-machine.ts'
+import { type RequestSpans, withRequestSpanEnd } from '../tracing/request-spans.ts'
+import { rejectAsDifferent, toRequestError } from './request-errors.ts'
+import type { RequestRouter } from './request-router.ts'
+
+export interface ClientWritesOptions {
+  readonly clock: Clock
+  readonly resources: Resources
+  readonly requestTimeoutMs: number
+  readonly machine: StateMachine
+  readonly consensus: Consensus
+  readonly memory: MemoryGuard
+  readonly history: { readonly differs: boolean }
+  readonly router: RequestRouter
+  readonly auth: Access
+  readonly requestSpans: RequestSpans
+  readonly onFatal: (error: unknown) => void
+}
+
+/** Takes a client's command through admission, the memory checks and authorization, and passes it to the router. */
+export class ClientWrites {
+  readonly admission: WriteAdmission
+  readonly #options: ClientWritesOptions
+
+  constructor(options: ClientWritesOptions) {
+    const { clock, resources, requestTimeoutMs, consensus, memory } = options
+    this.#options = options
+    this.admission = new WriteAdmission({
+      resources,
+      nowMs: () => clock.monotonicMs(),
+      soon: setImmediate,
+      requestTimeoutMs,
+      windowBytesMax: () => memory.budget.boundOf('writeWindow'),
+      isBacklogged: () => consensus.applyBacklog > limits.applyBacklog.bound,
+      propose: (request, call, finish, span) => this.#proposeAdmitted(request, call, finish, span),
+    })
+  }
+
+  propose<K extends keyof CommandResults>(
+    request: Extract<CommandRequest, { readonly case: K }>,
+    call: Call,
+    done: Done<CommandResults[K]>,
+  ): void {
+    const { consensus, history, requestSpans } = this.#options
+    let finish = done as Finish
+    let span: Span | undefined
+    if (call.span !== undefined) {
+      span = requestSpans.begin(call.span, request, consensus.term)
+      finish = withRequestSpanEnd(span, finish)
+    }
+    if (history.differs && ['data', 'users'].includes(rulesOf(request).changes)) rejectAsDifferent(finish)
+    else this.admission.submit(request, call, finish, span)
+  }
+
+  #proposeAdmitted(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
+    const { machine, memory, resources, onFatal } = this.#options
+    const tooLarge = memory.checkCommand(request)
+    if (tooLarge !== undefined) {
+      setImmediate(() => finish(tooLarge, undefined))
+      return
+    }
+    // A replica receives the response from its source in one message.
+    const isOneMessage = call.replyInChunks === undefined || !acceptsWrites(machine.membership.replica)
+    const checking = memory.checkValues(request, isOneMessage, async () => {
+      await resources.scheduler.turn(resources.clients.identify(call))
+      if (call.canceled) throw new RequestError('Canceled')
+    })
+    if (checking === undefined) this.#proposeChecked(request, call, finish, span)
+    else {
+      checking
+        .catch(toRequestError)
+        .then((error) => {
+          if (error === undefined && !call.canceled) this.#proposeChecked(request, call, finish, span)
+          else finish(error ?? new RequestError('Canceled'), undefined)
+        })
+        .catch(onFatal)
+    }
+  }
+
+  #proposeChecked(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
+    const { auth, router } = this.#options
+    if (auth.enabled) auth.propose(request, call, finish, span)
+    else router.submit(request, finish, undefined, span, call)
+  }
+}

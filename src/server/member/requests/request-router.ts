@@ -1,0 +1,89 @@
+import type { Span } from '../../../platform/telemetry/tracing.ts'
+import type { Call, CommandRequest, Done, ReadScope } from '../../../protocols/api/member-port.ts'
+import type { Caller } from '../../../state/auth/auth-store.ts'
+import { acceptsWrites, isCopying, isSendingToTarget } from '../../../state/cluster/replica-state.ts'
+import type { Consensus } from '../loop/consensus.ts'
+import type { Finish } from '../loop/proposals.ts'
+import type { ReadOptions } from '../loop/reads.ts'
+import type { QuotaEnforcer } from '../quotas/quota-enforcer.ts'
+import type { ReplicaPort } from '../replica-port.ts'
+import { isDataWrite } from '../state/command-table.ts'
+import type { StateMachine } from '../state/state-machine.ts'
+import { withReadIndexSpanEnd } from '../tracing/request-spans.ts'
+import { rejectAsDifferent, toRequestError } from './request-errors.ts'
+
+export interface RequestRouterOptions {
+  readonly machine: StateMachine
+  readonly consensus: Consensus
+  readonly quotaEnforcer: QuotaEnforcer
+  readonly history: { readonly differs: boolean }
+  readonly onFatal: (error: unknown) => void
+}
+
+/** Routes commands and linearizable reads to this cluster's Raft loop or, on a replica, to the source cluster. */
+export class RequestRouter {
+  readonly #options: RequestRouterOptions
+  #replica: ReplicaPort | undefined
+
+  constructor(options: RequestRouterOptions) {
+    this.#options = options
+  }
+
+  /** Adds the route to another cluster. The replica module is a client of the whole member, so it is built last. */
+  addReplica(replica: ReplicaPort): void {
+    this.#replica = replica
+  }
+
+  /** Undefined while this cluster accepts writes itself. */
+  get source(): ReplicaPort | undefined {
+    return acceptsWrites(this.#options.machine.membership.replica) ? undefined : this.#replica
+  }
+
+  /**
+   * Sends an authorized command to the log, or to the replica module if another cluster is or may become the primary.
+   * @param call the client's call, which the replica module does not forward once it is abandoned
+   */
+  submit(
+    request: CommandRequest,
+    finish: Finish,
+    caller: Caller | undefined,
+    span: Span | undefined,
+    call?: Call,
+  ): void {
+    const { machine, consensus, quotaEnforcer } = this.#options
+    const state = machine.membership.replica
+    // On a replica, the source's quotas decide.
+    const admitted = acceptsWrites(state) ? quotaEnforcer.admit(request, finish) : finish
+    if (admitted === undefined) return
+    if ((acceptsWrites(state) && !isSendingToTarget(state)) || this.#replica === undefined || !isDataWrite(request)) {
+      consensus.propose(request, admitted, caller, span)
+    } else this.#finishWith(this.#replica.write(request, { caller, span, call }), admitted)
+  }
+
+  linearize(call: Call, done: Done<void>, scope: ReadScope = 'keys'): void {
+    const [finish, options] = this.#prepareRead(call, done)
+    const { machine, consensus, history } = this.#options
+    // Check the replica phase after the read index, because until then this member may not know of a demotion.
+    consensus.linearize((error) => {
+      const needsSource = error === undefined && scope === 'keys' && isCopying(machine.membership.replica)
+      if (history.differs) rejectAsDifferent(finish)
+      else if (needsSource && this.#replica !== undefined) this.#finishWith(this.#replica.catchUpWithSource(), finish)
+      else finish(error, undefined)
+    }, options)
+  }
+
+  #finishWith(work: Promise<unknown>, finish: Finish): void {
+    const fail = (error: unknown): void => finish(toRequestError(error), undefined)
+    work.then((result) => finish(undefined, result), fail).catch(this.#options.onFatal)
+  }
+
+  linearizeWithWriteErrors(call: Call, done: Done<void>): void {
+    const [finish, options] = this.#prepareRead(call, done)
+    this.#options.consensus.linearizeWithWriteErrors(finish, options)
+  }
+
+  #prepareRead({ span: parent, deadlineMs }: Call, done: Done<void>): [Finish, ReadOptions] {
+    const span = parent?.child('raft.read_index')
+    return [span === undefined ? (done as Finish) : withReadIndexSpanEnd(span, done as Finish), { span, deadlineMs }]
+  }
+}

@@ -1,0 +1,238 @@
+/** Builds the services that run on top of the Raft loop, each after the ones that it calls. */
+
+import { encodeVersion, supportedLevel } from '../../state/cluster/protocol-level.ts'
+import { minTtlSeconds } from '../../state/lease/leases.ts'
+import { Access } from './access/access.ts'
+import { KeyReads } from './access/key-reads.ts'
+import { BackgroundTasks } from './background/background-tasks.ts'
+import type { Emit } from './events.ts'
+import { HistoryCheck } from './history/history-check.ts'
+import { MemberLeases } from './leases/member-leases.ts'
+import { DiskStallHandler } from './loop/disk-stall-handler.ts'
+import { Maintenance } from './maintenance.ts'
+import { memberRequestTimeoutMs } from './member-config.ts'
+import type { MemberParts } from './member-parts.ts'
+import { ClusterMembers } from './members/cluster-members.ts'
+import { Leadership } from './members/leadership.ts'
+import { VersionMonitor } from './members/version-monitor.ts'
+import { MemberQuotas } from './quotas/member-quotas.ts'
+import type { ReplicaPort } from './replica-port.ts'
+import { ClientWrites } from './requests/client-writes.ts'
+import { RequestRouter } from './requests/request-router.ts'
+import { Scrubber } from './scrub/scrubber.ts'
+import { FirstElection } from './start/first-election.ts'
+import { RequestSpans } from './tracing/request-spans.ts'
+import { CatchUpPins } from './transfer/catch-up.ts'
+import { stepDownIfDamaged } from './transfer/damaged-sender.ts'
+import { FileSender } from './transfer/file-sender.ts'
+
+export type Services = Readonly<ReturnType<typeof createServices>>
+
+export function createServices(parts: MemberParts, emit: Emit) {
+  const { config, directory, memberId, clock, leaseClock, files, logger, tracer, observe, onFatal, onRemoved } = parts
+  const { resources, bulkJobs, copies, memoryBudget, memory, quotaEnforcer } = parts
+  const { engine, log, machine, consensus, proposals, truncator, peers, regions } = parts
+  const requestTimeoutMs = memberRequestTimeoutMs({ config, regions })
+  const requestSpans = new RequestSpans(config.traceKeys)
+  const leadership = new Leadership({
+    memberId,
+    clock,
+    logger,
+    consensus,
+    membership: machine.membership,
+    confState: () => machine.confState,
+    peers,
+    heartbeatIntervalMs: config.heartbeatIntervalMs,
+    electionTimeoutMs: config.electionTimeoutMs,
+    requestTimeoutMs,
+    managed: config.managed,
+  })
+  const stepDown = (): Promise<void> =>
+    regions?.stepDown() ?? leadership.stepDown({ minIndex: consensus.status().commit })
+  const history = new HistoryCheck({
+    config,
+    memberId,
+    clock,
+    files,
+    logger,
+    machine,
+    consensus,
+    peers,
+    regions,
+    directory: directory.member,
+    linearize: () => consensus.confirmLeader(),
+    onChange: () => emit({ type: 'historyVerdict' }),
+    onOutvoted: () => parts.onOutvoted?.(),
+    onFatal,
+  })
+
+  const router = new RequestRouter({ machine, consensus, quotaEnforcer, history, onFatal })
+  const source = (): ReplicaPort | undefined => router.source
+  const auth = new Access({
+    tokens: parts.access.tokens,
+    passwords: parts.access.passwords,
+    clientCertAuth: parts.access.clientCertAuth,
+    auth: machine.auth,
+    leases: machine.leases,
+    alarms: machine.alarms,
+    clients: resources.clients,
+    clock,
+    logger,
+    appliedIndex: () => machine.appliedIndex,
+    propose: (request, finish, caller, parent, call) => router.submit(request, finish, caller, parent, call),
+    linearize: (finish) => consensus.linearize(finish),
+    isTooLarge: (request, caller) => consensus.proposer.isTooLarge(request, caller),
+  })
+  const writes = new ClientWrites({
+    clock,
+    resources,
+    requestTimeoutMs,
+    machine,
+    consensus,
+    memory,
+    history,
+    router,
+    auth,
+    requestSpans,
+    onFatal,
+  })
+
+  const scrubber = new Scrubber({
+    files,
+    clock,
+    logger,
+    directory,
+    engine,
+    wal: log,
+    regionLog: regions?.log,
+    history,
+    onFatal,
+  })
+  const background = new BackgroundTasks(
+    {
+      config,
+      memberId,
+      clock,
+      files,
+      logger,
+      observe,
+      resources,
+      bulkJobs,
+      memoryBudget,
+      memory,
+      engine,
+      machine,
+      consensus,
+      truncator,
+      peers,
+      regions,
+    },
+    () => leadership.isLeader,
+    scrubber,
+  )
+  const versions = new VersionMonitor({
+    clock,
+    logger,
+    memberId,
+    membership: machine.membership,
+    serverVersion: encodeVersion(config.serverVersion, supportedLevel),
+    usesEarlyCommit: config.fastPath !== undefined && regions === undefined,
+    hasQuotas: () => machine.quotas.size > 0,
+    versionOf: (id) => peers.versionOf(id),
+    isLeader: () => leadership.isLeader,
+    propose: (request, finish) => consensus.propose(request, finish),
+    linearize: (done) => consensus.linearize(done),
+    downgradeCheckMs: config.downgradeCheckMs,
+  })
+  return {
+    limits: {
+      maxRequestBytes: config.maxRequestBytes,
+      maxTxnOps: config.maxTxnOps,
+      minLeaseTtlSeconds: minTtlSeconds(config.electionTimeoutMs),
+      requestTimeoutMs,
+      electionTimeoutMs: config.electionTimeoutMs,
+      watchProgressNotifyMs: config.watchProgressNotifyMs,
+    },
+    router,
+    writes,
+    stepDown,
+    leadership,
+    auth,
+    history,
+    background,
+    versions,
+    keys: new KeyReads({ machine, config, resources }, auth, requestSpans, memory),
+    leases: new MemberLeases(
+      { config, clock, leaseClock, resources, machine, consensus, proposals, regions, tracer },
+      {
+        auth,
+        leadership,
+        requestSpans,
+        confirmLeader: (options) => consensus.confirmLeader(options),
+        stopping: () => consensus.isStopped,
+        source,
+      },
+    ),
+    cluster: new ClusterMembers(
+      { config, memberId, clock, logger, machine, consensus, proposals, peers, regions, tracer, onRemoved },
+      auth,
+      leadership,
+    ),
+    catchUp: createCatchUpPins(parts, leadership),
+    fileSender: new FileSender({
+      engine: machine.engine,
+      logicalBytes: () => machine.logicalBytes,
+      copies,
+      files,
+      peers,
+      clock,
+      logger,
+    }),
+    onSnapshotFailed: stepDownIfDamaged({ clock, logger, stepDown }),
+    firstElection: new FirstElection({
+      clock,
+      electionTicks: Math.round(config.electionTimeoutMs / config.heartbeatIntervalMs),
+      hasLeader: () => consensus.leader !== 0n,
+      isQuorumConnected: () => leadership.isQuorumReachable(),
+      skipTicks: (count) => consensus.skipTicks(count),
+    }),
+    stalled: new DiskStallHandler({
+      disk: consensus.disk,
+      logger,
+      heartbeatIntervalMs: config.heartbeatIntervalMs,
+      isLeader: () => leadership.isLeader,
+      hasDiskFailed: () => consensus.failure !== undefined,
+      stepDown: () => leadership.stepDown({ minIndex: consensus.status().commit }),
+    }),
+    maintenance: new Maintenance(
+      { config, memberId, clock, machine, consensus, regions, history },
+      background,
+      leadership,
+      versions,
+    ),
+    quotas: new MemberQuotas(
+      { clock, machine, consensus, quotaEnforcer },
+      {
+        source,
+        auth,
+        versions,
+        propose: (request, call, done) => writes.propose(request, call, done),
+      },
+    ),
+  }
+}
+
+function createCatchUpPins({ clock, consensus, truncator, regions }: MemberParts, leadership: Leadership): CatchUpPins {
+  return new CatchUpPins({
+    clock,
+    pinLog: (index) => truncator.pin(index),
+    keepEntries: truncator.keepEntries,
+    progressOf: (id) => {
+      if (regions !== undefined) return regions.progressOf(id)
+      if (!leadership.isLeader) return undefined
+      const { progress, lastIndex } = consensus.fullStatus()
+      const match = progress.get(id)?.match
+      return match === undefined ? undefined : { match, lastIndex }
+    },
+  })
+}
