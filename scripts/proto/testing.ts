@@ -29,6 +29,7 @@ import * as quota from '../../src/generated/keelson/quota.ts'
 import * as raft from '../../src/generated/keelson/raft.ts'
 import * as regionAdmin from '../../src/generated/keelson/region_admin.ts'
 import * as regions from '../../src/generated/keelson/regions.ts'
+import * as repair from '../../src/generated/keelson/repair.ts'
 import * as replica from '../../src/generated/keelson/replica.ts'
 import * as scrub from '../../src/generated/keelson/scrub.ts'
 import * as mvccpb from '../../src/generated/mvccpb/kv.ts'
@@ -57,6 +58,7 @@ const modules = [
   explorer,
   quota,
   regionAdmin,
+  repair,
   replica,
   scrub,
   regions,

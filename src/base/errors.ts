@@ -190,6 +190,10 @@ export const errorTable = {
   },
   /** The request needs data that is damaged on this member. */
   StateDamaged: { code: Code.Unavailable, text: 'keelson: the state of this member is damaged: try another member' },
+  HistoryUnconfirmed: {
+    code: Code.Unavailable,
+    text: 'keelson: no majority has confirmed the data of this member: try another member',
+  },
   HistoryDiffers: {
     code: Code.Unavailable,
     text: "keelson: the data of this member differs from its peers': run 'keelsonctl doctor'",

@@ -46,38 +46,35 @@ test('members restored from different backups serve only once a majority agrees,
   assert.match(listed.stdout + listed.stderr, new RegExp(`${c.peerUrl}.*data differs.*may be outdated`, 's'))
 
   await c.start()
-  for (const member of cluster.members) assert.equal(await eventually('a read', () => read(member, 'k')), 'older')
-  assert.deepEqual(await Promise.all(cluster.members.map(keptStates)), [['state.diverged.1'], [], []])
-  const kept = join(a.dataDir, 'member/state.diverged.1')
-  const saved = await runKeelsonctl(['snapshot', 'save', '--data-dir', kept, backup('kept')])
+  assert.equal((await a.ended()).code, 7)
+  for (const member of [b, c]) assert.equal(await eventually('a read', () => read(member, 'k')), 'older')
+  const saved = await runKeelsonctl(['snapshot', 'save', '--data-dir', a.dataDir, backup('kept')])
   assert.equal(saved.status, 0, saved.stderr)
   assert.match(saved.stderr, /has diverged.*up to revision \d*3 /s)
 })
 
-test('a wrong value is found at the start if it is recent, and otherwise by a scrub', async () => {
-  await using cluster = await startCluster()
-  const { client, clientUrl } = await cluster.leader()
-  const [member = assert.fail()] = await cluster.followers()
-  const stopAndChange = async (): Promise<void> => {
+for (const isRecent of [true, false]) {
+  test(`a member with a wrong value is stopped by ${isRecent ? 'its start' : 'a scrub'}, and stays down`, async () => {
+    await using cluster = await startCluster()
+    const { client, clientUrl } = await cluster.leader()
+    const [member = assert.fail()] = await cluster.followers()
+    await client.put('first', 'sound')
+    await Promise.all(Array.from({ length: isRecent ? 1 : 200 }, (_, i) => client.put(`k${i}`, 'v')))
     await cluster.assertConsistent()
     await member.stop()
     await changeOldestValue(member.dataDir)
-  }
-  await client.put('first', 'sound')
-  await client.put('second', 'sound')
-  await stopAndChange()
-  const unrepaired = member.spawn(['--auto-repair=false'])
-  assert.equal((await member.ended()).code, 7, unrepaired.transcript())
-  assert.match(unrepaired.transcript(), /other keys or values.*--auto-repair is false.*Keep a copy/)
-  await member.start()
-  assert.equal(await read(member, 'first'), 'sound')
-
-  await Promise.all(Array.from({ length: 200 }, (_, i) => client.put(`k${i}`, 'v')))
-  await stopAndChange()
-  const running = await member.start()
-  await runKeelsonctl([`--endpoints=${clientUrl}`, 'doctor', '--scrub'])
-  await running.waitForLine(({ msg }) => msg === 'repaired the state from a peer')
-  assert.match(running.transcript(), /hash at revision 203 differs/)
-  assert.equal(await eventually('a read', () => read(member, 'first')), 'sound')
-  assert.deepEqual(await keptStates(member), ['state.diverged.1', 'state.diverged.2'])
-})
+    if (isRecent) member.spawn()
+    else {
+      await member.start()
+      await runKeelsonctl([`--endpoints=${clientUrl}`, 'doctor', '--scrub'])
+    }
+    assert.equal((await member.ended()).code, 7)
+    const restarted = member.spawn()
+    assert.equal((await member.ended()).code, 7)
+    assert.match(
+      restarted.transcript(),
+      isRecent ? /other keys or values.*Keep a copy/ : /hash at revision 202 differs/,
+    )
+    assert.deepEqual(await keptStates(member), [])
+  })
+}

@@ -73,6 +73,7 @@ test('a member replaces a damaged log before it closes to repair the damage that
   await damageLog(join(member.dataDir, 'member/wal'))
   await damageTables(member)
   await assert.rejects(member.client.call(methods.range, largeKeys))
+  await logged(member, 'replacing a damaged WAL segment')
   await assertRepaired(member, healthy)
 })
 
@@ -90,9 +91,9 @@ test("a scrub repairs a state together with both logs of a region's member, whic
   assert.equal((await member.ended()).code, 7)
 })
 
-test("a replica's member without a state stays live and stoppable until a peer can repair it", async () => {
+test("a replica's member without a state stays live and stoppable until a leader can repair it", async () => {
   await using source = await startCluster({ members: 1, args })
-  await using replica = await startReplica(source.endpoints, { members: 2, args })
+  await using replica = await startReplica(source.endpoints, { members: 3, args })
   const [member, peer] = [replica.member(0), replica.member(1)]
   await member.client.put('before', 'repair')
   await member.kill()

@@ -1,6 +1,6 @@
-/** Damage in a cluster that mixes this build with 0.3, which cannot be the source of a repair. */
+/** Damage in a cluster that mixes this build with an earlier release. */
 import assert from 'node:assert/strict'
-import { readdir, readFile, truncate } from 'node:fs/promises'
+import { readdir, readFile, rm, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { realFiles } from '../../src/platform/io/real-files.ts'
@@ -9,14 +9,14 @@ import { parseHeader } from '../../src/storage/wal/segment.ts'
 import { methods } from '../support/client.ts'
 import { startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
-import { fillStore } from '../support/large-store.ts'
+import { damageTables, fillStore } from '../support/large-store.ts'
 import { builtRelease, missingRelease } from '../support/releases.ts'
 import { CheckedLoad } from '../support/workloads/checked-load.ts'
 
 const oldProgram = builtRelease('0.3.0')
 const skip = oldProgram === undefined && missingRelease('0.3.0')
 
-test('a damaged member among members of 0.3 is repaired once a peer is upgraded, and returns to 0.3', {
+test('a damaged member among members of 0.3 is repaired once an upgraded peer leads, and returns to 0.3', {
   skip,
 }, async () => {
   await using cluster = await startCluster({
@@ -25,7 +25,7 @@ test('a damaged member among members of 0.3 is repaired once a peer is upgraded,
       for (const member of members.slice(1)) member.program = oldProgram
     },
   })
-  const [damaged, upgraded, old] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+  const [damaged, upgraded] = [cluster.member(0), cluster.member(1)]
   const { id } = damaged
   await using load = new CheckedLoad(cluster.endpoints)
   await load.start()
@@ -45,8 +45,8 @@ test('a damaged member among members of 0.3 is repaired once a peer is upgraded,
   // The flag starts a new segment, whose header has a field that 0.3 does not know.
   upgraded.args = [...upgraded.args, '--enable-fast-path']
   await upgraded.start()
-  await eventually('the member of 0.3 leads', async () =>
-    (await cluster.leader()).client.call(methods.moveLeader, { targetId: old.id }),
+  await eventually('the upgraded member leads', async () =>
+    (await cluster.leader()).client.call(methods.moveLeader, { targetId: upgraded.id }),
   )
   await (await damaged.start()).waitForLine(({ msg }) => msg === 'repaired the state from a peer')
   await load.assertIntact(cluster)
@@ -61,4 +61,43 @@ test('a damaged member among members of 0.3 is repaired once a peer is upgraded,
   const wal = join(upgraded.dataDir, 'member/wal')
   const last = parseHeader(await readFile(join(wal, (await listSegments(realFiles, wal)).at(-1) ?? '')))
   assert.ok('header' in last && last.header.earlierSlotsEnd !== undefined)
+})
+
+const previousProgram = builtRelease('0.4.0')
+
+test('members of 0.4 and of this build repair each other, and return to 0.4', {
+  skip: previousProgram === undefined && missingRelease('0.4.0'),
+}, async () => {
+  await using cluster = await startCluster({
+    args: ['--election-timeout=2000', '--value-cache-bytes=1048576'],
+    prepare: ({ members }) => {
+      for (const member of members.slice(1)) member.program = previousProgram
+    },
+  })
+  const [current, old] = [cluster.member(0), cluster.member(1)]
+  const isRepaired = ({ msg }: { msg: string }): boolean => msg === 'repaired the state from a peer'
+  const readDamage = async (member: typeof old): Promise<void> => {
+    await damageTables(member)
+    await assert.rejects(member.client.call(methods.range, { key: 'large/', rangeEnd: 'large0' }))
+  }
+  await fillStore(old)
+  await current.stop()
+  await rm(join(current.dataDir, 'member/state'), { recursive: true })
+  await (await current.start()).waitForLine(isRepaired)
+
+  await eventually('this build leads', async () =>
+    (await cluster.leader()).client.call(methods.moveLeader, { targetId: current.id }),
+  )
+  await readDamage(old)
+  await old.running.waitForLine(isRepaired)
+  await eventually('the member serves', () => old.client.put('k', 'v'))
+
+  // A leader of 0.4 grants no swap, so the member keeps serving. Release 0.4 understands its marker.
+  await readDamage(current)
+  await current.running.waitForLine(({ reason }) => String(reason).includes('its leader runs an earlier release'))
+  await current.client.put('k', 'w')
+  await current.stop()
+  current.program = previousProgram
+  await (await current.start()).waitForLine(isRepaired)
+  await cluster.assertConsistent()
 })

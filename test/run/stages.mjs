@@ -24,6 +24,9 @@ export const stages = {
     tests: [
       'src/operations/archive/encryption.test.ts',
       'src/platform/io/systemd-notify.test.ts',
+      'src/server/member/repair/running-target.test.ts',
+      'src/server/member/repair/stateless-target.test.ts',
+      'src/server/member/supervisor/late-volume.test.ts',
       'src/storage/engine/rocksdb-faults.test.ts',
       'src/tools/keelsonctl/completion.test.ts',
       'test/bench/',
@@ -128,11 +131,9 @@ export const stages = {
     tests: [
       'test/e2e/damaged-state.test.ts',
       'test/e2e/repair.test.ts',
-      'test/e2e/upgrade-repair.test.ts',
       'test/sim/cluster/repair/mutants.test.ts',
       'test/sim/cluster/repair/sweep.test.ts',
     ],
-    tools: ['release 0.3.0'],
     commands: ['chaos -- damage', 'chaos -- damage --trials 36 --keys 10000 --jobs 2'],
   },
   'kubernetes-full': {

@@ -71,8 +71,6 @@ export function openHost({ config, ...options }: HostInTest): Promise<Host> {
       onSnapshotReceived: () => undefined,
     },
     onReplaced: () => undefined,
-    onDiskRecovered: () => undefined,
-    onRepairNeeded: () => undefined,
     onRemoved: () => undefined,
     onFsync: () => undefined,
     onWalWrite: () => undefined,

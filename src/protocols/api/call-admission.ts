@@ -42,7 +42,8 @@ export class CallAdmission implements CallInterceptor {
 
   unary(definition: MethodDefinition, request: unknown, call: CallContext): RequestError | undefined {
     if (this.#stopped) return new RequestError('Stopped')
-    if (this.awaitsQuorum && needsQuorum(definition, request, call)) return noQuorumError(definition)
+    const unavailable = this.#checkAvailable(definition, request, call)
+    if (unavailable !== undefined) return unavailable
     if (!this.#isCapable()) return new RequestError('NotCapable')
     if (this.#backend.isLearner && !learnerServes(definition, request))
       return new RequestError('NotSupportedForLearner')
@@ -51,7 +52,8 @@ export class CallAdmission implements CallInterceptor {
 
   stream(definition: MethodDefinition, stream: OpenStream): RequestError | undefined {
     if (this.#stopped) return new RequestError('Stopped')
-    if (this.awaitsQuorum && needsQuorum(definition, {}, stream)) return noQuorumError(definition)
+    const unavailable = this.#checkAvailable(definition, {}, stream)
+    if (unavailable !== undefined) return unavailable
     if (!this.#isCapable()) return new RequestError('NotCapable')
     if (this.#backend.isLearner && rpcTable.get(definition.path)?.onLearner !== 'always')
       return new RequestError('NotSupportedForLearner')
@@ -70,6 +72,13 @@ export class CallAdmission implements CallInterceptor {
   interrupt(exceptPath?: string): void {
     for (const [stream, path] of this.#longLivedStreams)
       if (path !== exceptPath) stream.end(new RequestError('Stopped'))
+  }
+
+  #checkAvailable(definition: MethodDefinition, request: unknown, call: CallContext): RequestError | undefined {
+    if (this.awaitsQuorum)
+      return needsQuorum(definition, request, call) ? toRetryable(definition, new RequestError('NoQuorum')) : undefined
+    const error = this.#backend.checkAvailable?.()
+    return error === undefined || isInspection(definition) ? undefined : toRetryable(definition, error)
   }
 
   #track(definition: MethodDefinition, stream: OpenStream): void {
@@ -105,9 +114,15 @@ function needsQuorum({ path }: MethodDefinition, request: unknown, call: CallCon
   return (request as { readonly linearizable?: boolean }).linearizable === true
 }
 
+/** A backup is no inspection, because a job would store the member's outdated state as the current one. */
+function isInspection({ path }: MethodDefinition): boolean {
+  const { kind, withoutQuorum } = rpcTable.get(path) ?? {}
+  return kind === 'probe' || (kind === 'read' && withoutQuorum === true)
+}
+
 /** etcd's Go client sends a write to another member only after the text of `Overloaded`. */
-function noQuorumError({ path }: MethodDefinition): RequestError {
-  return new RequestError(rpcTable.get(path)?.isReadOnly ? 'NoQuorum' : 'Overloaded')
+function toRetryable({ path }: MethodDefinition, error: RequestError): RequestError {
+  return rpcTable.get(path)?.isReadOnly ? error : new RequestError('Overloaded')
 }
 
 function learnerServes(definition: MethodDefinition, request: unknown): boolean {

@@ -258,8 +258,10 @@ export interface MemberPort {
   }
   /** Set while a snapshot replaces the member's state; settles when the new state is served. */
   readonly installing?: Promise<void> | undefined
-  /** True if this member's state is damaged, and a peer is known whose state is not. */
-  readonly hasHealthierPeer?: boolean
+  /** True if damage keeps this member from serving, or if it has damage and a peer is known that has none. */
+  readonly isUnfit?: boolean
+  /** Returns an error while this member serves nothing but its status. */
+  checkAvailable?(): RequestError | undefined
   /** True after a failed disk write: every write is rejected. */
   isReadOnly(): boolean
   hasLeader(): boolean

@@ -10,7 +10,7 @@ export interface Probe {
   /** True after a failed disk write. */
   isReadOnly(): boolean
   /** Damage alone does not fail a check, because every member may have some. */
-  hasHealthierPeer(): boolean
+  isUnfit(): boolean
   /** Needs a quorum, and has its own timeout. Both reads reject with the error that a client would get. */
   linearizableRead(): Promise<void>
   serializableRead(): Promise<void>
@@ -28,7 +28,7 @@ export function createProbe(backend: MemberPort, timers: Timers): Probe {
   return {
     alarms: () => (backend.installing === undefined ? backend.maintenance.alarms() : []),
     isReadOnly: () => backend.isReadOnly(),
-    hasHealthierPeer: () => backend.hasHealthierPeer === true,
+    isUnfit: () => backend.isUnfit === true,
     hasLeader: () => backend.hasLeader(),
     isLearner: () => backend.isLearner,
     serializableRead,

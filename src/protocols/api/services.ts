@@ -63,8 +63,8 @@ export interface Services {
    * the new state.
    */
   onSnapshotInstall(): void
-  /** Called after a disk write fails: grpc.health.v1 reports NOT_SERVING, while reads are still served. */
-  onReadOnly(): void
+  /** While the member rejects writes because of its disk, grpc.health.v1 reports NOT_SERVING. */
+  setWritable(isWritable: boolean): void
 }
 
 export function createServices(
@@ -120,6 +120,6 @@ export function createServices(
       admission.interrupt(WatchService.methods.watch.path)
       lockQueue.interrupt()
     },
-    onReadOnly: () => health.setServing(false),
+    setWritable: (isWritable) => health.setServing(isWritable),
   }
 }

@@ -140,7 +140,7 @@ const healthRows: readonly {
   {
     name: 'readyz of a damaged member that has a healthy peer',
     path: '/readyz/data_corruption',
-    backend: { hasHealthierPeer: true },
+    backend: { isUnfit: true },
     status: 503,
     body: '[-]data_corruption failed: keelson: the state of this member is damaged: try another member\n\n',
   },

@@ -48,7 +48,7 @@ async function unhealthyReason(
     const name = AlarmTypeName[alarm] ?? 'UNKNOWN'
     if (!excludedAlarms.has(name)) return `ALARM ${name}`
   }
-  if (port.hasHealthierPeer()) return 'STATE DAMAGED'
+  if (port.isUnfit()) return 'STATE DAMAGED'
   if (port.isReadOnly()) return 'DISK NOT WRITABLE'
   if (!serializable && !port.hasLeader()) return 'RAFT NO LEADER'
   const failed = await getReadError(() => (serializable ? port.serializableRead() : port.linearizableRead()))
@@ -73,7 +73,7 @@ const checksByProbe: Readonly<Record<'livez' | 'readyz', ReadonlyMap<string, Hea
 
 function describeCorruption(port: HealthPort): string | undefined {
   if (port.alarms().some(({ alarm }) => alarm === AlarmType.CORRUPT)) return 'alarm activated: CORRUPT'
-  return port.hasHealthierPeer() ? errorTable.StateDamaged.text : undefined
+  return port.isUnfit() ? errorTable.StateDamaged.text : undefined
 }
 
 /**

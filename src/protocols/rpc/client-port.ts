@@ -33,6 +33,8 @@ export interface ConnectionHost {
   accept(connection: Duplex): void
   /** Sets the handler for non-gRPC requests over TLS. */
   setHttpHandler(listener: RequestListener): void
+  /** Closes the present connections gracefully, and keeps accepting new ones. */
+  dismiss?(): void
   drain(): Promise<void>
 }
 

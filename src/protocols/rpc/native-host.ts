@@ -148,13 +148,17 @@ export class NativeHost {
   /** Sends GOAWAY and rejects new connections. Resolves once all connections have closed. */
   async drain(): Promise<void> {
     this.#draining = true
-    for (const connection of this.#connections.keys()) connection.drain()
+    this.dismiss()
     if (this.#connections.size > 0) {
       await new Promise<void>((resolve) => {
         this.#onEmpty = resolve
       })
     }
     this.#deadlines.close()
+  }
+
+  dismiss(): void {
+    for (const connection of this.#connections.keys()) connection.drain()
   }
 
   /** Closes all connections immediately. */

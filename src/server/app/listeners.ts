@@ -4,19 +4,22 @@ import { isSecureScheme } from '../../base/address.ts'
 import { defined } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { errorTable } from '../../base/errors.ts'
+import { realClock, type Timer } from '../../platform/io/clock.ts'
 import { connectionLimits } from '../../platform/io/connection-limit.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { metricsContentType } from '../../platform/telemetry/metrics.ts'
 import type { Services } from '../../protocols/api/services.ts'
 import { sendText } from '../../protocols/http/reply.ts'
-import { ClientPort, canReusePort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
+import { ClientPort, type ConnectionHost, canReusePort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
 import type { Url } from '../config/urls.ts'
+import type { MemberCondition } from '../member/condition/member-condition.ts'
 import type { ClientTls } from '../tls-policy/client-tls.ts'
 import type { Handlers } from './handlers.ts'
 import type { ProcessContext } from './process-context.ts'
 
 /** How long shutdown waits for in-flight requests. The whole shutdown should take less than five seconds. */
 const drainMs = 3_000
+const dismissIntervalMs = 1_000
 
 interface BoundUrl {
   readonly url: Url
@@ -31,8 +34,10 @@ export class Listeners {
   readonly #logFields: { readonly 'local-member-id': string }
   readonly #metrics: ClientPort
   readonly #clients: readonly { readonly port: ClientPort; readonly urls: readonly Url[]; readonly traffic: string }[]
-  /** A repair can stop a member that is still starting, and the next one needs the same ports. */
+  /** A removal can stop a member that is still starting, and the next one needs the same ports. */
   #binding: Promise<BoundUrl[]> | undefined
+  readonly #grpc: ConnectionHost
+  #dismissing: Timer | undefined
   #isServing = false
   #isStopped = false
 
@@ -47,6 +52,7 @@ export class Listeners {
     }
     this.#context = context
     this.#services = services
+    this.#grpc = grpc
     this.#console = handlers.console
     this.#logFields = { 'local-member-id': hexId(memberId) }
     const portOptions = {
@@ -102,6 +108,23 @@ export class Listeners {
     })
   }
 
+  /**
+   * Sends the clients of a member that serves only its status elsewhere. A client behind a load balancer has a single
+   * connection, and reaches another member only once that connection has closed.
+   */
+  onCondition(condition: MemberCondition): void {
+    if (!this.#isServing || this.#isStopped) return
+    const { reads, votes } = condition.permits
+    this.#services.setWritable(reads && votes && !condition.is('haltedAlone'))
+    if (reads) {
+      this.#dismissing?.cancel()
+      this.#dismissing = undefined
+    } else if (this.#dismissing === undefined) {
+      this.#services.interrupt()
+      this.#dismissing = realClock.every(dismissIntervalMs, () => this.#grpc.dismiss?.())
+    }
+  }
+
   async #bindClients(): Promise<BoundUrl[]> {
     const bound: BoundUrl[] = []
     for (const { port, urls, traffic } of this.#clients) {
@@ -124,6 +147,7 @@ export class Listeners {
 
   async stopClients(): Promise<void> {
     this.#isStopped = true
+    this.#dismissing?.cancel()
     await Promise.allSettled([this.#binding])
     // Requests that arrive while the ports drain are still served, because a client cannot safely retry a rejected
     // write.

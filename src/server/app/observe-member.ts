@@ -22,7 +22,7 @@ export function observeMember(member: Member, peers: Host['peers']): Observation
   return {
     term,
     leaderId: leader === 0n ? undefined : hexId(leader),
-    disk: consensus.failure !== undefined ? 'failed' : consensus.disk.isStalled ? 'stalled' : 'working',
+    disk: member.isReadOnly() ? 'failed' : consensus.disk.isStalled ? 'stalled' : 'working',
     members: new Map(
       machine.membership
         .members()

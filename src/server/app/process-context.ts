@@ -96,9 +96,6 @@ export function hostOptions(
     // Allow time to send the last client responses and peer messages.
     onRemoved: () => void realClock.setTimer(removedLingerMs, () => shutdown.add({ kind: 'removed' })),
     onReplaced: () => services()?.onSnapshotInstall(),
-    onReadOnly: () => services()?.onReadOnly(),
-    onDiskRecovered: () => shutdown.add({ kind: 'diskRecovered' }),
-    onRepairNeeded: () => shutdown.add({ kind: 'repair' }),
     onFatal,
     bootstrapProblem: () => checkBootstrapConfig(config),
     discover:
@@ -112,7 +109,7 @@ export function hostOptions(
 
 type Observers = Pick<
   HostOptions,
-  'onFsync' | 'onWalWrite' | 'onBackendCommit' | 'observe' | 'onApplied' | 'observePeers' | 'onRepairStatus'
+  'onFsync' | 'onWalWrite' | 'onBackendCommit' | 'observe' | 'onApplied' | 'observePeers' | 'onStatus'
 >
 
 function observers({ config, logger, metrics }: ProcessContext): Observers {
@@ -130,7 +127,7 @@ function observers({ config, logger, metrics }: ProcessContext): Observers {
     },
     observe: memberObserver(metrics, realClock),
     onApplied: applyObserver(metrics, logger.child('state/state-machine.ts'), config.warningApplyMs),
-    onRepairStatus: ({ phase, repairs }) => {
+    onStatus: ({ phase, repairs }) => {
       metrics.stateDamaged.value = Number(phase !== 'healthy')
       metrics.repairInProgress.value = Number(phase === 'repairing')
       metrics.repairs.value = repairs

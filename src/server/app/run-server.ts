@@ -72,8 +72,7 @@ async function runOnce(
   }
   let reason = await shutdownSignals.take()
   // If the member was removed but its pod is not terminating, the process starts over as if its volume were empty.
-  const restartsInProcess =
-    (config.managed && reason.kind === 'removed') || reason.kind === 'diskRecovered' || reason.kind === 'repair'
+  const restartsInProcess = config.managed && reason.kind === 'removed'
   if (reason.kind === 'signal') {
     logger.info('received signal; shutting down', { signal: reason.signal })
     if (pod !== undefined && served) reason = await drainBeforeExit(pod, started, shutdownSignals, logger)
@@ -81,10 +80,6 @@ async function runOnce(
   if (reason.kind === 'removed') {
     logger.warn('server error', { error: 'the member has been permanently removed from the cluster' })
     if (!config.managed) logger.warn('data-dir used by this member must be removed', { 'data-dir': config.dataDir })
-  } else if (reason.kind === 'diskRecovered') {
-    logger.warn('the disk accepts writes again; reopening the data directory')
-  } else if (reason.kind === 'repair') {
-    logger.warn('closing this member to repair its state')
   } else if (reason.kind === 'restart') {
     logger.warn('exiting in order to be restarted', { why: reason.why })
   } else if (reason.kind === 'fatal') {
@@ -94,8 +89,7 @@ async function runOnce(
       await stopAll(started, logger)
       return { quarantine: { phase: SlotPhase.FOREIGN_DATA, reason: errorMessage(reason.error) } }
     }
-    await pod?.recordFailure(reason.error)
-    await host?.keepDivergedState(reason.error)
+    await host?.recordFailure(reason.error)
     const advice = adviseOnLostData(config, reason.error)
     const isExpected = advice !== undefined || exitCodeForError(reason.error) !== 1
     logger.fatal('stopping this member after a fatal error', {
@@ -139,11 +133,7 @@ async function drainBeforeExit(
   const drained = managed
     .delayShutdown()
     .then((outcome): ShutdownReason => (outcome === 'removed' ? { kind: 'removed' } : signal))
-  for (;;) {
-    const reason = await Promise.race([drained, shutdownSignals.take()])
-    if (reason.kind !== 'repair') return reason
-    logger.warn('leaving the repair to the next start')
-  }
+  return Promise.race([drained, shutdownSignals.take()])
 }
 
 async function stopAll(started: readonly RunningComponent[], logger: Logger): Promise<boolean> {

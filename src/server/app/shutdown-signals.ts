@@ -4,8 +4,6 @@ export type ShutdownReason =
   | { readonly kind: 'signal'; readonly signal: 'terminated' | 'interrupt' }
   | { readonly kind: 'fatal'; readonly error: unknown }
   | { readonly kind: 'removed' }
-  | { readonly kind: 'diskRecovered' }
-  | { readonly kind: 'repair' }
   | { readonly kind: 'restart'; readonly why: string }
 
 /** Delivers this process's shutdown requests one at a time. */

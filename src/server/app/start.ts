@@ -59,8 +59,14 @@ export async function start(startOptions: StartOptions): Promise<void> {
     stop: async () => (activity === undefined ? auditOutput?.close() : activity.stop()),
   })
   let handlers: Handlers | undefined
-  const options = {
-    ...hostOptions(context, shutdown, () => handlers?.services),
+  let onCondition: Listeners['onCondition'] | undefined
+  const base = hostOptions(context, shutdown, () => handlers?.services)
+  const options: HostOptions = {
+    ...base,
+    onStatus: (status, condition) => {
+      base.onStatus?.(status, condition)
+      onCondition?.(condition)
+    },
     ...embedding?.overrides,
     consoleCalls: { ...consoleCalls(() => handlers?.console), ...clientsPeerCalls(() => activity?.memberClients) },
   }
@@ -95,6 +101,8 @@ export async function start(startOptions: StartOptions): Promise<void> {
   if (config.featureGates.InitialCorruptCheck)
     await runInitialCorruptCheck(host, logger).catch((error: unknown) => rethrowUnlessDamaged(host, error))
   const [clientAddress] = await listeners.serveClients()
+  onCondition = (condition) => listeners.onCondition(condition)
+  onCondition(host.condition)
   if (clientAddress !== undefined && 'port' in clientAddress) embedding?.onClientPort(clientAddress.port)
 }
 
@@ -111,9 +119,9 @@ async function openHost(startOptions: StartOptions, context: ProcessContext, opt
   const observed: HostOptions = {
     ...options,
     signal: stop.signal,
-    onRepairStatus: (status) => {
-      options.onRepairStatus?.(status)
-      isDamaged = status.phase === 'waiting' || status.phase === 'repairing'
+    onStatus: (status, condition) => {
+      options.onStatus?.(status, condition)
+      isDamaged = condition.is('stateless') && status.phase !== 'impossible'
       if (isDamaged) probes.open().catch(options.onFatal)
     },
   }
@@ -158,7 +166,7 @@ async function awaitAdmission(startOptions: StartOptions, options: HostOptions, 
 
 /** The running member logs and repairs damage, so damage must not fail its start. */
 function rethrowUnlessDamaged(host: Host, error: unknown): void {
-  if (host.running?.machine.engine.damage.first === undefined) throw error
+  if (!host.condition.needsRepair) throw error
 }
 
 /** Imports the backup reader lazily, because few members need it. */

@@ -21,7 +21,6 @@ import {
 } from '../../generated/keelson/lifecycle.ts'
 import { AlarmType } from '../../protocols/api/member-port.ts'
 import type { Member } from '../member/member.ts'
-import type { RestartPermits } from './restart-permits.ts'
 
 /** The status fields that a pod can report even while no member is running in it. */
 export interface LocalPodStatus {
@@ -42,7 +41,6 @@ export interface LifecycleOptions {
   readonly self: () => LocalPodStatus
   /** Returns undefined while no member is running. */
   readonly member: () => Member | undefined
-  readonly restartPermits: () => RestartPermits | undefined
   /**
    * Bootstraps a cluster on this volume.
    * @throws RequestError if this volume may not bootstrap now
@@ -84,7 +82,7 @@ export function lifecycleHandlers(options: LifecycleOptions): Readonly<Record<st
       const view = requireMember().cluster.leaderView()
       if (view === undefined) throw new RequestError('NotLeader')
       const { memberId } = LifecycleLeaveRequest.decode(body)
-      const reason = options.restartPermits()?.requestPermit(memberId, view.voters)
+      const reason = requireMember().leavePermits.requestRestart(memberId, view.voters)
       return LifecycleLeaveResponse.encode({ granted: reason === undefined, reason: reason ?? '' })
     }),
     lifecycleRecover: rpc('lifecycleRecover', async (body) => {

@@ -18,7 +18,6 @@ import { RequestError } from '../../base/errors.ts'
 import { LifecycleClient } from '../../consensus/peer/lifecycle-client.ts'
 import { PeerClient } from '../../consensus/peer/peer-client.ts'
 import type { Signing } from '../../consensus/peer/signed-call.ts'
-import { LogDiverged } from '../../consensus/raft/divergence.ts'
 import { MemberChangeKind, SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { sleep } from '../../platform/io/clock.ts'
 import { Wal } from '../../storage/wal/wal.ts'
@@ -26,13 +25,11 @@ import { dataNames } from '../member/data-files.ts'
 import { Host, type HostOptions } from '../member/host.ts'
 import { describeObstacle, type RepairStatus } from '../member/repair/status.ts'
 import { type DataDirectory, lockDataDirectory } from '../member/start/data-directory.ts'
-import { markDiverged, readDivergence } from './diverged-marker.ts'
 import { findPeers } from './find-peers.ts'
 import { fetchIntent, type IntentResponse } from './intent.ts'
 import { type LocalPodStatus, lifecycleHandlers } from './lifecycle-calls.ts'
 import { type Admission, pollForAdmission, type QuarantineOptions, waitInQuarantine } from './quarantine.ts'
 import { isBadSector, phaseAfterFailedOpen, phaseWhileRunning } from './replacement.ts'
-import { RestartPermits } from './restart-permits.ts'
 import { waitUntilSafeToStop } from './safe-stop.ts'
 import {
   newVolumeRecord,
@@ -88,7 +85,6 @@ export class ManagedPod {
   readonly #lifecycle: LifecycleClient
   #volume: VolumeRecord | undefined
   #host: Host | undefined
-  #restartPermits: RestartPermits | undefined
   /** The reason that shutdown is delayed, or undefined before the termination signal. */
   #shutdownDelayReason: string | undefined
   #removed = false
@@ -179,8 +175,6 @@ export class ManagedPod {
       await this.#saveVolume({ ...volume, beginning: false })
     }
     if (await Wal.exists(files, directory.wal)) {
-      const divergence = await readDivergence(files, directory.path)
-      if (divergence !== undefined) return { phase: SlotPhase.DIVERGED, reason: divergence }
       return volume.removed
         ? { phase: SlotPhase.REMOVED, reason: 'this member was notified of its removal' }
         : undefined
@@ -268,14 +262,12 @@ export class ManagedPod {
       bootstrapProblem: async () => undefined,
       lifecycle: this.#handlers(),
       onRemoved: () => this.#onRemoved(),
-      onRepairStatus: (status) => this.#onRepairStatus(status, volume, opened.signal),
+      onStatus: (status, condition) => {
+        options.onStatus?.(status, condition)
+        this.#onRepairStatus(status, volume, opened.signal)
+      },
     }).finally(() => opened.abort())
     this.#host = host
-    const { clock } = options
-    this.#restartPermits = new RestartPermits(
-      () => clock.monotonicMs(),
-      (id) => (id === host.memberId ? 0 : host.peers?.connectedSinceMs(id)),
-    )
     const { clusterId, memberId } = host
     const idsDiffer = volume.clusterId !== clusterId || volume.memberId !== memberId
     if (admission !== undefined || idsDiffer || volume.recover !== '') {
@@ -286,10 +278,9 @@ export class ManagedPod {
   }
 
   #onRepairStatus(status: RepairStatus, volume: VolumeRecord, opened: AbortSignal): void {
-    const { clock, onRepairStatus, onFatal } = this.#options.host
+    const { clock, onFatal } = this.#options.host
     const { damage, repairs } = this.#repair
     this.#repair = status
-    onRepairStatus?.(status)
     if (damage !== '' && status.repairs > repairs) this.#lastRepair = { damage, atMs: clock.monotonicMs() }
     if (damage !== '' || status.damage === '' || opened.aborted) return
     // A repair waits for the peers to connect, which they never do if they have removed this member.
@@ -304,7 +295,6 @@ export class ManagedPod {
       signing: this.#signing,
       self: () => this.#localStatus(),
       member: () => this.#host?.running,
-      restartPermits: () => this.#restartPermits,
       permit: () => Promise.reject(new RequestError('MembersChanged')),
       recover: async (memberId, code) => {
         const volume = this.#volume
@@ -392,15 +382,6 @@ export class ManagedPod {
     this.#options.signal.addEventListener('abort', () => timer.cancel(), { once: true })
   }
 
-  /** Call before the process exits with a fatal error, to record what the next start must know. Never rejects. */
-  async recordFailure(failure: unknown): Promise<void> {
-    if (!(failure instanceof LogDiverged)) return
-    const { files, config, logger } = this.#options.host
-    await markDiverged(files, config.dataDir, failure.message).catch((error: unknown) =>
-      logger.error('cannot mark the volume as diverged', { error }),
-    )
-  }
-
   /** Call after the termination signal. Resolves when the process may exit. */
   async delayShutdown(): Promise<'stop' | 'removed'> {
     this.#shutdownDelayReason = ''
@@ -457,7 +438,7 @@ export class ManagedPod {
     const member = this.#host?.running
     if (member === undefined || member.isLearner || !member.hasLeader()) return undefined
     const view = member.cluster.leaderView()
-    if (view !== undefined) return this.#restartPermits?.requestPermit(member.memberId, view.voters)
+    if (view !== undefined) return member.leavePermits.requestRestart(member.memberId, view.voters)
     const leader = member.machine.membership.member(member.consensus.leader)
     const [url] = leader?.peerUrls ?? []
     if (url === undefined) return undefined

@@ -96,7 +96,6 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
           signing,
           self: () => ({ slot, volumeId, clusterId, memberId, phase, reason, version }),
           member: () => undefined,
-          restartPermits: () => undefined,
           permit: async (forVolume, token) => {
             if (phase !== SlotPhase.AWAITING_ADMISSION || forVolume !== volumeId)
               throw new RequestError('MembersChanged')

@@ -6,11 +6,9 @@
  */
 import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { errorCode } from '../../platform/io/files.ts'
-import { isStateDamage } from '../../storage/engine/damage.ts'
-import { WalCorruptError, WalFormatError } from '../../storage/wal/errors.ts'
-import { HistoryDiverged } from '../member/history/divergence-marker.ts'
+import { HistoryDiverged } from '../member/condition/markers.ts'
 import { RepairImpossible, type RepairObstacle } from '../member/repair/status.ts'
-import { StartupError, startupExitCodes } from '../member/start/startup-error.ts'
+import { isDataLost } from '../member/start/startup-error.ts'
 
 const phaseByObstacle: Readonly<Record<RepairObstacle, SlotPhase>> = {
   disabled: SlotPhase.DAMAGED,
@@ -25,21 +23,15 @@ const phaseByObstacle: Readonly<Record<RepairObstacle, SlotPhase>> = {
 export function phaseAfterFailedOpen(error: unknown): SlotPhase | undefined {
   if (error instanceof HistoryDiverged) return SlotPhase.DIVERGED
   if (error instanceof RepairImpossible) return phaseByObstacle[error.obstacle]
-  return provesDamage(error) ? SlotPhase.CORRUPT : undefined
+  return isDataLost(error) || isBadSector(error) ? SlotPhase.CORRUPT : undefined
 }
 
 /**
  * The phase of a member that still votes, but cannot repair its state. If its transfers fail, it keeps its vote and
- * retries, because a new member would need the same transfer to the same disk.
+ * retries, because a new member would need the same transfer to the same disk. An old leader is only a phase of an upgrade.
  */
 export function phaseWhileRunning(obstacle: RepairObstacle): SlotPhase {
-  return obstacle === 'transfersFail' ? SlotPhase.RUNNING : phaseByObstacle[obstacle]
-}
-
-function provesDamage(error: unknown): boolean {
-  if (error instanceof WalCorruptError) return !(error instanceof WalFormatError)
-  if (error instanceof StartupError) return error.exitCode === startupExitCodes.dataLost
-  return isStateDamage(error) || isBadSector(error)
+  return obstacle === 'transfersFail' || obstacle === 'oldPeers' ? SlotPhase.RUNNING : phaseByObstacle[obstacle]
 }
 
 /** True if the disk failed to read a file's contents. */

@@ -72,8 +72,8 @@ export function dispatchEvent(
     case 'sourceChangesCopied':
       member.replica?.onCopied()
       break
-    case 'historyVerdict':
-      member.onHistoryVerdict()
+    case 'alarmsChanged':
+      member.onAlarms()
       break
     case 'flushed':
       spans?.onFlushed(event.index, event.flush)

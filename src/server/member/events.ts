@@ -14,7 +14,6 @@ export type MemberEvent =
     }
   /** The loop rejects all writes from now on, because of a disk failure or damage. */
   | { readonly type: 'writesStopped'; readonly error: Error }
-  | { readonly type: 'historyVerdict' }
   | { readonly type: 'compactionTimed'; readonly work: TimedWork; readonly seconds: number }
 
 /** Delivers an event synchronously. */

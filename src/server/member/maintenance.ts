@@ -4,15 +4,15 @@ import { ReplicaPhase } from '../../generated/keelson/replica.ts'
 import type { Alarm, Call, HashKv, MaintenancePort, StatusInfo } from '../../protocols/api/member-port.ts'
 import { lowestClusterVersion } from '../../state/cluster/versions.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
-import type { HistoryCheck } from './history/history-check.ts'
 import { fastPathStatus } from './loop/fast-path-report.ts'
 import type { MemberParts } from './member-parts.ts'
 import type { Leadership } from './members/leadership.ts'
 import type { VersionMonitor } from './members/version-monitor.ts'
 
-type MaintenanceParts = Pick<MemberParts, 'config' | 'memberId' | 'clock' | 'machine' | 'consensus' | 'regions'> & {
-  readonly history: Pick<HistoryCheck, 'differs' | 'hasOtherHash'>
-}
+type MaintenanceParts = Pick<
+  MemberParts,
+  'config' | 'memberId' | 'clock' | 'machine' | 'consensus' | 'regions' | 'condition'
+>
 
 export class Maintenance implements MaintenancePort {
   readonly #parts: MaintenanceParts
@@ -41,7 +41,7 @@ export class Maintenance implements MaintenancePort {
   }
 
   status(): StatusInfo {
-    const { config, consensus, machine, history } = this.#parts
+    const { config, consensus, machine, condition } = this.#parts
     const { leader, commit, term } = consensus.status()
     const errors = leader === 0n ? ['etcdserver: no leader'] : []
     for (const { memberId, alarm } of this.alarms()) {
@@ -49,11 +49,8 @@ export class Maintenance implements MaintenancePort {
       // Protobuf's text format, which omits zero-valued fields.
       errors.push(memberId === 0n ? `alarm:${name}` : `memberID:${memberId} alarm:${name}`)
     }
-    if (machine.engine.damage.first !== undefined) errors.push(new RequestError('StateDamaged').message)
-    if (consensus.failure !== undefined && !consensus.isHalted) errors.push(new RequestError('DiskFailed').message)
-    else if (consensus.failure === undefined && consensus.disk.isStalled)
-      errors.push(new RequestError('DiskStalled').message)
-    if (history.differs || history.hasOtherHash) errors.push(new RequestError('HistoryDiffers').message)
+    for (const reason of condition.errors) errors.push(new RequestError(reason).message)
+    if (consensus.disk.isStalled && !condition.is('diskFailed')) errors.push(new RequestError('DiskStalled').message)
     if (this.#isDiverged) errors.push(new RequestError('ReplicaDiverged').message)
     this.#background.refreshSizes()
     const { sizes } = this.#background

@@ -1,5 +1,6 @@
 /** The components on which a member's services are built. Each service picks the ones that it uses. */
 
+import type { MemoryStorage } from '../../consensus/raft/memory-storage.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Files } from '../../platform/io/files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -13,6 +14,7 @@ import type { MemoryBudget } from './background/memory-budget.ts'
 import type { MemoryGuard } from './background/memory-guard.ts'
 import type { BulkJobs } from './bulk/bulk-jobs.ts'
 import type { StateCopies } from './bulk/state-copies.ts'
+import type { MemberCondition } from './condition/member-condition.ts'
 import type { Consensus } from './loop/consensus.ts'
 import type { Proposals } from './loop/proposals.ts'
 import type { LinearizableReads } from './loop/reads.ts'
@@ -45,6 +47,8 @@ export interface MemberParts {
   readonly quotaEnforcer: QuotaEnforcer
   readonly engine: Engine
   readonly log: Wal
+  readonly storage: MemoryStorage
+  readonly condition: MemberCondition
   readonly machine: StateMachine
   readonly consensus: Consensus
   readonly proposals: Proposals
@@ -59,12 +63,6 @@ export interface MemberParts {
   readonly tracer?: Tracer | undefined
   /** Called when this member is removed from the cluster. */
   readonly onRemoved: () => void
-  /** A disk write has failed, and the member stays up to serve reads. */
-  readonly onReadOnly: (() => void) | undefined
-  /** Damage to the state keeps the member from applying its log. */
-  readonly onHalted: ((damage: Error) => void) | undefined
-  /** The member differs from a majority, and the next opening of its data directory repairs it. */
-  readonly onOutvoted: (() => void) | undefined
-  /** Called on a fatal error, such as a disk failure when the cluster can continue without this member. */
+  /** Called on an error that requires the process to stop. */
   readonly onFatal: (error: unknown) => void
 }

@@ -1,7 +1,9 @@
 import { assert } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { RequestError } from '../../base/errors.ts'
+import type { MemoryStorage } from '../../consensus/raft/memory-storage.ts'
 import type { Role } from '../../consensus/raft/ready.ts'
+import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type {
@@ -18,6 +20,8 @@ import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Access } from './access/access.ts'
 import type { KeyReads } from './access/key-reads.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
+import type { LogTruncator } from './background/log-truncator.ts'
+import type { MemberCondition } from './condition/member-condition.ts'
 import type { HistoryCheck } from './history/history-check.ts'
 import type { MemberLeases } from './leases/member-leases.ts'
 import type { Consensus } from './loop/consensus.ts'
@@ -30,6 +34,7 @@ import type { MemberConfig } from './member-config.ts'
 import type { MemberParts } from './member-parts.ts'
 import type { ClusterMembers } from './members/cluster-members.ts'
 import type { Leadership } from './members/leadership.ts'
+import type { LeavePermits } from './members/leave-permits.ts'
 import type { MemberQuotas } from './quotas/member-quotas.ts'
 import type { ReplicaPort } from './replica-port.ts'
 import type { Services } from './services.ts'
@@ -54,7 +59,12 @@ export class Member implements MemberPort {
   readonly limits: MemberPort['limits']
   readonly resources: Resources
   readonly writes: WriteAdmission
+  readonly condition: MemberCondition
   readonly machine: StateMachine
+  /** The durable part of the log, as far as it is in memory. */
+  readonly storage: MemoryStorage
+  readonly truncator: LogTruncator
+  readonly leavePermits: LeavePermits
   readonly consensus: Consensus
   readonly reads: LinearizableReads
   readonly proposals: Proposals
@@ -76,6 +86,8 @@ export class Member implements MemberPort {
   readonly #timers: Timer[] = []
   #stopping = false
   #warnedAboutRegions = false
+  /** The permit as of the last update of the leader's tasks. */
+  #maintains = true
   #publishing = false
   #published: (() => void) | undefined
   /** Resolves once this member has published its name and URLs, and compared its history. It serves clients from then on. */
@@ -90,7 +102,11 @@ export class Member implements MemberPort {
     this.#logger = parts.logger
     this.clusterId = parts.clusterId
     this.memberId = parts.memberId
+    this.condition = parts.condition
     this.machine = machine
+    this.storage = parts.storage
+    this.truncator = parts.truncator
+    this.leavePermits = services.leavePermits
     this.consensus = parts.consensus
     this.reads = parts.reads
     this.proposals = parts.proposals
@@ -138,6 +154,7 @@ export class Member implements MemberPort {
       this.#clock.every(housekeepingMs, () => this.#onHousekeeping()),
       this.#clock.every(tokenExpiryMs, () => this.auth.expire()),
     )
+    this.onAlarms()
     this.leases.lessor.start()
     this.background.start()
     this.#services.versions.start()
@@ -167,9 +184,9 @@ export class Member implements MemberPort {
     await this.leadership.stepDown()
     await this.#stopWork()
     const { machine, truncator } = this.#parts
-    // A damaged member keeps its whole log, so that a peer that is behind can still repair it.
-    if (machine.engine.damage.first !== undefined) return this.#close({ willReopen: false })
-    if (this.consensus.failure === undefined) {
+    // A damaged member keeps its whole log, because it cannot send a snapshot to a peer that is behind.
+    if (this.condition.needsRepair) return this.#close({ willReopen: false })
+    if (!this.isReadOnly()) {
       await machine.drain()
       await truncator.truncate(0)
     }
@@ -182,7 +199,6 @@ export class Member implements MemberPort {
    */
   async abandon(replaceLog: (log: Log) => Promise<void>): Promise<void> {
     await this.#stopWork()
-    await this.history.keepDisputedState()
     await replaceLog(this.#parts.log)
     await this.#close({ willReopen: false })
   }
@@ -197,17 +213,16 @@ export class Member implements MemberPort {
     this.#services.firstElection.stop()
     this.cluster.stop()
     this.replica?.stop()
-    await Promise.all([this.history.stop(), this.#parts.regions?.close(), this.consensus.stop()])
-    await this.#parts.truncator.waitUntilIdle()
+    this.history.stop()
+    await Promise.all([this.truncator.stop(), this.#parts.regions?.close(), this.consensus.stop()])
   }
 
   async #close(next: { readonly willReopen: boolean }): Promise<void> {
     await this.background.close()
     await this.machine.close(next).catch((error: unknown) => {
-      const { engine } = this.machine
-      if (engine.damage.first === undefined) throw error
+      if (!this.condition.needsRepair) throw error
       this.#logger.warn('failed to flush the damaged state', { error })
-      return engine.close()
+      return this.machine.engine.close()
     })
     await this.#parts.log.close()
   }
@@ -229,13 +244,21 @@ export class Member implements MemberPort {
     this.#updateLeaderTasks(this.isLeader)
   }
 
-  onHistoryVerdict(): void {
+  onCondition(): void {
+    const { maintains } = this.condition.permits
+    if (maintains === this.#maintains || this.#stopping) return
+    this.#maintains = maintains
     this.#updateLeaderTasks(this.isLeader)
   }
 
-  /** On a replica, only the source expires leases and compacts. While histories differ, no member does. */
+  onAlarms(): void {
+    const isActive = this.machine.alarms.list(AlarmType.CORRUPT).some(({ memberId }) => memberId === this.memberId)
+    this.condition.report({ kind: 'corruptAlarm', isActive })
+  }
+
+  /** On a replica, only the source expires leases and compacts. */
   #updateLeaderTasks(isLeader: boolean): void {
-    const mayDelete = isLeader && this.acceptsWrites && !this.history.differs
+    const mayDelete = isLeader && this.acceptsWrites && this.#maintains
     this.leases.lessor.onLeader(mayDelete)
     this.background.onLeader(mayDelete)
     this.replica?.onChange()
@@ -264,7 +287,7 @@ export class Member implements MemberPort {
 
   onRegionMessage(from: bigint, bytes: Buffer): void {
     const { regions } = this.#parts
-    if (this.#stopping) return
+    if (this.#stopping || this.consensus.isLogFull) return
     if (regions !== undefined) regions.receive(from, bytes)
     else if (!this.#warnedAboutRegions) {
       this.#warnedAboutRegions = true
@@ -277,38 +300,26 @@ export class Member implements MemberPort {
     this.#services.versions.check()
   }
 
-  /**
-   * The only voter keeps serving reads until its disk recovers. Any other member exits, so that it cannot block an
-   * election.
-   */
   onDiskFailure(cause: Error): void {
+    const isSoleVoter = this.isQuorum([this.memberId])
     if (isStateDamage(cause)) {
       this.machine.engine.damage.report(cause)
       this.#logger.error('cannot apply the log to the damaged state: this member rejects all writes', { error: cause })
-      this.#parts.onHalted?.(cause)
+      this.condition.report({ kind: 'halted', damage: cause.message, isSoleVoter })
       return
     }
-    const hasOtherVoters = this.machine.confState.voters.length > 1
     this.#logger.error('a disk write failed: this member rejects all writes', {
       error: cause,
-      advice: hasOtherVoters
-        ? 'free space or replace the disk, then restart this member; no acknowledged write is lost'
-        : 'free at least 32 MiB or repair the disk; writes then resume by themselves, and no acknowledged write is lost',
+      advice: isSoleVoter
+        ? 'free at least 32 MiB or repair the disk; writes then resume by themselves, and no acknowledged write is lost'
+        : 'free space or replace the disk, then restart this member; no acknowledged write is lost',
     })
-    if (hasOtherVoters) void this.#transferAndExit(cause)
-    else this.#parts.onReadOnly?.()
+    this.condition.report({ kind: 'diskFailed', cause, isSoleVoter })
   }
 
-  /**
-   * Stops this member. A leader transfers leadership first, because the followers have the entries that its disk failed
-   * to write.
-   */
-  async #transferAndExit(cause: Error): Promise<void> {
-    try {
-      await this.leadership.stepDown()
-    } finally {
-      this.#parts.onFatal(cause)
-    }
+  /** True if these members can commit an entry on their own. */
+  isQuorum(ids: readonly bigint[]): boolean {
+    return this.#parts.regions?.isQuorum(ids) ?? this.history.comparison.isMajority(ids)
   }
 
   // --- MemberPort ---
@@ -335,7 +346,7 @@ export class Member implements MemberPort {
   }
 
   isReadOnly(): boolean {
-    return this.consensus.failure !== undefined
+    return this.condition.is('diskFailed')
   }
 
   hasLeader(): boolean {
@@ -381,11 +392,6 @@ export class Member implements MemberPort {
     return this.#parts.truncator.firstIndex
   }
 
-  /** The lowest index of a state that the WAL can continue from. */
-  get logMarkedIndex(): number {
-    return this.#parts.truncator.markedIndex
-  }
-
   get logSegments(): number {
     return this.#parts.log.segmentCount ?? 0
   }
@@ -395,9 +401,10 @@ export class Member implements MemberPort {
     return this.#services.catchUp.receivers
   }
 
-  /** Sends a snapshot of the current state to the recipient of `message`, unless it is known to be damaged or to differ. */
+  /** Sends a snapshot of the current state to the recipient of `message`, if this member's condition permits it. */
   sendState(message: TracedMessage, send: SendSnapshot): Promise<void> {
-    if (this.history.differs) return Promise.reject(new RequestError('HistoryDiffers'))
+    const denial = this.condition.check('sendsSnapshot')
+    if (denial !== undefined) return Promise.reject(denial)
     const { machine } = this.#parts
     const source = {
       engine: machine.engine,
@@ -405,14 +412,10 @@ export class Member implements MemberPort {
       fileSender: this.#services.fileSender,
       appliedIndex: () => machine.appliedIndex,
       drain: () => machine.drain(),
+      findObjection: () => this.condition.check('sendsSnapshot'),
       pinLog: (index: number) => this.#services.catchUp.pin(message.to, index),
     }
-    const damage = machine.engine.damage.first
-    const sending = damage === undefined ? sendStateSnapshot(source, message, send) : Promise.reject(damage)
-    return sending.catch(async (error: unknown) => {
-      await this.#services.onSnapshotFailed(error)
-      throw error
-    })
+    return sendStateSnapshot(source, message, send)
   }
 
   clusterVersion(): string | undefined {

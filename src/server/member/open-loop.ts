@@ -101,6 +101,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
     electionTimeoutMs: config.electionTimeoutMs,
     heartbeatIntervalMs: config.heartbeatIntervalMs,
     maxRequestBytes: config.maxRequestBytes,
+    unappliedBytesMax: () => memoryBudget.repairLogBytesMax,
     groupsCommits: config.fastPath === undefined && regions === undefined,
     nowMs: () => clock.monotonicMs(),
     observe: options.observe,
@@ -113,7 +114,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
         emit(batchApplied)
         return pending
       } catch (error) {
-        // An exception would interrupt the loop, which must go on to transfer leadership.
+        // An exception would interrupt the loop, which must go on voting and appending.
         if (isStateDamage(error)) return Promise.reject(error)
         throw error
       }
@@ -147,6 +148,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
       isFollower: () => consensus.role !== 'leader',
       retention,
       pinnedBytesMax: () => memoryBudget.pinnedLogBytesMax,
+      heldBytesMax: () => memoryBudget.repairLogBytesMax,
       appliedBytesMax: () => memoryBudget.boundOf('logInMemory'),
       onFailure: (error) => consensus.onDiskFailure(error),
       onSnapshotMarked: (seconds) => options.observe?.onWork('mark', seconds),

@@ -11,6 +11,7 @@ import type { AccessConfig } from './access/access.ts'
 import { MemoryGuard } from './background/memory-guard.ts'
 import type { BulkJobs } from './bulk/bulk-jobs.ts'
 import type { StateCopies } from './bulk/state-copies.ts'
+import type { MemberCondition } from './condition/member-condition.ts'
 import { stateDirectories } from './data-files.ts'
 import { dispatchEvent } from './dispatch-event.ts'
 import type { Emit, MemberEvent } from './events.ts'
@@ -40,11 +41,9 @@ export interface OpenMemberOptions extends LoopOptions, ApplyMetrics {
   readonly peers: (identity: MemberIdentity) => PeerLink
   /** If undefined, the member cannot follow or feed another cluster. */
   readonly openReplica?: ((member: Member) => ReplicaPort) | undefined
-  // `MemberParts` describes these callbacks.
+  /** Called when this member is removed from the cluster. */
   readonly onRemoved: () => void
-  readonly onReadOnly?: () => void
-  readonly onHalted?: (damage: Error) => void
-  readonly onOutvoted?: () => void
+  readonly condition: MemberCondition
 }
 
 /**
@@ -96,6 +95,8 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
     quotaEnforcer,
     engine,
     log: disk.log.wal,
+    storage: disk.storage,
+    condition: options.condition,
     machine,
     consensus,
     proposals,
@@ -109,15 +110,13 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
     copies: options.copies,
     bulkJobs: options.bulkJobs,
     onRemoved: options.onRemoved,
-    onReadOnly: options.onReadOnly,
-    onHalted: options.onHalted,
-    onOutvoted: options.onOutvoted,
     onFatal: options.onFatal,
   }
-  const member = new Member(parts, createServices(parts, emit), options.openReplica)
+  const member = new Member(parts, createServices(parts), options.openReplica)
 
   const receivers = { member, truncator, quotaEnforcer, logger, observe, spans: spans?.entries }
   events.on('event', (event) => dispatchEvent(event, receivers))
+  options.condition.listen(() => member.onCondition())
   peers.setMembers(machine.membership.members())
   return member
 }

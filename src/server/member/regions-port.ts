@@ -48,6 +48,8 @@ export interface RegionsPort {
   readonly mayHaveUnappliedWrites: () => boolean
   /** @param consensus the loop that drives `node` */
   start(consensus: Consensus, catchUp: CatchUpPins): void
+  /** True if these members are a majority in a majority of the regions. */
+  isQuorum(ids: readonly bigint[]): boolean
   receive(from: bigint, bytes: Buffer): void
   /** The progress of a member that this member has sent a snapshot to. Any member can send one, not only a leader. */
   progressOf(id: bigint): ReceiverProgress | undefined

@@ -5,7 +5,6 @@ import { minTtlSeconds } from '../../state/lease/leases.ts'
 import { Access } from './access/access.ts'
 import { KeyReads } from './access/key-reads.ts'
 import { BackgroundTasks } from './background/background-tasks.ts'
-import type { Emit } from './events.ts'
 import { HistoryCheck } from './history/history-check.ts'
 import { MemberLeases } from './leases/member-leases.ts'
 import { DiskStallHandler } from './loop/disk-stall-handler.ts'
@@ -14,6 +13,7 @@ import { memberRequestTimeoutMs } from './member-config.ts'
 import type { MemberParts } from './member-parts.ts'
 import { ClusterMembers } from './members/cluster-members.ts'
 import { Leadership } from './members/leadership.ts'
+import { LeavePermits } from './members/leave-permits.ts'
 import { VersionMonitor } from './members/version-monitor.ts'
 import { MemberQuotas } from './quotas/member-quotas.ts'
 import type { ReplicaPort } from './replica-port.ts'
@@ -23,15 +23,14 @@ import { Scrubber } from './scrub/scrubber.ts'
 import { FirstElection } from './start/first-election.ts'
 import { RequestSpans } from './tracing/request-spans.ts'
 import { CatchUpPins } from './transfer/catch-up.ts'
-import { stepDownIfDamaged } from './transfer/damaged-sender.ts'
 import { FileSender } from './transfer/file-sender.ts'
 
 export type Services = Readonly<ReturnType<typeof createServices>>
 
-export function createServices(parts: MemberParts, emit: Emit) {
+export function createServices(parts: MemberParts) {
   const { config, directory, memberId, clock, leaseClock, files, logger, tracer, observe, onFatal, onRemoved } = parts
   const { resources, bulkJobs, copies, memoryBudget, memory, quotaEnforcer } = parts
-  const { engine, log, machine, consensus, proposals, truncator, peers, regions } = parts
+  const { condition, engine, log, machine, consensus, proposals, truncator, peers, regions } = parts
   const requestTimeoutMs = memberRequestTimeoutMs({ config, regions })
   const requestSpans = new RequestSpans(config.traceKeys)
   const leadership = new Leadership({
@@ -53,20 +52,17 @@ export function createServices(parts: MemberParts, emit: Emit) {
     config,
     memberId,
     clock,
-    files,
     logger,
     machine,
     consensus,
     peers,
     regions,
-    directory: directory.member,
+    condition,
     linearize: () => consensus.confirmLeader(),
-    onChange: () => emit({ type: 'historyVerdict' }),
-    onOutvoted: () => parts.onOutvoted?.(),
     onFatal,
   })
 
-  const router = new RequestRouter({ machine, consensus, quotaEnforcer, history, onFatal })
+  const router = new RequestRouter({ machine, consensus, quotaEnforcer, condition, onFatal })
   const source = (): ReplicaPort | undefined => router.source
   const auth = new Access({
     tokens: parts.access.tokens,
@@ -90,7 +86,7 @@ export function createServices(parts: MemberParts, emit: Emit) {
     machine,
     consensus,
     memory,
-    history,
+    condition,
     router,
     auth,
     requestSpans,
@@ -188,7 +184,10 @@ export function createServices(parts: MemberParts, emit: Emit) {
       clock,
       logger,
     }),
-    onSnapshotFailed: stepDownIfDamaged({ clock, logger, stepDown }),
+    leavePermits: new LeavePermits(
+      () => clock.monotonicMs(),
+      (id) => (id === memberId ? 0 : peers.connectedSinceMs(id)),
+    ),
     firstElection: new FirstElection({
       clock,
       electionTicks: Math.round(config.electionTimeoutMs / config.heartbeatIntervalMs),
@@ -201,11 +200,11 @@ export function createServices(parts: MemberParts, emit: Emit) {
       logger,
       heartbeatIntervalMs: config.heartbeatIntervalMs,
       isLeader: () => leadership.isLeader,
-      hasDiskFailed: () => consensus.failure !== undefined,
+      hasDiskFailed: () => condition.is('diskFailed'),
       stepDown: () => leadership.stepDown({ minIndex: consensus.status().commit }),
     }),
     maintenance: new Maintenance(
-      { config, memberId, clock, machine, consensus, regions, history },
+      { config, memberId, clock, machine, consensus, regions, condition },
       background,
       leadership,
       versions,

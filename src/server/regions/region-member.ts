@@ -5,6 +5,7 @@ import { sleep, type Timer } from '../../platform/io/clock.ts'
 import type { MemberRow } from '../../state/cluster/membership.ts'
 import type { Wal } from '../../storage/wal/wal.ts'
 import type { CRaftConfig } from '../config/c-raft.ts'
+import { isMajorityOf } from '../member/history/vote.ts'
 import type { Consensus } from '../member/loop/consensus.ts'
 import { stallThresholdTicks } from '../member/loop/disk-stall-detector.ts'
 import type { RegionsParts, RegionsPort } from '../member/regions-port.ts'
@@ -19,6 +20,7 @@ import type { LastAnnouncement } from './tiers/peer-view.ts'
 import {
   bounds,
   type CommittedLog,
+  type DesiredRole,
   type LocalDisk,
   type Packet,
   type TierPorts,
@@ -73,6 +75,13 @@ export class RegionMember implements RegionsPort {
     const tiers = new Tiers(this.#settings(opened), this.#ports(opened.wal, consensus, catchUp), opened.log)
     this.tiers = tiers
     consensus.disk.include(() => ({ silentTicks: tiers.local.silentTicks, heldTicks: tiers.heldTicks }))
+  }
+
+  isQuorum(ids: readonly bigint[]): boolean {
+    const votersOf = (all: readonly DesiredRole[]): bigint[] =>
+      all.flatMap(({ id, role }) => (role === 'learner' ? [] : [id]))
+    const working = this.regions().filter(({ members }) => isMajorityOf(votersOf(members), ids))
+    return isMajorityOf(votersOf(this.regions()), votersOf(working))
   }
 
   progressOf(id: bigint): ReceiverProgress | undefined {
@@ -148,12 +157,13 @@ export class RegionMember implements RegionsPort {
     if (this.tiers !== undefined) this.consensus?.wake()
   }
 
-  #settings({ placement }: OpenedPlacement): TierSettings {
+  #settings({ placement, uncheckedIndex }: OpenedPlacement): TierSettings {
     const { core, options } = this.#parts
     const ticks = (ms: number): number => Math.round(ms / options.config.heartbeatIntervalMs)
     return {
       ...this.#config,
       id: core.id,
+      uncheckedIndex,
       fastPath: core.fastPath,
       region: placement.regionId,
       initialTopology: placement.initialTopology,

@@ -15,6 +15,7 @@ import type { CRaftConfig } from '../config/c-raft.ts'
 import { formatTopology, topologyProblem } from '../config/topology.ts'
 import { walNames } from '../member/data-files.ts'
 import type { RegionsParts } from '../member/regions-port.ts'
+import { readHistory } from '../member/repair/records.ts'
 import { bootstrapIndex, bootstrapTerm } from '../member/start/bootstrap.ts'
 import { StartupError } from '../member/start/startup-error.ts'
 import { walOptions } from '../member/start-options.ts'
@@ -25,6 +26,8 @@ export interface OpenedPlacement {
   readonly placement: Placement
   readonly wal: Wal
   readonly log: LocalLog
+  /** See `TierSettings`. */
+  readonly uncheckedIndex: number
 }
 
 /**
@@ -43,7 +46,8 @@ export async function openRegionPlacement(
   const placement = Placement.decode(own.placement)
   rejectFlagMismatch('--c-raft-cluster', config.region, placement.region)
   rejectFlagMismatch('--c-raft-initial-topology', formatTopology(config.topology), placement.initialTopology)
-  return { placement, ...(await openLocalLog(parts, placement, own.clientUrls.length > 0)) }
+  const { uncheckedIndex } = await readHistory(parts.options.files, parts.options.directory.member)
+  return { placement, uncheckedIndex, ...(await openLocalLog(parts, placement, own.clientUrls.length > 0)) }
 }
 
 function rejectFlagMismatch(flag: string, given: string, stored: string): void {
@@ -86,7 +90,7 @@ async function openLocalLog(
   parts: RegionsParts,
   { founders, region }: Placement,
   hasServed: boolean,
-): Promise<Omit<OpenedPlacement, 'placement'>> {
+): Promise<Pick<OpenedPlacement, 'wal' | 'log'>> {
   const options = { ...walOptions(parts.options), directory: join(parts.options.directory.wal, walNames.regionLog) }
   if (!(await Wal.exists(options.files, options.directory))) {
     const lost = `the log of region ${region} is missing from ${options.directory}: restore it, or remove this member and add it again`

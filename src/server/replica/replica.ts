@@ -106,8 +106,8 @@ export class Replica implements ReplicaPort {
 
   /** Nothing is copied in either direction while the members' histories differ. */
   get #mayLead(): boolean {
-    const { isLeader, history } = this.#local.member
-    return isLeader && !history.differs
+    const { isLeader, condition } = this.#local.member
+    return isLeader && condition.permits.maintains
   }
 
   onCopied(): void {

@@ -166,12 +166,7 @@ export class MemberProcess extends Process {
         checkWriteBehind(this.#world, this.#machine)
       },
       onFatal,
-      onDiskRecovered: () => {
-        runLog.count('disks recovered')
-        this.terminate('reopens its data directory')
-      },
-      onRepairNeeded: () => this.terminate('closes for a repair'),
-      onRepairStatus: (status) => this.#machine.repairs.onStatus(status),
+      onStatus: (status) => this.#machine.repairs.onStatus(status),
       onRemoved: () => void this.setTimer(removedLingerMs, () => this.#onRemoved()),
       onReplaced: () => {
         runLog.note(`${name} installs a state from the leader`)

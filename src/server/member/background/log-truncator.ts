@@ -9,8 +9,8 @@
  * entries then die before the garbage collector promotes them. The WAL keeps them until the next marker.
  *
  * A damaged segment brings the next marker forward, so that a restart no longer needs that segment. A damaged state
- * postpones it for as long as memory allows, because a repair needs a peer that has reached the marker, and this member
- * cannot send that peer a snapshot.
+ * postpones it for as long as memory allows, because this member cannot send a snapshot to a peer that is behind. A
+ * repair holds the marker, because the log must reach back to the state that is on its way.
  *
  * A leader with a large store keeps more on disk for members that are behind (`LogRetention`).
  *
@@ -25,6 +25,7 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import type { DamageLatch } from '../../../storage/engine/damage.ts'
 import { limits } from '../limits.ts'
+import { overheadBytes } from '../loop/catch-up-appends.ts'
 import type { Log } from '../loop/log.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { LogRetention } from './log-retention.ts'
@@ -55,6 +56,8 @@ export interface LogTruncatorOptions {
   readonly pinnedBytesMax?: () => number
   /** Lowers `limits.logInMemory`, the size of the applied entries after which the log is truncated. */
   readonly appliedBytesMax?: () => number
+  /** Replaces that limit during `holdMarker`. */
+  readonly heldBytesMax?: () => number
   readonly onFailure: (error: unknown) => void
   /** Called when a snapshot marker is durable. */
   readonly onSnapshotMarked?: (seconds: number) => void
@@ -69,6 +72,8 @@ export class LogTruncator {
   #retainedIndex: number | undefined
   /** True after a sync or WAL failure. The log must then be kept, even if a retry would succeed. */
   #failed = false
+  #isStopped = false
+  #isHeld = false
   readonly #pins = new Set<{ readonly index: number }>()
   /** The markers that are still in the log, oldest first, each with the size of the entries since the previous one. */
   #markers: { readonly index: number; readonly bytes: number }[] = []
@@ -101,21 +106,48 @@ export class LogTruncator {
 
   /** Called after each applied batch, and periodically. */
   onApplied(): void {
-    const { machine, log, snapshotCount, appliedBytesMax, damage } = this.#options
-    if (this.#running !== undefined || this.#failed) return
+    const { machine, log } = this.#options
+    if (this.#running !== undefined || this.#failed || this.#isStopped) return
     this.#dropReplicatedEntries()
     const entries = machine.appliedIndex - this.#markedIndex
-    const entriesMax = damage?.first === undefined ? snapshotCount : Math.max(snapshotCount, damagedSnapshotCount)
-    const bytesMax = Math.min(limits.logInMemory.bound, appliedBytesMax?.() ?? Number.POSITIVE_INFINITY)
     const { retiredIndex } = log
     const retained = this.#retainedIndex
-    if (entries >= entriesMax || machine.appliedBytes >= bytesMax) {
+    if (this.#isMarkerDue(entries, machine.appliedBytes)) {
       // Keep fewer entries when they are large, because memory use depends on their size.
       this.#run(this.truncate(Math.min(this.#options.keepEntries, entries >> 1)))
     } else if (retiredIndex !== undefined && retiredIndex <= machine.appliedIndex) {
       const isCovered = retiredIndex <= this.#markedIndex
       this.#run(isCovered ? log.release(retiredIndex).then(() => undefined) : this.truncate(this.#options.keepEntries))
     } else if (retained !== undefined && retained <= this.#unneededIndex()) this.#run(this.#release(retained))
+  }
+
+  #isMarkerDue(entries: number, bytes: number): boolean {
+    const { snapshotCount, appliedBytesMax, heldBytesMax, damage } = this.#options
+    if (this.#isHeld) return bytes + entries * overheadBytes >= (heldBytesMax?.() ?? Number.POSITIVE_INFINITY)
+    const entriesMax = damage?.first === undefined ? snapshotCount : Math.max(snapshotCount, damagedSnapshotCount)
+    const bytesMax = Math.min(limits.logInMemory.bound, appliedBytesMax?.() ?? Number.POSITIVE_INFINITY)
+    return entries >= entriesMax || bytes >= bytesMax
+  }
+
+  /** Postpones the next snapshot marker during `work`, as far as memory allows. */
+  async holdMarker(work: () => Promise<void>): Promise<void> {
+    this.#isHeld = true
+    try {
+      await work()
+    } finally {
+      this.#isHeld = false
+    }
+  }
+
+  /** False while `markedIndex` may be about to change. */
+  get isIdle(): boolean {
+    return this.#running === undefined
+  }
+
+  /** Starts no further truncation by itself, and waits for one in progress. */
+  stop(): Promise<void> {
+    this.#isStopped = true
+    return this.waitUntilIdle()
   }
 
   #run(work: Promise<void>): void {

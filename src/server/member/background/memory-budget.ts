@@ -129,6 +129,11 @@ export class MemoryBudget {
     return this.#usableProcessBytes / 4
   }
 
+  /** The maximum size of the log that accumulates while this member waits for a repair. The swap loads it once more. */
+  get repairLogBytesMax(): number {
+    return Math.min(this.pinnedLogBytesMax / 2, 1024 * MiB)
+  }
+
   /** The memory that the data leaves free, on and off the heap. */
   freeBytes({ heapBytes, offHeapBytes }: Footprint): number {
     return Math.max(this.#usableProcessBytes - heapBytes - offHeapBytes, 0.05 * this.#usableProcessBytes)

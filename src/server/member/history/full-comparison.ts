@@ -2,8 +2,8 @@
 import { hexId } from '../../../base/bytes.ts'
 import { firstPage } from '../../../state/mvcc/hash-page.ts'
 import type { RowRef } from '../../../state/mvcc/requests.ts'
+import type { Divergence } from '../condition/transitions.ts'
 import type { Comparison } from './comparison.ts'
-import type { Divergence } from './divergence-marker.ts'
 
 /** A compaction or a failed peer spoils an attempt, and a difference takes two. */
 const attemptsPerPage = 4

@@ -1,18 +1,18 @@
 /**
- * Keeps a member from serving other data than its peers. docs/internals/histories.md has the design.
+ * Finds out whether a member has other data than its peers, and reports that to its condition.
+ * docs/internals/histories.md has the design.
  *
  * A false alarm would stop a healthy cluster, so a member acts only on a difference that it has seen twice in a row,
  * and only ever against itself. A peer that cannot be compared counts for nothing.
  */
 import { backOffMs } from '../../../base/back-off.ts'
 import { hexId } from '../../../base/bytes.ts'
-import { errorMessage } from '../../../base/error-message.ts'
+import { RequestError } from '../../../base/errors.ts'
 import { sleep } from '../../../platform/io/clock.ts'
-import type { Files } from '../../../platform/io/files.ts'
 import { type KeySample, sampleKeys } from '../../../state/mvcc/key-sample.ts'
+import type { Divergence } from '../condition/transitions.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { Comparison, type ComparisonOptions } from './comparison.ts'
-import { type Divergence, HistoryDiverged, markDivergence } from './divergence-marker.ts'
 import { compareAllPages, type FullComparisonOptions } from './full-comparison.ts'
 
 /** Starts every log message about a difference. */
@@ -23,22 +23,10 @@ const maxRetryMs = 10_000
 /** A member with a quorum serves after this many rounds, even if too few peers could be compared. */
 const roundsBeforeServing = 3
 
-export interface HistoryCheckOptions extends ComparisonOptions, Pick<MemberParts, 'clock' | 'consensus' | 'onFatal'> {
-  readonly files: Files
-  /** The directory that contains `state`. */
-  readonly directory: string
-  /** Called when `differs` may have changed. */
-  readonly onChange: () => void
-  /** The state is marked, and must be repaired by opening the data directory again. */
-  readonly onOutvoted: () => void
-}
+export type HistoryCheckOptions = ComparisonOptions & Pick<MemberParts, 'condition' | 'consensus' | 'onFatal'>
 
 export class HistoryCheck {
   readonly comparison: Comparison
-  /** While true, the member rejects writes and linearizable reads. */
-  differs = false
-  /** True if the latest scrub that could compare found a difference. That alone does not stop the member. */
-  hasOtherHash = false
   #onChecked: () => void = () => undefined
   /** Resolves when the client port may open: to serve, or to show the status of a dispute. */
   readonly checked = new Promise<void>((resolve) => {
@@ -57,7 +45,6 @@ export class HistoryCheck {
   /** Aborted when a later check supersedes the running one. */
   #current = new AbortController()
   #isStopped = false
-  #marking: Promise<void> | undefined
 
   constructor(options: HistoryCheckOptions) {
     this.#options = options
@@ -84,23 +71,32 @@ export class HistoryCheck {
     if (sinceMs !== undefined && sinceMs !== this.#connectedSinceMs) this.check()
   }
 
-  /** Resolves once nothing more is written to the state's directory. */
-  async stop(): Promise<void> {
+  stop(): void {
     this.#isStopped = true
     this.#current.abort()
-    await this.#marking
   }
 
-  /** Call it after `stop`, before a leader's snapshot replaces the state. */
-  async keepDisputedState(): Promise<void> {
-    const { files, directory } = this.#options
-    if (this.differs && this.#marking === undefined)
-      await markDivergence(files, directory, { reason: this.#describe(), majority: [] })
+  /**
+   * Call it before the state of `sender` replaces this member's. That would destroy this member's history, and turn the
+   * member into a second opinion for the sender's.
+   * @throws RequestError if the histories differ; the error of a failed call
+   */
+  async requireSameHistory(sender: bigint): Promise<void> {
+    const { clock, config, machine } = this.#options
+    const { signal } = this.#current
+    const findFork = (): Promise<string | undefined> => this.comparison.findFork(sender, this.#comparesValues)
+    const fork = (await findFork()) && (await findFork())
+    if (fork === undefined) return
+    this.#differing.set(sender, fork)
+    await this.#onDifference(this.#suspect ?? (await this.#drawSample(machine.store.revision)), signal)
+    // The sender tries again as soon as it has the response.
+    await sleep(clock, config.electionTimeoutMs, signal)
+    throw new RequestError('HistoryDiffers')
   }
 
   /** Returns the members that agree with this one, to a peer that has found a difference in `sample`. */
   async serveTally(sample: KeySample): Promise<readonly bigint[]> {
-    const { agreeing, differing } = await this.comparison.tally(sample)
+    const { agreeing, differing } = await this.#tally(sample)
     if (differing.size > 0 && !this.comparison.isMajority(agreeing) && this.#suspect === undefined) {
       this.#suspect = sample
       this.check()
@@ -111,33 +107,43 @@ export class HistoryCheck {
   /** The last step of a scrub. Returns a description if this member's full hash differs and is not a majority's. */
   async compareFullHashes(pace: FullComparisonOptions['pace']): Promise<string | undefined> {
     const { comparison } = this
-    const { consensus, machine, logger } = this.#options
+    const { condition, consensus, machine, logger } = this.#options
     if (comparison.otherVoters.length === 0) return undefined
     const { revision } = machine.store
     const found = await compareAllPages({ comparison, revision, leader: () => consensus.leader, pace })
-    if (found === 'equal') this.hasOtherHash = false
+    if (found === 'equal') condition.report({ kind: 'hashCompared', differs: false })
     if (found === 'unknown') logger.info('the scrub could not compare its hash with a majority')
     if (typeof found === 'string' || this.#isStopped) return undefined
-    this.hasOtherHash = true
+    condition.report({ kind: 'hashCompared', differs: true })
     if (found.majority.length > 0 && !this.#raisesAlarm) this.#onOutvoted(found)
     else logger.error(`${differenceMessage} from a peer's`, { reason: found.reason })
     return found.reason
   }
 
-  /** True if the operator has asked for etcd's reaction to a wrong value, which a repair would preempt. */
+  /** True if the operator has asked for etcd's reaction to a wrong value, which a verdict would preempt. */
   get #raisesAlarm(): boolean {
     const { corruptCheckMs, compactHashCheckMs } = this.#options.config
     return corruptCheckMs > 0 || compactHashCheckMs > 0
   }
 
+  get #comparesValues(): boolean {
+    return !this.#raisesAlarm && this.#options.config.initialCorruptCheck !== true
+  }
+
+  #tally(sample: KeySample): ReturnType<Comparison['tally']> {
+    return this.comparison.tally(sample, [...this.#differing.keys()])
+  }
+
   async #run(seamRevision: number, signal: AbortSignal): Promise<void> {
-    const { clock, consensus, machine } = this.#options
+    const { clock, condition, consensus } = this.#options
     if (consensus.role === 'leader' && this.comparison.otherVoters.length === 0) return this.#onAgreed()
     for (let retries = 0; !signal.aborted && consensus.leader !== 0n; retries++) {
       const isDecided = await this.#compare(seamRevision, signal).catch((error: unknown) => this.comparison.skip(error))
       if (isDecided || signal.aborted) return
-      const isDamaged = machine.engine.damage.first !== undefined
-      if (isDamaged || this.#rounds >= roundsBeforeServing) this.#onChecked()
+      if (condition.needsRepair || this.#rounds >= roundsBeforeServing) {
+        condition.report({ kind: 'inconclusive' })
+        this.#onChecked()
+      }
       await sleep(clock, backOffMs(retries, firstRetryMs, maxRetryMs), signal)
     }
   }
@@ -148,9 +154,9 @@ export class HistoryCheck {
     await this.#options.linearize()
     this.#rounds++
     const sample = this.#suspect ?? (await this.#drawSample(seamRevision))
-    const first = await comparison.tally(sample)
+    const first = await this.#tally(sample)
     const isSuspect = first.differing.size > 0 && !comparison.isMajority(first.agreeing)
-    const { agreeing, differing, old } = isSuspect ? await comparison.tally(sample) : first
+    const { agreeing, differing, old } = isSuspect ? await this.#tally(sample) : first
     signal.throwIfAborted()
     for (const [id, difference] of differing) if (first.differing.has(id)) this.#differing.set(id, difference)
     for (const id of this.#differing.keys())
@@ -164,16 +170,15 @@ export class HistoryCheck {
   }
 
   async #drawSample(seamRevision: number): Promise<KeySample> {
-    const { machine, config } = this.#options
+    const { machine } = this.#options
     await machine.drain()
-    const withValues = !this.#raisesAlarm && config.initialCorruptCheck !== true
-    return { keys: await sampleKeys(machine.engine, seamRevision), withValues }
+    return { keys: await sampleKeys(machine.engine, seamRevision), withValues: this.#comparesValues }
   }
 
   /** Returns true if a majority has decided against this member. */
   async #onDifference(sample: KeySample, signal: AbortSignal): Promise<boolean> {
-    const { logger, machine } = this.#options
-    if (!this.differs) {
+    const { condition, logger, machine } = this.#options
+    if (!condition.is('disputed')) {
       logger.error(`${differenceMessage} from a peer's: it rejects writes and linearizable reads`, {
         reason: this.#describe(),
         revision: machine.store.revision,
@@ -182,7 +187,7 @@ export class HistoryCheck {
       })
     }
     this.#suspect = sample
-    this.#setDiffers(true)
+    condition.report({ kind: 'disputed', reason: this.#describe() })
     const majority = await this.comparison.findOtherMajority([...this.#differing.keys()], sample)
     signal.throwIfAborted()
     if (majority === undefined) this.#onChecked()
@@ -191,33 +196,23 @@ export class HistoryCheck {
   }
 
   #onAgreed(): void {
-    if (this.differs) this.#options.logger.info('a majority agrees with this member: it serves again')
+    const { condition, logger } = this.#options
+    if (condition.is('disputed')) logger.info('a majority agrees with this member: it serves again')
     this.#differing.clear()
     this.#suspect = undefined
     this.#seamRevision = undefined
-    this.#setDiffers(false)
+    condition.report({ kind: 'agreed' })
     this.#onChecked()
   }
 
   #onOutvoted(divergence: Divergence): void {
-    const { files, directory, logger, onOutvoted, onFatal } = this.#options
+    const { condition, logger } = this.#options
     logger.error(`${differenceMessage} from the majority's`, {
       reason: divergence.reason,
       majority: divergence.majority.map(hexId),
-      advice: `a repair keeps the present state as ${directory}/state.diverged.N`,
     })
-    this.#isStopped = true
-    this.#current.abort()
-    this.#setDiffers(true)
-    this.#marking = markDivergence(files, directory, divergence).then(onOutvoted, (error: unknown) =>
-      onFatal(new HistoryDiverged(divergence, errorMessage(error))),
-    )
-  }
-
-  #setDiffers(differs: boolean): void {
-    if (differs === this.differs) return
-    this.differs = differs
-    this.#options.onChange()
+    this.stop()
+    condition.report({ kind: 'outvoted', divergence })
   }
 
   #describe(): string {

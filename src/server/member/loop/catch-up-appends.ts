@@ -14,7 +14,7 @@ import type { TracedMessage } from '../tracing/traced-message.ts'
 
 const unappliedBytesMax = 32 * 1024 * 1024
 /** The approximate memory of an entry or a message without its data. */
-const overheadBytes = 200
+export const overheadBytes = 200
 
 export class CatchUpAppends {
   /** Metric: appends dropped because the queue was full. */
@@ -75,6 +75,6 @@ export class CatchUpAppends {
   }
 }
 
-function memoryBytes({ entries }: TracedMessage): number {
+export function memoryBytes({ entries }: TracedMessage): number {
   return totalDataBytes(entries) + overheadBytes * (entries.length + 1)
 }

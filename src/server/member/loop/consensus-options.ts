@@ -23,6 +23,8 @@ export interface ConsensusOptions {
   /** The tick interval. */
   readonly heartbeatIntervalMs: number
   readonly maxRequestBytes: number
+  /** The memory for the entries that a halted member stores without applying them. Defaults to no limit. */
+  readonly unappliedBytesMax?: () => number
   /** False with the fast path and in regions, whose purpose is a lower latency. See `GroupCommit`. */
   readonly groupsCommits: boolean
   readonly nowMs: () => number

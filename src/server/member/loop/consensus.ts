@@ -13,7 +13,10 @@
  * decides when the leader appends them, and messages leave through `Outbox`.
  *
  * A disk failure stops the WAL permanently. Writes fail with `DiskFailed` and are not retried, because the state after
- * a failed fsync is unknown. Reads continue. Any other error in the loop is a bug and is fatal.
+ * a failed fsync is unknown. Reads continue.
+ *
+ * Damage to the state only halts the second path. The log is intact, so the member remains a follower whose apply is slow.
+ * Any other error in the loop is a bug and is fatal.
  */
 
 import { type Reason, RequestError } from '../../../base/errors.ts'
@@ -45,6 +48,11 @@ import { StorageWork } from './storage-work.ts'
  * and their senders resend them.
  */
 const maxEarlyMessages = 16
+/**
+ * A halted member campaigns only after this many election timeouts without a leader. It may have the only complete log
+ * among the running voters, and must then lead until another voter has caught up.
+ */
+const haltedCampaignTimeouts = 3
 
 export class Consensus {
   readonly #options: ConsensusOptions
@@ -65,6 +73,10 @@ export class Consensus {
   #early: TracedMessage[] | undefined = []
   #stopped = false
   #failure: Error | undefined
+  /** The damage that keeps this member from applying its log. */
+  #damage: Error | undefined
+  /** With C-Raft, heartbeats bypass this loop, so a halted member campaigns like any other. */
+  #leaderlessTicks = 0
   /** The `replicatedIndex` in the last heartbeat received. A leader of release 0.3 sends 0. */
   #announcedIndex = 0
   /** The number of entries committed but not applied, as of the core's last step. */
@@ -106,6 +118,7 @@ export class Consensus {
           step()
           this.#drain()
         }),
+      updateCandidacy: () => this.#updateCandidacy(),
       onDiskFailure: (error) => this.onDiskFailure(error),
     })
   }
@@ -114,17 +127,19 @@ export class Consensus {
     return this.#spans?.tracedCount ?? 0
   }
 
-  /** True if damage to the state keeps this member from applying its log. */
-  get isHalted(): boolean {
-    return this.#failure !== undefined && isStateDamage(this.#failure)
+  get #isHalted(): boolean {
+    return this.#damage !== undefined
+  }
+
+  /** True if a halted member has no memory for further entries. It drops them, like a member that is far behind. */
+  get isLogFull(): boolean {
+    return (
+      this.#isHalted && this.#work.unappliedBytes >= (this.#options.unappliedBytesMax?.() ?? Number.POSITIVE_INFINITY)
+    )
   }
 
   get isStopped(): boolean {
     return this.#stopped
-  }
-
-  get failure(): Error | undefined {
-    return this.#failure
   }
 
   /**
@@ -230,8 +245,15 @@ export class Consensus {
   #updateDiskStall(): void {
     const { storage, applyProgress } = this.#options
     const { commit } = this.#node.basicStatus()
-    this.disk.tick({ commit, durable: storage.lastIndex(), progress: applyProgress() })
-    this.#node.setStalled(this.disk.isStalled)
+    this.disk.tick({ commit, durable: storage.lastIndex(), progress: applyProgress(), isHalted: this.#isHalted })
+    this.#leaderlessTicks = this.role === 'leader' ? 0 : this.#leaderlessTicks + 1
+    this.#updateCandidacy()
+  }
+
+  #updateCandidacy(): void {
+    const { electionTimeoutMs, heartbeatIntervalMs } = this.#options
+    const isNeeded = this.#leaderlessTicks * heartbeatIntervalMs >= haltedCampaignTimeouts * electionTimeoutMs
+    this.#node.setStalled(this.disk.isStalled || (this.#isHalted && !isNeeded))
   }
 
   /** Schedules a step after a caller, such as the multi-region code, passed input directly to the Raft core. */
@@ -270,7 +292,8 @@ export class Consensus {
       if (this.#early.length < maxEarlyMessages) this.#early.push(message)
       return
     }
-    if (message.type === 'MsgApp' && this.catchUp.hold(message)) return
+    if (this.isLogFull && message.entries.length > 0) return
+    if (message.type === 'MsgApp' && !this.#isHalted && this.catchUp.hold(message)) return
     if (message.type === 'MsgProp' && this.role === 'leader') this.#onForwarded(message)
     else this.#stepMessage(message)
     this.#schedule()
@@ -313,8 +336,11 @@ export class Consensus {
   #onStepped(message: TracedMessage): void {
     const { spans, onHeartbeatResponse } = this.#options
     if (message.type === 'MsgHeartbeatResp') onHeartbeatResponse?.(message)
-    else if (message.type === 'MsgHeartbeat') this.#announcedIndex = message.index
-    else if (message.type === 'MsgApp') this.catchUp.onStepped(message, this.#node.basicStatus().commit)
+    else if (message.type === 'MsgHeartbeat') {
+      this.#announcedIndex = message.index
+      this.#leaderlessTicks = 0
+    } else if (message.type === 'MsgApp' && !this.#isHalted)
+      this.catchUp.onStepped(message, this.#node.basicStatus().commit)
     else if (message.type === 'MsgProp') this.#commitTimes.onAccepted('commit')
     else if (message.type === 'MsgFastProp') {
       // The core ignores a fast proposal from another term.
@@ -336,7 +362,7 @@ export class Consensus {
 
   /** @param span the change's span, if it is traced */
   proposeConfChange(change: ConfChange, span?: Span): ProposeResult {
-    if (this.#stopped || this.#failure !== undefined) return { ok: false, dropped: 'noLeader' }
+    if (this.#stopped || this.#failure !== undefined || this.#isHalted) return { ok: false, dropped: 'noLeader' }
     const proposed = this.#node.proposeConfChange(change)
     if (span !== undefined && proposed.ok) {
       const { isLeader, term, lastIndex } = this.#position()
@@ -408,17 +434,17 @@ export class Consensus {
 
   #checkReadable(): Reason | undefined {
     if (this.#stopped) return 'Stopped'
-    if (this.isHalted) return 'StateDamaged'
+    if (this.#isHalted) return 'StateDamaged'
     return this.isBlockedByDisk ? 'DiskStalled' : undefined
   }
 
   #failureError(): RequestError {
-    return new RequestError(this.isHalted ? 'StateDamaged' : 'DiskFailed', { cause: this.#failure })
+    return new RequestError(this.#isHalted ? 'StateDamaged' : 'DiskFailed', { cause: this.#damage ?? this.#failure })
   }
 
   #checkWritable(): RequestError | undefined {
     if (this.#stopped) return new RequestError('Stopped')
-    if (this.#failure !== undefined) return this.#failureError()
+    if (this.#failure !== undefined || this.#isHalted) return this.#failureError()
     if (this.isBlockedByDisk) return new RequestError('DiskStalled')
     return undefined
   }
@@ -538,10 +564,16 @@ export class Consensus {
   onDiskFailure(cause: unknown): void {
     if (this.#failure !== undefined) return
     const error = cause instanceof Error ? cause : new Error('the disk failed', { cause })
-    this.#failure = error
-    this.#work.fail()
+    if (isStateDamage(error)) {
+      if (this.#isHalted) return
+      this.#damage = error
+      this.#work.halt()
+      this.#options.reads.failAll('StateDamaged')
+    } else {
+      this.#failure = error
+      this.#work.fail()
+    }
     this.proposer.failAll(() => this.#failureError())
-    if (this.isHalted) this.#options.reads.failAll('StateDamaged')
     this.#options.onDiskFailure(error)
   }
 }

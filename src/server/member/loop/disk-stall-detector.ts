@@ -34,6 +34,8 @@ export interface DiskPosition {
   readonly durable: number
   /** Increases while applying makes progress, even within one long entry. */
   readonly progress: number
+  /** True if applying has stopped because of damage, and so does not wait for the disk. */
+  readonly isHalted?: boolean
 }
 
 /** How long a queue of disk operations has been waiting. See the getters of `DiskStallDetector`. */
@@ -72,9 +74,9 @@ export class DiskStallDetector {
     this.#queueFor(work).end()
   }
 
-  tick({ commit, durable, progress }: DiskPosition): void {
+  tick({ commit, durable, progress, isHalted }: DiskPosition): void {
     // A long apply that makes progress is limited by the CPU, not the disk.
-    if (progress !== this.#progress) this.#state.onProgress()
+    if (progress !== this.#progress || isHalted) this.#state.onProgress()
     this.#progress = progress
     this.#log.tick(commit > durable)
     this.#state.tick(true)

@@ -3,6 +3,7 @@ import { type Entry, isConfChange } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
 import type { EntrySpans } from '../tracing/entry-spans.ts'
+import { memoryBytes } from './catch-up-appends.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 import type { DiskStallDetector } from './disk-stall-detector.ts'
 import type { Outbox } from './outbox.ts'
@@ -12,6 +13,8 @@ export interface StorageLoop {
   readonly outbox: Outbox
   /** Runs `step` outside a loop iteration, then processes the core's Ready. */
   readonly resume: (step: () => void) => void
+  /** Tells the core whether it may campaign. */
+  readonly updateCandidacy: () => void
   readonly onDiskFailure: (error: unknown) => void
 }
 
@@ -21,6 +24,8 @@ function isFastVote({ type }: Message): boolean {
 
 /** Runs the Raft core's append and apply messages, and delivers their responses once the work is done. */
 export class StorageWork {
+  /** The memory of the entries that were appended after `halt`. */
+  unappliedBytes = 0
   readonly #options: ConsensusOptions
   readonly #loop: StorageLoop
   /** Apply messages in order. They wait while `#applying` is true. */
@@ -32,6 +37,7 @@ export class StorageWork {
   /** Resolves when the latest write that needs a sync is durable. */
   #lastSync: Promise<void> = Promise.resolve()
   #failed = false
+  #isHalted = false
   /** Wakes `settled` when some work completes. */
   #onWorkDone: () => void = () => undefined
 
@@ -51,12 +57,15 @@ export class StorageWork {
     this.#onWorkDone()
   }
 
-  /**
-   * Resolves when no work is in flight, or when the disk has failed, because an apply may then wait for the engine
-   * forever.
-   */
+  /** Stops all further applies. Appends go on. */
+  halt(): void {
+    this.#isHalted = true
+    this.#onWorkDone()
+  }
+
+  /** Resolves when no work is in flight. After `fail` or `halt` it ignores an apply, which may wait for the engine forever. */
   async settled(): Promise<void> {
-    while ((this.#appendsInFlight > 0 || this.#applying) && !this.#failed) {
+    while ((this.#appendsInFlight > 0 || (this.#applying && !this.#isHalted)) && !this.#failed) {
       await new Promise<void>((resolve) => {
         this.#onWorkDone = resolve
       })
@@ -72,6 +81,7 @@ export class StorageWork {
     const { log, storage, observe, nowMs } = this.#options
     const { entries, slots, term, vote, commit } = message
     if (this.#failed) return
+    if (this.#isHalted && entries.length > 0) this.unappliedBytes += memoryBytes(message)
     const changed = term !== 0 || vote !== 0n || commit !== 0
     const hardState = changed ? { term, vote, commit } : undefined
     const changesTermOrVote = changed && (term !== this.#written.term || vote !== this.#written.vote)
@@ -112,7 +122,7 @@ export class StorageWork {
   }
 
   #applyNext(): void {
-    while (!this.#applying) {
+    while (!this.#applying && !this.#isHalted) {
       const message = this.#toApply.shift()
       if (message === undefined) return
       const { apply, observe, nowMs } = this.#options
@@ -188,6 +198,6 @@ export class StorageWork {
    */
   #onDiskCompletion(work: 'log' | 'state'): void {
     this.#loop.disk.ended(work)
-    this.#options.node.setStalled(this.#loop.disk.isStalled)
+    this.#loop.updateCandidacy()
   }
 }

@@ -45,7 +45,9 @@ export type PeerCall =
   | 'hashKv'
   /** An offer of a snapshot's files -> the chosen format, see `file-offer.ts`. Release 0.2 does not serve it. */
   | 'snapshotOffer'
-  /** The calls of a damaged member, see `repair/sources.ts`. Release 0.3 does not serve them. */
+  /** The calls of a damaged member, see `repair/calls.ts`. Release 0.4 serves only the last two, and 0.3 none. */
+  | 'condition'
+  | 'repairSwap'
   | 'repairStatus'
   | 'repairSend'
   /** The calls that compare members' data, see `history/messages.ts`. */

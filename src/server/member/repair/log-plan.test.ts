@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { crc32c } from '../../../base/crc32c.ts'
 import { encodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
 import { emptyConfState } from '../../../consensus/raft/conf-state.ts'
 import { noData } from '../../../consensus/raft/entry.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
-import { type OwnLog, planLog, possibleMembers } from './log-plan.ts'
+import { compareLogs, type OwnLog, planLog, possibleMembers } from './log-plan.ts'
 
 /** Entries 11 to 14, of which the first is committed. */
 const log: OwnLog = {
@@ -17,9 +18,7 @@ const log: OwnLog = {
 for (const [what, index, term, classic, fast] of [
   ['before the start of the log', 9, 2, 'wait', 'wait'],
   ['at the start of the log', 10, 2, 'keep', 'keep'],
-  ['at a committed entry with another term', 11, 3, 'wait', 'keep'],
-  ['at the start of the log with another term', 10, 1, 'wait', 'keep'],
-  ['beyond the log with an earlier term than a committed entry', 15, 1, 'wait', 'restart'],
+  ['at a committed entry', 11, 2, 'keep', 'keep'],
   ['at an uncommitted entry', 13, 4, 'keep', 'keep'],
   ['with an earlier term than its entry', 13, 3, 'restart', 'wait'],
   ['with the term of a later entry', 12, 4, 'restart', 'wait'],
@@ -32,15 +31,21 @@ for (const [what, index, term, classic, fast] of [
       keep: { keepsEntries: true, hardState: log.hardState },
       restart: { keepsEntries: false, hardState: { ...log.hardState, commit: index } },
     }
-    assert.deepEqual(planLog(log, { index, term }, 5), plans[classic])
-    assert.deepEqual(planLog({ ...log, needsFastPath: true }, { index, term }, 5), plans[fast])
+    assert.deepEqual(planLog(log, { index, term }, { id: 9n, term: 5 }), plans[classic])
+    assert.deepEqual(planLog({ ...log, needsFastPath: true }, { index, term }, { id: 9n, term: 5 }), plans[fast])
   })
 }
 
-test('the vote is cleared only if the term rises', () => {
-  assert.deepEqual(planLog(log, { index: 20, term: 6 }, 6)?.hardState, { term: 6, vote: 7n, commit: 20 })
-  assert.deepEqual(planLog(log, { index: 20, term: 8 }, 0)?.hardState, { term: 8, vote: 0n, commit: 20 })
-  assert.deepEqual(planLog(log, { index: 12, term: 2 }, 9)?.hardState, { term: 9, vote: 0n, commit: 11 })
+test('the term never falls, and a vote that the log may have lost counts as cast for the leader', () => {
+  const promises = (own: OwnLog, term: number) => planLog(own, { index: 20, term: 4 }, { id: 9n, term })?.hardState
+  assert.deepEqual(promises(log, 5), { term: 6, vote: 7n, commit: 20 })
+  assert.deepEqual(promises(log, 6), { term: 6, vote: 7n, commit: 20 })
+  assert.deepEqual(promises(log, 8), { term: 8, vote: 9n, commit: 20 })
+  assert.deepEqual(promises({ ...log, hardState: { term: 6, vote: 0n, commit: 11 } }, 6), {
+    term: 6,
+    vote: 9n,
+    commit: 20,
+  })
 })
 
 test('the possible members include those that were added after the snapshot', () => {
@@ -48,9 +53,26 @@ test('the possible members include those that were added after the snapshot', ()
   assert.deepEqual([...possibleMembers({ ...log, entries: [{ index: 11, term: 2, ...change }] })], [7n, 8n, 9n])
 })
 
-test('a log of another history is replaced completely, whatever its terms', () => {
-  const outvoted = { ...log, outvotedBy: [2n, 3n] }
-  const [previous = assert.fail(), last = assert.fail()] = log.entries.slice(-2)
-  assert.equal(planLog(outvoted, previous, 5), undefined)
-  assert.equal(planLog(outvoted, last, 5)?.keepsEntries, false)
+const data = Buffer.from('a write')
+for (const [what, index, term, entryTerm, entryChecksum, classic, fast] of [
+  ['ends before the committed entry', 10, 2, 0, 0, 'differs', 'differs'],
+  ['has that entry', 20, 7, 3, crc32c(data), 'continues', 'continues'],
+  ['has another entry with the same term', 20, 2, 2, 1, 'differs', 'differs'],
+  ['knows only its term', 20, 7, 2, 0, 'continues', 'continues'],
+  ['knows only another term', 20, 7, 3, 0, 'differs', 'unknown'],
+  ['has truncated it in the same term', 20, 2, 0, 0, 'continues', 'continues'],
+  ['has truncated it in an earlier term', 20, 1, 0, 0, 'differs', 'unknown'],
+  ['has truncated it in a later term', 20, 7, 0, 0, 'unknown', 'unknown'],
+] as const) {
+  test(`for a leader that ${what}, the result is "${classic}", and with the fast path "${fast}"`, () => {
+    const entries = log.entries.map((entry) => ({ ...entry, data }))
+    const compare = (needsFastPath: boolean) =>
+      compareLogs({ ...log, entries, needsFastPath }, { index, term }, { entryTerm, entryChecksum })
+    assert.deepEqual([compare(false), compare(true)], [classic, fast])
+  })
+}
+
+test('the log of a restored member that has never run proves nothing', () => {
+  const restored = { ...log, snapshot: { ...log.snapshot, index: 1, term: 1 }, entries: [] }
+  assert.equal(compareLogs(restored, { index: 5, term: 2 }, { entryTerm: 1, entryChecksum: 0 }), 'unknown')
 })

@@ -1,22 +1,15 @@
-/** Decides how a peer's state is joined to this member's Raft log, without breaking a promise that the log records. */
+/** Decides how the leader's state is joined to a log that no state has checked, and that may have lost its end. */
+import { crc32c } from '../../../base/crc32c.ts'
 import { decodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
 import { emptyConfState, toConfChangeV2 } from '../../../consensus/raft/conf-state.ts'
 import { type EntryId, isConfChange } from '../../../consensus/raft/entry.ts'
 import type { HardState } from '../../../consensus/raft/storage.ts'
 import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import type { OpenedWal } from '../../../storage/wal/wal.ts'
+import { bootstrapIndex } from '../start/bootstrap.ts'
+import type { PeerReport } from './calls.ts'
 
-export type OwnLog = Pick<OpenedWal, 'hardState' | 'snapshot' | 'entries' | 'needsFastPath'> & {
-  /** Set if the log may belong to another history than that of these members. Its terms then prove nothing. */
-  readonly outvotedBy?: readonly bigint[] | undefined
-  /** True if the state does not open, so that nothing shows whether the log has lost its end. */
-  readonly isUnchecked?: boolean | undefined
-}
-
-/** The lowest index of a state that may fit the log. A log of another history must be replaced completely. */
-export function minStateIndex({ snapshot, entries, outvotedBy }: OwnLog): number {
-  return snapshot.index + (outvotedBy === undefined ? 0 : entries.length)
-}
+export type OwnLog = Pick<OpenedWal, 'hardState' | 'snapshot' | 'entries' | 'needsFastPath'>
 
 export interface LogPlan {
   /** If false, the log restarts after the state. Fast path slots above the state are kept in either case. */
@@ -24,19 +17,49 @@ export interface LogPlan {
   readonly hardState: HardState
 }
 
+/** The checksum is 0 if the entry has been truncated. */
+export function lastCommitted({ hardState, snapshot, entries }: OwnLog): EntryId & { readonly checksum: number } {
+  const entry = entries.findLast(({ index }) => index <= hardState.commit)
+  const { index, term } = entry ?? snapshot
+  return { index, term, checksum: entry === undefined ? 0 : crc32c(entry.data) }
+}
+
+/**
+ * Whether a confirmed leader continues what this member has committed. The state cannot be read, so only the log can tell.
+ * @param leader its report of the entry at the index of `lastCommitted`
+ */
+export function compareLogs(
+  log: OwnLog,
+  state: EntryId,
+  leader: Pick<PeerReport, 'entryTerm' | 'entryChecksum'>,
+): 'continues' | 'differs' | 'unknown' {
+  const own = lastCommitted(log)
+  if (state.index < own.index) return 'differs'
+  // A restored member that has never run has the same log whatever its backup was.
+  if (own.index <= bootstrapIndex) return own.index === 0 ? 'continues' : 'unknown'
+  if (own.checksum !== 0 && leader.entryChecksum !== 0)
+    return own.checksum === leader.entryChecksum ? 'continues' : 'differs'
+  if ((leader.entryTerm || state.term) === own.term) return 'continues'
+  // With the fast path, one entry can have two terms.
+  return !log.needsFastPath && (leader.entryTerm !== 0 || state.term < own.term) ? 'differs' : 'unknown'
+}
+
 /**
  * Returns undefined if the member has to wait for a newer state.
- * @param state the last entry that the peer has applied
- * @param peerTerm the peer's current term. The member adopts it, so that it rejects the leaders that the state outdates.
+ *
+ * The member adopts the leader's term, so that it rejects the leaders that the state outdates. Its vote in that term may
+ * be among the lost records, so it counts as cast for the leader.
+ * @param state the last entry that the leader has applied
  */
-export function planLog(log: OwnLog, state: EntryId, peerTerm: number): LogPlan | undefined {
-  if (state.index < minStateIndex(log)) return undefined
+export function planLog(
+  log: OwnLog,
+  state: EntryId,
+  leader: { readonly id: bigint; readonly term: number },
+): LogPlan | undefined {
+  if (state.index < log.snapshot.index) return undefined
   const { term, vote, commit } = log.hardState
-  const newTerm = Math.max(term, state.term, peerTerm)
-  const promises = { term: newTerm, vote: newTerm === term ? vote : 0n }
-  const restart = { keepsEntries: false, hardState: { ...promises, commit: state.index } }
-  if (log.outvotedBy !== undefined) return restart
-  if (contradictsCommitted(log, state)) return undefined
+  const newTerm = Math.max(term, state.term, leader.term)
+  const promises = { term: newTerm, vote: newTerm === term && vote !== 0n ? vote : leader.id }
   const own = log.entries[state.index - log.snapshot.index - 1]
   const isInLog = state.index <= Math.max(commit, log.snapshot.index) || own?.term === state.term
   if (isInLog) return { keepsEntries: true, hardState: { ...promises, commit } }
@@ -44,14 +67,7 @@ export function planLog(log: OwnLog, state: EntryId, peerTerm: number): LogPlan 
   // fast path it may be the same entry, followed by acknowledged ones, unless the whole log is older than the state.
   const lastTerm = log.entries.at(-1)?.term ?? 0
   if (own !== undefined && log.needsFastPath && lastTerm >= state.term) return undefined
-  return restart
-}
-
-/** True if the state belongs to another history, such as one that `--force-new-cluster` has abandoned. */
-function contradictsCommitted({ hardState, snapshot, entries, needsFastPath }: OwnLog, state: EntryId): boolean {
-  if (needsFastPath) return false
-  const committed = entries[Math.min(state.index, hardState.commit) - snapshot.index - 1] ?? snapshot
-  return committed.index === state.index ? state.term !== committed.term : state.term < committed.term
+  return { keepsEntries: false, hardState: { ...promises, commit: state.index } }
 }
 
 /**

@@ -27,3 +27,21 @@ export async function isReadable(files: Files, directory: string): Promise<boole
   })
   return fault === undefined
 }
+
+/**
+ * Returns a test of whether a state is worth opening again, or undefined if its damage cannot pass. A state that is not
+ * open may also be replaced from outside, as when a volume is mounted over it.
+ */
+export async function watchForReturn(
+  files: Files,
+  directory: string,
+  damage: string,
+  isClosed: boolean,
+): Promise<(() => Promise<boolean>) | undefined> {
+  if (isReadError(damage)) return () => isReadable(files, directory)
+  if (!isClosed) return undefined
+  const listNames = async (): Promise<string> =>
+    (await files.stat(directory))?.isDirectory ? (await files.list(directory)).toSorted().join() : ''
+  const names = await listNames()
+  return async () => (await listNames()) !== names
+}

@@ -7,19 +7,22 @@ const obstacleTexts = {
   disabled: '--auto-repair is false',
   alone: 'the cluster has no other member',
   tooFrequent: `it was repaired ${repairsPerDayMax} times within a day, so its disk is probably failing`,
-  oldPeers: 'its peers run a release before 0.4, which cannot supply a repair',
+  oldPeers: 'its leader runs an earlier release, which cannot supply this repair',
   noSpace: 'its disk has no space for a second copy of the state',
   transfersFail: "the transfers of a peer's state keep failing",
 } as const
 
 export type RepairObstacle = keyof typeof obstacleTexts
 
-export interface RepairStatus {
-  /** A member that is `waiting` has no healthy peer yet. In that phase and in `impossible`, it may still serve. */
+export interface RepairProgress {
+  /** A member that is `waiting` has no confirmed leader yet, or the quorum depends on it. It may serve in every phase. */
   readonly phase: 'healthy' | 'waiting' | 'repairing' | 'impossible'
-  /** Empty if the member is healthy. */
-  readonly damage: string
   readonly obstacle?: RepairObstacle | undefined
+}
+
+export interface RepairStatus extends RepairProgress {
+  /** Empty if the state is intact. */
+  readonly damage: string
   /** The repairs that were ever completed in this data directory. */
   readonly repairs: number
 }
@@ -27,8 +30,10 @@ export interface RepairStatus {
 const restoreCommand = "restore a backup or this data directory with 'keelsonctl snapshot restore'"
 
 export const waitingAdvice =
-  'start the other members, and the repair begins by itself. After an I/O error that has passed, restart this member. ' +
-  `If it was removed from the cluster, add it again with an empty data directory. If no healthy member is left, ${restoreCommand}`
+  'start the other members, and the repair begins by itself once a healthy leader has a quorum without this member. ' +
+  'Keep this data directory, which may hold the only copy of some writes. A cluster of two voters needs a third member. ' +
+  "If the other members are lost for good, save every member's data with 'keelsonctl snapshot save --data-dir', and " +
+  `${restoreCommand}. If this member was removed from the cluster, add it again with a new data directory`
 
 /** The commands that replace a member under a new ID. */
 export function replacementAdvice(name: string, peerUrls: readonly string[]): string {
@@ -49,7 +54,9 @@ export function adviceFor(obstacle: RepairObstacle, name: string, peerUrls: read
   if (obstacle === 'disabled') return `restart with --auto-repair=true, or ${replace}`
   if (obstacle === 'noSpace')
     return `free space or enlarge the disk, and the repair begins by itself. Otherwise ${replace}`
-  return obstacle === 'oldPeers' ? `upgrade one peer, or ${replace}` : `check the disk, then ${replace}`
+  return obstacle === 'oldPeers'
+    ? `move leadership to an upgraded member, or ${replace}`
+    : `check the disk, then ${replace}`
 }
 
 /** The member can neither run on its state nor repair it. */

@@ -6,6 +6,7 @@ import type { Resources } from '../../../resources/resources.ts'
 import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import type { Access } from '../access/access.ts'
 import type { MemoryGuard } from '../background/memory-guard.ts'
+import type { MemberCondition } from '../condition/member-condition.ts'
 import { limits } from '../limits.ts'
 import type { Consensus } from '../loop/consensus.ts'
 import type { Finish } from '../loop/proposals.ts'
@@ -13,7 +14,7 @@ import { WriteAdmission } from '../loop/write-admission.ts'
 import { rulesOf } from '../state/command-table.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import { type RequestSpans, withRequestSpanEnd } from '../tracing/request-spans.ts'
-import { rejectAsDifferent, toRequestError } from './request-errors.ts'
+import { toRequestError } from './request-errors.ts'
 import type { RequestRouter } from './request-router.ts'
 
 export interface ClientWritesOptions {
@@ -23,7 +24,7 @@ export interface ClientWritesOptions {
   readonly machine: StateMachine
   readonly consensus: Consensus
   readonly memory: MemoryGuard
-  readonly history: { readonly differs: boolean }
+  readonly condition: MemberCondition
   readonly router: RequestRouter
   readonly auth: Access
   readonly requestSpans: RequestSpans
@@ -54,14 +55,16 @@ export class ClientWrites {
     call: Call,
     done: Done<CommandResults[K]>,
   ): void {
-    const { consensus, history, requestSpans } = this.#options
+    const { consensus, condition, requestSpans } = this.#options
     let finish = done as Finish
     let span: Span | undefined
     if (call.span !== undefined) {
       span = requestSpans.begin(call.span, request, consensus.term)
       finish = withRequestSpanEnd(span, finish)
     }
-    if (history.differs && ['data', 'users'].includes(rulesOf(request).changes)) rejectAsDifferent(finish)
+    const denial = condition.check('serves')
+    if (denial !== undefined && ['data', 'users'].includes(rulesOf(request).changes))
+      setImmediate(() => finish(denial, undefined))
     else this.admission.submit(request, call, finish, span)
   }
 

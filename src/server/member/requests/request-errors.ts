@@ -1,14 +1,9 @@
 import { RequestError } from '../../../base/errors.ts'
 import { toUnavailableError } from '../../../state/mvcc/store-closed.ts'
-import type { Finish } from '../loop/proposals.ts'
 
 /** Rethrows any error that is not an expected failure of a request. */
 export function toRequestError(error: unknown): RequestError {
   const expected = error instanceof RequestError ? error : toUnavailableError(error)
   if (expected === undefined) throw error
   return expected
-}
-
-export function rejectAsDifferent(finish: Finish): void {
-  setImmediate(() => finish(new RequestError('HistoryDiffers'), undefined))
 }

@@ -2,6 +2,7 @@ import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call, CommandRequest, Done, ReadScope } from '../../../protocols/api/member-port.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
 import { acceptsWrites, isCopying, isSendingToTarget } from '../../../state/cluster/replica-state.ts'
+import type { MemberCondition } from '../condition/member-condition.ts'
 import type { Consensus } from '../loop/consensus.ts'
 import type { Finish } from '../loop/proposals.ts'
 import type { ReadOptions } from '../loop/reads.ts'
@@ -10,13 +11,13 @@ import type { ReplicaPort } from '../replica-port.ts'
 import { isDataWrite } from '../state/command-table.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import { withReadIndexSpanEnd } from '../tracing/request-spans.ts'
-import { rejectAsDifferent, toRequestError } from './request-errors.ts'
+import { toRequestError } from './request-errors.ts'
 
 export interface RequestRouterOptions {
   readonly machine: StateMachine
   readonly consensus: Consensus
   readonly quotaEnforcer: QuotaEnforcer
-  readonly history: { readonly differs: boolean }
+  readonly condition: MemberCondition
   readonly onFatal: (error: unknown) => void
 }
 
@@ -62,13 +63,14 @@ export class RequestRouter {
 
   linearize(call: Call, done: Done<void>, scope: ReadScope = 'keys'): void {
     const [finish, options] = this.#prepareRead(call, done)
-    const { machine, consensus, history } = this.#options
+    const { machine, consensus, condition } = this.#options
     // Check the replica phase after the read index, because until then this member may not know of a demotion.
     consensus.linearize((error) => {
-      const needsSource = error === undefined && scope === 'keys' && isCopying(machine.membership.replica)
-      if (history.differs) rejectAsDifferent(finish)
+      const needsSource = scope === 'keys' && isCopying(machine.membership.replica)
+      const denial = error ?? condition.check('serves')
+      if (denial !== undefined) finish(denial, undefined)
       else if (needsSource && this.#replica !== undefined) this.#finishWith(this.#replica.catchUpWithSource(), finish)
-      else finish(error, undefined)
+      else finish(undefined, undefined)
     }, options)
   }
 

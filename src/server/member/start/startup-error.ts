@@ -10,7 +10,7 @@ import { isCompatibleWithCluster } from '../../../state/cluster/versions.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
 import { StorageError } from '../../../storage/engine/storage-error.ts'
 import { WalCorruptError, WalFormatError } from '../../../storage/wal/errors.ts'
-import { HistoryDiverged } from '../history/divergence-marker.ts'
+import { HistoryDiverged } from '../condition/markers.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 
 export const startupExitCodes = {

@@ -16,6 +16,7 @@ export type ApplyEvent =
   | { readonly type: 'confChanged'; readonly changeId: bigint; readonly failed: Reason | undefined }
   | { readonly type: 'clusterVersionSet'; readonly from: string | undefined; readonly to: string }
   | { readonly type: 'downgradeChanged' }
+  | { readonly type: 'alarmsChanged' }
   | { readonly type: 'leaseGranted'; readonly lease: Lease }
   | { readonly type: 'leaseCheckpointed'; readonly lease: Lease }
   | { readonly type: 'leaseRevoked'; readonly id: bigint }

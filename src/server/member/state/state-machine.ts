@@ -532,6 +532,7 @@ export class StateMachine {
       }
       case 'alarm': {
         const { action, memberId, alarm } = request.value
+        if (action !== AlarmAction.GET) this.#events.push({ type: 'alarmsChanged' })
         return { ok: { alarms: this.#applyAlarm(action, memberId, alarm), revision: this.store.revision } }
       }
       case 'quotaPrepare':

@@ -18,9 +18,7 @@ import { idKey, spaceKey } from '../../../storage/engine/keyspace.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
 import { openRocksDb } from '../../../storage/engine/rocksdb.ts'
 import { fileFormat } from '../../../storage/engine/rocksdb-files.ts'
-import { StorageError } from '../../../storage/engine/storage-error.ts'
 import { spareDiskBytes } from '../bulk/state-copies.ts'
-import { stepDownIfDamaged } from './damaged-sender.ts'
 import { chooseFormat } from './file-offer.ts'
 import { FileSender } from './file-sender.ts'
 import { hasWalMarkerKey } from './incoming-state.ts'
@@ -296,19 +294,4 @@ test('a receiver does not report a lack of space while another snapshot occupies
   const receiver = { files: withFreeBytes(0), directory: '', engineKind: 'rocksdb', isReceiving: true } as const
   const offer = Buffer.from(JSON.stringify({ format: fileFormat, fileBytes: 1, rowBytes: 1 }))
   assert.equal(await chooseFormat(receiver, offer), 'rows')
-})
-
-test('a leader with a damaged state steps down, at most once a minute', async (t) => {
-  let nowMs = 0
-  const stepDown = t.mock.fn(async () => undefined)
-  const { logger } = createBulkParts(source.directory)
-  const onFailed = stepDownIfDamaged({ clock: { monotonicMs: () => nowMs }, logger, stepDown })
-  const damaged = new StorageError('Damaged', '', 'a row fails its checksum')
-  const counts: number[] = []
-  for (const error of [new Error('the connection broke'), damaged, damaged, damaged]) {
-    await onFailed(error)
-    counts.push(stepDown.mock.callCount())
-    nowMs += 40_000
-  }
-  assert.deepEqual(counts, [0, 1, 1, 2])
 })

@@ -13,6 +13,7 @@
 import { join } from 'node:path'
 import type { Files } from '../../../platform/io/files.ts'
 import { readApplied } from '../../../storage/engine/applied.ts'
+import { isStateDamage } from '../../../storage/engine/damage.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { spaceKey } from '../../../storage/engine/keyspace.ts'
 import { damageMarkerPath, divergenceMarkerPath, memberNames, stateDirectories } from '../data-files.ts'
@@ -121,14 +122,20 @@ export async function recoverStateSwap(options: {
     await using engine = await open(path)
     return (await readApplied(engine))?.index ?? 0
   }
+  const indexIfIntact = (path: string): Promise<number | undefined> =>
+    indexIn(path).catch((error: unknown) => {
+      if (!isStateDamage(error)) throw error
+      return undefined
+    })
   // The swap was committed if the WAL's marker has a higher index than the old state. Only step 3 writes such a marker:
-  // log truncation marks an index that the state already has. `state.next` must also reach the marker's index, because
+  // log truncation marks an index that the state already has. `state.next` must also be at the marker's index, because
   // a snapshot that was received but not needed can be older and must not be swapped in.
   const hasState = await exists(current)
   const isLogAhead = async (mark: number): Promise<boolean> => {
     // A damaged state may be missing, fail to open, or be behind the log for another reason.
-    if (!hasState || (await exists(damageMarkerPath(directory)))) return (await indexIn(next)) === mark
-    return (await indexIn(current)) < mark && (await indexIn(next)) >= mark
+    const isIntact = hasState && !(await exists(damageMarkerPath(directory)))
+    const ownIndex = isIntact ? await indexIfIntact(current) : undefined
+    return (ownIndex ?? 0) < mark && (await indexIfIntact(next)) === mark
   }
   const wasMovedAside = !hasState && (logMark === undefined || (await exists(old)))
   const wasCommitted = wasMovedAside || (logMark !== undefined && (await isLogAhead(logMark)))

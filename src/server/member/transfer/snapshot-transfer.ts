@@ -29,6 +29,8 @@ export interface SnapshotSource {
   readonly scheduler: WorkScheduler
   /** If undefined, only rows are sent. */
   readonly fileSender?: Pick<FileSender, 'open' | 'onInstalled'> | undefined
+  /** Returns an error if the sender has come to doubt its state during the transfer. */
+  readonly findObjection?: () => Error | undefined
   appliedIndex(): number
   /** Resolves once everything applied is written to the engine. */
   drain(): Promise<void>
@@ -57,7 +59,7 @@ export async function sendStateSnapshot(
     const { index, term, confState } = state.applied
     assert(index <= source.appliedIndex(), 'a snapshot contains only applied entries', index)
     const snapshot = { index, term, confState: decodeConfState(confState), data: Buffer.alloc(0) }
-    await send({ ...message, snapshot }, inTurns(source.scheduler, state.chunks, costPerByte[files ? 'files' : 'rows']))
+    await send({ ...message, snapshot }, inTurns(source, state.chunks, costPerByte[files ? 'files' : 'rows']))
     source.fileSender?.onInstalled(message.to)
     succeeded = true
   } finally {
@@ -70,10 +72,16 @@ export async function sendStateSnapshot(
 const costPerByte: Record<SnapshotFormat, number> = { rows: 4, files: 1 }
 
 /** Reads each chunk in the member's turn, so that a transfer does not delay client requests. */
-async function* inTurns(scheduler: WorkScheduler, chunks: AsyncIterable<Buffer>, cost: number): AsyncGenerator<Buffer> {
+async function* inTurns(
+  { scheduler, findObjection }: SnapshotSource,
+  chunks: AsyncIterable<Buffer>,
+  cost: number,
+): AsyncGenerator<Buffer> {
   for await (const chunk of chunks) {
     yield chunk
     await scheduler.turn(memberItself, cost * chunk.length)
+    const objection = findObjection?.()
+    if (objection !== undefined) throw objection
   }
 }
 

@@ -55,6 +55,14 @@ export class Tiers {
     return this.regionLeader?.lead ?? (this.local.isCurrent ? this.local.store.lead : noLead)
   }
 
+  get #abstains(): boolean {
+    return this.local.store.decided < (this.#settings.uncheckedIndex ?? 0)
+  }
+
+  #ignores({ type }: Message): boolean {
+    return (type === 'MsgVote' || type === 'MsgPreVote' || type === 'MsgTimeoutNow') && this.#abstains
+  }
+
   get #isDiskStalled(): boolean {
     return this.stalled || this.local.isStalled
   }
@@ -69,11 +77,12 @@ export class Tiers {
     this.fetcher.tick()
     // Neighbors wait while this member fetches entries. Probe the disk, so that the status tells them if it hangs.
     if (this.fetcher.isBehind && ticks % localElectionTicks === 0) this.local.probeDisk()
-    this.local.node.setStalled(this.#isDiskStalled)
+    // The only voter of a region must lead it, because nothing else can bring its log up to date.
+    this.local.node.setStalled(this.#isDiskStalled || (this.#abstains && this.local.confState.voters.length > 1))
     this.local.tick()
     this.#dropDeposedRegionLeader()
     const { regionLeader } = this
-    regionLeader?.node.setStalled(this.#isRegionStalled)
+    regionLeader?.node.setStalled(this.#isRegionStalled || this.#abstains)
     regionLeader?.tick()
     this.#observeStalls()
     this.failover.tick({
@@ -125,11 +134,13 @@ export class Tiers {
   receive(from: MemberId, packet: Packet): void {
     switch (packet.case) {
       case 'local':
+        if (this.#ignores(packet.value)) return
         if (this.fetcher.ensure(requiredGlobalIndex(packet.value), from, { isNeighbor: true }))
           this.local.node.step(packet.value)
         this.#dropDeposedRegionLeader()
         return
       case 'global':
+        if (this.#ignores(packet.value.message)) return
         if (this.fetcher.ensure(packet.value.message.snapshot?.index ?? 0, from, { isNeighbor: false }))
           this.regionLeader?.step(from, packet.value)
         return

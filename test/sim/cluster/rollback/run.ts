@@ -73,7 +73,7 @@ async function checkAgreement(client: Client): Promise<void> {
   const views = new Map<string, string>()
   for (const at of machines) {
     if (at.drive.disk.sizeOf('/data/member/state.diverged.1/DIVERGED') > 0) runLog.count('states kept aside')
-    if (at.member?.history.differs) runLog.count('members in dispute')
+    if (at.member?.condition.is('disputed')) runLog.count('members in dispute')
     const response = await catchCallFailed(client.call(kv.range, allKeys, { at }))
     if (response instanceof CallFailed) continue
     runLog.count('members that serve')

@@ -4,6 +4,7 @@ import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { newMessage } from '../../../consensus/raft/message.ts'
 import { realEntropy } from '../../../platform/io/entropy.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
+import { MemberCondition } from '../condition/member-condition.ts'
 import type { Member } from '../member.ts'
 import { Peers } from './peers.ts'
 
@@ -36,6 +37,7 @@ function sender() {
   const transfers: ((error: Error) => void)[] = []
   const reports: [bigint, boolean][] = []
   const member = {
+    condition: new MemberCondition(),
     sendState: () => new Promise((_, reject) => transfers.push(reject)),
     consensus: { reportSnapshot: (id: bigint, ok: boolean) => reports.push([id, ok]) },
   } as unknown as Member

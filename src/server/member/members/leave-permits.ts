@@ -1,19 +1,20 @@
 /**
- * The leader grants terminating members permission to stop, one after another. Otherwise several members that receive
- * SIGTERM together would each assume that the others stay up.
+ * The leader lets members leave the quorum for a moment, one after another: to restart, or to swap in a repaired state.
+ * Otherwise several members would each assume that the others stay up.
  */
-import { checkTemporaryLeave, type VoterActivity } from '../../consensus/raft/quorum-guard.ts'
+import { checkTemporaryLeave, type VoterActivity } from '../../../consensus/raft/quorum-guard.ts'
 
 /** A request expires after this long: the member has exited or no longer wants to restart. */
 const requestTtlMs = 5_000
-/** A permit expires after this long. By then the member has exited and shows as disconnected. */
+/** A permit expires after this long. By then the member is back, or visibly absent. */
 const permitTtlMs = 30_000
 
-export class RestartPermits {
+export class LeavePermits {
   readonly #nowMs: () => number
   readonly #connectedSinceMs: (id: bigint) => number | undefined
   readonly #requestedAtMs = new Map<bigint, number>()
   readonly #granted = new Map<bigint, number>()
+  #swap: { readonly id: bigint; readonly grantedMs: number } | undefined
 
   /** @param connectedSinceMs returns when a member connected, or undefined if it is disconnected */
   constructor(nowMs: () => number, connectedSinceMs: (id: bigint) => number | undefined) {
@@ -22,7 +23,7 @@ export class RestartPermits {
   }
 
   /** Returns the reason that the member must keep running, or undefined if the permit is granted. */
-  requestPermit(id: bigint, activity: VoterActivity): string | undefined {
+  requestRestart(id: bigint, activity: VoterActivity): string | undefined {
     const now = this.#nowMs()
     this.#requestedAtMs.set(id, now)
     for (const [other, at] of this.#requestedAtMs) if (now - at > requestTtlMs) this.#requestedAtMs.delete(other)
@@ -31,9 +32,34 @@ export class RestartPermits {
     // A member that is waiting for a permit keeps running, so normally only permit holders count as leaving. But if all
     // active voters want to stop, waiting would not help, so they all count as leaving and the permit is granted.
     const allLeaving = [...activity.active].every((voter) => voter === id || leaving.has(voter))
-    const rejection = checkTemporaryLeave(activity, id, allLeaving ? leaving : new Set(this.#granted.keys()))
+    const rejection = checkTemporaryLeave(
+      activity,
+      id,
+      allLeaving ? leaving : new Set(activity.voters.filter((voter) => this.isLeaving(voter))),
+    )
     if (rejection === undefined) this.#granted.set(id, now)
     return rejection
+  }
+
+  /** True if the member holds a permit. */
+  isLeaving(id: bigint): boolean {
+    const grantedMs = this.#granted.get(id)
+    return id === this.#swapping || (grantedMs !== undefined && !this.#isPermitFinished(id, grantedMs, this.#nowMs()))
+  }
+
+  /** Like `requestRestart`. The caller has checked that the voters that are not leaving are a quorum. */
+  requestSwap(id: bigint): string | undefined {
+    if ((this.#swapping ?? id) !== id) return 'another member is swapping its state'
+    this.#swap = { id, grantedMs: this.#nowMs() }
+    return undefined
+  }
+
+  finishSwap(id: bigint): void {
+    if (this.#swap?.id === id) this.#swap = undefined
+  }
+
+  get #swapping(): bigint | undefined {
+    return this.#swap !== undefined && this.#nowMs() - this.#swap.grantedMs <= permitTtlMs ? this.#swap.id : undefined
   }
 
   /** True if the member has reconnected since the permit was granted, or the permit has expired. */

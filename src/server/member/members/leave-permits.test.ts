@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RestartPermits } from './restart-permits.ts'
+import { LeavePermits } from './leave-permits.ts'
 
 function world(voters: number) {
   let nowMs = 100_000
   const connected = new Map(Array.from({ length: voters }, (_, i) => [BigInt(i + 1), 0]))
-  const desk = new RestartPermits(
+  const desk = new LeavePermits(
     () => nowMs,
     (id) => connected.get(id),
   )
@@ -15,7 +15,7 @@ function world(voters: number) {
   })
   return {
     connected,
-    ask: (id: bigint) => desk.requestPermit(id, seen()) === undefined,
+    ask: (id: bigint) => desk.requestRestart(id, seen()) === undefined,
     wait: (ms: number) => {
       nowMs += ms
       return nowMs

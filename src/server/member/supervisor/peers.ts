@@ -24,16 +24,17 @@ import { encodeVersion, ProtocolLevel } from '../../../state/cluster/protocol-le
 import { historyHandlers } from '../history/handlers.ts'
 import { peerLimits } from '../limits.ts'
 import type { Member } from '../member.ts'
-import { isRepairSnapshot, repairHandlers } from '../repair/sources.ts'
+import { peerCodec } from '../peers/peer-codec.ts'
+import { isUrgent, type PeerCall, type PeerLink } from '../peers/peer-link.ts'
+import { type PeerStreamMessage, peerStreamCodec } from '../peers/peer-stream-codec.ts'
+import { Reachability, reachabilityCheckMs } from '../peers/reachability.ts'
+import { RoundTrips } from '../peers/round-trips.ts'
+import { isRepairSnapshot } from '../repair/calls.ts'
+import { repairHandlers } from '../repair/source.ts'
 import type { InitialMember, MemberIdentity } from '../start/bootstrap.ts'
 import { countChunks, startSnapshotSendSpan } from '../tracing/snapshot-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
 import { memberChangeHandlers } from './member-change-handlers.ts'
-import { peerCodec } from './peer-codec.ts'
-import { isUrgent, type PeerCall, type PeerLink } from './peer-link.ts'
-import { type PeerStreamMessage, peerStreamCodec } from './peer-stream-codec.ts'
-import { Reachability, reachabilityCheckMs } from './reachability.ts'
-import { RoundTrips } from './round-trips.ts'
 
 /** A connection counts as healthy only after this long (etcd's `HealthInterval`). */
 const stableConnectionMs = 5_000
@@ -48,7 +49,9 @@ const idempotentCalls: ReadonlySet<PeerCall> = new Set([
   'hashKv',
   'memberList',
   'snapshotOffer',
+  'condition',
   'repairStatus',
+  'repairSwap',
   'historySample',
   'historyHash',
   'historyEvidence',
@@ -231,6 +234,10 @@ export class Peers implements PeerLink {
     const member = this.#options.member()
     if (member === undefined || this.#sending.has(message.to)) return
     this.#sending.add(message.to)
+    if (!member.condition.permits.sendsSnapshot) {
+      this.#withholdSnapshot(member, message.to)
+      return
+    }
     const { message: traced, span } = startSnapshotSendSpan(message, this.#options.tracer)
     const report = (ok: boolean, error?: Error): void => {
       this.#sending.delete(message.to)
@@ -266,6 +273,20 @@ export class Peers implements PeerLink {
       )
   }
 
+  /** The report is delayed, because the Raft core would otherwise ask again after every heartbeat. */
+  #withholdSnapshot({ condition, limits }: Member, to: bigint): void {
+    const { clock, logger, member } = this.#options
+    this.transport.countUnsentSnapshot(to)
+    logger.warn('a member needs a snapshot, which this one must not send', {
+      'to-peer': hexId(to),
+      condition: condition.current,
+    })
+    clock.setTimer(2 * limits.electionTimeoutMs, () => {
+      this.#sending.delete(to)
+      member()?.consensus.reportSnapshot(to, false)
+    })
+  }
+
   /** The RPCs that this member serves to its peers. */
   #calls(): Readonly<Record<PeerCall, PeerRpc>> {
     const member = (): Member => {
@@ -296,7 +317,12 @@ export class Peers implements PeerLink {
       },
       ...memberChangeHandlers(member),
       ...historyHandlers(member),
-      ...repairHandlers(member, (message) => this.#sendSnapshot(message)),
+      ...repairHandlers({
+        member,
+        peers: this,
+        isSendingTo: (id) => this.#sending.has(id),
+        logger: this.#options.logger,
+      }),
       memberList: {
         from: 'anyone',
         handle: async (_from, body) => {

@@ -5,11 +5,11 @@
  * dropped its pages and would then report success.
  */
 import { join } from 'node:path'
-import { type Clock, sleep } from '../../platform/io/clock.ts'
-import type { Entropy } from '../../platform/io/entropy.ts'
-import { errorCode, type Files } from '../../platform/io/files.ts'
-import type { Logger } from '../../platform/telemetry/log.ts'
-import { memberNames } from './data-files.ts'
+import { type Clock, sleep } from '../../../platform/io/clock.ts'
+import type { Entropy } from '../../../platform/io/entropy.ts'
+import { errorCode, type Files } from '../../../platform/io/files.ts'
+import type { Logger } from '../../../platform/telemetry/log.ts'
+import { memberNames } from '../data-files.ts'
 
 const intervalMs = 2_000
 const chunkBytes = 1024 * 1024

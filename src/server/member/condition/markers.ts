@@ -1,0 +1,105 @@
+/**
+ * The files that carry a condition across restarts. They are on a disk that may damage data, so a marker with unreadable
+ * contents still counts. Release 0.4 reads both markers, and earlier releases ignore them.
+ */
+import { join } from 'node:path'
+import { errorCode, type Files } from '../../../platform/io/files.ts'
+import { replaceFile } from '../../../platform/io/replace-file.ts'
+import { damageMarkerPath, divergenceMarkerPath, memberNames, stateDirectories } from '../data-files.ts'
+import type { Divergence } from './transitions.ts'
+
+/** This member has another history than a majority, and stays down until an operator decides. */
+export class HistoryDiverged extends Error {
+  override readonly name = 'HistoryDiverged'
+
+  constructor({ reason, majority }: Divergence) {
+    const advice =
+      '. The members were probably restored from copies of different ages, and this data directory may hold writes that the others lack. ' +
+      'Keep a copy of it, then remove this member from the cluster and add it again with an empty data directory'
+    // Without a majority, the reason is the message of `LogDiverged`, which has this advice.
+    super(majority.length === 0 ? reason : reason + advice)
+  }
+}
+
+export class Markers {
+  readonly #files: Files
+  readonly #state: string
+  readonly #damage: string
+  /** A state with this marker is never deleted. Whatever replaces the state renames it. */
+  readonly #divergence: string
+  readonly #legacyDivergence: string
+
+  /** @param member the directory that contains `state` */
+  constructor(files: Files, member: string) {
+    this.#files = files
+    this.#state = stateDirectories(member).current
+    this.#damage = damageMarkerPath(member)
+    this.#divergence = divergenceMarkerPath(this.#state)
+    this.#legacyDivergence = join(member, memberNames.legacyDivergenceMarker)
+  }
+
+  async readDamage(): Promise<string | undefined> {
+    const fields = await readFields(this.#files, this.#damage)
+    if (fields === undefined) return undefined
+    return typeof fields['damage'] === 'string' ? fields['damage'] : `${this.#damage} marks the state as damaged`
+  }
+
+  /** @param halted for release 0.4, which does not run on such a state */
+  markDamaged(damage: string, halted: boolean): Promise<void> {
+    return this.#write(this.#damage, { damage, halted })
+  }
+
+  clearDamage(): Promise<void> {
+    return this.#files.remove(this.#damage)
+  }
+
+  /** Returns the verdict that keeps this member down, if there is one. */
+  async readVerdict(): Promise<Divergence | undefined> {
+    const { reason, majority, outvoted } = (await readFields(this.#files, this.#divergence)) ?? {}
+    const ids = Array.isArray(majority) ? majority.filter((id) => /^\d+$/.test(id)).map(BigInt) : []
+    if (outvoted === true || ids.length > 0) return { reason: String(reason), majority: ids }
+    if ((await this.#files.stat(this.#legacyDivergence)) === undefined) return undefined
+    return { reason: (await this.#files.readFile(this.#legacyDivergence)).toString().trim(), majority: [] }
+  }
+
+  async markOutvoted({ reason, majority }: Divergence): Promise<void> {
+    await this.#files.makeDirectory(this.#state)
+    await this.#write(this.#divergence, { reason, majority: majority.map(String), outvoted: true })
+  }
+
+  /** Protects the state from deletion until `releaseState`. */
+  async keepState(reason: string): Promise<void> {
+    if ((await this.#files.stat(this.#state)) === undefined) return
+    if ((await this.#files.stat(this.#divergence)) === undefined)
+      await this.#write(this.#divergence, { reason, majority: [], undecided: true })
+  }
+
+  async releaseState(): Promise<void> {
+    if ((await readFields(this.#files, this.#divergence))?.['undecided'] === true)
+      await this.#files.remove(this.#divergence)
+  }
+
+  /** The operator has declared this state to be the one that counts. */
+  async clearVerdict(): Promise<void> {
+    for (const path of [this.#divergence, this.#legacyDivergence]) {
+      if ((await this.#files.stat(path)) === undefined) continue
+      await this.#files.remove(path)
+      await this.#files.syncDirectory(join(path, '..'))
+    }
+  }
+
+  #write(path: string, fields: object): Promise<void> {
+    return replaceFile(this.#files, path, `${JSON.stringify(fields)}\n`)
+  }
+}
+
+/** Reads a JSON object. Returns undefined if the file does not exist, and no fields if it is damaged. */
+export async function readFields(files: Files, path: string): Promise<Record<string, unknown> | undefined> {
+  if ((await files.stat(path)) === undefined) return undefined
+  try {
+    return { ...JSON.parse((await files.readFile(path)).toString()) }
+  } catch (error) {
+    if (error instanceof SyntaxError || errorCode(error) === 'EIO') return {}
+    throw error
+  }
+}

@@ -1,0 +1,67 @@
+import { type Reason, RequestError } from '../../../base/errors.ts'
+import { type Condition, errorOf, findDenial, type Permits, permitsOf } from './permits.ts'
+import { type Action, conditionsOf, type Facts, type Finding, initialFacts, step } from './transitions.ts'
+
+/**
+ * Holds the condition of a member on one opened state. It exists before the member: the components report their
+ * findings to it and read its permits, and the supervisor performs its actions.
+ */
+export class MemberCondition {
+  #facts = initialFacts
+  #conditions = conditionsOf(initialFacts)
+  #permits = permitsOf(this.#conditions)
+  readonly #listeners: ((actions: readonly Action[]) => void)[] = []
+
+  get facts(): Facts {
+    return this.#facts
+  }
+
+  /** The worst condition that holds. */
+  get current(): Condition {
+    return this.#conditions[0]
+  }
+
+  get permits(): Permits {
+    return this.#permits
+  }
+
+  get needsRepair(): boolean {
+    return this.#facts.state !== 'intact'
+  }
+
+  /** True if the member needs its peers: for a new state, or to take over its leadership. */
+  get seeksHelp(): boolean {
+    return (this.needsRepair || this.is('suspect')) && !this.is('outvoted') && !this.is('diskFailed')
+  }
+
+  /** The errors for the member's status. A CORRUPT alarm is listed there with the other alarms. */
+  get errors(): Reason[] {
+    const errors = this.#conditions.flatMap((condition) => errorOf(condition) ?? [])
+    return [...new Set<Reason>(this.#facts.hasOtherHash ? [...errors, 'HistoryDiffers'] : errors)]
+  }
+
+  is(condition: Condition): boolean {
+    return this.#conditions.includes(condition)
+  }
+
+  /** Returns the error for a request that needs the permit, or undefined if the member has it. */
+  check(permit: keyof Permits): RequestError | undefined {
+    const denial = this.#permits[permit] ? undefined : findDenial(this.#conditions, permit)
+    return denial && new RequestError(errorOf(denial) ?? 'HistoryUnconfirmed')
+  }
+
+  /** The listener is called inside each `report` that changes the facts. */
+  listen(listener: (actions: readonly Action[]) => void): void {
+    this.#listeners.push(listener)
+  }
+
+  report(finding: Finding): void {
+    const before = this.#facts
+    const { facts, actions } = step(before, finding)
+    if ((Object.keys(facts) as (keyof Facts)[]).every((name) => facts[name] === before[name])) return
+    this.#facts = facts
+    this.#conditions = conditionsOf(facts)
+    this.#permits = permitsOf(this.#conditions)
+    for (const listener of this.#listeners) listener(actions)
+  }
+}

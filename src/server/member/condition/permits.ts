@@ -1,0 +1,90 @@
+/** The conditions that a member can be in, and what each permits. Every "may this member ...?" is decided here. */
+import type { Reason } from '../../../base/errors.ts'
+
+export interface Permits {
+  /** Votes, and appends to its log. */
+  readonly votes: boolean
+  /** Keeps the leadership. Without this permit, a member leads only while no voter in a better condition can. */
+  readonly leads: boolean
+  /** Serves serializable reads, watches and backups. Every member with an open port serves its status. */
+  readonly reads: boolean
+  /** Serves writes and linearizable reads, as far as its disk allows. */
+  readonly serves: boolean
+  /** As the leader, expires leases, compacts, and exchanges data with another cluster. */
+  readonly maintains: boolean
+  /** Sends a snapshot to a member that is behind. That member first compares its own state with the sender's. */
+  readonly sendsSnapshot: boolean
+  /** As the leader, supplies the state for a repair. */
+  readonly repairs: boolean
+}
+
+interface Row extends Permits {
+  /** The error of a request that this condition does not permit. The member's status shows it too. */
+  readonly error?: Reason
+}
+
+const Y = true
+const _ = false
+
+/**
+ * The worst condition is first. A member can be in several, and may then do only what all of them permit.
+ *
+ *   outvoted      a majority agrees on another history
+ *   stateless     the state does not open, so nothing shows whether the log is complete
+ *   halted        damage keeps the member from applying its log
+ *   haltedAlone   the same for the only voter, whose clients have no other member
+ *   diskFailed    a write or a sync has failed
+ *   disputed      a voter has another history, and no majority has decided
+ *   damaged       a part of the state cannot be read
+ *   suspect       a scrub found another hash than a peer's, or the member has a CORRUPT alarm
+ *   uncompared    the member has started, and has not yet compared its history
+ *   unconfirmed   no voter differs, but too few could be compared
+ *
+ * The last two send snapshots, because a leader may have no quorum, and so no comparison, until a follower catches up.
+ */
+// biome-ignore format: one row per condition
+export const conditionTable = {
+  outvoted:    { votes: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
+  stateless:   { votes: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  halted:      { votes: Y, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  haltedAlone: { votes: Y, leads: Y, reads: Y, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  diskFailed:  { votes: _, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'DiskFailed' },
+  disputed:    { votes: Y, leads: Y, reads: Y, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
+  damaged:     { votes: Y, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  suspect:     { votes: Y, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _ },
+  uncompared:  { votes: Y, leads: Y, reads: _, serves: _, maintains: Y, sendsSnapshot: Y, repairs: _ },
+  unconfirmed: { votes: Y, leads: Y, reads: Y, serves: Y, maintains: Y, sendsSnapshot: Y, repairs: _ },
+  healthy:     { votes: Y, leads: Y, reads: Y, serves: Y, maintains: Y, sendsSnapshot: Y, repairs: Y },
+} as const satisfies Record<string, Row>
+
+export type Condition = keyof typeof conditionTable
+
+/** The worst is first. */
+export const allConditions = Object.keys(conditionTable) as readonly Condition[]
+
+export function isBetter(condition: Condition, than: Condition): boolean {
+  return allConditions.indexOf(condition) > allConditions.indexOf(than)
+}
+
+export function errorOf(condition: Condition): Reason | undefined {
+  const row: Row = conditionTable[condition]
+  return row.error
+}
+
+/** Returns the worst of `conditions` that withholds the permit. */
+export function findDenial(conditions: readonly Condition[], permit: keyof Permits): Condition | undefined {
+  return conditions.find((condition) => !conditionTable[condition][permit])
+}
+
+export function permitsOf(conditions: readonly Condition[]): Permits {
+  const has = (permit: keyof Permits): boolean => findDenial(conditions, permit) === undefined
+  return {
+    votes: has('votes'),
+    leads: has('leads'),
+    reads: has('reads'),
+    serves: has('serves'),
+    maintains: has('maintains'),
+    sendsSnapshot: has('sendsSnapshot'),
+    repairs: has('repairs'),
+  }
+}

@@ -1,0 +1,172 @@
+/** Real members in this process. `test/e2e/repair.test.ts` damages real files, and the simulation adds crashes. */
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { test } from 'node:test'
+import { flipBit } from '../../../../test/support/flip-bit.ts'
+import { startHosts, until } from '../../../../test/support/host-cluster.ts'
+import { keysOf, put } from '../../../../test/support/starts/member-on-disk.ts'
+import { errorTable } from '../../../base/errors.ts'
+import { realFiles } from '../../../platform/io/real-files.ts'
+import { listSegments } from '../../../storage/wal/reader.ts'
+
+const shortLog = { snapshotCount: 5, snapshotCatchupEntries: 1 }
+const repaired = { phase: 'healthy', damage: '', repairs: 1 }
+
+test('a member serves during a transfer that fails, and keeps what it acknowledges during the next one', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'], shortLog)
+  const { a, b } = cluster
+  const { member } = b.host
+  const failing = b.hold('transfer')
+  b.findDamage()
+  await failing.reached()
+  const transfer = b.hold('transfer')
+  failing.release(new Error('the link broke'))
+  await transfer.reached()
+  assert.equal(b.host.member, member)
+  await Promise.all(Array.from({ length: 2_000 }, (_, i) => b.put(`during/${i}`)))
+  const { revision } = b.host
+  const { term, vote } = member.consensus.status()
+  const swap = b.hold('swap')
+  transfer.release()
+  await swap.reached()
+  assert.equal(b.host.checkAvailable()?.reason, 'Stopped')
+  const shown = b.host.installing?.then(() => b.host.revision)
+  swap.release()
+  assert.equal(await shown, revision, 'no client sees the member go back')
+  assert.deepEqual([b.host.member.consensus.status().term, b.host.member.consensus.status().vote], [term, vote])
+  assert.match(b.log, /"kept-log":true/)
+  assert.deepEqual(b.host.repairStatus, repaired)
+  assert.deepEqual(await keysOf(b.host), await keysOf(a.host))
+})
+
+test('a member with a verified state does not swap while the quorum depends on it', async (t) => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { b, c } = cluster
+  const transfer = b.hold('transfer')
+  b.findDamage()
+  await transfer.reached()
+  await c.stop()
+  const calls = t.mock.method(b.host.peers ?? assert.fail(), 'call')
+  const requests = () => calls.mock.calls.filter((call) => call.arguments[1] === 'repairSwap').length
+  transfer.release()
+  await until('the leader has responded twice', () => requests() > 2 || b.host.repairStatus.repairs > 0)
+  assert.equal(b.host.repairStatus.repairs, 0)
+  await b.put('meanwhile')
+  await c.start()
+  await b.becomes('healthy')
+})
+
+test('a halted member keeps the quorum, and swaps although the quorum depends on it', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { a, b, c } = cluster
+  await c.stop()
+  const transfer = b.hold('transfer')
+  b.halt()
+  await put(a.host, 'while halted', 'v')
+  await transfer.reached()
+  await a.put('during the transfer')
+  await assert.rejects(put(b.host, 'k', 'w'), { reason: 'StateDamaged' })
+  assert.deepEqual([b.host.checkAvailable()?.reason, b.host.isUnfit, b.host.revision], ['StateDamaged', true, 2])
+  transfer.release()
+  await b.becomes('healthy')
+  assert.deepEqual(await keysOf(b.host), await keysOf(a.host))
+})
+
+test('a halted member with the only complete log passes that log on, and then the leadership', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'], { autoRepair: false })
+  const { a, b, c } = cluster
+  await c.stop()
+  b.halt()
+  await a.put('paid')
+  await a.stop()
+  await c.start()
+  await until('the healthy member leads', () => c.host.member.isLeader)
+  assert.deepEqual(await keysOf(c.host), ['k=v@2', 'paid=v@3'])
+})
+
+test('a halted member stops storing entries at its memory limit, and is still repaired', async () => {
+  const readMemoryLimits = () => ({ processBytes: 160 << 20, heapBytes: 1 << 30 })
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { a, b } = cluster
+  await b.stop()
+  await b.start({ config: { readMemoryLimits } })
+  const transfer = b.hold('transfer')
+  b.halt()
+  for (let i = 0; i < 25; i++) await a.put('large', 'x'.repeat(1 << 20))
+  const { consensus } = b.host.member
+  await until('the log is full', () => consensus.isLogFull)
+  assert.ok(consensus.status().lastIndex < a.host.member.consensus.status().lastIndex - 2)
+  transfer.release()
+  await b.becomes('healthy')
+  assert.equal(b.host.revision, a.host.revision)
+})
+
+test('damaged members serve until a healthy peer returns, which then leads and repairs both', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'], shortLog)
+  const { a, b, c } = cluster
+  await c.stop()
+  for (const member of [a, b]) member.findDamage()
+  // If these writes truncated the log, the healthy peer could not catch up.
+  for (let i = 0; i < 45; i++) await a.put('later', `${i}`)
+  assert.ok(a.host.maintenance.status().errors.includes(errorTable.StateDamaged.text))
+  assert.deepEqual([a.host.repairStatus.phase, a.host.isUnfit], ['waiting', false])
+  await c.start()
+  for (const member of [a, b]) {
+    await member.becomes('healthy')
+    assert.deepEqual(member.host.repairStatus, repaired)
+    assert.deepEqual(await keysOf(member.host), await keysOf(c.host))
+  }
+})
+
+for (const fault of ['findDamage', 'halt'] as const) {
+  test(`a member replaces a damaged WAL segment before it reopens, after ${fault}`, async () => {
+    await using cluster = await startHosts(['a', 'b', 'c'])
+    const { b } = cluster
+    const segment = b.path('wal', (await listSegments(realFiles, b.path('wal'))).at(-1) ?? assert.fail())
+    await flipBit(segment, 20)
+    b[fault]()
+    await b.logs('repaired the state from a peer')
+    assert.equal(existsSync(segment), false)
+    await b.becomes('healthy')
+  })
+}
+
+test('without --auto-repair a member stays, is not ready, and remembers its damage across restarts', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'], { autoRepair: false })
+  const { b } = cluster
+  b.findDamage()
+  await b.stop()
+  await b.start()
+  await until('b knows its healthy peer', () => b.host.isUnfit)
+  assert.equal(b.host.repairStatus.obstacle, 'disabled')
+
+  await b.stop()
+  for (const file of ['state/DAMAGED', 'repairs.json']) await writeFile(b.path(file), '{"torn')
+  await b.start({ config: { autoRepair: true } })
+  await b.becomes('healthy')
+  assert.deepEqual(b.host.repairStatus, repaired)
+})
+
+test('a member keeps serving until its disk has space for a second state', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { b } = cluster
+  let freeBytes = 0
+  await b.stop()
+  await b.start({ files: { ...realFiles, freeBytes: async () => freeBytes } })
+  b.findDamage()
+  await until('b reports the obstacle', () => b.host.repairStatus.obstacle === 'noSpace')
+  await b.put('meanwhile')
+  freeBytes = 2 ** 30
+  await b.becomes('healthy')
+})
+
+test('the only member keeps serving reads once damage halts it, and does not start without a state', async () => {
+  await using cluster = await startHosts(['a'])
+  const { a } = cluster
+  a.halt()
+  await assert.rejects(put(a.host, 'k', 'w'), { reason: 'StateDamaged' })
+  assert.deepEqual([await keysOf(a.host), a.host.checkAvailable(), a.failure], [['k=v@2'], undefined, undefined])
+  await a.loseState()
+  await assert.rejects(a.start(), { obstacle: 'alone' })
+})

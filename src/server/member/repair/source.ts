@@ -1,0 +1,108 @@
+/** The leader's side of a repair: it supplies the state, and lets one member at a time swap. */
+import { hexId } from '../../../base/bytes.ts'
+import { crc32c } from '../../../base/crc32c.ts'
+import { RequestError } from '../../../base/errors.ts'
+import type { PeerRpc } from '../../../consensus/peer/handlers.ts'
+import { newMessage } from '../../../consensus/raft/message.ts'
+import { AlarmAction, AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
+import { ConditionRequest, ConditionResponse, SwapRequest, SwapResponse } from '../../../generated/keelson/repair.ts'
+import type { Logger } from '../../../platform/telemetry/log.ts'
+import { toPromise } from '../../../protocols/api/member-port.ts'
+import type { Member } from '../member.ts'
+import type { PeerLink } from '../peers/peer-link.ts'
+import { legacyStatus, readMembers, repairContext } from './calls.ts'
+
+export interface SourceOptions {
+  /** Returns the running member, or throws. */
+  readonly member: () => Member
+  readonly peers: Pick<PeerLink, 'call' | 'send'>
+  readonly isSendingTo: (id: bigint) => boolean
+  readonly logger: Logger
+}
+
+type RepairCall = 'condition' | 'repairSend' | 'repairSwap' | 'repairStatus'
+
+export function repairHandlers(options: SourceOptions): Record<RepairCall, PeerRpc> {
+  const serve = (handle: (member: Member, from: bigint, body: Buffer) => Promise<Buffer>): PeerRpc => ({
+    from: 'members',
+    handle: async (from, body) => handle(options.member(), from, body),
+  })
+  return {
+    condition: serve(async (member, _from, body) => reportCondition(member, ConditionRequest.decode(body))),
+    repairSend: serve(async (member, to) => {
+      if (options.isSendingTo(to)) throw new RequestError('SnapshotBusy')
+      await confirmSource(member, to)
+      options.peers.send([newMessage({ type: 'MsgSnap', to, from: member.memberId, context: repairContext })])
+      return Buffer.alloc(0)
+    }),
+    repairSwap: serve(async (member, from, body) => {
+      if (!SwapRequest.decode(body).isFinished)
+        return SwapResponse.encode({ denial: await grantSwap(options, member, from) })
+      member.leavePermits.finishSwap(from)
+      return SwapResponse.encode({})
+    }),
+    // A member of release 0.4 closes as soon as this call succeeds, so the response is its permit to swap.
+    repairStatus: serve(async (member, from) => {
+      requireSource(member, from)
+      if ((await grantSwap(options, member, from)) !== undefined) throw new RequestError('QuorumAtRisk')
+      return legacyStatus.encode({ appliedIndex: member.machine.appliedIndex, isLeader: true })
+    }),
+  }
+}
+
+function reportCondition(member: Member, { entryIndex }: ConditionRequest): Buffer {
+  if (member.stopping) throw new RequestError('Stopped')
+  const { condition, consensus, storage, isLeader } = member
+  const entry = consensus.entry(entryIndex)
+  const term = storage.term(entryIndex)
+  return ConditionResponse.encode({
+    condition: condition.current,
+    isLeader,
+    lastIndex: consensus.status().lastIndex,
+    entryTerm: entry?.term ?? (typeof term === 'number' ? term : 0),
+    entryChecksum: entry === undefined ? 0 : crc32c(entry.data),
+  })
+}
+
+/** @throws RequestError if the state of `member` must not repair `receiver` */
+function requireSource(member: Member, receiver: bigint): void {
+  if (!member.isLeader) throw new RequestError('NotLeader')
+  const denial = member.condition.check('repairs')
+  if (denial !== undefined) throw denial
+  if (member.machine.membership.member(receiver) === undefined) throw new RequestError('MemberNotFound')
+}
+
+/**
+ * Commits and applies an entry without effect. A receiver without a state cannot acknowledge that entry, so the quorum
+ * does not include it. Every later state also covers all that the receiver has ever acknowledged.
+ */
+async function confirmSource(member: Member, receiver: bigint): Promise<void> {
+  requireSource(member, receiver)
+  const value = { action: AlarmAction.GET, memberId: 0n, alarm: AlarmType.NONE }
+  await toPromise((finish) => member.consensus.propose({ case: 'alarm', value }, finish))
+  requireSource(member, receiver)
+}
+
+/**
+ * Returns the reason to wait, or undefined if the permit is granted. A connection proves little, because the peer may be
+ * frozen, far behind or without a state. Only the voters that serve a linearizable read right now are counted.
+ */
+async function grantSwap({ peers, logger }: SourceOptions, member: Member, id: bigint): Promise<string | undefined> {
+  if (!member.isLeader) throw new RequestError('NotLeader')
+  const { leavePermits, limits, machine, memberId } = member
+  const working = [memberId]
+  const holdsWithout = (): boolean => member.isQuorum(working.filter((voter) => !leavePermits.isLeaving(voter)))
+  const others = machine.membership.members().filter((row) => row.id !== id && row.id !== memberId)
+  await new Promise<unknown>((resolve, reject) => {
+    const probe = async ({ id: other }: { readonly id: bigint }): Promise<void> => {
+      await readMembers(peers, other, limits.requestTimeoutMs).then(
+        () => working.push(other),
+        (error: unknown) => logger.debug('a member serves no read', { 'remote-peer-id': hexId(other), error }),
+      )
+      if (holdsWithout()) resolve(undefined)
+    }
+    Promise.all(others.map(probe)).then(resolve, reject)
+  })
+  if (!member.isLeader) throw new RequestError('NotLeader')
+  return holdsWithout() ? leavePermits.requestSwap(id) : 'the quorum depends on this member'
+}

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { cp, readdir, rename, rm } from 'node:fs/promises'
+import { test } from 'node:test'
+import { flipBit } from '../../../../test/support/flip-bit.ts'
+import { startHosts, type TestHost, until } from '../../../../test/support/host-cluster.ts'
+import { keysOf } from '../../../../test/support/starts/member-on-disk.ts'
+import { realClock } from '../../../platform/io/clock.ts'
+import type { Files } from '../../../platform/io/files.ts'
+import { realFiles } from '../../../platform/io/real-files.ts'
+import { repairsPerDayMax } from './status.ts'
+
+const breakState = (member: TestHost) => flipBit(member.path('state/state.dump'), 100)
+
+test('a member without a state keeps its files until the others are a quorum, and then casts no vote in that term', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { a, b, c } = cluster
+  await Promise.all([b.stop(), c.stop()])
+  await breakState(b)
+  const files = await readdir(b.path('state'))
+  const starting = b.start()
+  await until('b has decided', () => /no healthy peer|repaired the state/.test(b.log))
+  assert.doesNotMatch(b.log, /repaired the state/)
+  assert.deepEqual(await readdir(b.path('state')), files)
+  await Promise.all([c.start(), starting])
+  const { vote, leader } = b.host.member.consensus.status()
+  assert.equal(vote, leader)
+  assert.deepEqual(await keysOf(b.host), await keysOf(a.host))
+  assert.equal(existsSync(b.path('state.diverged.1')), false)
+})
+
+for (const knowsEntry of [true, false]) {
+  const outcome = knowsEntry ? 'stays down' : 'keeps its old state'
+  test(`a member whose state does not open ${outcome} if the others have gone back to older disks`, async () => {
+    await using cluster = await startHosts(['a', 'b', 'c'])
+    const { a, b, c } = cluster
+    const restartOthers = async (change: (path: string) => Promise<void>): Promise<void> => {
+      await Promise.all([a.stop(), c.stop()])
+      for (const member of [a, c]) await change(member.path())
+      await Promise.all([a.start(), c.start()])
+    }
+    await c.stop()
+    await a.host.member.machine.sync()
+    for (const member of [a, c])
+      await cp(member.path(), `${member.path()}.copy`, { recursive: true, filter: (path) => !path.includes('lock.') })
+    await b.put('only copy')
+    await b.stop()
+    await breakState(b)
+    await restartOthers((path) => rm(path, { recursive: true }).then(() => rename(`${path}.copy`, path)))
+    await a.put('other history')
+    if (knowsEntry) {
+      for (const _start of [1, 2]) await assert.rejects(b.start(), /lacks the entry that it committed/)
+      assert.ok(existsSync(b.path('state/state.dump')))
+    } else {
+      // A clean stop truncates the log.
+      await restartOthers(async () => undefined)
+      await b.start()
+      assert.ok(existsSync(b.path('state.diverged.1/state.dump')))
+    }
+  })
+}
+
+test('a member gives up after its daily repairs, and repairs itself again a day later', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { b } = cluster
+  for (let i = 0; i < repairsPerDayMax; i++) {
+    await b.loseState()
+    await b.start()
+  }
+  await b.loseState()
+  await assert.rejects(b.start(), { obstacle: 'tooFrequent', message: /there is no state/ })
+  await b.start({ clock: { ...realClock, wallMs: () => realClock.wallMs() + 25 * 3_600_000 } })
+  assert.deepEqual(await keysOf(b.host), ['k=v@2'])
+})
+
+test('a state that belongs to another user is not damaged, and the error names the remedy', async () => {
+  await using cluster = await startHosts(['a'], { storageEngine: 'rocksdb' })
+  await cluster.a.stop()
+  const denied = Object.assign(new Error('EACCES: permission denied'), { code: 'EACCES' })
+  const readFile: Files['readFile'] = (path) =>
+    path.endsWith('CURRENT') ? Promise.reject(denied) : realFiles.readFile(path)
+  await assert.rejects(cluster.a.start({ files: { ...realFiles, readFile } }), /permission denied.*chown -R/)
+})

@@ -1,0 +1,33 @@
+import type { StartJob } from '../bulk/jobs.ts'
+import type { MemberCondition } from '../condition/member-condition.ts'
+import type { OpenMemberOptions } from '../open-member.ts'
+import type { RepairStatus } from '../repair/status.ts'
+import type { StartConfig, StartSources } from '../start/prepare-start.ts'
+import type { PeerObserver, PeersOptions } from './peers.ts'
+
+export interface HostConfig extends StartConfig {
+  readonly dataDir: string
+  /** If empty, the WAL is inside the data directory. */
+  readonly walDir: string
+  readonly listenPeerUrls: readonly string[]
+  readonly autoRepair: boolean
+}
+
+export interface HostOptions
+  extends Omit<OpenMemberOptions, 'directory' | 'peers' | 'config' | 'condition' | 'resources' | 'copies' | 'bulkJobs'>,
+    StartSources {
+  readonly config: OpenMemberOptions['config'] & HostConfig
+  readonly observePeers: PeerObserver
+  /** Defaults to a worker thread for each job. */
+  readonly startBulkJob?: StartJob
+  /** The controller's RPCs, which are served on the peer port. */
+  readonly lifecycle?: PeersOptions['extraCalls']
+  /** Peer RPCs made by other members' consoles and Clients services. */
+  readonly consoleCalls?: PeersOptions['extraCalls']
+  /** The member is about to be replaced. Watch streams carry over; other streams have to be closed. */
+  readonly onReplaced: () => void
+  /** The condition or the progress of a repair may have changed. Also called while `Host.open` is pending. */
+  readonly onStatus?: ((status: RepairStatus, condition: MemberCondition) => void) | undefined
+  /** Interrupts the wait for a volume or a repair, which makes `Host.open` reject. */
+  readonly signal?: AbortSignal | undefined
+}

@@ -1,0 +1,81 @@
+import { assert, defined } from '../../../base/assert.ts'
+import type { BoundAddress } from '../../../consensus/peer/peer-server.ts'
+import { supportedLevel } from '../../../state/cluster/protocol-level.ts'
+import type { MemberIdentity } from '../start/bootstrap.ts'
+import type { HostOptions } from './options.ts'
+import { Peers, type PeersOptions } from './peers.ts'
+
+type Receivers = Pick<PeersOptions, 'member' | 'onSnapshot' | 'onSnapshotOffer'> & {
+  readonly clusterVersion: () => string | undefined
+}
+
+/** The process's peer transport. It is created once the log has revealed the identity, and outlives each member. */
+export class PeerPort {
+  identity: MemberIdentity | undefined
+  peers: Peers | undefined
+  readonly #options: HostOptions
+  readonly #receivers: Receivers
+  #bound: readonly BoundAddress[] | undefined
+
+  constructor(options: HostOptions, receivers: Receivers) {
+    this.#options = options
+    this.#receivers = receivers
+  }
+
+  connect(identity: MemberIdentity): Peers {
+    const { memberId } = this.identity ?? identity
+    assert(
+      memberId === identity.memberId,
+      'the member id does not change within a process',
+      memberId,
+      identity.memberId,
+    )
+    this.identity = identity
+    this.peers ??= this.#create(identity)
+    return this.peers
+  }
+
+  /** Opens the port, unless it is open already. */
+  async listen(): Promise<readonly BoundAddress[]> {
+    if (this.#bound !== undefined) return this.#bound
+    const { config, logger } = this.#options
+    this.#bound = await defined(this.peers, 'the identity is known').transport.listen(config.listenPeerUrls)
+    for (const { url, host, port } of this.#bound)
+      logger.info('now serving peer', { address: url, bound: `${host}:${port}` })
+    return this.#bound
+  }
+
+  #create(identity: MemberIdentity): Peers {
+    const { config, clock, entropy, logger, tls, tracer, peerSecret, observePeers, onRemoved } = this.#options
+    const { member, clusterVersion, onSnapshot, onSnapshotOffer } = this.#receivers
+    return new Peers({
+      identity,
+      version: config.serverVersion,
+      maxRequestBytes: config.maxRequestBytes,
+      clock,
+      entropy,
+      logger: logger.child('consensus/peer/transport.ts'),
+      tls,
+      secret: peerSecret,
+      peerUrls: () => member()?.machine.membership.member(identity.memberId)?.peerUrls ?? config.advertisePeerUrls,
+      advertisedUrls: config.advertisePeerUrls,
+      initialCluster: config.managed ? [] : config.initialCluster,
+      member,
+      versions: () => ({
+        etcdserver: config.serverVersion,
+        etcdcluster: clusterVersion() ?? 'not_decided',
+        storage: member()?.maintenance.storageVersion() ?? 'unknown',
+        rules: supportedLevel,
+      }),
+      onRemoved: () => {
+        member()?.cluster.onRemovedByOthers()
+        onRemoved()
+      },
+      onSnapshotOffer,
+      onSnapshot,
+      observe: observePeers,
+      tracer,
+      extraCalls: { ...this.#options.consoleCalls, ...this.#options.lifecycle },
+    })
+  }
+}

@@ -1,0 +1,54 @@
+import { hexId } from '../../../base/bytes.ts'
+import { toError } from '../../../base/error-message.ts'
+import type { Engine } from '../../../storage/engine/engine.ts'
+import type { OpenMemberOptions } from '../open-member.ts'
+import { openStateEngine } from '../start-options.ts'
+import { countChunks, startSnapshotInstallSpan } from '../tracing/snapshot-spans.ts'
+import type { TracedMessage } from '../tracing/traced-message.ts'
+import { receiveStateSnapshot } from '../transfer/snapshot-transfer.ts'
+
+type ReceiverOptions = Pick<
+  OpenMemberOptions,
+  'config' | 'directory' | 'files' | 'clock' | 'logger' | 'tracer' | 'observe' | 'bulkJobs' | 'onFatal'
+>
+
+/** Stores a snapshot as `state.next`, verified and durable, and only then calls `install`. */
+export async function receiveState(
+  options: ReceiverOptions,
+  message: TracedMessage,
+  chunks: AsyncIterable<Buffer>,
+  install: () => Promise<void>,
+): Promise<void> {
+  const { config, directory, files, clock, logger, tracer, observe, bulkJobs, onFatal } = options
+  const logFields = { 'snapshot-index': message.snapshot?.index, 'from-peer': hexId(message.from) }
+  logger.info('receiving database snapshot', logFields)
+  const span = startSnapshotInstallSpan(message, tracer)
+  const beganMs = clock.monotonicMs()
+  let incoming: Engine | undefined
+  try {
+    const format = await receiveStateSnapshot({
+      files,
+      directory: directory.member,
+      open: async (path) => {
+        incoming = await openStateEngine(options, path)
+        return incoming
+      },
+      verify: config.storageEngine === 'rocksdb' ? (path, applied) => bulkJobs.verify(path, applied) : undefined,
+      onCheckpointUnusable: (reason) =>
+        logger.warn("dropped the snapshot's index checkpoint", { ...logFields, reason }),
+      message,
+      chunks: span === undefined ? chunks : countChunks(chunks, span),
+      nowMs: () => clock.monotonicMs(),
+      onSynced: (seconds) => observe?.onWork('stateSync', seconds),
+    })
+    observe?.onWork('stateSave', (clock.monotonicMs() - beganMs) / 1000)
+    await install()
+    logger.info('applied database snapshot', { ...logFields, format })
+    span?.end()
+  } catch (error) {
+    span?.end(toError(error))
+    // Normally the leader sends the snapshot again. A stuck engine would make every further attempt fail.
+    if (incoming?.isStuck === true) onFatal(error)
+    throw error
+  }
+}

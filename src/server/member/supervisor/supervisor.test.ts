@@ -1,0 +1,98 @@
+/** What becomes of a state that may hold the only copy of a write. */
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { rm, writeFile } from 'node:fs/promises'
+import { test } from 'node:test'
+import { startHosts, type TestHost, until } from '../../../../test/support/host-cluster.ts'
+import { keysOf, put } from '../../../../test/support/starts/member-on-disk.ts'
+import { LogDiverged } from '../../../consensus/raft/divergence.ts'
+import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
+
+const shortLog = { snapshotCount: 5, snapshotCatchupEntries: 1, retainedLogBytes: 0 }
+
+/** Gives the member a write that is in no log. */
+async function fork(member: TestHost): Promise<void> {
+  member.host.member.machine.store.applyPut(PutRequest.create({ key: 'only copy', value: Buffer.from('v') }))
+  await member.put('flush')
+}
+
+async function truncatePast(leader: TestHost, index: number): Promise<void> {
+  await until('the log is truncated', () =>
+    leader.put('filler').then(() => leader.host.member.logFirstIndex > index + 10),
+  )
+}
+
+async function assertOutvoted(member: TestHost): Promise<void> {
+  await until('the member has decided', () => member.failure !== undefined || member.log.includes('applied database'))
+  assert.match(String(member.failure), /HistoryDiverged.*Keep a copy/)
+  await member.stop()
+  await assert.rejects(member.spawn(), { name: 'HistoryDiverged' })
+}
+
+test('a snapshot does not replace another history, which --force-new-cluster then makes the one that counts', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'], shortLog)
+  const { a, b, c } = cluster
+  await fork(b)
+  const { lastIndex } = b.host.member.consensus.status()
+  await b.stop()
+  await truncatePast(a, lastIndex)
+  await b.spawn()
+  await assertOutvoted(b)
+
+  await Promise.all([a.stop(), c.stop()])
+  await b.start({ config: { forceNewCluster: true } })
+  await b.stop()
+  await b.start()
+  assert.ok((await keysOf(b.host)).includes('only copy=v@3'))
+})
+
+test('a repair does not replace another history', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  await fork(cluster.b)
+  cluster.b.findDamage()
+  await assertOutvoted(cluster.b)
+})
+
+for (const finding of [
+  { kind: 'disputed', reason: 'a peer differs' },
+  { kind: 'hashCompared', differs: true },
+] as const) {
+  test(`a snapshot keeps the old state after the finding ${finding.kind}, even across a restart`, async () => {
+    await using cluster = await startHosts(['a', 'b', 'c'], shortLog)
+    const { a, b } = cluster
+    const { lastIndex } = b.host.member.consensus.status()
+    b.host.member.history.stop()
+    b.host.condition.report(finding)
+    await b.stop()
+    await truncatePast(a, lastIndex)
+    await b.start()
+    assert.ok(existsSync(b.path('state.diverged.1/state.dump')))
+  })
+}
+
+test('a member that a majority has confirmed after a dispute drops its marker', async () => {
+  await using cluster = await startHosts(['a'])
+  const { a } = cluster
+  a.host.condition.report({ kind: 'disputed', reason: 'a peer differs' })
+  await assert.rejects(put(a.host, 'k', 'w'), { reason: 'HistoryDiffers' })
+  await a.stop()
+  assert.ok(existsSync(a.path('state/DIVERGED')))
+  await a.start()
+  await a.stop()
+  assert.equal(existsSync(a.path('state/DIVERGED')), false)
+})
+
+test("a conflict with the leader's log keeps a member down, and so does either marker of release 0.4", async () => {
+  await using cluster = await startHosts(['a'])
+  const { a } = cluster
+  await a.host.recordFailure(new LogDiverged(7, 2, 3))
+  await a.stop()
+  await assert.rejects(a.spawn(), { name: 'HistoryDiverged', message: /committed index 7/ })
+  await writeFile(a.path('state/DIVERGED'), '{"reason":"it differs","majority":["1","2"]}\n')
+  await assert.rejects(a.spawn(), { name: 'HistoryDiverged', message: /it differs/ })
+  await rm(a.path('state/DIVERGED'))
+  await writeFile(a.path('DIVERGED'), 'a pod wrote this\n')
+  await assert.rejects(a.spawn(), { name: 'HistoryDiverged', message: 'a pod wrote this' })
+  await a.start({ config: { forceNewCluster: true } })
+  assert.equal(existsSync(a.path('DIVERGED')), false)
+})

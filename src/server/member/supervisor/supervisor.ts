@@ -1,0 +1,513 @@
+/**
+ * Opens, installs, repairs and quarantines. It is the only code that closes a member, or replaces a state, while the
+ * process runs. docs/internals/repair.md has the rules.
+ *
+ * Every replacement takes the same steps, and one runs at a time:
+ *
+ * 1. Receive and verify the new state next to the old one. The member keeps running, and a failure changes nothing.
+ * 2. Stop the member, and durably join the log to the new state.
+ * 3. Swap the states, and open a member as a start does.
+ *
+ * A failure after step 1 is fatal, and the next start completes the swap or undoes it.
+ */
+import { assert, defined, unreachable } from '../../../base/assert.ts'
+import { backOffMs } from '../../../base/back-off.ts'
+import { hexId } from '../../../base/bytes.ts'
+import { RequestError } from '../../../base/errors.ts'
+import { LogDiverged } from '../../../consensus/raft/divergence.ts'
+import { sleep } from '../../../platform/io/clock.ts'
+import type { Resources } from '../../../resources/resources.ts'
+import { isStateDamage } from '../../../storage/engine/damage.ts'
+import { StorageError } from '../../../storage/engine/storage-error.ts'
+import { readLog } from '../../../storage/wal/reader.ts'
+import { Wal } from '../../../storage/wal/wal.ts'
+import type { BulkJobs } from '../bulk/bulk-jobs.ts'
+import type { StateCopies } from '../bulk/state-copies.ts'
+import { HistoryDiverged, Markers } from '../condition/markers.ts'
+import { MemberCondition } from '../condition/member-condition.ts'
+import { type Action, mayDiffer } from '../condition/transitions.ts'
+import { stateDirectories } from '../data-files.ts'
+import type { Log } from '../loop/log.ts'
+import type { Member } from '../member.ts'
+import { openMember } from '../open-member.ts'
+import { isRepairSnapshot, type PeerReport } from '../repair/calls.ts'
+import { compareLogs, planLog } from '../repair/log-plan.ts'
+import { isReadable, isReadError, watchForReturn } from '../repair/read-error.ts'
+import { addRepair, noRepairs, readHistory, writeHistory } from '../repair/records.ts'
+import { discoveryMs, Repair } from '../repair/repair.ts'
+import { keepLog, RunningTarget, restartLog } from '../repair/running-target.ts'
+import { StatelessTarget } from '../repair/stateless-target.ts'
+import { RepairImpossible, type RepairStatus } from '../repair/status.ts'
+import { decodeIdentity } from '../start/bootstrap.ts'
+import type { LockedDataDirectory } from '../start/data-directory.ts'
+import { prepareStart } from '../start/prepare-start.ts'
+import { walOptions } from '../start-options.ts'
+import type { TracedMessage } from '../tracing/traced-message.ts'
+import { chooseFormat } from '../transfer/file-offer.ts'
+import { swapInNextState } from '../transfer/incoming-state.ts'
+import { ClientView } from './client-view.ts'
+import { waitForWritableDisk } from './disk-recovery.ts'
+import type { HostOptions } from './options.ts'
+import { PeerPort } from './peer-port.ts'
+import { receiveState } from './receive-state.ts'
+
+const replayPollMs = 10
+const maxReopenDelayMs = 10 * 60_000
+
+export interface SupervisorOptions extends HostOptions {
+  readonly directory: LockedDataDirectory
+  readonly resources: Resources
+  readonly copies: StateCopies
+  readonly bulkJobs: BulkJobs
+}
+
+/** One state, from the attempt to open it until it is closed. */
+interface Generation {
+  readonly condition: MemberCondition
+  readonly closed: AbortController
+  /** Undefined if the state does not open. */
+  readonly member: Member | undefined
+  readonly target: RunningTarget | StatelessTarget
+  repair?: Repair | undefined
+}
+
+/** Receives a snapshot, and then calls `install`. */
+type Receive = (install: () => Promise<void>) => Promise<void>
+
+export class Supervisor {
+  readonly view = new ClientView()
+  readonly port: PeerPort
+  /** True if this start bootstrapped a new cluster, rather than reopening or joining one. */
+  hasBootstrapped = false
+  /** True from the start of step 1 to the end of step 3. */
+  isBusy = false
+  readonly #options: SupervisorOptions
+  readonly #markers: Markers
+  #generation: Generation | undefined
+  #history = noRepairs
+  /** Settles `open`. Undefined once the first member has opened. */
+  #opening: { readonly resolve: () => void; readonly reject: (error: unknown) => void } | undefined
+  /** The latest run of steps 2 and 3, and the latest write of a marker. Neither rejects. */
+  #switching = Promise.resolve()
+  #marking = Promise.resolve()
+  #reopens = 0
+  #isStarted = false
+  #isStopping = false
+  #hasServed = false
+  #onServing: () => void = () => undefined
+  /** Resolves once a member has published its name and URLs, and may serve clients. */
+  readonly published = new Promise<void>((resolve) => {
+    this.#onServing = resolve
+  })
+
+  constructor(options: SupervisorOptions) {
+    this.#options = options
+    this.#markers = new Markers(options.files, options.directory.member)
+    this.port = new PeerPort(options, {
+      member: () =>
+        this.#isStopping || !this.#generation?.closed.signal.aborted ? this.#generation?.member : undefined,
+      clusterVersion: () => this.view.latest?.clusterVersion(),
+      onSnapshotOffer: (offer) => this.#onOffer(offer),
+      onSnapshot: (message, chunks) => this.#onSnapshot(message, chunks),
+    })
+  }
+
+  get #current(): Generation {
+    return defined(this.#generation, 'the supervisor has tried to open a state')
+  }
+
+  get condition(): MemberCondition {
+    return this.#current.condition
+  }
+
+  get hasHealthierPeer(): boolean {
+    return this.#current.repair?.hasHealthierPeer ?? false
+  }
+
+  get status(): RepairStatus {
+    const { condition, repair } = this.#current
+    const known = { damage: condition.facts.damage, repairs: this.#history.total }
+    return condition.needsRepair ? { phase: 'waiting', ...repair?.progress, ...known } : { phase: 'healthy', ...known }
+  }
+
+  /**
+   * Resolves once a member is open. If the state does not open, that takes a leader, and may take indefinitely long.
+   * @throws RepairImpossible, HistoryDiverged, the signal's reason, or any error of the start other than damage
+   */
+  async open(): Promise<void> {
+    const { config, files, directory, signal } = this.#options
+    this.#history = await readHistory(files, directory.member)
+    const verdict = config.forceNewCluster === false ? await this.#markers.readVerdict() : undefined
+    if (verdict !== undefined) throw new HistoryDiverged(verdict)
+    signal?.throwIfAborted()
+    await new Promise<void>((resolve, reject) => {
+      this.#opening = { resolve, reject }
+      signal?.addEventListener('abort', () => reject(signal.reason), { once: true })
+      this.#switch(async () => undefined).catch(reject)
+    })
+  }
+
+  /** Runs the member, and every member that replaces it. */
+  async start(): Promise<void> {
+    await this.#current.member?.prepare(this.#options.tls)
+    this.#isStarted = true
+    if (!this.#isStopping) this.#run(this.#current)
+  }
+
+  /** @throws Error if the engine cannot be closed */
+  async stop(): Promise<void> {
+    this.#isStopping = true
+    await this.#switching
+    this.#generation?.closed.abort()
+    await Promise.all([this.#generation?.member?.stop(), this.#options.bulkJobs.close()])
+    await this.#marking
+    await this.port.peers?.close()
+    requireClosed(this.#generation?.member)
+  }
+
+  /** Call it before exiting with `failure`, so that the next start stays down if it must. Never rejects. */
+  async recordFailure(failure: unknown): Promise<void> {
+    if (failure instanceof LogDiverged)
+      this.condition.report({ kind: 'outvoted', divergence: { reason: failure.message, majority: [] } })
+    await this.#marking
+  }
+
+  readonly #fail = (error: unknown): void => (this.#opening?.reject ?? this.#options.onFatal)(error)
+
+  // --- Opening ---
+
+  /** Steps 2 and 3. `change` closes the member, and returns whether it has put a new state in place. */
+  #switch(change: () => Promise<'swapped' | undefined>): Promise<void> {
+    if (this.#isStopping || this.#generation?.condition.is('outvoted')) throw new RequestError('Stopped')
+    this.#generation?.closed.abort()
+    this.view.hide()
+    if (this.#generation?.member !== undefined) this.#options.onReplaced()
+    const switching = change().then((outcome) => this.#open(outcome !== 'swapped'))
+    this.#switching = switching.catch(this.#fail)
+    return switching
+  }
+
+  async #open(needsPreparing: boolean): Promise<void> {
+    const { config, files, directory } = this.#options
+    // Forcing a new cluster again would remove the members that were added since.
+    const forceNewCluster = this.#generation === undefined && config.forceNewCluster
+    const condition = new MemberCondition()
+    try {
+      if (needsPreparing) {
+        const { bootstrapped } = await prepareStart({ ...this.#options, config: { ...config, forceNewCluster } })
+        this.hasBootstrapped ||= bootstrapped
+      }
+      if (forceNewCluster !== false) await this.#markers.clearVerdict()
+      await this.#openMember(condition)
+    } catch (error) {
+      if (!isStateDamage(error) || forceNewCluster !== false || !(await Wal.exists(files, directory.wal))) throw error
+      await this.#waitForState(condition, error.message)
+    }
+  }
+
+  async #openMember(condition: MemberCondition): Promise<void> {
+    const { files, clock, logger, onFatal } = this.#options
+    const damage = await this.#readDamage()
+    const member: Member = await openMember({
+      ...this.#options,
+      condition,
+      peers: (identity) => this.port.connect(identity),
+      onFatal: (error) => (isStateDamage(error) ? member.consensus.onDiskFailure(error) : onFatal(error)),
+    })
+    await this.#releaseOuterLock(member)
+    const { memberId, clusterId } = member
+    const peers = this.port.connect({ memberId, clusterId })
+    // A process whose clients are connected keeps serving them during the comparison, as after a leader change.
+    if (this.#hasServed) condition.report({ kind: 'inconclusive' })
+    const generation = this.#begin(condition, member, new RunningTarget({ member, peers, files, clock, logger }))
+    const { engine } = member.machine
+    if (damage !== undefined) engine.damage.report(new StorageError('Damaged', engine.directory, damage))
+    engine.damage.listen(({ message }) => condition.report({ kind: 'damaged', damage: message }))
+    this.#showWhenCaughtUp(member, generation.closed.signal).catch(onFatal)
+    this.#publishStatus()
+    if (this.#isStarted && !this.#isStopping) this.#run(generation)
+    this.#opening?.resolve()
+    this.#opening = undefined
+  }
+
+  /** A read error may have passed, and may have marked all members at once, so that none could repair the others. */
+  async #readDamage(): Promise<string | undefined> {
+    const { files, directory, logger } = this.#options
+    const damage = await this.#markers.readDamage()
+    if (damage === undefined || !isReadError(damage)) return damage
+    if (!(await isReadable(files, stateDirectories(directory.member).current))) return damage
+    await this.#markers.clearDamage()
+    logger.warn('the state is readable again', { error: damage, advice: 'check the disk' })
+    return undefined
+  }
+
+  async #waitForState(condition: MemberCondition, damage: string): Promise<void> {
+    const { files, directory, clock } = this.#options
+    const { metadata, state, entries, fastPath } = await readLog(files, directory.wal)
+    const identity = decodeIdentity(metadata)
+    const { transport } = this.port.connect(identity)
+    await this.port.listen()
+    const log = { ...state, entries, needsFastPath: fastPath.anywhere }
+    this.#begin(condition, undefined, new StatelessTarget(log, identity.memberId, () => transport.peerIds(), clock))
+    condition.report({ kind: 'stateless', damage })
+  }
+
+  #begin(condition: MemberCondition, member: Member | undefined, target: Generation['target']): Generation {
+    const generation: Generation = { condition, member, target, closed: new AbortController() }
+    this.#generation = generation
+    condition.listen((actions) => {
+      if (generation.closed.signal.aborted) return
+      for (const action of actions) this.#perform(generation, action)
+      this.#repairIfNeeded(generation)
+      this.#publishStatus()
+    })
+    return generation
+  }
+
+  #run(generation: Generation): void {
+    void generation.member?.published.then(() => {
+      this.#hasServed = true
+      this.#onServing()
+    }) // never rejects
+    generation.member?.start()
+    this.#repairIfNeeded(generation)
+  }
+
+  async #showWhenCaughtUp(member: Member, closed: AbortSignal): Promise<void> {
+    while (!closed.aborted && !this.view.tryToShow(member)) await sleep(this.#options.clock, replayPollMs, closed)
+  }
+
+  /** Keeps the lock unless RocksDB's lock takes its place. See `data-directory.ts`. */
+  async #releaseOuterLock(member: Member | undefined): Promise<void> {
+    const { directory, logger } = this.#options
+    if (member?.machine.engine.kind !== 'rocksdb' || member.stopping) return
+    await directory
+      .setOuterLock(false)
+      .catch((error: unknown) => logger.warn('cannot remove the lock files', { error }))
+  }
+
+  // --- Reacting to the condition ---
+
+  #publishStatus(): void {
+    this.#options.onStatus?.(this.status, this.condition)
+  }
+
+  #perform(generation: Generation, action: Action): void {
+    const { condition, member, target } = generation
+    const { damage } = condition.facts
+    switch (action.kind) {
+      case 'reportDamage':
+        this.#options.logger.error("this member's state is damaged", { error: damage })
+        break
+      case 'markDamaged':
+        // Nothing would ever remove the marker of a cluster's only member.
+        if (target.peerIds().length > 0) this.#mark(() => this.#markers.markDamaged(damage, condition.is('halted')))
+        if (condition.is('haltedAlone') && !this.#hasServed) this.#fail(new RepairImpossible('alone', damage))
+        break
+      case 'keepState':
+        this.#mark(() => this.#markers.keepState(action.reason))
+        break
+      case 'releaseState':
+        this.#mark(() => this.#markers.releaseState())
+        break
+      case 'quarantine':
+        this.#mark(() => this.#markers.markOutvoted(action.divergence))
+        void this.#marking.then(() => this.#fail(new HistoryDiverged(action.divergence)))
+        break
+      case 'waitForFiles':
+        this.#reopenWhenFilesReturn(generation).catch(this.#fail)
+        break
+      case 'waitForDisk':
+        this.#reopenWhenWritable(generation).catch(this.#fail)
+        break
+      case 'exit':
+        // The followers have the entries that a leader's disk failed to write.
+        void member?.leadership.stepDown().then(() => this.#fail(action.cause), this.#fail)
+        break
+      default:
+        unreachable(action)
+    }
+  }
+
+  /** The condition holds in memory, so a marker that cannot be written is no reason to stop. */
+  #mark(write: () => Promise<void>): void {
+    const { logger } = this.#options
+    this.#marking = this.#marking
+      .then(write)
+      .catch((error: unknown) => logger.error("cannot record this member's condition on its disk", { error }))
+  }
+
+  #repairIfNeeded(generation: Generation): void {
+    const { condition, member, target, closed } = generation
+    if (generation.repair !== undefined || !condition.seeksHelp || (member !== undefined && !this.#isStarted)) return
+    const { config, clock, logger } = this.#options
+    const peers = defined(this.port.peers, 'the identity is known')
+    const onProgress = (): void => {
+      this.#publishStatus()
+      const { obstacle, damage } = this.status
+      if (obstacle !== undefined && member === undefined) this.#fail(new RepairImpossible(obstacle, damage))
+    }
+    const history = this.#history
+    const { signal } = closed
+    generation.repair = new Repair({ config, condition, target, history, peers, clock, logger, signal, onProgress })
+    generation.repair.run().then(() => {
+      if (!signal.aborted) generation.repair = undefined
+    }, this.#fail)
+  }
+
+  async #reopenWhenWritable(generation: Generation): Promise<void> {
+    const { config, directory, files, clock, entropy, logger } = this.#options
+    const directories = config.walDir === '' ? [directory.member] : [directory.member, directory.wal]
+    const isCancelled = (): boolean => this.#isStopping
+    if (!(await waitForWritableDisk({ files, clock, entropy, logger, directories, isCancelled }))) return
+    logger.warn('the disk accepts writes again; reopening the data directory')
+    await this.#reopen(generation)
+  }
+
+  /** A repair is preferred, because it also replaces files that are only readable at times. */
+  async #reopenWhenFilesReturn(generation: Generation): Promise<void> {
+    const { files, directory, clock, logger } = this.#options
+    const { condition, member, closed } = generation
+    const { current } = stateDirectories(directory.member)
+    const hasReturned = await watchForReturn(files, current, condition.facts.damage, member === undefined)
+    while (hasReturned !== undefined && !closed.signal.aborted) {
+      await sleep(clock, backOffMs(this.#reopens, discoveryMs, maxReopenDelayMs), closed.signal)
+      const isIdle = (): boolean => !closed.signal.aborted && !this.#isStopping && !this.isBusy
+      const onError = (error: unknown): void => logger.debug('cannot inspect the state', { error })
+      if (!isIdle() || !(await hasReturned().catch(onError)) || !isIdle()) continue
+      this.#reopens++
+      await this.#reopen(generation)
+    }
+  }
+
+  #reopen({ member }: Generation): Promise<void> {
+    const close = async (): Promise<undefined> => {
+      await member?.abandon(() => this.#marking)
+      requireClosed(member)
+    }
+    return this.#exclusively(async () => (this.#isStopping ? undefined : this.#switch(close)))
+  }
+
+  // --- Installing ---
+
+  async #exclusively(work: () => Promise<void>): Promise<void> {
+    assert(!this.isBusy, 'one replacement runs at a time')
+    this.isBusy = true
+    try {
+      await this.#options.directory.setOuterLock(true)
+      await work()
+    } finally {
+      await this.#releaseOuterLock(this.#current.member)
+      this.isBusy = false
+    }
+  }
+
+  #onOffer(offer: Buffer): Promise<string> {
+    const { config, files, directory } = this.#options
+    const receiver = { files, directory: directory.member, engineKind: config.storageEngine, isReceiving: this.isBusy }
+    return chooseFormat(receiver, offer).catch((error: unknown) => {
+      this.#generation?.repair?.onOfferRejected(error)
+      throw error
+    })
+  }
+
+  async #onSnapshot(message: TracedMessage, chunks: AsyncIterable<Buffer>): Promise<void> {
+    if (this.isBusy || this.#generation === undefined) throw new RequestError('SnapshotBusy')
+    const { files, directory } = this.#options
+    const { member, target, repair, closed } = this.#generation
+    const receive: Receive = (install) =>
+      this.#exclusively(async () => {
+        await member?.history.requireSameHistory(message.from)
+        await receiveState(this.#options, message, chunks, install).catch(async (error: unknown) => {
+          // Once step 2 has begun, the log may depend on the new state.
+          if (!closed.signal.aborted) await files.remove(stateDirectories(directory.member).next)
+          throw error
+        })
+      })
+    if (!isRepairSnapshot(message)) return this.#catchUp(member, message, receive)
+    if (repair === undefined) throw new RequestError('SnapshotStale')
+    return repair.accept(message, (leader) => {
+      if (target instanceof StatelessTarget) return this.#repairStateless(target, leader, message, receive)
+      const snapshot = defined(message.snapshot, 'an accepted message has a snapshot')
+      return receive(() => target.swapWhenSafe(snapshot, (keepsLog) => this.#replaceMember(message, keepsLog)))
+    })
+  }
+
+  /** Installs the snapshot that Raft sends to a member that is behind the start of the sender's log. */
+  async #catchUp(member: Member | undefined, message: TracedMessage, receive: Receive): Promise<void> {
+    const requireNeed = (): void => {
+      if (this.#isStopping || !member?.consensus.shouldInstallSnapshot(message)) throw new RequestError('SnapshotStale')
+    }
+    requireNeed()
+    await receive(() => {
+      // During the transfer, the entries may have arrived another way, or the term may have changed.
+      requireNeed()
+      return this.#replaceMember(message, false)
+    })
+  }
+
+  #replaceMember(message: TracedMessage, keepsLog: boolean): Promise<void> {
+    const member = defined(this.#current.member, 'a member runs')
+    const snapshot = defined(message.snapshot, 'an accepted message has a snapshot')
+    const joinLog = async (log: Log): Promise<void> => {
+      await this.#marking
+      // The first attempt to write this marker may have failed. The swap must not go ahead without it.
+      if (mayDiffer(member.condition.facts))
+        await this.#markers.keepState('it was replaced while its history was in doubt')
+      await (keepsLog ? keepLog(member, log, snapshot) : restartLog(member, log, snapshot, message.term))
+    }
+    return this.#switch(() => member.abandon(joinLog).then(() => this.#swapStates(snapshot.index, keepsLog)))
+  }
+
+  async #repairStateless(
+    target: StatelessTarget,
+    leader: PeerReport,
+    message: TracedMessage,
+    receive: Receive,
+  ): Promise<void> {
+    const { files, directory, openRegions } = this.#options
+    const snapshot = defined(message.snapshot, 'an accepted message has a snapshot')
+    const comparison = compareLogs(target.log, snapshot, leader)
+    if (comparison === 'differs') {
+      const reason = `this member's state does not open, and the leader ${hexId(leader.id)} lacks the entry that it committed at index ${target.entryIndex}`
+      this.condition.report({ kind: 'outvoted', divergence: { reason, majority: [leader.id] } })
+      throw new RequestError('HistoryDiffers')
+    }
+    // With regions, this log holds only committed entries, and the terms and votes are in the region's log.
+    const plan = planLog(
+      target.log,
+      snapshot,
+      openRegions ? { id: 0n, term: 0 } : { id: leader.id, term: message.term },
+    )
+    if (plan === undefined) throw new RequestError('SnapshotStale')
+    const install = async (): Promise<'swapped'> => {
+      if (comparison === 'unknown') await this.#markers.keepState("it could not be compared with the leader's")
+      if (openRegions !== undefined) {
+        this.#history = { ...this.#history, uncheckedIndex: snapshot.index }
+        await writeHistory(files, directory.member, this.#history)
+      }
+      await target.writeLog(walOptions(this.#options), snapshot, plan)
+      return this.#swapStates(snapshot.index, plan.keepsEntries)
+    }
+    await receive(() => this.#switch(install))
+  }
+
+  async #swapStates(index: number, keepsLog: boolean): Promise<'swapped'> {
+    const { files, directory, access, clock, logger } = this.#options
+    await swapInNextState(files, directory.member)
+    // This member never applies the entries that the state covers, and they may have invalidated any token.
+    access.tokens.invalidateAll()
+    if (this.condition.needsRepair) {
+      this.#history = addRepair(this.#history, clock.wallMs())
+      this.#mark(() => writeHistory(files, directory.member, this.#history))
+      await this.#marking
+      logger.info('repaired the state from a peer', { 'snapshot-index': index, 'kept-log': keepsLog })
+    }
+    return 'swapped'
+  }
+}
+
+function requireClosed(member: Member | undefined): void {
+  if (member?.machine.engine.isStuck === true)
+    throw new Error('RocksDB cannot be closed after the failed write: this process exits and has to be restarted')
+}
