@@ -25,6 +25,7 @@ import type { QuotaEnforcer } from './quotas/quota-enforcer.ts'
 import type { RegionsPort } from './regions-port.ts'
 import type { DataDirectory } from './start/data-directory.ts'
 import type { StorageConfig } from './start-options.ts'
+import type { VerifyFiles } from './scrub/verify-files.ts'
 import type { StateMachine } from './state/state-machine.ts'
 
 /** The member takes ownership of these components, and closes them. */
@@ -37,6 +38,8 @@ export interface MemberParts {
   readonly files: Files
   /** Replaces `clock` for lease expiry, so that a test can skip time without causing timeouts. */
   readonly leaseClock?: Clock | undefined
+  /** Replaces the scrubber's worker thread. */
+  readonly verifyFiles?: VerifyFiles | undefined
   readonly logger: Logger
   readonly resources: Resources
   /** Shared with the members that replace this one, and closed by the host. */

@@ -37,6 +37,7 @@ export interface OpenMemberOptions extends LoopOptions, ApplyMetrics {
   readonly bulkJobs: BulkJobs
   /** Replaces `clock` for lease expiry, in tests. */
   readonly leaseClock?: Clock
+  readonly verifyFiles?: MemberParts['verifyFiles']
   /** Returns the peer link once the member's identity is known. */
   readonly peers: (identity: MemberIdentity) => PeerLink
   /** If undefined, the member cannot follow or feed another cluster. */
@@ -106,6 +107,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
     regions,
     directory: options.directory,
     leaseClock: options.leaseClock,
+    verifyFiles: options.verifyFiles,
     access: options.access,
     copies: options.copies,
     bulkJobs: options.bulkJobs,

@@ -102,6 +102,7 @@ export function createServices(parts: MemberParts) {
     wal: log,
     regionLog: regions?.log,
     history,
+    verifyFiles: parts.verifyFiles,
     onFatal,
   })
   const background = new BackgroundTasks(

@@ -6,6 +6,7 @@ import { operations } from './clients/operator.ts'
 import type { Fault, FaultContext } from './faults.ts'
 import type { Machine } from './machine.ts'
 import type { MessageInterceptor } from './outbox.ts'
+import { startScrub } from './scrub.ts'
 import { type DamageKind, damageState } from './state-damage.ts'
 
 /** Choices that a test fixes, and that are otherwise drawn from the seed. */
@@ -59,6 +60,10 @@ export const damageFaults = {
     if (s.random.chance(0.3) || !damage(s, sender)) sender.crash('power', 'while it sends its state')
   },
   crashInRepair,
+  scrubAll: async ({ world, note }) => {
+    note('all members scrub')
+    for (const machine of world.inService) startScrub(world, machine)
+  },
 } satisfies Record<string, Fault>
 
 function damage(s: FaultContext, machine: Machine): boolean {

@@ -26,6 +26,7 @@ import type { Machine } from './machine.ts'
 import { drawSeed } from './plan.ts'
 import { Process } from './platform/scheduler.ts'
 import { regionOpener } from './regions.ts'
+import { simulatedVerifier } from './scrub.ts'
 import { electionTimeoutMs, type World } from './world.ts'
 
 const removedLingerMs = 1_000
@@ -134,7 +135,8 @@ export class MemberProcess extends Process {
     const interruptStreams = (): void => this.#services?.interrupt()
     const openReplica = site?.openReplica
     const isRunning = (): boolean => this.host?.running !== undefined
-    const files = withUnreliableLogReads(this.#machine.mount(this), { owner: this, runLog, isRunning })
+    const mounted = this.#machine.mount(this)
+    const files = withUnreliableLogReads(mounted, { owner: this, runLog, isRunning })
     return {
       config: {
         name,
@@ -158,6 +160,7 @@ export class MemberProcess extends Process {
       entropy: this.entropy,
       files,
       startBulkJob: (job) => startSimulatedJob(job, { owner: this, files, runLog }),
+      verifyFiles: simulatedVerifier(this, mounted),
       logger,
       access: { tokens, passwords: this.#passwords(), clientCertAuth: true },
       onApplied: () => {

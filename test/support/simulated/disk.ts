@@ -76,6 +76,8 @@ export class SimulatedDisk {
   onOperation: ((operation: OperationName, path: string) => void) | undefined
   readonly #random: SeededEntropy
   readonly #names = new DirectoryTree()
+  readonly #identities = new WeakMap<object, string>()
+  #lastIdentity = 0
   #faults: Fault[] = []
   /** Paths of the files that live processes have locked. */
   readonly #locked = new Set<string>()
@@ -105,6 +107,21 @@ export class SimulatedDisk {
   /** Returns 0 if the file does not exist. */
   sizeOf(path: string): number {
     return this.#stat(path)?.bytes ?? 0
+  }
+
+  /** See `Files.identify`. */
+  identify(path: string): string | undefined {
+    const node = this.#names.find(path)
+    if (node !== undefined && !this.#identities.has(node)) this.#identities.set(node, String(++this.#lastIdentity))
+    return node && this.#identities.get(node)
+  }
+
+  /** Returns the paths of all files below `directory`, sorted. */
+  listFiles(directory: string): string[] {
+    return this.#names
+      .below(directory)
+      .filter((path) => !this.#stat(path)?.isDirectory)
+      .sort()
   }
 
   /**

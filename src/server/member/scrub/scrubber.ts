@@ -16,7 +16,7 @@ import type { WrittenSegment } from '../../../storage/wal/verify-segment.ts'
 import type { HistoryCheck } from '../history/history-check.ts'
 import { DirectoryCheck } from './directory-check.ts'
 import { noScrubRecord, readScrubRecord, type ScrubRecord, writeScrubRecord } from './scrub-record.ts'
-import { type ScrubbedFile, type ScrubbedLog, verifyFiles } from './verify-files.ts'
+import { type ScrubbedFile, type ScrubbedLog, type VerifyFiles, verifyInThread } from './verify-files.ts'
 
 const MiB = 1024 * 1024
 const checkIntervalMs = 2_000
@@ -44,6 +44,8 @@ export interface ScrubberOptions {
   readonly wal: ScrubbedLog
   readonly regionLog?: ScrubbedLog | undefined
   readonly history?: Pick<HistoryCheck, 'compareFullHashes'>
+  /** Defaults to a worker thread for each scrub. */
+  readonly verifyFiles?: VerifyFiles | undefined
   readonly onFatal: (error: unknown) => void
 }
 
@@ -73,6 +75,7 @@ export class Scrubber {
   readonly #options: ScrubberOptions
   readonly #logs: readonly ScrubbedLog[]
   readonly #directories: DirectoryCheck
+  readonly #verifyFiles: VerifyFiles
   readonly #stopped = new AbortController()
   #record = noScrubRecord
   #watching: Promise<void> | undefined
@@ -82,6 +85,7 @@ export class Scrubber {
   constructor(options: ScrubberOptions) {
     this.#options = options
     const { files, directory, wal, regionLog } = options
+    this.#verifyFiles = options.verifyFiles ?? verifyInThread
     this.#logs = regionLog === undefined ? [wal] : [wal, regionLog]
     this.#directories = new DirectoryCheck(files, [directory.member, ...this.#logs.map((log) => log.directory)])
   }
@@ -205,7 +209,7 @@ export class Scrubber {
     const files = this.#listFiles(lastTable)
     status.totalBytes = files.reduce((sum, { bytes }) => sum + bytes, 0)
     const segmentDamage: string[] = []
-    for await (const { file, fault } of verifyFiles({ files, bytesPerSecond }, signal)) {
+    for await (const { file, fault } of this.#verifyFiles({ files, bytesPerSecond }, signal)) {
       status.verifiedBytes += file.bytes
       this.counters.verifiedBytes += file.bytes
       const damage = `${file.path} is damaged: ${fault}`
@@ -254,7 +258,7 @@ export class Scrubber {
 
   async #verifyLogs(signal: AbortSignal): Promise<void> {
     const { bytesPerSecond } = requestedRate
-    for await (const { file, fault } of verifyFiles({ files: this.#listSegments(), bytesPerSecond }, signal)) {
+    for await (const { file, fault } of this.#verifyFiles({ files: this.#listSegments(), bytesPerSecond }, signal)) {
       if (file.kind === 'segment' && fault !== undefined) await this.#retire(file, fault)
     }
   }

@@ -21,14 +21,17 @@ export interface VerifiedFile {
   readonly fault: string | undefined
 }
 
-/** The compiled script, also when this module runs from source, because a worker thread has no TypeScript loader. */
-const script = new URL('../../../../dist/server/member/scrub/thread.js', import.meta.url)
-
 /**
  * Yields the result for each file, in order.
  * @throws the file system's error if it is not damage; an `AbortError`
  */
-export async function* verifyFiles(job: ScrubJob, signal: AbortSignal): AsyncGenerator<VerifiedFile> {
+export type VerifyFiles = (job: ScrubJob, signal: AbortSignal) => AsyncIterable<VerifiedFile>
+
+/** The compiled script, also when this module runs from source, because a worker thread has no TypeScript loader. */
+const script = new URL('../../../../dist/server/member/scrub/thread.js', import.meta.url)
+
+/** Implements `VerifyFiles`. */
+export async function* verifyInThread(job: ScrubJob, signal: AbortSignal): AsyncGenerator<VerifiedFile> {
   signal.throwIfAborted()
   const thread = new Worker(script, { workerData: job, execArgv: [], resourceLimits: { maxYoungGenerationSizeMb: 4 } })
   const exited = new Promise((resolve) => thread.once('exit', resolve))

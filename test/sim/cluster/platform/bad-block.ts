@@ -10,11 +10,15 @@ import { tableName } from '../../../../src/storage/engine/rocksdb-files.ts'
 
 export const badTableName = tableName(13)
 
+export const badBlockFault = `block checksum mismatch in ${badTableName}`
+
 export interface BadBlock {
   readonly fromRevision: number
   readonly toRevision: number
-  /** How long an open engine takes to find the block without a read, as a merge or the scrubber would. */
-  readonly latentMs: number
+  /** How long an open engine takes to find the block without a read, as a merge would. By default it never does. */
+  readonly latentMs?: number
+  /** If true, each start reads the block, so that the state does not open. */
+  readonly failsStart?: boolean
 }
 
 export function encodeBadBlock(block: BadBlock): Buffer {

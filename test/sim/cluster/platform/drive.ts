@@ -64,6 +64,7 @@ export class Drive {
       readFile: (path) => opening('cached', path, () => files.readFile(path)),
       list: (path) => opening('cached', path, () => files.list(path)),
       stat: (path) => timed('cached', () => files.stat(path)),
+      identify: (path) => timed('cached', async () => this.disk.identify(path)),
       makeDirectory: (path) => timed('write', () => files.makeDirectory(path)),
       rename: (from, to) => timed('write', () => files.rename(from, to)),
       unlink: (path) => timed('write', () => files.unlink(path)),

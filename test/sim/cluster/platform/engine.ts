@@ -7,7 +7,7 @@
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import type { Timer } from '../../../../src/platform/io/clock.ts'
 import type { Files } from '../../../../src/platform/io/files.ts'
 import { CheckpointFile, checkpointFileName } from '../../../../src/storage/engine/checkpoint-file.ts'
@@ -18,6 +18,7 @@ import type {
   EngineView,
   EngineWrite,
   KeyRange,
+  LiveFiles,
   Row,
   ScanOptions,
 } from '../../../../src/storage/engine/engine.ts'
@@ -25,8 +26,8 @@ import { openMemory } from '../../../../src/storage/engine/memory.ts'
 import { openRocksDb } from '../../../../src/storage/engine/rocksdb.ts'
 import { type StorageError, writeFailedError } from '../../../../src/storage/engine/storage-error.ts'
 import { SimulatedDisk } from '../../../support/simulated/disk.ts'
-import { type BadBlock, badTableName, keysOfBlock, readBadBlock } from './bad-block.ts'
-import { EngineJournal, writeNewFile } from './engine-journal.ts'
+import { type BadBlock, badBlockFault, badTableName, keysOfBlock, readBadBlock } from './bad-block.ts'
+import { EngineJournal, journalName, writeNewFile } from './engine-journal.ts'
 import { runningProcess } from './scheduler.ts'
 
 /** The engines of one run. */
@@ -41,6 +42,7 @@ export class Engines implements AsyncDisposable {
   async open(directory: string, files: Files): Promise<Engine> {
     const { journal, found } = await EngineJournal.open(files, directory)
     const badBlock = await readBadBlock(files, directory)
+    if (badBlock?.failsStart && basename(directory) === 'state') throw damageError(directory, badBlockFault)
     const rows = await this.#later(() => this.#openEmpty())
     await this.#later(() => rows.write(found))
     const engine = new JournaledEngine({ directory, files, journal, rows, later: this.#later })
@@ -84,6 +86,15 @@ export class JournaledEngine implements Engine {
   readonly kind = 'rocksdb'
   readonly directory: string
   readonly checkpointStorage: CheckpointFile
+  /** Only a table with a bad block exists as a file, and the model has no metadata that could be damaged. */
+  readonly liveFiles: LiveFiles = {
+    tables: () => new Map(this.#badKeys === undefined ? [] : [[badTableName, this.#journal.bytes]]),
+    checkDirectory: async () => {
+      if ((await this.#files.stat(join(this.directory, journalName))) === undefined)
+        this.damage.report(damageError(this.directory, `${journalName} is missing`))
+    },
+    verifyMetadata: async () => undefined,
+  }
   failure: StorageError | undefined
   readonly #files: Files
   readonly #journal: EngineJournal
@@ -111,6 +122,7 @@ export class JournaledEngine implements Engine {
 
   addBadBlock(block: BadBlock): void {
     this.#badKeys = keysOfBlock(block)
+    if (block.latentMs === undefined) return
     this.#discovery ??= this.#owner.after(block.latentMs, () => this.#reportBadBlock())
   }
 
@@ -212,7 +224,7 @@ export class JournaledEngine implements Engine {
   }
 
   #reportBadBlock(): StorageError {
-    return this.damage.report(damageError(this.directory, `block checksum mismatch in ${badTableName}`))
+    return this.damage.report(damageError(this.directory, badBlockFault))
   }
 
   #isBad(key: Buffer): boolean {
