@@ -71,6 +71,7 @@ const groups: Readonly<Record<string, Group>> = {
     commands: {
       raft: ['test/sim/main.ts', 'simulate the Raft core, or whole members with --whole'],
       mutants: ['test/sim/main.ts', 'check that the simulation finds injected bugs', '--whole', '--mutants'],
+      recovery: ['test/sim/cluster/recovery/cli.ts', 'compare repair on and off under up to three faults at once'],
       replica: ['test/sim/replica/cli.ts', 'simulate the promotion and demotion of a replica'],
       regions: ['test/sim/regions/sim-cli.ts', 'simulate a multi-region cluster'],
     },

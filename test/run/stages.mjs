@@ -131,6 +131,7 @@ export const stages = {
     tests: [
       'test/e2e/damaged-state.test.ts',
       'test/e2e/repair.test.ts',
+      'test/sim/cluster/recovery/sweep.test.ts',
       'test/sim/cluster/repair/mutants.test.ts',
       'test/sim/cluster/repair/sweep.test.ts',
     ],

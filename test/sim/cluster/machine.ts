@@ -47,6 +47,10 @@ export class Machine {
   hasOpened = false
   /** Undoes file corruption. Called when a start fails because of it. */
   undoBitFlip: (() => void) | undefined
+  /** If true, a fault has given the member a reason to exit with any error that is not a bug. */
+  mayExit = false
+  /** Called when the process exits with an error. */
+  onExit: ((code: number) => void) | undefined
   readonly #world: World
   #lastExitReason = ''
   #isRefusedAgain = false

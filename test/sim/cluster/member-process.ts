@@ -221,13 +221,16 @@ export class MemberProcess extends Process {
   /** After a rollback, a member may exit with the code and the advice for lost data. Returns true if it did. */
   exitIfDiverged(error: unknown): boolean {
     if (!this.#world.isRolledBack || exitCodeForError(error) !== startupExitCodes.dataLost) return false
-    if (this.alive) this.#machine.end('kill', `exits: ${String(error).slice(0, 240)}`)
+    if (!this.alive) return true
+    this.#machine.onExit?.(startupExitCodes.dataLost)
+    this.#machine.end('kill', `exits: ${String(error).slice(0, 240)}`)
     return true
   }
 
   #onFatal(error: unknown): void {
     if (this.exitIfDiverged(error)) return
     this.#judge(error)
+    if (this.alive) this.#machine.onExit?.(exitCodeForError(error))
     this.terminate(`gives up: ${String(error).slice(0, 240)}`)
   }
 
@@ -238,7 +241,7 @@ export class MemberProcess extends Process {
 
   #hasReasonToEnd(error: unknown): boolean {
     const { drive, undoBitFlip, hasOpened, options } = this.#machine
-    if (drive.hasFailed) return true
+    if (drive.hasFailed || this.#machine.mayExit) return true
     // `awaitRepairs` fails the run if the member keeps giving up although a peer could repair it.
     if (error instanceof RepairImpossible && this.#machine.repairs.isDamaged) return true
     if (this.host !== undefined) return false

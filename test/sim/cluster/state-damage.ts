@@ -2,7 +2,7 @@
 import { dumpName } from '../../../src/storage/engine/memory-dump.ts'
 import type { Random } from '../../support/random.ts'
 import type { Machine } from './machine.ts'
-import { badTableName, encodeBadBlock } from './platform/bad-block.ts'
+import { type BadBlock, badTableName, encodeBadBlock } from './platform/bad-block.ts'
 import { JournaledEngine } from './platform/engine.ts'
 import { journalName } from './platform/engine-journal.ts'
 import type { World } from './world.ts'
@@ -78,10 +78,14 @@ function drawKind(machine: Machine, { random }: DamageContext): DamageKind {
   return random.pick(online.length > 0 && random.chance(0.4) ? online : kinds)
 }
 
-function addBadBlock({ drive, member }: Machine, { world, random }: DamageContext): void {
-  const toRevision = Math.max(2, (member ?? world).revision + 1 - random.pick([0, 0, 5, 50]))
+function addBadBlock(machine: Machine, { world, random }: DamageContext): void {
+  const toRevision = Math.max(2, (machine.member ?? world).revision + 1 - random.pick([0, 0, 5, 50]))
   const fromRevision = Math.max(1, toRevision - random.pick([1, 10, 1_000]))
-  const block = { fromRevision, toRevision, latentMs: random.below(random.pick([10, 4_000])) }
+  placeBadBlock(machine, { fromRevision, toRevision, latentMs: random.below(random.pick([10, 4_000])) })
+}
+
+/** Replaces any earlier bad block of the state. */
+export function placeBadBlock({ drive, member }: Machine, block: BadBlock): void {
   drive.disk.poke(`${statePath}/${badTableName}`, encodeBadBlock(block))
   const engine = member?.machine.engine
   if (engine instanceof JournaledEngine) engine.addBadBlock(block)

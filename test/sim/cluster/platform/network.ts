@@ -8,6 +8,7 @@ import type { LookupFunction } from 'node:net'
 import { Duplex } from 'node:stream'
 import { defined } from '../../../../src/base/assert.ts'
 import { peerLimitsDefault } from '../../../../src/consensus/peer/peer-limits.ts'
+import { snapshotPath } from '../../../../src/consensus/peer/wire-names.ts'
 import { failure } from '../../../support/simulated/directory-tree.ts'
 import { SeededEntropy } from '../../../support/simulated/entropy.ts'
 import { Dns } from './dns.ts'
@@ -36,6 +37,8 @@ export class Network {
   readonly withoutPower = new Set<string>()
   /** One element per fault in progress: the address of a machine whose process cannot open a socket. */
   readonly withoutDescriptors: string[] = []
+  /** Slows down snapshots only, which models a state that is much larger than the simulated one. */
+  snapshotBytesPerSecond: number | undefined
   readonly dns = new Dns()
   /** `address` identifies a machine in the simulation; `routed` is the IP address at which others reach it now. */
   readonly #hosts = new Map<string, { readonly address: string; routed: string }>()
@@ -150,6 +153,7 @@ class Socket extends Duplex {
   readonly #incoming: Link
   readonly #inbox: Inbox
   #unreadBytes = 0
+  #carriesSnapshot = false
   /** Undefined before the first write. */
   #carriesFrames: boolean | undefined
 
@@ -181,7 +185,7 @@ class Socket extends Duplex {
   override _writev(chunks: { chunk: Buffer }[], done: () => void): void {
     const { peer } = this
     if (this.connecting || peer === undefined) this.once('connect', () => this._writev(chunks, done))
-    else if (peer.owner.alive) this.#send(peer, Buffer.concat(chunks.map(({ chunk }) => chunk)), done)
+    else if (peer.owner.alive) this.#throttle(peer, Buffer.concat(chunks.map(({ chunk }) => chunk)), done)
     else {
       if (!this.#network.withoutPower.has(this.remoteAddress)) this.fail('ECONNRESET')
       done()
@@ -211,6 +215,17 @@ class Socket extends Duplex {
   readonly setKeepAlive = (): this => this
   readonly ref = (): this => this
   readonly unref = (): this => this
+
+  #throttle(peer: Socket, bytes: Buffer, done: () => void): void {
+    const rate = this.#network.snapshotBytesPerSecond
+    if (!this.#carriesFrames && bytes.includes(' HTTP/1.1\r\n')) this.#carriesSnapshot = bytes.includes(snapshotPath)
+    if (rate === undefined || !this.#carriesSnapshot) this.#send(peer, bytes, done)
+    else {
+      const part = bytes.subarray(0, rate)
+      const sendRest = part.length === bytes.length ? done : () => this.#throttle(peer, bytes.subarray(rate), done)
+      this.owner.after((1000 * part.length) / rate, () => this.destroyed || this.#send(peer, part, sendRest))
+    }
+  }
 
   #send(peer: Socket, bytes: Buffer, done: () => void): void {
     const { entropy } = this.#network

@@ -1,0 +1,36 @@
+/** The short form of the recovery runs. `sweep.test.ts` is the long form. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Totals } from '../runner/report.ts'
+import { checkSeed, formatVerdict, openRecoverySimulator } from './check-seed.ts'
+import { drawSchedule, faultKinds } from './schedule.ts'
+
+/** A seed's schedule does not depend on the member's code. */
+const seeds = [1]
+
+test('the fixed seeds draw every fault, both cluster sizes, the fast path and C-Raft', () => {
+  const schedules = seeds.map(drawSchedule)
+  assert.deepEqual(new Set(schedules.flatMap(({ faults }) => faults.map(({ kind }) => kind))), new Set(faultKinds))
+  assert.deepEqual(new Set(schedules.map(({ profile }) => profile.members)), new Set([3, 5]))
+  assert.ok(schedules.some(({ profile }) => profile.fastPath === 1))
+  assert.ok(schedules.some(({ profile }) => profile.regions !== undefined))
+})
+
+test('under up to three faults, repairs complete and do no worse than --auto-repair=false', async (t) => {
+  using simulator = await openRecoverySimulator()
+  const totals = new Totals()
+  for (const seed of seeds) {
+    await t.test(`seed ${seed}`, async () => {
+      const verdict = await checkSeed(simulator, { seed })
+      totals.add(verdict.on)
+      assert.equal(verdict.violation, undefined, formatVerdict(verdict))
+    })
+  }
+  const events = [
+    'recoveries from rows',
+    'recoveries from state',
+    'scrubs that report bad rows',
+    'scrubs that replace a segment',
+  ]
+  for (const event of events) assert.ok(event in totals.eventCounts, `no run got as far as ${event}: ${totals}`)
+})

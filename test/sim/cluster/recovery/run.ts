@@ -1,0 +1,125 @@
+/** Runs one schedule with repair on or off, and records what the clients and the disks show. */
+import { startupExitCodes } from '../../../../src/server/member/start/startup-error.ts'
+import { within } from '../checks/recovery.ts'
+import type { Machine } from '../machine.ts'
+import { badTableName } from '../platform/bad-block.ts'
+import { type Outcome, simulate } from '../run.ts'
+import { startScrub } from '../scrub.ts'
+import { statePath } from '../state-damage.ts'
+import { World } from '../world.ts'
+import { type Observation, pauseAllowanceMs } from './compare.ts'
+import { injectSchedule } from './inject.ts'
+import { Load } from './load.ts'
+import { damagesLog, drawSchedule, type Schedule } from './schedule.ts'
+
+export interface RecoveryRequest {
+  readonly seed: number
+  readonly autoRepair: boolean
+  /** Each value gives the same faults other latencies and election timeouts. */
+  readonly timing?: number
+  readonly mutant?: string | undefined
+  readonly verbose?: boolean | undefined
+}
+
+export type RecoveryOutcome = Outcome & Observation
+
+const startRule = 'a new cluster serves'
+const completionRule = 'a healthy leader with a quorum repairs every member'
+/** Allows for three repairs in sequence, each with some failed transfers. */
+const repairsMs = 90_000
+
+export async function runRecovery({
+  seed,
+  autoRepair,
+  timing = 0,
+  verbose = false,
+}: RecoveryRequest): Promise<RecoveryOutcome> {
+  const schedule = drawSchedule(seed)
+  const plan = {
+    seed,
+    faults: [],
+    profile: { ...schedule.profile, config: { ...schedule.profile.config, autoRepair } },
+  }
+  const world = new World(plan, verbose)
+  const { outside, runLog } = world
+  const load = new Load(world)
+  let observedUntilMs = 0
+  const outcome = await simulate(world, async () => {
+    const machines = await startCluster(world, load)
+    // The other checks assume that disks keep what they have synced, and that a healthy member is left.
+    runLog.onlyRule = completionRule
+    const excused = superviseExits(schedule, machines)
+    injectSchedule(schedule, machines, load)
+    outside.after(schedule.forkMs, () => shiftTiming(world, timing))
+    await outside.sleep(schedule.endMs + 2 * pauseAllowanceMs(schedule.profile))
+    observedUntilMs = world.nowMs
+    world.network.snapshotBytesPerSecond = undefined
+    if (autoRepair) await awaitRepairs(world, load, excused)
+    await Promise.all(machines.map((machine) => load.read(machine)))
+    for (const { kind, member } of autoRepair ? schedule.faults : []) {
+      const machine = machines[member]
+      if (machine?.process?.methods && !hasBadBlock(machine)) runLog.count(`recoveries from ${kind}`)
+    }
+  })
+  return { ...outcome, plan, observedUntilMs, acknowledged: [...load.acknowledged], lost: load.findLost() }
+}
+
+/** Returns the machines, with the leader first. */
+async function startCluster(world: World, load: Load): Promise<Machine[]> {
+  await within(world, 60_000, startRule, async () => world.machines.every(({ process }) => process?.methods))
+  await load.fill(startRule)
+  load.start()
+  await world.outside.sleep(1_000)
+  const { leader } = world
+  const machines = world.machines.toSorted((a, b) => Number(b === leader) - Number(a === leader))
+  world.runLog.note(`the schedule starts, and numbers ${machines.map(({ name }) => name).join(' ')} from 0`)
+  return machines
+}
+
+/** Keeps a member down that exits with the code for lost data. Returns a live set of those that rightly need an operator. */
+function superviseExits({ faults, forgets }: Schedule, machines: readonly Machine[]): Set<Machine> {
+  const excused = new Set<Machine>()
+  for (const [i, machine] of machines.entries()) {
+    const hasLogFault = faults.some(({ kind, member }) => member === i && damagesLog(kind))
+    machine.onExit = (code) => {
+      machine.retired ||= code === startupExitCodes.dataLost
+      if (hasLogFault || (forgets && machine.retired)) excused.add(machine)
+    }
+  }
+  return excused
+}
+
+function shiftTiming({ machines, network }: World, draws: number): void {
+  const sources = [network.entropy, ...machines.flatMap(({ random, process }) => [random, process?.entropy])]
+  for (const source of sources) for (let i = 0; i < draws; i++) source?.below(2)
+}
+
+function hasBadBlock({ drive }: Machine): boolean {
+  return drive.disk.sizeOf(`${statePath}/${badTableName}`) > 0
+}
+
+/**
+ * Scrubs, so that no damage stays latent. Each member must then serve from an intact state, provided that an intact
+ * member serves and that a majority runs without the member.
+ */
+async function awaitRepairs(world: World, load: Load, excused: ReadonlySet<Machine>): Promise<void> {
+  const { machines, outside } = world
+  let idleRounds = 0
+  const isSettled = async (): Promise<boolean> => {
+    for (const machine of machines) startScrub(world, machine)
+    await outside.sleep(1_500)
+    const isHealthy = await Promise.all(machines.map(async (each) => (await load.read(each)) && !hasBadBlock(each)))
+    if (isHealthy.every(Boolean)) return true
+    const hasQuorumWithout = (machine: Machine): boolean =>
+      machines.filter((each) => each !== machine && each.member !== undefined).length > machines.length / 2
+    // After a loss the members have different histories, which are the operator's decision.
+    const isDue =
+      load.missed.size === 0 &&
+      isHealthy.includes(true) &&
+      machines.some((each, i) => !isHealthy[i] && !excused.has(each) && hasQuorumWithout(each))
+    // An election or a swap can make a repair look impossible for a moment.
+    idleRounds = isDue ? 0 : idleRounds + 1
+    return idleRounds === 3
+  }
+  await within(world, repairsMs, completionRule, isSettled)
+}
