@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs'
 import { appendFile, mkdir, readFile, rename, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { pollUntil } from '../support/eventually.ts'
+import { flipBit } from '../support/flip-bit.ts'
 import { commandOutput } from '../support/run-command.ts'
 
 /** Makes ext4 write as little as it may without a sync. */
@@ -51,6 +52,13 @@ export class VolatileDisk implements AsyncDisposable {
     await this.#mount()
     assert.ok(!existsSync(canary) || (await readFile(canary, 'utf8')) !== written, 'an unsynced write is lost')
     await rm(canary, { force: true })
+  }
+
+  /** Flips a bit of a file on the device, and leaves the page cache as it is. */
+  async damageFirstByte(path: string): Promise<void> {
+    const extents = await commandOutput('filefrag', ['-s', '-v', '-b1024', path])
+    const [, block] = /^ *0: +0\.\. *\d+: +(\d+)\.\./m.exec(extents) ?? assert.fail(extents)
+    await flipBit(this.#image, 1024 * Number(block))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

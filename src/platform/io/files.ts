@@ -29,6 +29,14 @@ export interface OpenFile {
   close(): Promise<void>
 }
 
+export type ReadableFile = Pick<OpenFile, 'read' | 'close'>
+
+/** The part of `Files` that verifying a file needs. */
+export interface FileReader {
+  open(path: string, how: { readonly mode: 'read' }): Promise<ReadableFile>
+  readFile(path: string): Promise<Buffer>
+}
+
 export interface FileStat {
   readonly bytes: number
   readonly isDirectory: boolean

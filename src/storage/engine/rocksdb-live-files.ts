@@ -3,6 +3,7 @@
  * descriptor, and reads its MANIFEST and its log only at the next start.
  */
 import { setTimeout as pause } from 'node:timers/promises'
+import { deviceReader } from '../../platform/io/device-reader.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { type DamageLatch, damageError, findFault } from './damage.ts'
 import type { LiveFiles } from './engine.ts'
@@ -78,7 +79,7 @@ export class RocksDbLiveFiles implements LiveFiles {
 
 /** @param tables in use before this call, so the MANIFEST must have listed each of them */
 async function verifyManifest(directory: string, tables: ReadonlyMap<string, number>): Promise<void> {
-  const manifest = await readManifest(directory)
+  const manifest = await readManifest(directory, deviceReader)
   const bytes = await sizeOf(directory, manifest.name)
   if (manifest.bytes < bytes) {
     await pause(appendWaitMs)
@@ -90,9 +91,9 @@ async function verifyManifest(directory: string, tables: ReadonlyMap<string, num
 }
 
 async function verifyLogs(directory: string): Promise<void> {
-  const manifest = await readManifest(directory)
+  const manifest = await readManifest(directory, deviceReader)
   if (liveLogs(await realFiles.list(directory), manifest.firstLiveLog).length === 0)
     throw new Error(`RocksDB's log in ${directory} is missing`)
-  const hole = await findHole(directory, manifest)
+  const hole = await findHole(directory, manifest, deviceReader)
   if (hole !== undefined) throw new Error(`${hole.file} is damaged at offset ${hole.offset}`)
 }

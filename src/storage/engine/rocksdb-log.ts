@@ -16,6 +16,7 @@
  */
 import { join } from 'node:path'
 import { crc32c } from '../../base/crc32c.ts'
+import type { FileReader } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { parseLogNumber } from './rocksdb-files.ts'
 
@@ -113,11 +114,12 @@ export interface LogHole {
 export async function findHole(
   directory: string,
   manifest: { readonly firstLiveLog: number; readonly lastSequence: number },
+  reader: FileReader = realFiles,
 ): Promise<LogHole | undefined> {
   const logs = liveLogs(await realFiles.list(directory), manifest.firstLiveLog).map((name) => join(directory, name))
   let next: bigint | undefined
   for (const [i, file] of logs.entries()) {
-    const bytes = await realFiles.readFile(file)
+    const bytes = await reader.readFile(file)
     const found = findContiguousEnd(bytes, next)
     // RocksDB starts another log only after it has written to the current one, so the oldest write is in the oldest log.
     const lacksStart =

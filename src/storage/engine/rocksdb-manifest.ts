@@ -3,6 +3,7 @@
  * edits. Each edit is a sequence of tagged fields that add and delete table files (RocksDB's `db/version_edit.cc`).
  */
 import { join } from 'node:path'
+import type { FileReader } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { FieldReader } from './rocksdb-coding.ts'
 import { isManifestName, tableName } from './rocksdb-files.ts'
@@ -28,15 +29,15 @@ const endOfCustomFields = 1
 const readBytes = 256 << 10
 
 /** @throws Error if CURRENT is unreadable, or does not name a MANIFEST */
-export async function readManifestName(directory: string): Promise<string> {
-  const text = (await realFiles.readFile(join(directory, 'CURRENT'))).toString('latin1')
+export async function readManifestName(directory: string, reader: FileReader = realFiles): Promise<string> {
+  const text = (await reader.readFile(join(directory, 'CURRENT'))).toString('latin1')
   if (!text.endsWith('\n') || !isManifestName(text.slice(0, -1))) throw new Error('CURRENT does not name a MANIFEST')
   return text.slice(0, -1)
 }
 
 /** Reads the current MANIFEST up to its first incomplete or corrupt edit. */
-export async function readManifest(directory: string): Promise<Manifest> {
-  const manifest = new Manifest(directory, await readManifestName(directory))
+export async function readManifest(directory: string, reader: FileReader = realFiles): Promise<Manifest> {
+  const manifest = new Manifest(directory, await readManifestName(directory, reader), reader)
   await manifest.readNewEdits()
   return manifest
 }
@@ -56,9 +57,11 @@ export class Manifest {
   /** The offset after the last edit that has been read. */
   bytes = 0
   readonly #directory: string
+  readonly #reader: FileReader
   readonly #sequences = new Map<string, { readonly first: number; readonly last: number }>()
 
-  constructor(directory: string, name: string) {
+  constructor(directory: string, name: string, reader: FileReader = realFiles) {
+    this.#reader = reader
     this.#directory = directory
     this.name = name
   }
@@ -68,7 +71,7 @@ export class Manifest {
    * @throws Error if the file is unreadable; StorageError `Unsupported` if an edit has an unknown field
    */
   async readNewEdits(): Promise<void> {
-    const file = await realFiles.open(join(this.#directory, this.name), { mode: 'read' })
+    const file = await this.#reader.open(join(this.#directory, this.name), { mode: 'read' })
     try {
       for (let partBytes = readBytes; ; ) {
         const blockStart = this.bytes - (this.bytes % logBlockBytes)

@@ -12,7 +12,7 @@
  * The index has the handles of the data blocks, and the meta index those of the other blocks (RocksDB's
  * `table/format.h`). The blocks must cover the whole file, so that every byte is checked.
  */
-import type { OpenFile } from '../../platform/io/files.ts'
+import type { FileReader, ReadableFile } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { decompressSnappy, FieldReader } from './rocksdb-coding.ts'
 import { maskedCrc } from './rocksdb-log.ts'
@@ -44,8 +44,13 @@ interface Footer {
  * @param pace awaited before each read of about a megabyte
  * @throws Error that describes the first damage
  */
-export async function verifyTable(path: string, bytes: number, pace?: (bytes: number) => Promise<void>): Promise<void> {
-  const file = await realFiles.open(path, { mode: 'read' })
+export async function verifyTable(
+  path: string,
+  bytes: number,
+  pace?: (bytes: number) => Promise<void>,
+  reader: FileReader = realFiles,
+): Promise<void> {
+  const file = await reader.open(path, { mode: 'read' })
   try {
     const footerAt = bytes - footerBytes
     const { version, indexes } = await readFooter(file, footerAt)
@@ -88,7 +93,7 @@ export async function findNewerFormat(path: string, bytes: number): Promise<numb
   }
 }
 
-async function readFooter(file: OpenFile, offset: number): Promise<Footer> {
+async function readFooter(file: ReadableFile, offset: number): Promise<Footer> {
   const footer = Buffer.alloc(footerBytes)
   if (offset >= 0) await file.read(footer, offset)
   if (!footer.subarray(-magic.length).equals(magic)) return { version: 0 }
@@ -104,7 +109,7 @@ function readHandle(fields: FieldReader): Handle {
 }
 
 /** @throws Error if the footer or the index is damaged */
-export async function readDataHandles(file: OpenFile, bytes: number): Promise<Iterable<Handle>> {
+export async function readDataHandles(file: ReadableFile, bytes: number): Promise<Iterable<Handle>> {
   const footerAt = bytes - footerBytes
   const { indexes } = await readFooter(file, footerAt)
   if (indexes === undefined) throw new Error('its footer is invalid')
@@ -139,13 +144,13 @@ export function readEntries(block: Buffer): FieldReader {
 
 /** Reads many small blocks with each call to the file. */
 class BlockReader {
-  readonly #file: OpenFile
+  readonly #file: ReadableFile
   readonly #end: number
   #buffer = Buffer.allocUnsafeSlow(readBytes)
   #from = 0
   #to = 0
 
-  constructor(file: OpenFile, end: number) {
+  constructor(file: ReadableFile, end: number) {
     this.#file = file
     this.#end = end
   }

@@ -1,5 +1,5 @@
 /** Verifies a segment of a log that is open, with about a megabyte of memory. */
-import type { Files } from '../../platform/io/files.ts'
+import type { FileReader } from '../../platform/io/files.ts'
 import { flushMarkerBytes, tryReadFlushMarker } from './flush-marker.ts'
 import { readRecords } from './reader.ts'
 import { isZero } from './record.ts'
@@ -20,7 +20,7 @@ export interface WrittenSegment {
  * @throws Error that describes the first damage, or the file system's error
  */
 export async function verifySegment(
-  files: Files,
+  files: FileReader,
   { path, sequence, bytes, isClosed }: WrittenSegment,
   pace?: (bytes: number) => Promise<void>,
 ): Promise<void> {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { cp, rename, rm, truncate } from 'node:fs/promises'
-import { join } from 'node:path'
+import { cp, readdir, rename, rm, stat, truncate } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { eventually } from '../../../../test/support/eventually.ts'
 import { flipBit } from '../../../../test/support/flip-bit.ts'
@@ -134,3 +134,17 @@ test('a data directory that is replaced by a copy stops the member', async (t) =
   await disk.advance(2_000)
   assert.match(disk.fatal.join(), /member was deleted or replaced/)
 })
+
+for (const prefix of ['.fuse_hidden', '.nfs', undefined]) {
+  test(`a data directory with ${prefix ?? 'no'} files left in its directories stops the member`, async (t) => {
+    await using disk = await openFiles(t)
+    await disk.restart()
+    for (const [i, name] of (await readdir(disk.member, { recursive: true })).entries()) {
+      const path = join(disk.member, name)
+      if ((await stat(path)).isDirectory()) continue
+      await (prefix === undefined ? rm(path) : rename(path, join(dirname(path), `${prefix}00000a${i}`)))
+    }
+    await disk.advance(2_000)
+    assert.match(disk.fatal.join(), /member was deleted or replaced/)
+  })
+}

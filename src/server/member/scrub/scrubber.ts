@@ -87,7 +87,11 @@ export class Scrubber {
     const { files, directory, wal, regionLog } = options
     this.#verifyFiles = options.verifyFiles ?? verifyInThread
     this.#logs = regionLog === undefined ? [wal] : [wal, regionLog]
-    this.#directories = new DirectoryCheck(files, [directory.member, ...this.#logs.map((log) => log.directory)])
+    this.#directories = new DirectoryCheck(
+      files,
+      directory.member,
+      this.#logs.map((log) => log.directory),
+    )
   }
 
   /** When the last complete scrub of this state finished, in Unix milliseconds, or 0. */

@@ -2,9 +2,9 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { parentPort, workerData } from 'node:worker_threads'
 import { defined } from '../../../base/assert.ts'
+import { deviceReader } from '../../../platform/io/device-reader.ts'
 import { exitThread } from '../../../platform/io/exit-thread.ts'
 import { enableHardwareCrc } from '../../../platform/io/hardware-crc.ts'
-import { realFiles } from '../../../platform/io/real-files.ts'
 import { findFault } from '../../../storage/engine/damage.ts'
 import { verifyTable } from '../../../storage/engine/rocksdb-table.ts'
 import { verifySegment } from '../../../storage/wal/verify-segment.ts'
@@ -21,7 +21,9 @@ port.on('message', () => stopped.abort())
 enableHardwareCrc({ info: () => undefined })
 for (const file of files) {
   const fault = await findFault(() =>
-    file.kind === 'table' ? verifyTable(file.path, file.bytes, pace) : verifySegment(realFiles, file, pace),
+    file.kind === 'table'
+      ? verifyTable(file.path, file.bytes, pace, deviceReader)
+      : verifySegment(deviceReader, file, pace),
   )
   port.postMessage({ file, fault } satisfies VerifiedFile)
 }
