@@ -43,6 +43,7 @@ export const stages = {
       etcdctl: 'etcd-client',
       fish: 'fish',
       ip: 'iproute2',
+      'mkfs.ext4': 'e2fsprogs',
       'systemd-notify': 'systemd',
       zsh: 'zsh',
     },
@@ -135,7 +136,11 @@ export const stages = {
       'test/sim/cluster/repair/mutants.test.ts',
       'test/sim/cluster/repair/sweep.test.ts',
     ],
-    commands: ['chaos -- damage', 'chaos -- damage --trials 36 --keys 10000 --jobs 2'],
+    commands: [
+      'chaos -- damage',
+      'chaos -- damage --trials 36 --keys 10000 --jobs 2',
+      'chaos -- damage --combined --trials 20',
+    ],
   },
   'kubernetes-full': {
     summary: 'the full form of the Kubernetes tests',

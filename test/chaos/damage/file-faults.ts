@@ -144,7 +144,7 @@ async function readFileVersion(path: string): Promise<FileVersion> {
 }
 
 /** A running member may delete a file at any time. */
-async function unlessDeleted<T>(work: () => Promise<T>): Promise<T | undefined> {
+export async function unlessDeleted<T>(work: () => Promise<T>): Promise<T | undefined> {
   try {
     return await work()
   } catch (error) {

@@ -1,9 +1,11 @@
 /** `npm run chaos -- damage`: the damage sweep. */
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
+import { describeSchedule, drawSchedule } from '../../sim/cluster/recovery/schedule.ts'
 import { optionsOrExit, wholeNumber } from '../../support/command-line.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { checkCombination } from './combination.ts'
 import { etcd, prepareKeelson } from './servers.ts'
 import { describeFailure, type SweepResult, summarize, sweep } from './sweep.ts'
 import { type Outcome, outcomes } from './trial.ts'
@@ -16,9 +18,10 @@ Each trial damages one file of one member of three, under reads and writes.
   --seed N     the first trial's seed (random)
   --jobs N     clusters that run at once (4)
   --keys N     keys of 1 KB (200); from 10000 on, snapshots consist of files instead of rows
+  --combined   draw up to three faults at once, on one cluster of three or five members at a time
   --etcd       count etcd's outcomes instead, none of which fails the run`
 
-const { isEtcd, ...options } = optionsOrExit(usage, (args) => {
+const { isEtcd, isCombined, ...options } = optionsOrExit(usage, (args) => {
   const { values } = parseArgs({
     args,
     options: {
@@ -26,9 +29,11 @@ const { isEtcd, ...options } = optionsOrExit(usage, (args) => {
       seed: { type: 'string', default: String(randomInt(1, 1e9)) },
       jobs: { type: 'string', default: '4' },
       keys: { type: 'string', default: '200' },
+      combined: { type: 'boolean', default: false },
       etcd: { type: 'boolean', default: false },
     },
   })
+  if (values.etcd && values.combined) throw new Error('--combined compares repair on and off, which etcd lacks')
   const missing = values.etcd ? etcdMissing() : undefined
   if (missing !== undefined) throw new Error(missing)
   return {
@@ -36,6 +41,7 @@ const { isEtcd, ...options } = optionsOrExit(usage, (args) => {
     seed: wholeNumber('--seed', values.seed),
     jobs: wholeNumber('--jobs', values.jobs),
     keys: wholeNumber('--keys', values.keys),
+    isCombined: values.combined,
     isEtcd: values.etcd,
   }
 })
@@ -44,7 +50,7 @@ function print(text: string): void {
   process.stdout.write(`${text}\n`)
 }
 
-async function main(): Promise<void> {
+async function sweepSingleFaults(): Promise<void> {
   const seen: Outcome[] = []
   const onResult = (result: SweepResult): void => {
     seen.push(result.outcome)
@@ -60,4 +66,23 @@ async function main(): Promise<void> {
   }
 }
 
-await main()
+async function sweepCombinations(): Promise<void> {
+  await using build = await temporaryDirectory()
+  const server = await prepareKeelson(build.path)
+  const { keys } = options
+  for (let seed = options.seed; seed < options.seed + options.trials; seed++) {
+    const drawn = drawSchedule(seed)
+    // Only the simulation runs these schedules with C-Raft.
+    const { regions: _, ...profile } = drawn.profile
+    const schedule = { ...drawn, profile }
+    print(`trial ${seed}: ${describeSchedule(schedule)}`)
+    const failure = await checkCombination(schedule, { server, keys, limitMs: 60_000 })
+    if (failure === undefined) continue
+    process.exitCode = 1
+    print(
+      `FAILED: ${failure}\nTo reproduce: npm run chaos -- damage --combined --seed ${seed} --trials 1 --keys ${keys}`,
+    )
+  }
+}
+
+await (isCombined ? sweepCombinations() : sweepSingleFaults())

@@ -6,7 +6,7 @@ import { ScrubberService, type ScrubStatus } from '../../../src/generated/keelso
 import { realFiles } from '../../../src/platform/io/real-files.ts'
 import { readLog } from '../../../src/storage/wal/reader.ts'
 import { methods, type TestClient } from '../../support/client.ts'
-import { type ClusterMember, startCluster, type TestCluster } from '../../support/cluster.ts'
+import { type ClusterMember, type ClusterOptions, startCluster, type TestCluster } from '../../support/cluster.ts'
 import { type EtcdCluster, type EtcdMember, startEtcdCluster } from '../../support/etcd-cluster.ts'
 import { root } from '../../support/patch.ts'
 
@@ -18,6 +18,10 @@ export interface Server {
   scrub(client: TestClient, onProgress: (progress: ScrubStatus) => void): Promise<void>
   /** The log segments that a stopped, intact member cannot do without, relative to its data directory. */
   neededLog(member: Member): Promise<string[]>
+}
+
+export interface KeelsonServer extends Server {
+  startCluster(options?: ClusterOptions): Promise<TestCluster>
 }
 
 /** The log is truncated often, and keeps a few segments that the state already covers. */
@@ -39,11 +43,11 @@ export const etcd: Server = {
 }
 
 /** @param directory receives a copy of the build, and belongs to the caller */
-export async function prepareKeelson(directory: string): Promise<Server> {
+export async function prepareKeelson(directory: string): Promise<KeelsonServer> {
   const program = await copyWithSmallSegments(directory)
   const env = { NODE_COMPILE_CACHE: join(directory, 'compiled') }
   return {
-    startCluster: () => startCluster({ program, env, args }),
+    startCluster: (options) => startCluster({ ...options, program, env, args: [...args, ...(options?.args ?? [])] }),
     scrub: async (client, onProgress) => {
       const { scrub } = ScrubberService.methods
       let progress = await client.call(scrub, { start: true })
