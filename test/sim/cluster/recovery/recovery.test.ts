@@ -6,7 +6,7 @@ import { checkSeed, formatVerdict, openRecoverySimulator } from './check-seed.ts
 import { drawSchedule, faultKinds } from './schedule.ts'
 
 /** A seed's schedule does not depend on the member's code. */
-const seeds = [1]
+const seeds = [7, 13, 20, 22, 24, 40, 43]
 
 test('the fixed seeds draw every fault, both cluster sizes, the fast path and C-Raft', () => {
   const schedules = seeds.map(drawSchedule)
