@@ -23,9 +23,9 @@ import type { MemberObserver } from './observer.ts'
 import type { PeerLink } from './peers/peer-link.ts'
 import type { QuotaEnforcer } from './quotas/quota-enforcer.ts'
 import type { RegionsPort } from './regions-port.ts'
+import type { VerifyFiles } from './scrub/verify-files.ts'
 import type { DataDirectory } from './start/data-directory.ts'
 import type { StorageConfig } from './start-options.ts'
-import type { VerifyFiles } from './scrub/verify-files.ts'
 import type { StateMachine } from './state/state-machine.ts'
 
 /** The member takes ownership of these components, and closes them. */

@@ -8,17 +8,11 @@ import { defined } from '../../../src/base/assert.ts'
 import { snapshotPath } from '../../../src/consensus/peer/wire-names.ts'
 import { ScrubberService } from '../../../src/generated/keelson/scrub.ts'
 import { startupExitCodes } from '../../../src/server/member/start/startup-error.ts'
-import {
-  damagesDisk,
-  damagesLog,
-  type FaultKind,
-  needsPowerCut,
-  type Schedule,
-} from '../../sim/cluster/recovery/schedule.ts'
 import { methods } from '../../support/client.ts'
 import type { ClusterMember, TestCluster } from '../../support/cluster.ts'
 import { DeadlineError } from '../../support/deadline.ts'
 import { eventually } from '../../support/eventually.ts'
+import { damagesDisk, damagesLog, type FaultKind, needsPowerCut, type Schedule } from '../../support/fault-schedule.ts'
 import { flipBit } from '../../support/flip-bit.ts'
 import { Random } from '../../support/random.ts'
 import { CheckedLoad } from '../../support/workloads/checked-load.ts'

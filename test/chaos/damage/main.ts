@@ -1,9 +1,9 @@
 /** `npm run chaos -- damage`: the damage sweep. */
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
-import { describeSchedule, drawSchedule } from '../../sim/cluster/recovery/schedule.ts'
 import { optionsOrExit, wholeNumber } from '../../support/command-line.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
+import { describeSchedule, drawSchedule } from '../../support/fault-schedule.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { checkCombination } from './combination.ts'
 import { etcd, prepareKeelson } from './servers.ts'

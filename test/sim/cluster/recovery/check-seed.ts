@@ -1,10 +1,11 @@
 /** Runs a seed with repair on and off, and judges the pair. */
+
+import { describeSchedule, drawSchedule, type Schedule } from '../../../support/fault-schedule.ts'
 import type { Patch } from '../../../support/patch.ts'
 import type { Violation } from '../run-log.ts'
 import { Simulator } from '../runner/simulator.ts'
 import { findHarm, pauseAllowanceMs } from './compare.ts'
 import type { RecoveryOutcome, RecoveryRequest } from './run.ts'
-import { describeSchedule, drawSchedule, type Schedule } from './schedule.ts'
 
 export type RecoverySimulator = Simulator<RecoveryRequest, RecoveryOutcome>
 
@@ -17,6 +18,8 @@ export interface Verdict {
 
 /** One run with repair off may be lucky, for example in who wins an election. Harm must show against this many. */
 const baselineTimings = 4
+/** A worker's memory grows with each run. */
+const seedsPerWorker = 25
 
 export function openRecoverySimulator(patches: readonly Patch[] = []): Promise<RecoverySimulator> {
   return Simulator.openWorker(new URL('worker.ts', import.meta.url), patches)
@@ -26,6 +29,7 @@ export async function checkSeed(
   simulator: RecoverySimulator,
   request: Omit<RecoveryRequest, 'autoRepair' | 'timing'>,
 ): Promise<Verdict> {
+  if (request.seed % seedsPerWorker === 0) simulator.restart()
   const schedule = drawSchedule(request.seed)
   const on = await simulator.run({ ...request, autoRepair: true })
   for (let timing = 0; ; timing++) {

@@ -1,6 +1,7 @@
 /** Carries out a schedule. */
 import { defined } from '../../../../src/base/assert.ts'
 import { CompareTarget } from '../../../../src/generated/etcdserverpb/kv.ts'
+import { damagesDisk, type FaultKind, needsPowerCut, type Schedule } from '../../../support/fault-schedule.ts'
 import { Random } from '../../../support/random.ts'
 import { catchCallFailed, kv } from '../clients/client.ts'
 import type { Machine } from '../machine.ts'
@@ -8,7 +9,6 @@ import { startScrub } from '../scrub.ts'
 import { findStateFile, placeBadBlock } from '../state-damage.ts'
 import type { World } from '../world.ts'
 import type { Load } from './load.ts'
-import { damagesDisk, type FaultKind, needsPowerCut, type Schedule } from './schedule.ts'
 
 const walPath = '/data/member/wal'
 

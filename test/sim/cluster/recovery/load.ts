@@ -72,11 +72,11 @@ export class Load {
 
   #rotate(intervalMs: number, call: (at: Machine, turn: number) => Promise<unknown>, turn = 0): void {
     const { outside, machines } = this.client.world
-    outside.after(intervalMs, async () => {
+    outside.after(intervalMs, () => {
       this.#rotate(intervalMs, call, turn + 1)
       const serving = machines.filter(({ process }) => process?.methods !== undefined)
       const at = serving[turn % serving.length]
-      if (at !== undefined) await call(at, turn)
+      if (at !== undefined) void call(at, turn) // a rejection fails the run
     })
   }
 }

@@ -1,9 +1,9 @@
 /** The short form of the recovery runs. `sweep.test.ts` is the long form. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { drawSchedule, faultKinds } from '../../../support/fault-schedule.ts'
 import { Totals } from '../runner/report.ts'
 import { checkSeed, formatVerdict, openRecoverySimulator } from './check-seed.ts'
-import { drawSchedule, faultKinds } from './schedule.ts'
 
 /** A seed's schedule does not depend on the member's code. */
 const seeds = [7, 13, 20, 22, 24, 40, 43]

@@ -1,7 +1,9 @@
 /** Runs one schedule with repair on or off, and records what the clients and the disks show. */
 import { startupExitCodes } from '../../../../src/server/member/start/startup-error.ts'
+import { damagesLog, drawSchedule, type Schedule } from '../../../support/fault-schedule.ts'
 import { within } from '../checks/recovery.ts'
 import type { Machine } from '../machine.ts'
+import { generatePlan, type Profile } from '../plan.ts'
 import { badTableName } from '../platform/bad-block.ts'
 import { type Outcome, simulate } from '../run.ts'
 import { startScrub } from '../scrub.ts'
@@ -10,7 +12,6 @@ import { World } from '../world.ts'
 import { type Observation, pauseAllowanceMs } from './compare.ts'
 import { injectSchedule } from './inject.ts'
 import { Load } from './load.ts'
-import { damagesLog, drawSchedule, type Schedule } from './schedule.ts'
 
 export interface RecoveryRequest {
   readonly seed: number
@@ -38,7 +39,7 @@ export async function runRecovery({
   const plan = {
     seed,
     faults: [],
-    profile: { ...schedule.profile, config: { ...schedule.profile.config, autoRepair } },
+    profile: completeProfile(schedule, autoRepair),
   }
   const world = new World(plan, verbose)
   const { outside, runLog } = world
@@ -62,6 +63,13 @@ export async function runRecovery({
     }
   })
   return { ...outcome, plan, observedUntilMs, acknowledged: [...load.acknowledged], lost: load.findLost() }
+}
+
+function completeProfile({ profile: { seed, ...drawn } }: Schedule, autoRepair: boolean): Profile {
+  const { profile } = generatePlan(seed)
+  const { snapshotCount = 100, snapshotCatchupEntries = 50, retainedLogBytes } = profile.config
+  const config = { snapshotCount, snapshotCatchupEntries, retainedLogBytes, valueCacheBytes: 0, autoRepair }
+  return { ...profile, ...drawn, engine: 'journaled', stretch: 1, smallQueues: false, workloads: [], config }
 }
 
 /** Returns the machines, with the leader first. */

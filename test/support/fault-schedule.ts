@@ -1,6 +1,5 @@
 /** The cluster and the faults that a seed draws. Nothing in a schedule depends on how the members react. */
-import { Random } from '../../../support/random.ts'
-import { drawSeed, generatePlan, type Profile } from '../plan.ts'
+import { Random } from './random.ts'
 
 export const faultKinds = ['rows', 'state', 'tail', 'older', 'segment', 'down', 'lagging', 'slow'] as const
 export type FaultKind = (typeof faultKinds)[number]
@@ -34,9 +33,20 @@ export interface Outage {
   readonly toMs: number
 }
 
+export interface ClusterProfile {
+  readonly members: number
+  /** 1 with the fast path, and otherwise 0. */
+  readonly fastPath: number
+  /** Enables C-Raft with this many regions. */
+  readonly regions?: number
+  readonly syncMs: number
+  /** Draws the simulation's other settings. */
+  readonly seed: number
+}
+
 export interface Schedule {
   readonly seed: number
-  readonly profile: Profile
+  readonly profile: ClusterProfile
   readonly faults: readonly ScheduledFault[]
   readonly outages: readonly Outage[]
   /** True if a disk forgets what it has synced, after which Raft itself may lose writes. */
@@ -76,23 +86,10 @@ export function drawSchedule(seed: number): Schedule {
   return { seed, profile, faults, outages, forgets, forkMs, endMs }
 }
 
-function drawProfile(random: Random): Profile {
+function drawProfile(random: Random): ClusterProfile {
   const members = random.pick([3, 3, 3, 5])
   const protocol = random.pick([{}, {}, {}, { fastPath: 1 }, { fastPath: 1 }, { regions: random.pick([1, members]) }])
-  const { profile } = generatePlan(drawSeed(random))
-  const { snapshotCount = 100, snapshotCatchupEntries = 50, retainedLogBytes } = profile.config
-  return {
-    ...profile,
-    members,
-    engine: 'journaled',
-    syncMs: random.pick([0.3, 2, 10]),
-    stretch: 1,
-    smallQueues: false,
-    workloads: [],
-    fastPath: 0,
-    ...protocol,
-    config: { snapshotCount, snapshotCatchupEntries, retainedLogBytes, valueCacheBytes: 0 },
-  }
+  return { members, fastPath: 0, ...protocol, seed: random.below(2 ** 32), syncMs: random.pick([0.3, 2, 10]) }
 }
 
 function drawFaults(random: Random, members: readonly number[]): ScheduledFault[] {
@@ -108,7 +105,7 @@ function drawFaults(random: Random, members: readonly number[]): ScheduledFault[
       member: random.chance(0.8) ? likely : random.pick(members),
       atMs: random.below(withinMs),
       forMs: kind === 'down' || kind === 'lagging' ? random.between(2_000, 20_000) : random.below(withinMs),
-      seed: drawSeed(random),
+      seed: random.below(2 ** 32),
     }
   })
 }
