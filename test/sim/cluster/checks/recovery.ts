@@ -1,6 +1,4 @@
 /** Liveness checks: what must happen, and how soon, once the faults have stopped. */
-import { decodeIdentity } from '../../../../src/server/member/start/bootstrap.ts'
-import { readLog } from '../../../../src/storage/wal/reader.ts'
 import { allKeys, CallFailed, Client, catchCallFailed, cluster, kv, lease } from '../clients/client.ts'
 import { freeSpaceOnAlarm } from '../clients/janitor.ts'
 import { longestTtlSeconds } from '../clients/leases.ts'
@@ -16,7 +14,7 @@ const stepMs = 25 * electionTimeoutMs
 
 /**
  * Checks that every damaged member is repaired, once the faults have stopped.
- * @returns false if the faults have left no healthy state that reaches the log of any damaged member, so that only an
+ * @returns false if the faults have left no healthy leader with a quorum without a damaged member, so that only an
  * operator can recover the cluster
  */
 export async function awaitRepairs(world: World): Promise<boolean> {
@@ -28,7 +26,8 @@ export async function awaitRepairs(world: World): Promise<boolean> {
     const untilMs = world.nowMs + stepMs
     while (listDamaged().length === count && world.nowMs < untilMs) await world.outside.sleep(100)
     if (listDamaged().length !== count) continue
-    for (const machine of listDamaged()) await rejectUnusedSource(world, machine)
+    await rejectUnusedLeader(world, listDamaged())
+    if (listDamaged().length !== count) continue
     world.runLog.note('no healthy member can repair the damaged ones')
     world.runLog.count('clusters beyond repair')
     return false
@@ -36,18 +35,20 @@ export async function awaitRepairs(world: World): Promise<boolean> {
   return true
 }
 
-async function rejectUnusedSource(world: World, { name, drive }: Machine): Promise<void> {
-  const { state, metadata } = await readLog(drive.disk.start(), '/data/member/wal')
-  const { memberId } = decodeIdentity(metadata)
-  const source = world.inService.find(
-    ({ member, repairs }) =>
-      !repairs.isDamaged &&
-      member?.machine.membership.member(memberId) !== undefined &&
-      member.machine.appliedIndex >= Math.max(1, state.snapshot.index),
+/** A leader that lacks a quorum steps down, so one that has kept its term for this long has a quorum. */
+async function rejectUnusedLeader(world: World, damaged: readonly Machine[]): Promise<void> {
+  const { leader } = world
+  const term = leader?.member?.raftTerm
+  await world.outside.sleep(stepMs)
+  if (leader === undefined || leader !== world.leader || leader.member?.raftTerm !== term) return
+  if (leader.repairs.isDamaged || damaged.some(({ repairs }) => !repairs.isDamaged)) return
+  const voters = world.machines.filter((each) => world.isVoter(each))
+  const due = damaged.find(
+    (machine) => voters.filter((each) => each !== machine && each.member).length > voters.length / 2,
   )
-  if (source === undefined) return
-  const detail = `${name} needs a state at index ${state.snapshot.index}, which ${source.name} has`
-  world.runLog.fail('one healthy peer is enough for a repair', [detail, ...world.inService.map(describe)].join('\n  '))
+  if (due === undefined) return
+  const detail = [`${leader.name} does not repair ${due.name}`, ...world.inService.map(describe)].join('\n  ')
+  world.runLog.fail('a healthy leader with a quorum repairs every member', detail)
 }
 
 export async function awaitRecovery(client: Client): Promise<void> {
