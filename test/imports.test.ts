@@ -101,7 +101,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...['client', follower, tls],
   ],
   // The errors of the log and the engine decide whether a pod's member is replaced.
-  'server/managed': [member, api, raft, peer, wal, engine, cluster, io, telemetry],
+  'server/managed': [member, api, peer, wal, cluster, io, telemetry],
   // The member names the directory of the self-signed certificates.
   'server/tls-policy': [config, member, peer, rpc, io, tls, telemetry],
   // The server's composition root.
@@ -133,6 +133,25 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...[config, io, telemetry, processSetup],
   ],
 }
+
+/**
+ * The order within `server/member`. A directory imports only those before it. The files of `assembly` put the components
+ * together, and the other files at the top define the names, settings and ports that all directories share.
+ */
+const assembly = [
+  'dispatch-event',
+  'maintenance',
+  'member',
+  'open-loop',
+  'open-member',
+  'open-state',
+  'raft-config',
+  'services',
+]
+const memberOrder = [
+  ...['condition', 'bulk', 'tracing', 'loop', 'state', 'peers', 'transfer', 'start', 'history', 'scrub', 'background'],
+  ...['access', 'members', 'leases', 'quotas', 'requests', 'assembly', 'repair', 'supervisor', 'host'],
+]
 
 /** These modules perform no I/O and read no clock, so the simulator can run them deterministically. */
 const deterministic = ['base', 'resources', raft, mvcc, 'state/lease', 'state/auth', cluster, 'state/quota']
@@ -207,6 +226,25 @@ test('the groups do not import each other in a cycle', () => {
 
 test('the files of the member do not import each other in a cycle', () => {
   assert.deepEqual(findCycles(sourceFiles.filter((file) => findOwner(file) === member)), [])
+})
+
+test("the member's directories import only those before them", () => {
+  const findLayer = (file: string): string | undefined => {
+    if (findOwner(file) !== member) return undefined
+    const [name = '', isFile] = file.split('/')[3]?.split('.') ?? []
+    if (assembly.includes(name)) return 'assembly'
+    return isFile && name !== 'host' ? undefined : name
+  }
+  assert.deepEqual(new Set(sourceFiles.flatMap((file) => findLayer(file) ?? [])), new Set(memberOrder))
+  const upward = sourceFiles
+    .filter((file) => findOwner(file) === member)
+    .flatMap((file) => {
+      // A shared file may name the type of any component.
+      const rank = memberOrder.indexOf(findLayer(file) ?? 'requests')
+      const later = findImports(file).filter((target) => memberOrder.indexOf(findLayer(target) ?? '') > rank)
+      return later.map((target) => `${file} -> ${target}`)
+    })
+  assert.deepEqual(upward, [])
 })
 
 test('modules import only what the table allows', () => {

@@ -2,27 +2,11 @@
  * Small faults that the unit tests must detect: a missing sync, a lagging position, a count that is not reduced, a lost
  * wake-up, a mistaken boundary, or a stale result that replaces newer state.
  */
-import { type Patch, patch } from '../support/patch.ts'
-
-export interface Mutant {
-  readonly name: string
-  readonly patch: Patch
-  /** The test file that must fail, relative to the project root. */
-  readonly test: string
-}
-
-type Faults = Readonly<Record<string, readonly [find: string, put: string]>>
-
-/** @param test by default, the test next to the file */
-function mutate(file: string, faults: Faults, test = `src/${file.replace(/\.ts$/, '.test.ts')}`): Mutant[] {
-  return Object.entries(faults).map(([fault, [find, put]]) => ({
-    name: `${file}: ${fault}`,
-    patch: patch(file, find, put),
-    test,
-  }))
-}
+import { type Mutant, mutate } from './mutate.ts'
+import { recoveryMutants } from './recovery.ts'
 
 export const mutants: readonly Mutant[] = [
+  ...recoveryMutants,
   ...mutate('client/health.ts', {
     'the received position lags': ['this.#bytes = bytesReceived', ''],
     'an old grace period is kept': ['replaceAtMs = undefined', 'continue'],

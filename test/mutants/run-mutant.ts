@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline'
 import { pathToFileURL } from 'node:url'
 import { transform } from 'esbuild'
 import { patchedSources, root } from '../support/patch.ts'
-import type { Mutant } from './mutants.ts'
+import type { Mutant } from './mutate.ts'
 
 const timeoutMs = 5 * 60_000
 

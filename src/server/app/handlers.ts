@@ -28,7 +28,6 @@ import type { ServicePorts } from '../../protocols/stores/http/request-context.t
 import type { Config } from '../config/config.ts'
 import { serverVersion } from '../config/version.ts'
 import type { Host } from '../member/host.ts'
-import { scrubHandlers } from '../member/scrub/service.ts'
 import { replicaHandlers } from '../replica/service.ts'
 import type { Activity } from './activity.ts'
 import { ConsoleMount } from './console-mount.ts'
@@ -40,6 +39,7 @@ import { refreshMemoryMetrics } from './metrics/memory-metrics.ts'
 import { refreshQueueMetrics } from './metrics/queue-metrics.ts'
 import { refreshQuotaMetrics } from './metrics/quota-metrics.ts'
 import type { ProcessContext } from './process-context.ts'
+import { scrubHandlers } from './scrub-service.ts'
 
 const timers: Timers = {
   nowMs: () => realClock.monotonicMs(),

@@ -226,7 +226,7 @@ export const flags = {
   'value-cache-bytes': keelson(bytes, 64 * MiB, 'Size of the value cache. Other values are read from the storage engine.'),
   'write-behind-bytes': keelson(bytes, 64 * MiB, 'Size of the write-behind buffer, at most 1/64 of the memory limit. When it is full, applying waits for the storage engine.'),
   'memory-limit-bytes': keelson(bytes, 0, "Memory that this member may use, if that is less than its cgroup's limit and the machine's memory. 0 uses the lower of those two."),
-  'auto-repair': keelson(bool, true, 'Replace a damaged state with that of a healthy peer. If false, the member keeps the damaged files for examination, and serves what it can verify.'),
+  'auto-repair': keelson(bool, true, 'Replace a damaged state with that of the leader. If false, the member keeps the damaged files for examination, and serves what it can verify.'),
   'auto-disarm-nospace': keelson(bool, true, 'Clear a NOSPACE alarm five seconds after a compaction leaves a tenth of the quota free. If false, only `alarm disarm` clears it, as in etcd.'),
   'enable-fast-path': keelson(bool, false, 'Commit writes sent to a follower in two hops instead of four. With more than three voters: three hops, under light load. Takes effect once all members enable it.'),
   'fast-path-window': fastPathLimit('window', int, 'Number of log indexes above the commit index that fast proposals may use.'),

@@ -21,7 +21,7 @@ import { ClientWrites } from './requests/client-writes.ts'
 import { RequestRouter } from './requests/request-router.ts'
 import { Scrubber } from './scrub/scrubber.ts'
 import { FirstElection } from './start/first-election.ts'
-import { RequestSpans } from './tracing/request-spans.ts'
+import { RequestSpans } from './state/request-spans.ts'
 import { CatchUpPins } from './transfer/catch-up.ts'
 import { FileSender } from './transfer/file-sender.ts'
 

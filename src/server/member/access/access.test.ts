@@ -17,7 +17,7 @@ import { Leases } from '../../../state/lease/leases.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { MemoryGuard } from '../background/memory-guard.ts'
 import type { MemberParts } from '../member-parts.ts'
-import { RequestSpans } from '../tracing/request-spans.ts'
+import { RequestSpans } from '../state/request-spans.ts'
 import { Access } from './access.ts'
 import { KeyReads } from './key-reads.ts'
 

@@ -7,8 +7,8 @@ import type { WatchSink, WatchStream } from '../../../state/mvcc/watch-stream.ts
 import type { MemoryGuard } from '../background/memory-guard.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { type HeapEstimate, rangeHeapBytes, txnHeapBytes } from '../state/request-memory.ts'
+import type { RequestSpans } from '../state/request-spans.ts'
 import type { StateMachine } from '../state/state-machine.ts'
-import type { RequestSpans } from '../tracing/request-spans.ts'
 import type { Access } from './access.ts'
 
 export class KeyReads implements KeysPort {

@@ -11,11 +11,10 @@ import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
 import { limits } from '../limits.ts'
-import type { EntrySpans, LogPosition } from '../tracing/entry-spans.ts'
 import { etcdEncodedSize } from './command-prefix.ts'
-
 import type { CommitTimes } from './commit-times.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
+import type { EntrySpans, LogPosition } from './entry-spans.ts'
 import { type Finish, mayTakeEffect, type Proposal, prepareResend } from './proposals.ts'
 import { ResendBudget } from './resend-budget.ts'
 

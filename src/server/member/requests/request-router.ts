@@ -9,8 +9,8 @@ import type { ReadOptions } from '../loop/reads.ts'
 import type { QuotaEnforcer } from '../quotas/quota-enforcer.ts'
 import type { ReplicaPort } from '../replica-port.ts'
 import { isDataWrite } from '../state/command-table.ts'
+import { withReadIndexSpanEnd } from '../state/request-spans.ts'
 import type { StateMachine } from '../state/state-machine.ts'
-import { withReadIndexSpanEnd } from '../tracing/request-spans.ts'
 import { toRequestError } from './request-errors.ts'
 
 export interface RequestRouterOptions {

@@ -27,7 +27,6 @@ import type { Member } from '../member.ts'
 import { peerCodec } from '../peers/peer-codec.ts'
 import { isUrgent, type PeerCall, type PeerLink } from '../peers/peer-link.ts'
 import { type PeerStreamMessage, peerStreamCodec } from '../peers/peer-stream-codec.ts'
-import { Reachability, reachabilityCheckMs } from '../peers/reachability.ts'
 import { RoundTrips } from '../peers/round-trips.ts'
 import { isRepairSnapshot } from '../repair/calls.ts'
 import { repairHandlers } from '../repair/source.ts'
@@ -35,6 +34,7 @@ import type { InitialMember, MemberIdentity } from '../start/bootstrap.ts'
 import { countChunks, startSnapshotSendSpan } from '../tracing/snapshot-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
 import { memberChangeHandlers } from './member-change-handlers.ts'
+import { Reachability, reachabilityCheckMs } from './reachability.ts'
 
 /** A connection counts as healthy only after this long (etcd's `HealthInterval`). */
 const stableConnectionMs = 5_000

@@ -6,14 +6,14 @@ import type { Attributes, Span } from '../../../platform/telemetry/tracing.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { RangeRequest, TxnRequest } from '../../../state/mvcc/requests.ts'
 import type { Finish } from '../loop/proposals.ts'
-import { rulesOf } from '../state/command-table.ts'
 import {
   type KeyFormatter,
   keyFormatters,
   rangeAttributes,
   type TraceKeys,
   txnAttributes,
-} from './request-attributes.ts'
+} from '../tracing/request-attributes.ts'
+import { rulesOf } from './command-table.ts'
 
 export class RequestSpans {
   readonly #formatKey: KeyFormatter

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { FakeTracer } from '../../../../test/support/fakes/spans.ts'
 import { Command, type CommandInit } from '../../../generated/keelson/raft.ts'
 import type { RangeRequest } from '../../../state/mvcc/requests.ts'
-import type { TraceKeys } from './request-attributes.ts'
+import type { TraceKeys } from '../tracing/request-attributes.ts'
 import { RequestSpans } from './request-spans.ts'
 
 const key = '/registry/secrets/default/schlüssel'

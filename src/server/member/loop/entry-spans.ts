@@ -23,10 +23,10 @@ import type { TxnResult } from '../../../state/mvcc/requests.ts'
 import type { WatchHub } from '../../../state/mvcc/watch-hub.ts'
 import type { EngineFlush } from '../../../storage/engine/write-behind.ts'
 import { limits } from '../limits.ts'
-import type { LogFlush } from '../loop/log.ts'
-import type { Proposal } from '../loop/proposals.ts'
 import type { MemberObserver } from '../observer.ts'
-import type { EntryTrace, TracedMessage } from './traced-message.ts'
+import type { EntryTrace, TracedMessage } from '../tracing/traced-message.ts'
+import type { LogFlush } from './log.ts'
+import type { Proposal } from './proposals.ts'
 
 /** Each trace adds about ten spans on the leader and half as many on a follower. */
 const tracesPerBatch = 16

@@ -1,8 +1,8 @@
 /** The `keelson.scrub.Scrubber` service. */
-import type { ScrubberService } from '../../../generated/keelson/scrub.ts'
-import { whenAuthorized } from '../../../protocols/api/authorization.ts'
-import type { Handlers } from '../../../protocols/api/service.ts'
-import type { Host } from '../host.ts'
+import type { ScrubberService } from '../../generated/keelson/scrub.ts'
+import { whenAuthorized } from '../../protocols/api/authorization.ts'
+import type { Handlers } from '../../protocols/api/service.ts'
+import type { Host } from '../member/host.ts'
 
 const statusWaitMs = 1_000
 

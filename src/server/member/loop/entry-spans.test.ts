@@ -3,8 +3,8 @@ import { test } from 'node:test'
 import { type FakeSpan, FakeTracer } from '../../../../test/support/fakes/spans.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'
 import { newMessage } from '../../../consensus/raft/message.ts'
-import { Proposals } from '../loop/proposals.ts'
 import { EntrySpans } from './entry-spans.ts'
+import { Proposals } from './proposals.ts'
 
 function setUp() {
   const tracer = new FakeTracer()

@@ -1,0 +1,36 @@
+/** Faults that break the rules of docs/internals/repair.md. `npm run suite -- mutants 'rule 3'` runs those of one rule. */
+import { type Mutant, mutate } from './mutate.ts'
+
+const running = 'repair/running-target'
+const stateless = 'repair/stateless-target'
+const source = 'repair/source'
+const supervisor = 'supervisor/supervisor'
+const lateVolume = 'supervisor/late-volume'
+
+// biome-ignore format: one row per fault
+const faults: readonly (readonly [name: string, file: string, find: string, put: string, test: string])[] = [
+  ['rule 1: a failed transfer stops the member', 'supervisor/supervisor', '// Once step 2 has begun', 'await member?.stop() //', running],
+  ['rule 1: the member reopens without verifying its log', running, '(await background.scrubber.prepareLogsForReopen())', 'true', running],
+  ['rule 2: a halted member stops appending', 'loop/consensus', 'this.#work.halt()', 'this.#work.fail()', running],
+  ['rule 2: a halted member never passes its log on', 'loop/consensus', ' && !isNeeded', '', running],
+  ['rule 3: a member swaps without a permit', running, 'this.#needsPermit && !isBehind', 'false', running],
+  ['rule 3: two members swap at once', 'members/leave-permits', '(this.#swapping ?? id) !== id', 'false', source],
+  ['rule 3: a restarting member counts for the quorum', source, '!leavePermits.isLeaving(voter)', 'true', source],
+  ['rule 4: a follower supplies a state', source, "void {\n  if (!member.isLeader)", 'void {\n  if (false)', source],
+  ['rule 4: a doubtful leader supplies a state', source, "member.condition.check('repairs')", 'undefined', source],
+  ['rule 4: a CORRUPT alarm is ignored', 'dispatch-event', 'member.onAlarms()', '', source],
+  ['rule 5: the leader does not confirm its quorum', source, 'await confirmSource(member, to)', 'requireSource(member, to)', source],
+  ['rule 5: the member may vote again in the same term', 'repair/log-plan', 'vote : leader.id', 'vote : 0n', 'repair/log-plan'],
+  ['rule 6: an empty mount point counts as damage', 'host', 'await waitForVolumes(options)', '', lateVolume],
+  ['rule 7: a snapshot replaces another history', supervisor, 'await member?.history.requireSameHistory(message.from)', '', supervisor],
+  ['rule 7: an outvoted member starts again', supervisor, 'if (verdict !== undefined)', 'if (false)', supervisor],
+  ['rule 7: --force-new-cluster keeps the verdict', supervisor, 'await this.#markers.clearVerdict()', ';', supervisor],
+  ['rule 8: a snapshot deletes a disputed state', supervisor, 'this.#mark(() => this.#markers.keepState(action.reason))', '', supervisor],
+  ['rule 8: a repair deletes a state that it cannot compare', supervisor, "comparison === 'unknown'", 'false', stateless],
+  ['rule 9: clients see the member go back', 'supervisor/client-view', 'earlier?.appliedIndex ?? 0', '0', running],
+  ['rule 9: a swap drops acknowledged entries', running, "swap(fit === 'keep')", 'swap(false)', running],
+]
+
+export const recoveryMutants: readonly Mutant[] = faults.flatMap(([name, file, find, put, test]) =>
+  mutate(`server/member/${file}.ts`, { [name]: [find, put] }, `src/server/member/${test}.test.ts`),
+)
