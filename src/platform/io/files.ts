@@ -90,6 +90,11 @@ export function errorCode(error: unknown): string | undefined {
   return typeof error.code === 'string' ? error.code : undefined
 }
 
+/** True if the process or the machine lacked descriptors or memory, which says nothing about the file. */
+export function isResourceShortage(error: unknown): boolean {
+  return ['EMFILE', 'ENFILE', 'ENOMEM'].includes(errorCode(error) ?? '')
+}
+
 /** True if a read failed because the data is gone: the file is missing, or the disk cannot read a sector. */
 export function isDataLoss(error: unknown): boolean {
   return ['ENOENT', 'EIO'].includes(errorCode(error) ?? '')

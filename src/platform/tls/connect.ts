@@ -34,10 +34,11 @@ export function dialTlsOptions(
 ): DialTlsOptions {
   const context = { ...contextOptions(ciphers), ca, cert, key }
   if (insecureSkipVerify === true) return { ...context, rejectUnauthorized: false }
-  const anchors = ca === undefined ? systemTrustStore() : new TrustStore(ca)
+  const anchors = ca === undefined ? undefined : new TrustStore(ca)
   return {
     ...context,
-    verifyServer: (presented, serverHost) => checkChain(presented, { anchors, serverHost, nowMs: Date.now() }),
+    verifyServer: (presented, serverHost) =>
+      checkChain(presented, { anchors: anchors ?? systemTrustStore(), serverHost, nowMs: Date.now() }),
   }
 }
 

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { rootCertificates } from 'node:tls'
-import { errorCode } from '../io/files.ts'
+import { errorCode, isResourceShortage } from '../io/files.ts'
 import { TrustStore } from './trust-store.ts'
 
 export interface SystemLocations {
@@ -29,7 +29,13 @@ let system: TrustStore | undefined
 
 /** The anchors that apply without a trust file, read once. */
 export function systemTrustStore(): TrustStore {
-  system ??= readSystemTrust(systemLocations, process.env)
+  try {
+    system ??= readSystemTrust(systemLocations, process.env)
+  } catch (error) {
+    if (!isResourceShortage(error)) throw error
+    // This handshake fails, and the next one reads the files again.
+    return new TrustStore('')
+  }
   return system
 }
 
@@ -64,7 +70,7 @@ function unlessUnreadable<T>(read: () => T[]): T[] {
   try {
     return read()
   } catch (error) {
-    if (errorCode(error) === undefined) throw error
+    if (errorCode(error) === undefined || isResourceShortage(error)) throw error
     return []
   }
 }

@@ -6,8 +6,10 @@
  * While the files are unusable, the previous value is kept. This covers the moment when a certificate has been
  * replaced, but its key has not.
  */
+
 import { readFileSync, statSync } from 'node:fs'
 import { errorMessage } from '../../base/error-message.ts'
+import { isResourceShortage } from '../io/files.ts'
 import { hasOpenBlock } from './pem.ts'
 
 /** The part of a logger that reloads need. The client library has no logger. */
@@ -35,7 +37,7 @@ export interface WatchedFilesOptions<Value> {
 export class WatchedFiles<Value> {
   readonly #options: WatchedFilesOptions<Value>
   #value: Value
-  /** The files' fingerprint at the last read attempt, successful or not. */
+  /** The files' fingerprint when they were last found to be usable or unusable. */
   #lastFingerprint: string
   /** The files that ended with a whole block when the value was built. */
   #completeFiles: readonly NamedFile[] = []
@@ -52,14 +54,15 @@ export class WatchedFiles<Value> {
   get current(): Value {
     const fingerprint = this.#fingerprint()
     if (fingerprint === this.#lastFingerprint) return this.#value
-    this.#lastFingerprint = fingerprint
     const { files, log } = this.#options
     try {
       this.#value = this.#read()
       log.info('read changed TLS files', { files: files.map(({ path }) => path) })
     } catch (error) {
       log.warn('changed TLS files are unusable; keeping the previous ones', { error })
+      if (isResourceShortage(error)) return this.#value
     }
+    this.#lastFingerprint = fingerprint
     return this.#value
   }
 

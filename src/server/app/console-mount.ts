@@ -6,6 +6,7 @@ import { isSecureScheme } from '../../base/address.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { PeerRpc } from '../../consensus/peer/handlers.ts'
 import { realClock, type Timer } from '../../platform/io/clock.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Metrics } from '../../platform/telemetry/metrics.ts'
 import type { RevisionTimes } from '../../protocols/api/explorer/revision-times.ts'
 import type { ConsoleOptions, WebConsole } from '../../protocols/console/console.ts'
@@ -21,10 +22,12 @@ import type { Config } from '../config/config.ts'
 import type { Url } from '../config/urls.ts'
 import type { Host } from '../member/host.ts'
 import { requiresClientCertificate } from '../tls-policy/credentials.ts'
+import { holdLastReading } from './last-reading.ts'
 import { inspectMember, observeFollowers, observeMember } from './observe-member.ts'
 
 interface MountOptions {
   readonly config: Config
+  readonly logger: Logger
   readonly metrics: Metrics
   readonly host: Host
   readonly gateway: GatewayOptions
@@ -34,6 +37,7 @@ interface MountOptions {
 
 export class ConsoleMount {
   readonly #options: MountOptions
+  readonly #readResidentBytes: () => number
   readonly #ring = new SampleRing(realClock)
   readonly #eventLog = new EventLog(() => realClock.wallMs())
   readonly #stopping = new AbortController()
@@ -43,6 +47,7 @@ export class ConsoleMount {
 
   constructor(options: MountOptions) {
     this.#options = options
+    this.#readResidentBytes = holdLastReading('the resident memory', process.memoryUsage.rss, options.logger)
   }
 
   /** Starts sampling, even with `--console=off`, because other members' consoles and `doctor` use the samples. */
@@ -114,7 +119,7 @@ export class ConsoleMount {
       peers: sumHistograms([...metrics.peerRoundTrip.entries()].map(({ cell }) => cell)),
       cpuMs: (cpu.user + cpu.system) / 1000,
       eventLoopActiveMs: performance.eventLoopUtilization().active,
-      residentBytes: process.memoryUsage.rss(),
+      residentBytes: this.#readResidentBytes(),
       lag: consensus.applyBacklog,
       commit: consensus.status().commit,
       followers: observeFollowers(host.running, host.peers),

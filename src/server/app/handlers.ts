@@ -83,7 +83,7 @@ export async function openHandlers(context: ProcessContext, host: Host, activity
   const recording = activity.recording('http')
   const gateway = { ...hosted, log: logger.child('protocols/http/gateway.ts'), maxMessageBytes, recording }
   const consoleGateway = { ...gateway, recording: activity.recording('console') }
-  const webConsole = new ConsoleMount({ config, metrics, host, gateway: consoleGateway, times, regions })
+  const webConsole = new ConsoleMount({ config, logger, metrics, host, gateway: consoleGateway, times, regions })
   const routes: HttpHandlerOptions = {
     ...monitoring,
     ...clientRoutes(context, host, gateway),

@@ -14,6 +14,7 @@ import { serverVersion } from '../config/version.ts'
 import type { HostOptions } from '../member/host.ts'
 import { openTls, type Tls } from '../tls-policy/open-tls.ts'
 import { memoryLimits } from './heap-limit.ts'
+import { holdLastReading } from './last-reading.ts'
 import { loadAccessConfig } from './load-access-config.ts'
 import { applyObserver } from './metrics/connect-metrics.ts'
 import { memberObserver } from './metrics/member-metrics.ts'
@@ -80,7 +81,7 @@ export function hostOptions(
       initialCorruptCheck: config.featureGates.InitialCorruptCheck,
       compactHashCheckMs: config.featureGates.CompactHashCheck ? config.compactHashCheckMs : 0,
       serverVersion,
-      readMemoryLimits: () => memoryLimits(config.memoryLimitBytes),
+      readMemoryLimits: holdLastReading('the memory limit', () => memoryLimits(config.memoryLimitBytes), logger),
     },
     clock: realClock,
     entropy: realEntropy,

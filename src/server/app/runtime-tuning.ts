@@ -2,6 +2,7 @@
  * Tunes V8 and malloc for the current load: for memory while the main thread has time to spare, and for speed otherwise.
  * `HeapShrinker` judges the load.
  */
+
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver, performance } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import { defined } from '../../base/assert.ts'
@@ -11,6 +12,7 @@ import { startFullCollection } from '../../platform/io/young-collector.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { tuneHeapGrowth } from './heap-growth.ts'
 import { type HeapSample, HeapShrinker } from './heap-shrinker.ts'
+import { holdLastReading } from './last-reading.ts'
 
 const MiB = 2 ** 20
 const sampleMs = 1000
@@ -29,7 +31,8 @@ const firstReductionSeconds = 8
  * @param readMemoryBytes returns the memory limit of the process, which can change
  */
 export function startRuntimeTuning(readMemoryBytes: () => number, logger: Logger): void {
-  let isMemoryLow = readMemoryBytes() < lowMemoryBytes
+  const readLimit = holdLastReading('the memory limit for heap tuning', readMemoryBytes, logger)
+  let isMemoryLow = readLimit() < lowMemoryBytes
   const shrinker = new HeapShrinker()
   const allocator = loadAllocator(logger)
   let loop = performance.eventLoopUtilization()
@@ -52,7 +55,7 @@ export function startRuntimeTuning(readMemoryBytes: () => number, logger: Logger
     if (goal === 'memory' && collection !== undefined) startFullCollection({ shrinks: collection === 'shrink' })
     if (--samplesUntilTrim > 0) return
     samplesUntilTrim = samplesPerTrim
-    isMemoryLow = readMemoryBytes() < lowMemoryBytes
+    isMemoryLow = readLimit() < lowMemoryBytes
     if (goal === 'memory')
       allocator?.trim().catch((error: unknown) => logger.warn('failed to return free memory to the system', { error }))
   }, sampleMs).unref()
