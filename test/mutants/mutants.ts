@@ -11,6 +11,22 @@ export const mutants: readonly Mutant[] = [
     'the received position lags': ['this.#bytes = bytesReceived', ''],
     'an old grace period is kept': ['replaceAtMs = undefined', 'continue'],
   }),
+  ...mutate('storage/engine/salvage/table-rows.ts', {
+    'a deletion in a damaged block is trusted': ['yield isVerified ?', 'yield true ?'],
+  }),
+  ...mutate(
+    'state/mvcc/deferred-events.ts',
+    { 'the pin is one revision late': ['pin(firstRevision - 1,', 'pin(firstRevision,'] },
+    'src/protocols/api/event-transfer.test.ts',
+  ),
+  ...mutate(
+    'kubernetes/controller/rolling-update.ts',
+    { 'a damaged pod restarts while another voter is down': [' && alsoMissing.length === 0', ''] },
+    'src/kubernetes/controller/damage.test.ts',
+  ),
+  ...mutate('platform/tls/watched-files.ts', {
+    'a lack of descriptors hides a renewal': ['if (isResourceShortage(error)) return this.#value', ''],
+  }),
   ...mutate('client/key-events.ts', {
     'the position lags after a lost watch': ['revision = header.revision + 1', 'revision = header.revision'],
   }),

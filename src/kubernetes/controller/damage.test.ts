@@ -68,4 +68,12 @@ testPlans([
     status: { 1: { phase: 'damaged' } },
     want: 'restart 1',
   },
+  {
+    ...rollout,
+    name: 'a damaged pod is not restarted while another voter is down',
+    slots: 'LVx',
+    status: { 1: { phase: 'damaged' } },
+    want: 'nothing',
+    held: /has not rejoined/,
+  },
 ])

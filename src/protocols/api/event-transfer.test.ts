@@ -212,6 +212,20 @@ test('without memory for its remaining events, a stalled stream blocks a compact
   await until(isCompacted)
 })
 
+test("a compaction at the event's own revision keeps the previous values for a stalled stream", async () => {
+  const { store, memory, all, watch, deleteAll, isCompacted } = await scene()
+  memory.limitBytes = 4 * MiB
+  const stream = watch(stalled())
+  await deleteAll()
+  await settle()
+  store.applyCompaction(store.revision)
+  await settle(1000)
+  assert.equal(isCompacted(), false)
+  stream.continue()
+  await until(() => isCompacted() && stream.written.length === 2)
+  assert.deepEqual(stream.events, all)
+})
+
 test('closing the hub ends a stream in the middle of a message, so that its client resumes', async () => {
   const { store, hub, watch, deleteAll } = await scene()
   const stream = watch(stalled())
