@@ -8,6 +8,7 @@ const skip = process.platform !== 'linux' && 'needs prlimit'
 test('a member that cannot open files for a while keeps running, and keeps its memory limit', { skip }, async () => {
   await using cluster = await startCluster({ members: 1 })
   const { client, process: server } = cluster.member(0)
+  assert.ok(server !== undefined)
   const prlimit = (...args: string[]): string => execFileSync('prlimit', [`--pid=${server.pid}`, ...args]).toString()
   await client.put('k', 'before')
   const limit = Number(prlimit('--nofile', '--noheadings', '--output=SOFT'))

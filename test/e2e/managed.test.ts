@@ -293,11 +293,14 @@ test('a removed volume that returns has its data set aside and joins as a new me
   assert.notEqual(volumeId, before)
   const names = await readdir(dataDir(2))
   assert.ok(
-    names.some((name) => name.startsWith('removed-')),
+    names.some((name) => name.startsWith('removed-obsolete-')),
     names.join(),
   )
   await admit(2)
   assert.equal((await lifecycle.members(peerUrl(2))).members.length, 3)
+  await eventually('the old data is deleted', async () =>
+    (await readdir(dataDir(2))).some((name) => /^(removed|kept)-/.test(name)) ? undefined : true,
+  )
 })
 
 test('a member removed by an operator while its pod is still wanted starts over in the same process', async () => {
@@ -415,6 +418,7 @@ test('a member that has committed other entries than the leader waits for an ope
   assert.deepEqual([await probe(2, '/livez'), await probe(2, '/readyz')], [200, 503])
   await change(MemberChangeKind.REMOVE, { memberId })
   await admit(2)
+  assert.ok((await readdir(dataDir(2))).includes(`kept-${memberId.toString(16)}.1`))
 })
 
 test("another cluster's data is left unchanged, and the process stays quarantined and reports why", async () => {
@@ -473,6 +477,15 @@ test('quorum recovery on one member raises the revision, so that watchers relist
   const { header } = await to.call(methods.range, { key: 'a' })
   assert.ok(Number(header?.revision) > 1_000_000_000)
   await assert.rejects(to.call(methods.range, { key: 'a', revision: 5 }), /required revision has been compacted/)
+})
+
+test('a member that the quorum recovery removed keeps its data, which can be saved', async () => {
+  start(1)
+  assert.equal((await inPhase(1, SlotPhase.AWAITING_ADMISSION)).mayHoldOnlyCopy, true)
+  const kept = (await readdir(dataDir(1))).find((name) => name.startsWith('kept-')) ?? assert.fail('nothing is kept')
+  const save = ['snapshot', 'save', `--data-dir=${join(dataDir(1), kept)}`, join(directory, 'kept.db')]
+  await promisify(execFile)(process.execPath, [keelsonctl, ...save])
+  await running(1).kill()
 })
 
 test('a volume with a bootstrap permit restores the backup named by --restore-from', async () => {

@@ -57,6 +57,7 @@ class KubeInMemory {
       copySet: () => assert.fail('no volume is replaced'),
       recreateSet: () => assert.fail('no volume is replaced'),
       growClaim: async () => false,
+      markClaim: async () => false,
       deletePod: nothing,
       deleteClaim: async () => false,
       annotateSet: async (annotations) => {

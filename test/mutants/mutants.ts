@@ -27,6 +27,15 @@ export const mutants: readonly Mutant[] = [
   ...mutate('platform/tls/watched-files.ts', {
     'a lack of descriptors hides a renewal': ['if (isResourceShortage(error)) return this.#value', ''],
   }),
+  ...mutate('server/managed/former-members.ts', {
+    'a member that was forced out is deleted': ['!isRemovedByQuorum || ', ''],
+    'another history is deleted': [' || (await holdsOtherHistory(this.#files, this.#member))', ''],
+  }),
+  ...mutate(
+    'kubernetes/controller/plan.ts',
+    { 'a kept volume is reclaimed': ['claim.isKept || ', ''] },
+    'src/kubernetes/controller/kept-volumes.test.ts',
+  ),
   ...mutate('client/key-events.ts', {
     'the position lags after a lost watch': ['revision = header.revision + 1', 'revision = header.revision'],
   }),

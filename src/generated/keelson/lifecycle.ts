@@ -321,6 +321,10 @@ export interface LifecycleStatusResponse {
   readonly damage: string
   /** What was damaged before a recent repair. A repair can begin and finish between two status requests. */
   readonly repairedDamage: string
+  /** The volume holds kept data, or a state whose history is in doubt. */
+  readonly mayHoldOnlyCopy: boolean
+  /** The member votes, but its leader's release cannot supply its repair. */
+  readonly needsNewerLeader: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -343,6 +347,8 @@ export interface LifecycleStatusResponseInit {
   readonly version?: string | undefined
   readonly damage?: string | undefined
   readonly repairedDamage?: string | undefined
+  readonly mayHoldOnlyCopy?: boolean | undefined
+  readonly needsNewerLeader?: boolean | undefined
 }
 
 export const LifecycleStatusResponse: Codec<LifecycleStatusResponse, LifecycleStatusResponseInit> = {
@@ -438,6 +444,12 @@ export function sizeLifecycleStatusResponse(m: LifecycleStatusResponseInit): num
   if (m.repairedDamage !== undefined && m.repairedDamage !== '') {
     bytes += 2 + sizeUtf8(m.repairedDamage)
   }
+  if (m.mayHoldOnlyCopy !== undefined && m.mayHoldOnlyCopy) {
+    bytes += 2 + 1
+  }
+  if (m.needsNewerLeader !== undefined && m.needsNewerLeader) {
+    bytes += 2 + 1
+  }
   return bytes
 }
 
@@ -525,6 +537,16 @@ export function writeLifecycleStatusResponse(m: LifecycleStatusResponseInit, buf
     buffer[at++] = 1
     at = writeUtf8(buffer, at, m.repairedDamage)
   }
+  if (m.mayHoldOnlyCopy !== undefined && m.mayHoldOnlyCopy) {
+    buffer[at++] = 152
+    buffer[at++] = 1
+    at = writeBool(buffer, at, m.mayHoldOnlyCopy)
+  }
+  if (m.needsNewerLeader !== undefined && m.needsNewerLeader) {
+    buffer[at++] = 160
+    buffer[at++] = 1
+    at = writeBool(buffer, at, m.needsNewerLeader)
+  }
   return at
 }
 
@@ -547,6 +569,8 @@ const fieldsOfLifecycleStatusResponse: FieldNames = {
   16: 'version',
   17: 'damage',
   18: 'repaired_damage',
+  19: 'may_hold_only_copy',
+  20: 'needs_newer_leader',
 }
 
 export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse {
@@ -568,6 +592,8 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
   let version: string = ''
   let damage: string = ''
   let repairedDamage: string = ''
+  let mayHoldOnlyCopy: boolean = false
+  let needsNewerLeader: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -638,6 +664,12 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
       case 146:
         repairedDamage = r.utf8()
         break
+      case 152:
+        mayHoldOnlyCopy = r.bool()
+        break
+      case 160:
+        needsNewerLeader = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.lifecycle.LifecycleStatusResponse', fieldsOfLifecycleStatusResponse)
     }
@@ -661,6 +693,8 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
     version,
     damage,
     repairedDamage,
+    mayHoldOnlyCopy,
+    needsNewerLeader,
   }
 }
 
@@ -684,6 +718,8 @@ export function createLifecycleStatusResponse(init?: LifecycleStatusResponseInit
     version: init?.version ?? '',
     damage: init?.damage ?? '',
     repairedDamage: init?.repairedDamage ?? '',
+    mayHoldOnlyCopy: init?.mayHoldOnlyCopy ?? false,
+    needsNewerLeader: init?.needsNewerLeader ?? false,
   }
 }
 
@@ -712,6 +748,8 @@ export function toJsonLifecycleStatusResponse(
   if (m.version !== undefined && m.version !== '') json['version'] = m.version
   if (m.damage !== undefined && m.damage !== '') json['damage'] = m.damage
   if (m.repairedDamage !== undefined && m.repairedDamage !== '') json['repaired_damage'] = m.repairedDamage
+  if (m.mayHoldOnlyCopy !== undefined && m.mayHoldOnlyCopy) json['may_hold_only_copy'] = m.mayHoldOnlyCopy
+  if (m.needsNewerLeader !== undefined && m.needsNewerLeader) json['needs_newer_leader'] = m.needsNewerLeader
   return json
 }
 
@@ -763,12 +801,20 @@ export function fromJsonLifecycleStatusResponse(json: unknown, depth = 0): Lifec
       pick(from, 'repaired_damage', 'repairedDamage'),
       'keelson.lifecycle.LifecycleStatusResponse.repaired_damage',
     ),
+    mayHoldOnlyCopy: fromBool(
+      pick(from, 'may_hold_only_copy', 'mayHoldOnlyCopy'),
+      'keelson.lifecycle.LifecycleStatusResponse.may_hold_only_copy',
+    ),
+    needsNewerLeader: fromBool(
+      pick(from, 'needs_newer_leader', 'needsNewerLeader'),
+      'keelson.lifecycle.LifecycleStatusResponse.needs_newer_leader',
+    ),
   }
 }
 
 export interface MemberStanding {
   readonly id: bigint
-  /** Connected for more than five seconds. */
+  /** Connected for more than five seconds, and responding to the leader. */
   readonly steady: boolean
   /** The highest index known to be replicated on the member. */
   readonly match: number
@@ -998,6 +1044,8 @@ export interface LifecycleMembersResponse {
   /** True if `about` is the ID of a removed member. */
   readonly aboutRemoved: boolean
   readonly leader: bigint
+  /** True if a quorum committed that removal, and no new cluster was forced since. Release 0.4 never sets it. */
+  readonly aboutRemovedByQuorum: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -1007,6 +1055,7 @@ export interface LifecycleMembersResponseInit {
   readonly members?: readonly MemberRowInit[] | undefined
   readonly aboutRemoved?: boolean | undefined
   readonly leader?: bigint | undefined
+  readonly aboutRemovedByQuorum?: boolean | undefined
 }
 
 export const LifecycleMembersResponse: Codec<LifecycleMembersResponse, LifecycleMembersResponseInit> = {
@@ -1058,6 +1107,9 @@ export function sizeLifecycleMembersResponse(m: LifecycleMembersResponseInit): n
   if (m.leader !== undefined && m.leader !== 0n) {
     bytes += 1 + 8
   }
+  if (m.aboutRemovedByQuorum !== undefined && m.aboutRemovedByQuorum) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -1086,6 +1138,10 @@ export function writeLifecycleMembersResponse(m: LifecycleMembersResponseInit, b
     buffer[at++] = 41
     at = writeFixed64(buffer, at, m.leader)
   }
+  if (m.aboutRemovedByQuorum !== undefined && m.aboutRemovedByQuorum) {
+    buffer[at++] = 48
+    at = writeBool(buffer, at, m.aboutRemovedByQuorum)
+  }
   return at
 }
 
@@ -1095,6 +1151,7 @@ const fieldsOfLifecycleMembersResponse: FieldNames = {
   3: 'members',
   4: 'about_removed',
   5: 'leader',
+  6: 'about_removed_by_quorum',
 }
 
 export function readLifecycleMembersResponse(r: Reader): LifecycleMembersResponse {
@@ -1103,6 +1160,7 @@ export function readLifecycleMembersResponse(r: Reader): LifecycleMembersRespons
   const members: MemberRow[] = []
   let aboutRemoved: boolean = false
   let leader: bigint = 0n
+  let aboutRemovedByQuorum: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1125,11 +1183,14 @@ export function readLifecycleMembersResponse(r: Reader): LifecycleMembersRespons
       case 41:
         leader = r.fixed64()
         break
+      case 48:
+        aboutRemovedByQuorum = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.lifecycle.LifecycleMembersResponse', fieldsOfLifecycleMembersResponse)
     }
   }
-  return { clusterId, digest, members, aboutRemoved, leader }
+  return { clusterId, digest, members, aboutRemoved, leader, aboutRemovedByQuorum }
 }
 
 export function createLifecycleMembersResponse(init?: LifecycleMembersResponseInit): LifecycleMembersResponse {
@@ -1139,6 +1200,7 @@ export function createLifecycleMembersResponse(init?: LifecycleMembersResponseIn
     members: init?.members?.map((item) => createMemberRow(item)) ?? [],
     aboutRemoved: init?.aboutRemoved ?? false,
     leader: init?.leader ?? 0n,
+    aboutRemovedByQuorum: init?.aboutRemovedByQuorum ?? false,
   }
 }
 
@@ -1153,6 +1215,8 @@ export function toJsonLifecycleMembersResponse(
     json['members'] = lists(m.members, (item) => toJsonMemberRow(item, lists))
   if (m.aboutRemoved !== undefined && m.aboutRemoved) json['about_removed'] = m.aboutRemoved
   if (m.leader !== undefined && m.leader !== 0n) json['leader'] = String(m.leader)
+  if (m.aboutRemovedByQuorum !== undefined && m.aboutRemovedByQuorum)
+    json['about_removed_by_quorum'] = m.aboutRemovedByQuorum
   return json
 }
 
@@ -1173,6 +1237,10 @@ export function fromJsonLifecycleMembersResponse(json: unknown, depth = 0): Life
       'keelson.lifecycle.LifecycleMembersResponse.about_removed',
     ),
     leader: fromUint64(pick(from, 'leader', 'leader'), 'keelson.lifecycle.LifecycleMembersResponse.leader'),
+    aboutRemovedByQuorum: fromBool(
+      pick(from, 'about_removed_by_quorum', 'aboutRemovedByQuorum'),
+      'keelson.lifecycle.LifecycleMembersResponse.about_removed_by_quorum',
+    ),
   }
 }
 

@@ -110,6 +110,8 @@ async function executeStep(step: Step, observation: Observation, options: ActOpt
       await kube.annotateSet({ [metadataKeys.volumeDeleted]: step.claim.uid })
       return done
     }
+    case 'markClaim':
+      return (await kube.markClaim(step.claim, step.isKept)) ? done : { kind: 'stale', why: 'the claim has changed' }
     case 'growClaim':
       return (await kube.growClaim(step.claim, step.size)) ? done : { kind: 'stale', why: 'the claim has changed' }
     case 'copySet':

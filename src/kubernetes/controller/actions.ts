@@ -66,6 +66,7 @@ export type Step =
       readonly expected: string
       readonly replaced?: true
     }
+  | { readonly kind: 'markClaim'; readonly slot: number; readonly claim: KubeClaim; readonly isKept: boolean }
   | { readonly kind: 'growClaim'; readonly slot: number; readonly claim: KubeClaim; readonly size: string }
   /**
    * Saves a copy of the StatefulSet with this claim template. `recreateSet` then replaces the original with the copy.
@@ -106,6 +107,7 @@ export const noticeReasons = [
   'LearnerStuck',
   'MemberAway',
   'MemberDiverged',
+  'VolumeKept',
   'MemberDamaged',
   'MemberRepaired',
   'WakeBlocked',

@@ -111,6 +111,7 @@ class World {
       labelPod: () => api(() => undefined),
       postEvent: (event) => void this.events.push(event),
       growClaim: () => Promise.reject(new Error('exceeded quota')),
+      markClaim: () => Promise.reject(new Error('exceeded quota')),
       copySet: () => assert.fail('no volume is replaced'),
       recreateSet: () => assert.fail('no volume is replaced'),
 

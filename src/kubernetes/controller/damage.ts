@@ -1,6 +1,7 @@
 /** Reports damaged members, and keeps the source that they need. The members repair themselves. */
+import { getVoterActivity, type VoterActivity } from '../../consensus/raft/quorum-guard.ts'
 import { type Notice, warning } from './actions.ts'
-import { isDamaged, type ObservedSet, type Phase } from './observed.ts'
+import { isDamaged, type ObservedCluster, type ObservedSet, type Phase } from './observed.ts'
 import type { PodView } from './pod-state.ts'
 
 export function damageNotices(set: ObservedSet, pods: readonly PodView[]): Notice[] {
@@ -21,7 +22,7 @@ export function damageNotices(set: ObservedSet, pods: readonly PodView[]): Notic
 
 function describeRemedy(phase: Phase): string {
   if (phase === 'corrupt') return 'its member will be replaced'
-  return phase === 'damaged' ? 'waits for an operator' : 'will repair it from a healthy peer'
+  return phase === 'damaged' ? 'waits for an operator' : 'will repair it from a healthy leader'
 }
 
 /** Returns the reason to keep a voter if all the others are damaged, because it may hold what they have lost. */
@@ -32,4 +33,12 @@ export function checkIntactVoterRemains(pods: readonly PodView[], removed: PodVi
   const hasData = voters.includes(removed) && removed.seen.status?.members.length !== 0
   const isNeeded = hasData && others.length > 0 && others.every(({ seen }) => isDamaged(seen))
   return isNeeded ? 'all other voters have damaged data' : undefined
+}
+
+/** A member without a state does not vote. It is connected, so a leader of release 0.4 reports it as active. */
+export function countActiveVoters(cluster: ObservedCluster, pods: readonly PodView[]): VoterActivity {
+  const standing = new Map(cluster.standing)
+  for (const { member, seen } of pods)
+    if (member !== undefined && isDamaged(seen) && seen.status?.phase === 'starting') standing.delete(member.id)
+  return getVoterActivity({ ...cluster, standing })
 }

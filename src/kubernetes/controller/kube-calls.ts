@@ -45,6 +45,7 @@ export const kubeCalls = {
   deletePod: { group: '', resource: 'pods', verb: 'delete', named: false, flags: ['managed-updates', 'replace-volumes'], why: 'pods of an older template or volume' },
   listClaims: { group: '', resource: 'persistentvolumeclaims', verb: 'list', named: false, why: 'the informer' },
   watchClaims: { group: '', resource: 'persistentvolumeclaims', verb: 'watch', named: false, why: 'the informer' },
+  markClaim: { group: '', resource: 'persistentvolumeclaims', verb: 'patch', named: false, why: 'protecting kept data' },
   growClaim: { group: '', resource: 'persistentvolumeclaims', verb: 'patch', named: false, why: 'volume expansion' },
   deleteClaim: { group: '', resource: 'persistentvolumeclaims', verb: 'delete', named: false, flags: ['pvc-reclaim', 'replace-unreachable-after', 'replace-volumes'], why: 'volumes of removed members, or of another class' },
   readMembership: { group: '', resource: 'configmaps', verb: 'get', named: true, why: 'the bootstrap record' },

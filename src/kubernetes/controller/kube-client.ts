@@ -1,4 +1,5 @@
 /** The controller's Kubernetes client: informers for the watched resources, and the calls listed in `kube-calls.ts`. */
+
 import type {
   KubernetesObject,
   V1ConfigMap,
@@ -30,7 +31,7 @@ import type {
 import { kubeLease } from './kube-lease.ts'
 import { toClaim, toKubeSet, toPod } from './kube-objects.ts'
 import type { LeaseClient } from './lease.ts'
-import { getSavedSet, leaseSuffix, membershipLabels, membershipSuffix } from './membership-map.ts'
+import { getSavedSet, leaseSuffix, membershipLabels, membershipSuffix, metadataKeys } from './membership-map.ts'
 import { copySet, recreateSet } from './recreate-set.ts'
 
 export interface KubeClientOptions extends ApiConnectionOptions {
@@ -187,6 +188,11 @@ export class KubeClient implements Kube, KubeSecrets {
   async deleteClaim({ name, uid }: KubeClaim): Promise<boolean> {
     const body = { preconditions: { uid } }
     return (await ignoreStatus(alreadyDeletedStatuses, this.#api.call('deleteClaim', { name, body }))) !== undefined
+  }
+
+  markClaim({ name, version }: KubeClaim, isKept: boolean): Promise<boolean> {
+    const body = { metadata: { resourceVersion: version, annotations: { [metadataKeys.keptData]: String(isKept) } } }
+    return succeedsUnlessConflict(this.#api.call('markClaim', { name, body }))
   }
 
   growClaim({ name, version }: KubeClaim, storage: string): Promise<boolean> {

@@ -1,6 +1,8 @@
 /** Converts API server objects to the reduced forms that the controller uses. */
+
 import type { V1PersistentVolumeClaim, V1Pod, V1PodStatus, V1StatefulSet } from '@kubernetes/client-node'
 import type { KubeClaim, KubePod, KubeSet, PodProblem, StalledExpansion, VolumeSpec } from './kube.ts'
+import { metadataKeys } from './membership-map.ts'
 
 /** Timestamps arrive as strings, despite the library's types. */
 function toEpochMs(value: Date | string | undefined): number | undefined {
@@ -47,6 +49,7 @@ export function toClaim(claim: V1PersistentVolumeClaim): KubeClaim {
     volume: toVolume(claim),
     capacity: status?.capacity?.['storage'],
     expansion: stalledExpansion(claim),
+    ...(metadata?.annotations?.[metadataKeys.keptData] === 'true' && { isKept: true }),
   }
 }
 

@@ -62,6 +62,8 @@ export interface KubeClaim {
   readonly volume: VolumeSpec
   /** The actual capacity, or undefined if no volume is bound yet. */
   readonly capacity: string | undefined
+  /** True if the claim is marked as possibly holding the only copy of some writes. */
+  readonly isKept?: boolean
   readonly expansion?: StalledExpansion | undefined
 }
 
@@ -116,6 +118,8 @@ export interface Kube {
   deletePod(name: string, uid: string): Promise<void>
   /** Deletes the claim if it still has this uid. Returns false if it is already gone. */
   deleteClaim(claim: KubeClaim): Promise<boolean>
+  /** Sets `isKept`. Returns false if the claim has changed since it was seen. */
+  markClaim(claim: KubeClaim, isKept: boolean): Promise<boolean>
   /** Sets the requested size. Returns false if the claim has changed since it was seen. */
   growClaim(claim: KubeClaim, size: string): Promise<boolean>
   /**

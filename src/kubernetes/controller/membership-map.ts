@@ -13,6 +13,7 @@ export const metadataKeys = {
   clusterId: 'keelson/cluster-id',
   membership: 'keelson/membership',
   volumeDeleted: 'keelson/volume-deleted',
+  keptData: 'keelson/kept-data',
   volumeSize: 'keelson/volume-size',
   volumeClass: 'keelson/volume-class',
   volumeAccessModes: 'keelson/volume-access-modes',

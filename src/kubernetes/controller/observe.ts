@@ -225,7 +225,21 @@ export class Observer {
     const { reason, damage, repairedDamage, volumeId, clusterId, memberId, lastTerm, lastIndex, members } = response
     const phase = phases[response.phase] ?? 'starting'
     const list = members.map((row) => this.#toMember(row))
-    return { phase, reason, damage, repairedDamage, volumeId, clusterId, memberId, lastTerm, lastIndex, members: list }
+    const { mayHoldOnlyCopy, needsNewerLeader } = response
+    return {
+      phase,
+      reason,
+      damage,
+      repairedDamage,
+      mayHoldOnlyCopy,
+      needsNewerLeader,
+      volumeId,
+      clusterId,
+      memberId,
+      lastTerm,
+      lastIndex,
+      members: list,
+    }
   }
 }
 

@@ -130,6 +130,10 @@ export interface ObservedStatus {
   readonly damage: string
   /** What was damaged before a recent repair, or ''. */
   readonly repairedDamage: string
+  /** True if the volume holds kept data, or a state whose history is in doubt. */
+  readonly mayHoldOnlyCopy?: boolean
+  /** True if the member votes, but its leader's release cannot supply its repair. */
+  readonly needsNewerLeader?: boolean
   readonly volumeId: string
   /** 0n if the pod has none. */
   readonly clusterId: bigint

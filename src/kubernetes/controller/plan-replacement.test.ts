@@ -85,11 +85,12 @@ testPlans([
   },
   { name: 'damaged data', slots: 'LVc', replicas: 3, want: 'remove 2' },
   {
-    name: 'a member with a CORRUPT alarm is removed',
+    name: 'a member with a CORRUPT alarm is left to the operator',
     slots: 'LVV',
     replicas: 3,
     cluster: { corrupt: new Set([idOf(2)]) },
-    want: 'remove 2',
+    want: 'nothing',
+    notice: 'MemberDiverged',
   },
   {
     name: 'a corrupt member is not removed without a quorum of the others',

@@ -36,8 +36,9 @@ import {
 } from './actions.ts'
 import { bootstrap, observedClusterIds } from './bootstrap.ts'
 import { computeConditions } from './conditions.ts'
-import { checkIntactVoterRemains, damageNotices } from './damage.ts'
-import type { ObservedState } from './observed.ts'
+import { checkIntactVoterRemains, countActiveVoters, damageNotices } from './damage.ts'
+import { keptDataNotices, planClaimMark } from './kept-volumes.ts'
+import type { ObservedSet, ObservedState } from './observed.ts'
 import { podNotices } from './pod-notices.ts'
 import { classifyPods, type PodState, type PodView, podGoneAfterMs, volumeLostAfterMs } from './pod-state.ts'
 import { recover } from './recover.ts'
@@ -57,11 +58,16 @@ export function plan(observed: ObservedState): Plan {
   const ids = observedClusterIds(observed)
   const splitBrain = ids.size > 1
   const decision = decide(observed, pods, splitBrain)
-  const voters = cluster === undefined ? undefined : getVoterActivity(cluster)
+  const voters = cluster === undefined ? undefined : countActiveVoters(cluster, pods)
   const summary = summarize(observed, pods, voters, splitBrain)
   const notices = [...(decision.notices ?? []), ...statusNotices(observed, pods, summary)]
   if (set?.deleting === false)
-    notices.push(...podNotices(set, pods), ...damageNotices(set, pods), ...volumeNotices(observed, pods))
+    notices.push(
+      ...podNotices(set, pods),
+      ...damageNotices(set, pods),
+      ...volumeNotices(observed, pods),
+      ...keptDataNotices(observed, pods),
+    )
   if (splitBrain) notices.push(splitBrainNotice(ids))
   const result = { step: decision.step, held: decision.held, pods, notices, summary }
   return { ...result, conditions: computeConditions(observed, result) }
@@ -88,12 +94,19 @@ function blockForQuorum(ordinal: number, action: string, text: string): { held: 
 }
 
 function decide(observed: ObservedState, pods: readonly PodView[], splitBrain: boolean): Decision {
-  const { set, cluster } = observed
+  const { set } = observed
   // Finish recreating the StatefulSet first, because Kubernetes replaces no pod while the StatefulSet is missing.
   if (observed.recreating && observed.policy.replaceVolumes) return { step: { kind: 'recreateSet' } }
   // In these states the controller only reports and changes nothing.
   if (set === undefined || set.deleting || set.paused || splitBrain) return {}
   if (set.replicas === 0) return { notices: [hibernatedNotice(observed)] }
+  const decision = chooseStep(observed, set, pods)
+  const mark = planClaimMark(observed, pods, decision.step)
+  return mark === undefined ? decision : { ...decision, step: mark }
+}
+
+function chooseStep(observed: ObservedState, set: ObservedSet, pods: readonly PodView[]): Decision {
+  const { cluster } = observed
   const growth = planVolumeExpansion(observed, pods)
   if (growth !== undefined) return { step: growth }
   const broken = observed.policy.managedUpdates ? planBrokenPodRestart(set, pods) : undefined
@@ -101,7 +114,7 @@ function decide(observed: ObservedState, pods: readonly PodView[], splitBrain: b
   const bootstrapping = bootstrap(observed, set)
   if (cluster === undefined) return bootstrapping ?? recover(observed, set) ?? {}
   if (bootstrapping?.step !== undefined) return bootstrapping
-  const context: PlanContext = { observed, set, cluster, pods, voters: getVoterActivity(cluster) }
+  const context: PlanContext = { observed, set, cluster, pods, voters: countActiveVoters(cluster, pods) }
   for (const rule of rules) {
     const decision = rule(context)
     if (decision !== undefined) return decision
@@ -144,8 +157,9 @@ function removeLost(context: PlanContext): Decision | undefined {
 }
 
 /** True if the policy allows replacing this pod: it has long been unresponsive, and Kubernetes has no node for it. */
-function isReplaceableUnreachable({ observed }: PlanContext, { seen: { pod, silentForMs } }: PodView): boolean {
+function isReplaceableUnreachable({ observed }: PlanContext, { seen: { pod, claim, silentForMs } }: PodView): boolean {
   const { replaceUnreachableMs } = observed.policy
+  if (claim?.isKept) return false
   return replaceUnreachableMs > 0 && silentForMs >= replaceUnreachableMs && (pod?.node ?? '') === ''
 }
 
@@ -239,7 +253,7 @@ function reclaimVolume(context: PlanContext): Decision | undefined {
       : view.state === 'pending' && isReplaceableUnreachable(context, view)
   for (const view of pods.toReversed()) {
     const { claim } = view.seen
-    if (claim === undefined || claim.deleting || !isReclaimable(view)) continue
+    if (claim === undefined || claim.deleting || claim.isKept || !isReclaimable(view)) continue
     return { step: { kind: 'deleteClaim', slot: view.ordinal, claim, expected: cluster.digest } }
   }
   return undefined

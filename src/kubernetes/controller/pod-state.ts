@@ -4,7 +4,6 @@
  * result as the previous controller.
  */
 import {
-  isDamaged,
   isDesiredOrdinal,
   type ObservedCluster,
   type ObservedMember,
@@ -94,12 +93,10 @@ function classifyDesired(
   if (member === undefined) return classifyNonMember(seen, cluster)
   if (status === undefined) return member.isLearner ? (member.started ? 'catchingUp' : 'joining') : 'away'
   if (status.phase === 'diverged') return 'away'
-  if (status.phase === 'corrupt' && (status.memberId === 0n || status.memberId === member.id)) return 'corrupt'
-  if (status.memberId === member.id) {
-    // A member that knows of its damage repairs it, and reports the phase `corrupt` if it cannot.
-    if (cluster?.corrupt.has(member.id) === true && !isDamaged(seen)) return 'corrupt'
-    return member.isLearner ? 'catchingUp' : 'voter'
-  }
+  // A CORRUPT alarm shows that the member's data differs, but not which data is right. That is the operator's decision.
+  if (status.phase === 'corrupt' && (status.memberId === 0n || status.memberId === member.id))
+    return cluster?.corrupt.has(member.id) === true ? 'away' : 'corrupt'
+  if (status.memberId === member.id) return member.isLearner ? 'catchingUp' : 'voter'
   // The data belongs to an earlier member at this ordinal. The pod itself confirms the removal and moves the data
   // aside.
   if (status.memberId !== 0n) return 'outcast'

@@ -78,17 +78,9 @@ test('QuorumLost gives a ready-to-run command that names the pod with the newest
   assert.match(message, /: kubectl annotate statefulset k keelson\/recover-quorum=k-1$/)
 })
 
-test('a recovery is neither advised nor accepted while a repair can bring the quorum back', () => {
-  const damage = '000012.sst fails its checksum'
-  for (const [phase, sourceDamage, isAccepted] of [
-    ['starting', '', false],
-    ['starting', damage, true],
-    ['damaged', '', true],
-  ] as const) {
-    const status = { 0: { damage: sourceDamage }, 1: { phase, damage, members: [] } }
-    const { notices } = plan(draw({ slots: 'VVa', replicas: 3, quorum: false, status, set: { recoverQuorum: 'k-0' } }))
-    const text = JSON.stringify(notices)
-    assert.equal(/kubectl annotate/.test(text), isAccepted, text)
-    assert.match(text, isAccepted ? /RecoverQuorumCode/ : /rejected: the quorum returns after the repair of k-1/)
-  }
+test('a member without a state does not delay a recovery, but the operator learns that it may hold newer writes', () => {
+  const status = { 1: { phase: 'starting', damage: 'no state', members: [] } } as const
+  const { notices } = plan(draw({ slots: 'VVa', replicas: 3, quorum: false, status, set: { recoverQuorum: 'k-0' } }))
+  const message = notices.find(({ reason }) => reason === 'RecoverQuorumCode')?.message ?? ''
+  assert.match(message, /k-1 cannot be repaired, but may hold newer writes/)
 })

@@ -29,8 +29,8 @@ interface QuorumLoss {
   /** The reachable member with the most up-to-date log, whose member list supplies `voters`. */
   readonly newest: ReachableMember
   readonly voters: readonly ObservedMember[]
-  /** Set if the quorum returns once the repairs in progress have finished. */
-  readonly repairAdvice: string | undefined
+  /** A sentence about the members whose state does not open, or ''. */
+  readonly stateless: string
 }
 
 export function recover(observed: ObservedState, set: ObservedSet): Decision | undefined {
@@ -40,26 +40,19 @@ export function recover(observed: ObservedState, set: ObservedSet): Decision | u
   const [newest] = reachable.toSorted((a, b) => compareLogs(b.status, a.status))
   if (newest === undefined) return undefined
   const voters = newest.status.members.filter(({ isLearner }) => !isLearner)
-  const repairAdvice = adviseOnRepairs(observed, { set, reachable, voters })
-  const loss: QuorumLoss = { set, reachable, newest, voters, repairAdvice }
+  const loss: QuorumLoss = { set, reachable, newest, voters, stateless: describeStateless(observed, set) }
   const notice = wakeNotice(set, voters) ?? lostNotice(loss)
   const notices = notice === undefined ? [] : [notice]
   return set.recoverQuorum === undefined ? { notices } : handleRecoveryRequest(loss, set.recoverQuorum, notices)
 }
 
-/** A pod reports neither members nor its log during a repair, although that log may hold the only copy of some writes. */
-function adviseOnRepairs(
-  { byOrdinal }: ObservedState,
-  { set, reachable, voters }: Pick<QuorumLoss, 'set' | 'reachable' | 'voters'>,
-): string | undefined {
-  const repairing = [...byOrdinal].flatMap(([ordinal, { status }]): ReachableMember[] =>
-    status?.phase === 'starting' && status.damage !== '' ? [{ ordinal, status }] : [],
+/** A member without a state is repaired only by a leader with a quorum, so waiting for it would never end. */
+function describeStateless({ byOrdinal }: ObservedState, set: ObservedSet): string {
+  const pods = [...byOrdinal].flatMap(([ordinal, { status }]) =>
+    status?.phase === 'starting' && status.damage !== '' ? [`${set.name}-${ordinal}`] : [],
   )
-  const hasSource = reachable.some(({ status }) => status.phase === 'running' && status.damage === '')
-  const isQuorum = countReachableVoters([...reachable, ...repairing], voters) >= majoritySize(voters.length)
-  if (repairing.length === 0 || !hasSource || !isQuorum) return undefined
-  const pods = repairing.map(({ ordinal }) => `${set.name}-${ordinal}`).join(', ')
-  return `the quorum returns after the repair of ${pods}. To give up a repair that cannot finish, restart its pod with --auto-repair=false`
+  if (pods.length === 0) return ''
+  return ` Without a quorum, ${pods.join(', ')} cannot be repaired, but may hold newer writes.`
 }
 
 /** Reports the required replica count if the StatefulSet has too few pods for a quorum of the existing voters. */
@@ -80,14 +73,13 @@ ${remedy} wakes the cluster. Nothing was changed`
   return warning('WakeBlocked', `${set.replicas}/${voters.length}`, message)
 }
 
-function lostNotice({ set, reachable, newest, voters, repairAdvice }: QuorumLoss): Notice | undefined {
+function lostNotice({ set, reachable, newest, voters, stateless }: QuorumLoss): Notice | undefined {
   const responding = countReachableVoters(reachable, voters)
   const needed = majoritySize(voters.length)
   // With enough reachable voters, an election is in progress.
   if (responding >= needed) return undefined
   const summary = `${responding} of ${voters.length} voters respond, ${needed} are needed`
-  if (repairAdvice !== undefined) return warning('QuorumLost', repairAdvice, `${summary}: ${repairAdvice}`)
-  const message = `${summary}. The quorum returns if the volumes come back; if they are lost permanently: kubectl annotate statefulset ${set.name} ${metadataKeys.recoverQuorum}=${set.name}-${newest.ordinal}`
+  const message = `${summary}.${stateless} The quorum returns if the volumes come back; if they are lost permanently: kubectl annotate statefulset ${set.name} ${metadataKeys.recoverQuorum}=${set.name}-${newest.ordinal}`
   return warning('QuorumLost', `${responding}/${voters.length}`, message)
 }
 
@@ -103,7 +95,6 @@ function handleRecoveryRequest(loss: QuorumLoss, podName: string, notices: reado
   const responding = countReachableVoters(reachable, voters)
   if (responding >= majoritySize(voters.length))
     return reject(`${responding} of ${voters.length} voters respond: a quorum can form`)
-  if (loss.repairAdvice !== undefined) return reject(loss.repairAdvice)
   if (compareLogs(newest.status, chosen.status) > 0) {
     return reject(
       `${set.name}-${newest.ordinal} holds a newer log (${formatLogPosition(newest.status)} compared with ${formatLogPosition(chosen.status)})`,
@@ -115,7 +106,7 @@ function handleRecoveryRequest(loss: QuorumLoss, podName: string, notices: reado
     return { step, notices }
   }
   const others = voters.filter(({ id }) => id !== chosen.status.memberId).map(({ id }) => id.toString(16))
-  const message = `${podName} would continue alone from ${formatLogPosition(chosen.status)}; members ${others.join(', ')} and any data that only they hold would be lost. To confirm: kubectl annotate statefulset ${set.name} ${metadataKeys.recoverQuorumConfirm}=${code}`
+  const message = `${podName} would continue alone from ${formatLogPosition(chosen.status)}; members ${others.join(', ')} and any data that only they hold would be lost.${loss.stateless} To confirm: kubectl annotate statefulset ${set.name} ${metadataKeys.recoverQuorumConfirm}=${code}`
   return { notices: [...notices, warning('RecoverQuorumCode', code, message)] }
 }
 

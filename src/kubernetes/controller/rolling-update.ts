@@ -7,11 +7,14 @@
  *   so a broken template takes down at most one member.
  * - The leader restarts last, after transferring leadership.
  * - Pods that are already broken are replaced first, so that a corrected template reaches them.
+ *
+ * The update waits for the repair of a damaged member, unless that repair waits for an upgraded leader. It then
+ * upgrades one intact member, and transfers leadership to it.
  */
 import { assert } from '../../base/assert.ts'
-import type { VoterActivity } from '../../consensus/raft/quorum-guard.ts'
+import { quorumMargin, type VoterActivity } from '../../consensus/raft/quorum-guard.ts'
 import type { Decision, PlanContext, Step } from './actions.ts'
-import type { ObservedSet } from './observed.ts'
+import { isDamaged, type ObservedSet } from './observed.ts'
 import type { PodView } from './pod-state.ts'
 
 /** An outdated pod that is not ready and has not responded for this long counts as broken. */
@@ -35,28 +38,50 @@ export function planRollingUpdate({ observed, set, cluster, pods, voters }: Plan
   if (!observed.policy.managedUpdates) return undefined
   const outdated = pods.filter((view) => isOutdated(set, view))
   if (outdated.length === 0) return undefined
-  const [missing, ...alsoMissing] = pods.filter((view) => view.wanted && !isReadyVoter(view, voters))
-  // With repair turned off, a damaged pod never becomes ready, and the new template may be what turns repair on.
-  if (missing?.seen.status?.phase === 'damaged' && outdated.includes(missing) && alsoMissing.length === 0)
-    return { step: restart(missing) }
+  const wanted = pods.filter((view) => view.wanted)
+  const successors = wanted.filter((view) => view.member?.id !== cluster.leader && isReadyVoter(view, voters))
+  const awaitsUpgrade = (view: PodView): boolean =>
+    view.seen.status?.needsNewerLeader === true &&
+    isActiveVoter(view, voters) &&
+    !outdated.includes(view) &&
+    outdated.some(({ member }) => member?.id === cluster.leader)
+  const upgraded = successors.find((view) => !outdated.includes(view))
+  if (upgraded !== undefined && wanted.some(awaitsUpgrade)) return { step: moveLeader(upgraded) }
+  const [missing, ...alsoMissing] = wanted.filter((view) => !isReadyVoter(view, voters) && !awaitsUpgrade(view))
   if (missing !== undefined) {
-    const text = `${outdated.length} pods are waiting for the new template: pod ${missing.ordinal} has not rejoined yet`
+    // No repair is coming for such a pod. The new template may turn repair on, or go back to the leader's release.
+    const needsTemplate = missing.seen.status?.phase === 'damaged' || missing.seen.status?.needsNewerLeader === true
+    if (needsTemplate && outdated.includes(missing) && alsoMissing.length === 0) return restartDamaged(missing, voters)
+    const why = isDamaged(missing.seen) && isActiveVoter(missing, voters) ? 'is not repaired' : 'has not rejoined'
+    const text = `${outdated.length} pods are waiting for the new template: pod ${missing.ordinal} ${why} yet`
     return { held: { reason: 'catchUp', slot: missing.ordinal, text } }
   }
   const follower = outdated.findLast(({ member }) => member?.id !== cluster.leader)
   if (follower !== undefined) return { step: restart(follower) }
-  const transferee = pods.find(({ wanted, member }) => wanted && member?.id !== cluster.leader)
-  if (transferee?.member !== undefined)
-    return { step: { kind: 'moveLeader', slot: transferee.ordinal, to: transferee.member.id } }
-  const [onlyPod] = outdated
-  return onlyPod && { step: restart(onlyPod) }
+  if (upgraded !== undefined) return { step: moveLeader(upgraded) }
+  const [leader] = outdated
+  return leader && { step: restart(leader) }
 }
 
-/** True if the member is an active voter and its pod is ready and not terminating. */
-export function isReadyVoter({ state, member, seen: { pod } }: PodView, voters: VoterActivity): boolean {
-  return (
-    state === 'voter' && member !== undefined && voters.active.has(member.id) && pod?.terminating === false && pod.ready
-  )
+/** A damaged state may not open again, so the quorum must hold without the member. */
+function restartDamaged(view: PodView, voters: VoterActivity): Decision {
+  if (!isActiveVoter(view, voters) || quorumMargin(voters) > 0) return { step: restart(view) }
+  const text = `pod ${view.ordinal} is not restarted: the quorum depends on it, and its damaged state may not open again`
+  return { held: { reason: 'quorum', slot: view.ordinal, text } }
+}
+
+function isActiveVoter({ state, member, seen: { pod } }: PodView, voters: VoterActivity): boolean {
+  return state === 'voter' && member !== undefined && voters.active.has(member.id) && pod?.terminating === false
+}
+
+/** True if the member is an active voter without damage, and its pod is ready and not terminating. */
+export function isReadyVoter(view: PodView, voters: VoterActivity): boolean {
+  return isActiveVoter(view, voters) && view.seen.pod?.ready === true && !isDamaged(view.seen)
+}
+
+function moveLeader({ ordinal, member }: PodView): Step {
+  assert(member !== undefined, 'a ready voter has a member', ordinal)
+  return { kind: 'moveLeader', slot: ordinal, to: member.id }
 }
 
 function restart({ ordinal, seen: { pod } }: PodView): Step {

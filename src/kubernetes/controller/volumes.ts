@@ -141,6 +141,7 @@ export function replaceVolume(context: PlanContext): Step | undefined {
   )
   const next = unbound ?? toReplace.findLast(({ claim }) => !isFromDesiredTemplate(set, claim))
   if (next === undefined || (unbound === undefined && !canTakeOffline(context, next.view))) return undefined
+  if (next.claim.isKept) return undefined
   return { kind: 'deleteClaim', slot: next.view.ordinal, claim: next.claim, expected: cluster.digest, replaced: true }
 }
 
@@ -220,6 +221,7 @@ function describeBlocker(observed: ObservedState, mismatch: ClaimMismatch): stri
     return `${need}. The claim differs from the template it was created from, so it is left alone`
   if (!observed.policy.replaceVolumes)
     return `${need}. Allow that with controller.replaceVolumes=true (--replace-volumes)`
+  if (claim.isKept) return `${need}. It may hold the only copy of some writes: run keelsonctl kept list in its pod`
   if (wouldShrink(mismatch))
     return `${need}. Volumes do not shrink: set persistence.size to ${grownSize(claim)} or more`
   if ((observed.set?.replicas ?? 0) < votersMin) return `${need}. Scale to ${votersMin} or more members first`

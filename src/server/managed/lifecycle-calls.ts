@@ -34,6 +34,8 @@ export interface LocalPodStatus {
   readonly version: string
   readonly damage?: string
   readonly repairedDamage?: string
+  readonly mayHoldOnlyCopy?: boolean
+  readonly needsNewerLeader?: boolean
 }
 
 export interface LifecycleOptions {
@@ -116,6 +118,7 @@ async function members(member: Member, { about }: LifecycleMembersRequest): Prom
     digest: membership.digest,
     members: membership.members(),
     aboutRemoved: about !== 0n && membership.isRemoved(about),
+    aboutRemovedByQuorum: membership.isRemovedByQuorum(about),
     leader: member.consensus.leader,
   })
 }

@@ -10,8 +10,7 @@
  *   marked as diverged        the same, but only an operator removes the member
  *   empty                     write a volume ID and wait for admission
  */
-import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
+
 import { hexId } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { RequestError } from '../../base/errors.ts'
@@ -21,11 +20,12 @@ import type { Signing } from '../../consensus/peer/signed-call.ts'
 import { MemberChangeKind, SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { sleep } from '../../platform/io/clock.ts'
 import { Wal } from '../../storage/wal/wal.ts'
-import { dataNames } from '../member/data-files.ts'
+import { mayDiffer } from '../member/condition/transitions.ts'
 import { Host, type HostOptions } from '../member/host.ts'
 import { describeObstacle, type RepairStatus } from '../member/repair/status.ts'
 import { type DataDirectory, lockDataDirectory } from '../member/start/data-directory.ts'
 import { findPeers } from './find-peers.ts'
+import { FormerMembers } from './former-members.ts'
 import { fetchIntent, type IntentResponse } from './intent.ts'
 import { type LocalPodStatus, lifecycleHandlers } from './lifecycle-calls.ts'
 import { type Admission, pollForAdmission, type QuarantineOptions, waitInQuarantine } from './quarantine.ts'
@@ -83,6 +83,10 @@ export class ManagedPod {
   readonly #signing: Signing
   readonly #client: PeerClient
   readonly #lifecycle: LifecycleClient
+  readonly #formerMembers: FormerMembers
+  readonly #closed = new AbortController()
+  /** Cached, so that a stalled disk does not delay the status. */
+  #mayHoldOnlyCopy = false
   #volume: VolumeRecord | undefined
   #host: Host | undefined
   /** The reason that shutdown is delayed, or undefined before the termination signal. */
@@ -92,7 +96,8 @@ export class ManagedPod {
   #lastRepair: { readonly damage: string; readonly atMs: number } | undefined
 
   constructor(options: ManagedOptions) {
-    const { clock, tls } = options.host
+    const { clock, tls, files, config, logger } = options.host
+    this.#formerMembers = new FormerMembers(files, config.dataDir, logger)
     this.#options = options
     this.#signing = { secret: options.secret, wallMs: () => clock.wallMs() }
     this.#client = new PeerClient({ clock, tls })
@@ -113,7 +118,10 @@ export class ManagedPod {
       try {
         const host = await this.#open(admission, recover)
         const reason = await this.#checkLogRegression(host)
-        if (reason === undefined) return host
+        if (reason === undefined) {
+          this.#tendVolume().catch(this.#options.host.onFatal)
+          return host
+        }
         await host.stop()
         quarantine = { phase: SlotPhase.CORRUPT, reason }
       } catch (error) {
@@ -136,10 +144,13 @@ export class ManagedPod {
         const volume = await this.#readVolumeRecord(directory)
         this.#volume = volume
         quarantine ??= await this.#checkQuarantine(directory, volume)
+        this.#mayHoldOnlyCopy = await this.#formerMembers.mayHoldOnlyCopy()
         if (quarantine === undefined) return { admission: undefined, recover: volume.recover !== '' }
         const admission = await this.#waitInQuarantine(quarantine, volume)
+        // Data without a log and a volume record has an unknown origin.
+        if (admission.kind === 'admitted') await this.#formerMembers.setAside(0n, false)
         if (admission.kind === 'permit' || admission.kind === 'admitted') return { admission, recover: false }
-        if (admission.kind === 'removed') await this.#setAside(directory, volume)
+        if (admission.kind === 'removed') await this.#setAside(volume, admission.isByQuorum)
         else await this.#saveVolume({ ...volume, removed: false })
         quarantine = undefined
       }
@@ -168,10 +179,7 @@ export class ManagedPod {
   async #checkQuarantine(directory: DataDirectory, volume: VolumeRecord): Promise<Quarantine | undefined> {
     const { files, entropy } = this.#options.host
     if (volume.beginning) {
-      // The first start was interrupted. The member never contacted a peer or acknowledged anything, so its data can be
-      // discarded.
-      await rm(directory.member, { recursive: true, force: true })
-      await files.makeDirectory(directory.member)
+      await this.#formerMembers.discardFirstStart()
       await this.#saveVolume({ ...volume, beginning: false })
     }
     if (await Wal.exists(files, directory.wal)) {
@@ -208,6 +216,7 @@ export class ManagedPod {
       phase,
       reason,
       volume,
+      mayHoldOnlyCopy: this.#mayHoldOnlyCopy,
       version: config.serverVersion,
       advertisePeerUrls: config.advertisePeerUrls,
       listenPeerUrls: config.listenPeerUrls,
@@ -221,18 +230,10 @@ export class ManagedPod {
     }
   }
 
-  /**
-   * Renames the member directory and gives the volume a new ID. The old data is kept until this pod is a voter again.
-   */
-  async #setAside({ path, member }: DataDirectory, volume: VolumeRecord): Promise<void> {
-    const { files, entropy, logger } = this.#options.host
-    const aside = join(path, `${dataNames.removedPrefix}${hexId(volume.memberId)}`)
-    await rm(aside, { recursive: true, force: true })
-    await files.rename(member, aside)
-    await files.syncDirectory(path)
-    await this.#saveVolume(newVolumeRecord(entropy, this.#options.slot))
-    await files.makeDirectory(member)
-    logger.warn('moved aside the data of a removed member', { directory: aside, 'member-id': hexId(volume.memberId) })
+  /** Moves the member's data aside, and gives the volume a new ID. */
+  async #setAside({ memberId }: VolumeRecord, isRemovedByQuorum: boolean): Promise<void> {
+    await this.#formerMembers.setAside(memberId, isRemovedByQuorum)
+    await this.#saveVolume(newVolumeRecord(this.#options.host.entropy, this.#options.slot))
   }
 
   async #saveVolume(volume: VolumeRecord): Promise<void> {
@@ -253,7 +254,9 @@ export class ManagedPod {
       ...(admission?.kind === 'admitted' ? { admitted: admission } : {}),
     }
     const volume = this.#volume ?? newVolumeRecord(options.entropy, slot)
-    if (admission !== undefined) await this.#saveVolume({ ...volume, beginning: true })
+    // The cleanup after an interrupted first start must delete only what that start has written.
+    if (admission !== undefined && !(await this.#formerMembers.hasMemberData()))
+      await this.#saveVolume({ ...volume, beginning: true })
     const opened = new AbortController()
     const host = await Host.open({
       ...options,
@@ -273,7 +276,6 @@ export class ManagedPod {
     if (admission !== undefined || idsDiffer || volume.recover !== '') {
       await this.#saveVolume({ ...volume, clusterId, memberId, beginning: false, recover: '' })
     }
-    this.#scheduleCleanup()
     return host
   }
 
@@ -313,16 +315,31 @@ export class ManagedPod {
     const repairedDamage =
       last !== undefined && host.clock.monotonicMs() - last.atMs < repairReportMs ? last.damage : ''
     const identity = { slot, volumeId, clusterId, memberId, version: host.config.serverVersion }
-    return { ...identity, ...this.#phase(), damage: this.#repair.damage, repairedDamage }
+    return {
+      ...identity,
+      ...this.#phase(),
+      damage: this.#repair.damage,
+      repairedDamage,
+      mayHoldOnlyCopy: this.#mayHoldOnlyCopy || this.#mayDiffer,
+      needsNewerLeader: this.#repair.obstacle === 'oldPeers',
+    }
+  }
+
+  get #mayDiffer(): boolean {
+    return this.#host !== undefined && mayDiffer(this.#host.condition.facts)
   }
 
   #phase(): Pick<LocalPodStatus, 'phase' | 'reason'> {
     if (this.#shutdownDelayReason !== undefined) return { phase: SlotPhase.LEAVING, reason: this.#shutdownDelayReason }
-    if (this.#host === undefined) return { phase: SlotPhase.STARTING, reason: '' }
+    if (this.#host === undefined || this.#host.condition.is('stateless'))
+      return { phase: SlotPhase.STARTING, reason: '' }
     const { obstacle } = this.#repair
     // Without a leader no replacement is possible, and the operator may have to recover the quorum from this member.
     if (obstacle === undefined || !this.#host.hasLeader()) return { phase: SlotPhase.RUNNING, reason: '' }
-    return { phase: phaseWhileRunning(obstacle), reason: `it cannot repair itself: ${describeObstacle(obstacle)}` }
+    return {
+      phase: this.#mayDiffer ? SlotPhase.RUNNING : phaseWhileRunning(obstacle),
+      reason: `it cannot repair itself: ${describeObstacle(obstacle)}`,
+    }
   }
 
   /**
@@ -364,22 +381,22 @@ export class ManagedPod {
     return `the log ends at index ${lastIndex}, but this member acknowledged index ${acknowledgedIndex}: an older copy of its volume was restored`
   }
 
-  /** Deletes data that was moved aside, once this pod is a voter again. */
-  #scheduleCleanup(): void {
-    const { clock, files, config, logger } = this.#options.host
-    const timer = clock.every(cleanupIntervalMs, () => {
+  /** Looks for kept data, and deletes obsolete data while this pod is a healthy voter. */
+  async #tendVolume(): Promise<void> {
+    const { host, signal } = this.#options
+    const tend = async (): Promise<void> => {
       const member = this.#host?.running
-      if (member === undefined || member.isLearner || !member.hasLeader()) return
-      timer.cancel()
-      const cleanUp = async (): Promise<void> => {
-        for (const name of await files.list(config.dataDir)) {
-          if (name.startsWith(dataNames.removedPrefix))
-            await rm(join(config.dataDir, name), { recursive: true, force: true })
-        }
-      }
-      cleanUp().catch((error: unknown) => logger.warn('failed to delete the data of a removed member', { error }))
-    })
-    this.#options.signal.addEventListener('abort', () => timer.cancel(), { once: true })
+      if (member?.condition.is('healthy') && !member.isLearner && member.hasLeader())
+        await this.#formerMembers.deleteObsolete((id) => member.machine.membership.isRemovedByQuorum(id))
+      this.#mayHoldOnlyCopy = await this.#formerMembers.mayHoldOnlyCopy()
+    }
+    const stopped = AbortSignal.any([signal, this.#closed.signal])
+    while (!stopped.aborted) {
+      await tend().catch((error: unknown) =>
+        host.logger.warn('failed to check or delete the data of former members', { error }),
+      )
+      await sleep(host.clock, cleanupIntervalMs, stopped)
+    }
   }
 
   /** Call after the termination signal. Resolves when the process may exit. */
@@ -462,6 +479,7 @@ export class ManagedPod {
   }
 
   close(): void {
+    this.#closed.abort()
     this.#client.close()
   }
 }

@@ -28,6 +28,7 @@ export interface QuarantineOptions {
   readonly phase: SlotPhase
   readonly reason: string
   readonly volume: VolumeRecord
+  readonly mayHoldOnlyCopy?: boolean
   readonly version: string
   readonly advertisePeerUrls: readonly string[]
   readonly listenPeerUrls: readonly string[]
@@ -51,7 +52,7 @@ export type Admission =
       readonly members: readonly MemberRow[]
     }
   /** The removal is confirmed, so the data may be moved aside. */
-  | { readonly kind: 'removed' }
+  | { readonly kind: 'removed'; readonly isByQuorum: boolean }
   /** The member was not removed after all: it is in the member list. */
   | { readonly kind: 'listed' }
 
@@ -94,7 +95,16 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
         repairStatus: { from: 'members', handle: () => Promise.reject(new RequestError('Stopped')) },
         ...lifecycleHandlers({
           signing,
-          self: () => ({ slot, volumeId, clusterId, memberId, phase, reason, version }),
+          self: () => ({
+            slot,
+            volumeId,
+            clusterId,
+            memberId,
+            phase,
+            reason,
+            version,
+            mayHoldOnlyCopy: options.mayHoldOnlyCopy ?? false,
+          }),
           member: () => undefined,
           permit: async (forVolume, token) => {
             if (phase !== SlotPhase.AWAITING_ADMISSION || forVolume !== volumeId)
@@ -168,7 +178,7 @@ export async function pollForAdmission(
 /** Derives the decision for this volume from a linearizable member list. Returns undefined to keep waiting. */
 function decideAdmission(
   { phase, volume, advertisePeerUrls }: QuarantineOptions,
-  { clusterId, members, aboutRemoved }: LifecycleMembersResponse,
+  { clusterId, members, aboutRemoved, aboutRemovedByQuorum }: LifecycleMembersResponse,
 ): Admission | undefined {
   if (phase === SlotPhase.AWAITING_ADMISSION) {
     const own = members.find(
@@ -183,11 +193,11 @@ function decideAdmission(
     const hasMember = members.some(
       ({ name, peerUrls }) => name === volume.slot || peerUrls.some((url) => advertisePeerUrls.includes(url)),
     )
-    return hasMember ? undefined : { kind: 'removed' }
+    return hasMember ? undefined : { kind: 'removed', isByQuorum: false }
   }
   // Only the member's own cluster can confirm its removal.
   if (clusterId !== volume.clusterId) return undefined
-  if (aboutRemoved) return { kind: 'removed' }
+  if (aboutRemoved) return { kind: 'removed', isByQuorum: aboutRemovedByQuorum }
   const listed = members.some(({ id }) => id === volume.memberId)
   return phase === SlotPhase.REMOVED && listed ? { kind: 'listed' } : undefined
 }

@@ -27,11 +27,12 @@ export function phaseAfterFailedOpen(error: unknown): SlotPhase | undefined {
 }
 
 /**
- * The phase of a member that still votes, but cannot repair its state. If its transfers fail, it keeps its vote and
- * retries, because a new member would need the same transfer to the same disk. An old leader is only a phase of an upgrade.
+ * The phase of a member that still votes, but cannot repair its state. If its transfers fail or do not fit, it keeps
+ * its vote and retries, because a new member would need the same transfer to the same disk.
+ * An old leader is only a phase of an upgrade.
  */
 export function phaseWhileRunning(obstacle: RepairObstacle): SlotPhase {
-  return obstacle === 'transfersFail' || obstacle === 'oldPeers' ? SlotPhase.RUNNING : phaseByObstacle[obstacle]
+  return ['transfersFail', 'noSpace', 'oldPeers'].includes(obstacle) ? SlotPhase.RUNNING : phaseByObstacle[obstacle]
 }
 
 /** True if the disk failed to read a file's contents. */

@@ -13,8 +13,12 @@ export const dataNames = {
   certificates: 'fixtures',
   /** On Kubernetes, the identity of the volume. */
   volumeRecord: 'volume.json',
-  /** On Kubernetes, followed by an ID: the former `member` of a member that was removed. */
+  /** On Kubernetes, followed by `ID.N`: a former `member` that may hold the only copy of some writes. */
+  keptMemberPrefix: 'kept-',
+  /** Followed by an ID: a former `member` that release 0.4 or earlier set aside. Nothing is known about it, so it is kept. */
   removedPrefix: 'removed-',
+  /** Followed by an ID: a former `member` whose writes the cluster has. Earlier releases delete it too, by its prefix. */
+  obsoletePrefix: 'removed-obsolete-',
 } as const
 
 /** The entries of `member`, apart from those of `stateDirectories`. */

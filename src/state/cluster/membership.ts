@@ -3,7 +3,7 @@
  *
  *   space            key                        row
  *   members          id                         keelson.raft.MemberRow: etcdserverpb.Member plus Keelson's own fields
- *   removedMembers   id                         empty: the id is reserved permanently
+ *   removedMembers   id                         empty, or 0x01 after a forced new cluster: the id is reserved permanently
  *   cluster          id | version | downgrade   u64be | encoded version | target version, only during a downgrade
  *   cluster          replica                    keelson.replica.ReplicaState, only after cross-cluster replication
  *
@@ -56,6 +56,7 @@ export class Membership implements Members {
   readonly #counts: RowCounter
   readonly #members = new Map<bigint, MemberRow>()
   readonly #removed = new Set<bigint>()
+  readonly #forcedOut = new Set<bigint>()
   #sorted: readonly MemberRow[] | undefined
   #digest: string | undefined
   #clusterId = 0n
@@ -122,6 +123,19 @@ export class Membership implements Members {
     return this.#removed.has(id)
   }
 
+  /** True if the member was removed, and this cluster has every write that the member had committed. */
+  isRemovedByQuorum(id: bigint): boolean {
+    return this.#removed.has(id) && !this.#forcedOut.has(id)
+  }
+
+  /** Records that a new cluster was forced, which may lack writes of any member that is removed by now. */
+  markRemovalsAsForced(): void {
+    for (const id of this.#removed) {
+      this.#forcedOut.add(id)
+      this.#ops.push({ key: idKey('removedMembers', id), value: Buffer.of(1) })
+    }
+  }
+
   /** The ids of all removed members. They cannot be reused. */
   removed(): readonly bigint[] {
     return [...this.#removed]
@@ -172,6 +186,7 @@ export class Membership implements Members {
       id,
     )
     this.#removed.delete(id)
+    this.#forcedOut.delete(id)
     this.#counts.add('removedMembers', -1)
     this.#ops.push({ key: idKey('removedMembers', id), value: undefined })
     this.#insert({ id, name: '', peerUrls, clientUrls: [], isLearner: false })
@@ -266,7 +281,11 @@ export class Membership implements Members {
       this.#counts.add('members', rows.length)
     }
     for await (const rows of engine.scan(spaceRange('removedMembers'))) {
-      for (const { key } of rows) this.#removed.add(parseIdKey('removedMembers', key))
+      for (const { key, value } of rows) {
+        const id = parseIdKey('removedMembers', key)
+        this.#removed.add(id)
+        if (value.length > 0) this.#forcedOut.add(id)
+      }
       this.#counts.add('removedMembers', rows.length)
     }
     for await (const rows of engine.scan(spaceRange('cluster'))) {

@@ -69,6 +69,7 @@ export class Consensus {
   #scheduled = false
   /** True if `deferred` has proposals that wait for a group commit. Those that the core refused wait for an iteration. */
   #holdsForwarded = false
+  readonly #respondedMs = new Map<bigint, number>()
   /** Messages received before `start`. */
   #early: TracedMessage[] | undefined = []
   #stopped = false
@@ -292,6 +293,8 @@ export class Consensus {
       if (this.#early.length < maxEarlyMessages) this.#early.push(message)
       return
     }
+    if (message.type === 'MsgHeartbeatResp' || message.type === 'MsgAppResp')
+      this.#respondedMs.set(message.from, this.#options.nowMs())
     if (this.isLogFull && message.entries.length > 0) return
     if (message.type === 'MsgApp' && !this.#isHalted && this.catchUp.hold(message)) return
     if (message.type === 'MsgProp' && this.role === 'leader') this.#onForwarded(message)
@@ -414,6 +417,11 @@ export class Consensus {
   get replicatedIndex(): number {
     if (this.role === 'leader') return this.#node.replicatedIndex
     return Math.min(this.#announcedIndex, this.#node.basicStatus().applied)
+  }
+
+  /** The time since the member last responded to this one as its leader. */
+  silentMs(id: bigint): number {
+    return this.#options.nowMs() - (this.#respondedMs.get(id) ?? Number.NEGATIVE_INFINITY)
   }
 
   fastStatus(): ReturnType<RawNode['fastStatus']> {

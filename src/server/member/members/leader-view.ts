@@ -19,17 +19,19 @@ export interface LeaderView extends LeaderLog {
   readonly standing: ReadonlyMap<bigint, MemberProgress>
 }
 
-type LeaderParts = Pick<MemberParts, 'machine' | 'consensus' | 'peers'>
+type LeaderParts = Pick<MemberParts, 'config' | 'machine' | 'consensus' | 'peers'>
 
 /** Returns undefined if this member is not the leader. */
-export function leaderView({ consensus, machine, peers }: LeaderParts): LeaderView | undefined {
+export function leaderView({ config, consensus, machine, peers }: LeaderParts): LeaderView | undefined {
   const { role, progress, commit, id: own, lastIndex } = consensus.fullStatus()
   if (role !== 'leader') return undefined
   const members = machine.membership.members()
   const standing = new Map(
     members.map(({ id }): [bigint, MemberProgress] => {
       if (id === own) return [id, { steady: true, match: lastIndex }]
-      return [id, { steady: peers.connectivity.isStablyConnected(id), match: progress.get(id)?.match ?? 0 }]
+      // A member without a state is connected and may keep its match index, but it does not respond.
+      const responds = consensus.silentMs(id) <= 2 * config.electionTimeoutMs
+      return [id, { steady: responds && peers.connectivity.isStablyConnected(id), match: progress.get(id)?.match ?? 0 }]
     }),
   )
   return { voters: getVoterActivity({ members, standing, commit, leader: own }), standing, commit, lastIndex }

@@ -321,6 +321,7 @@ export class StateMachine {
     const others = this.membership.members().flatMap((member) => (member.id === id ? [] : [member.id]))
     for (const other of others) this.membership.remove(other)
     if (this.membership.isRemoved(id)) this.membership.reinstate(id, peerUrls)
+    this.membership.markRemovalsAsForced()
     if (this.lacksProposalTable) this.appliedProposals.setIdsEnabled(true, this.appliedIndex)
     this.appliedProposals.dropRemovedMembers()
     if (this.membership.member(id)?.isLearner === true) this.membership.promote(id)
