@@ -144,6 +144,18 @@ tests:
           - { labels: '{alertname="KeelsonDamageRepaired", severity="warning", instance="log"}', value: 1 }
           - { labels: '{alertname="KeelsonDamageRepaired", severity="warning", instance="new-0"}', value: 1 }
 
+  - name: kept data is one warning per member until it is removed
+    interval: 1m
+    input_series:
+      - { series: 'keelson_kept_data_count{job="keelson",instance="both",kind="state"}', values: 1x9 }
+      - { series: 'keelson_kept_data_count{job="keelson",instance="both",kind="member"}', values: 2x9 }
+      - { series: 'keelson_kept_data_count{job="keelson",instance="removed",kind="state"}', values: 1x6 0x2 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="KeelsonDataKept", instance="both"}', value: 1 }
+
   - name: an audit log fails, drops lines or rejects requests
     interval: 1m
     input_series:

@@ -65,6 +65,15 @@ const rows: readonly { name: string; evidence: Evidence; says: readonly string[]
     says: ['critical damage a', 'warning damage b', 'note damage c'],
   },
   {
+    name: 'one member keeps data',
+    evidence: evidenceOf([
+      { ...a, metrics: 'keelson_kept_data_count{kind="state"} 1\n' },
+      { ...b, metrics: 'keelson_kept_data_count{kind="state"} 0\n' },
+      c,
+    ]),
+    says: ['warning kept a'],
+  },
+  {
     name: 'a scrub is overdue',
     evidence: evidenceOf([{ ...a, metrics: scrubbed(4) }, { ...b, metrics: scrubbed(2) }, c]),
     says: ['warning damage a'],

@@ -12,7 +12,7 @@ import { damage, scrub } from './damage.ts'
 import { disk } from './disk.ts'
 import { type Evidence, groupMembersByHash } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding, type Severity } from './finding.ts'
-import { history } from './history.ts'
+import { history, keptData } from './history.ts'
 import { checkedMetrics, hoursUp, readRelease } from './member-metrics.ts'
 import { regionQuorum, votingRegions } from './region-quorum.ts'
 import { assessReplica } from './replica.ts'
@@ -29,6 +29,7 @@ export const checks: readonly DoctorCheck[] = [
   learners,
   alarms,
   history,
+  keptData,
   lag,
   replica,
   quota,
@@ -197,7 +198,7 @@ function alarms({ view: { members, alarms: raised } }: Evidence): readonly Findi
     }
     const finding = 'CORRUPT: its data differs from that of the other members'
     const advice =
-      'stop and remove the member, delete its data directory, and add it again: it then receives a snapshot'
+      'stop and remove the member, move its data directory aside, and add it again: it then receives a snapshot'
     return { ...common, finding, advice }
   })
 }

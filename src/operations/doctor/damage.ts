@@ -8,8 +8,14 @@ import { checkedMetrics, hoursUp } from './member-metrics.ts'
 /** A member scrubs once a day. */
 const overdueHours = 72
 const repairAdvice =
-  'a member repairs itself as soon as it reaches a healthy peer; if it cannot, its log says why and what to do'
+  'a member repairs itself once a healthy leader has a quorum without it, so start all other members; do not restart it, because its state may not open again; if it cannot repair itself, its log says why and what to do'
 const diskAdvice = 'check its disk, and replace the disk if damage recurs'
+const effectByCondition: Readonly<Record<string, string>> = {
+  damaged: ': it votes, and serves what it can verify',
+  halted: ': it votes, but does not serve',
+  haltedAlone: ': it serves only serializable reads',
+  stateless: ' that does not open: it neither votes nor serves',
+}
 
 /** Reports nothing for etcd and for releases before 0.4. */
 export function damage({ view, scrubs, nowMs }: Evidence): readonly Finding[] {
@@ -29,8 +35,11 @@ function assessMember(view: MemberView, nowMs: number): Finding | undefined {
   const { member, metrics } = view
   const read = (name: keyof typeof checkedMetrics): number => metrics?.sum(checkedMetrics[name]) ?? 0
   if (read('repairing') > 0)
-    return memberFinding(check, 'warning', member, 'is repairing its state from a peer', 'let the repair finish')
-  if (read('stateDamaged') > 0) return memberFinding(check, 'critical', member, 'has a damaged state', repairAdvice)
+    return memberFinding(check, 'warning', member, 'is repairing its state from the leader', 'let the repair finish')
+  if (read('stateDamaged') > 0) {
+    const effect = effectByCondition[metrics?.samples(checkedMetrics.condition)[0]?.labels['condition'] ?? ''] ?? ''
+    return memberFinding(check, 'critical', member, `has a damaged state${effect}`, repairAdvice)
+  }
   const hours = hoursSinceScrub(view, nowMs)
   // A state that has just arrived in a snapshot has no scrub yet, and a member that was down needs time for its next one.
   if (Number.isFinite(hours) && hours > overdueHours && (hoursUp(view) ?? 0) > 1) {
@@ -44,7 +53,7 @@ function assessMember(view: MemberView, nowMs: number): Finding | undefined {
     'note',
     member,
     `has repaired damaged files ${repairs === 1 ? 'once' : `${repairs} times`}`,
-    `${diskAdvice}. If its data differed from its peers', the former state is in member/state.diverged.N`,
+    diskAdvice,
   )
 }
 

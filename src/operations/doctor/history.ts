@@ -1,7 +1,9 @@
 import { errorTable } from '../../base/errors.ts'
+import { formatBinarySize } from '../../base/format-size.ts'
 import { getMemberDisplayName } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
-import { clusterFinding, type Finding } from './finding.ts'
+import { clusterFinding, type Finding, memberFinding } from './finding.ts'
+import { checkedMetrics } from './member-metrics.ts'
 
 /** Reports only if a member has found that its data differs from a peer's. */
 export function history({ view: { members } }: Evidence): readonly Finding[] {
@@ -13,10 +15,23 @@ export function history({ view: { members } }: Evidence): readonly Finding[] {
       : `${name} is at revision ${status.header.revision}`
   })
   const advice =
-    'start all members on 0.4 or later, so that a majority can decide; if you know which member is wrong, stop it and restart the others; ' +
+    'start all members on 0.4 or later, so that a majority can decide; an outvoted member exits with code 7, keeps its data and is never repaired automatically; ' +
+    'if you know which member is wrong, stop it and restart the others; ' +
     'otherwise run keelsonctl snapshot save on each member, ' +
     'and restore all members from the one file that you want to keep'
   return [
     clusterFinding('history', 'critical', `the members have different histories: ${revisions.join(', ')}`, advice),
   ]
+}
+
+export function keptData({ view: { members } }: Evidence): readonly Finding[] {
+  return members.flatMap(({ member, metrics }) => {
+    const count = metrics?.sum(checkedMetrics.keptData) ?? 0
+    if (count === 0) return []
+    const size = formatBinarySize(metrics?.sum(checkedMetrics.keptDataBytes) ?? 0)
+    const finding = `keeps ${count} ${count === 1 ? 'directory' : 'directories'} (${size}) that may hold writes that the cluster lacks`
+    const advice =
+      'on that member, run keelsonctl kept list --data-dir DIR, save what you need, and then run keelsonctl kept remove'
+    return [memberFinding('kept', 'warning', member, finding, advice)]
+  })
 }

@@ -462,6 +462,19 @@ const keelson = {
     "Whether this member is replacing its damaged state with a peer's: 1 or 0.",
   ),
   repairs: counter('keelson_repairs_total', 'Completed repairs of this data directory. A restart does not reset it.'),
+  memberCondition: gauge(
+    'keelson_member_condition_info',
+    "Always 1. The label is the member's worst condition, such as healthy, damaged, halted, stateless or disputed.",
+    ['condition'],
+  ),
+  keptData: gauge(
+    'keelson_kept_data_count',
+    'Directories that may hold the only copy of some writes: replaced states (state) and former members (member).',
+    ['kind'],
+  ),
+  keptDataBytes: gauge('keelson_kept_data_bytes', 'Size of the kept data, which only an operator deletes, in bytes.', [
+    'kind',
+  ]),
   diskSilence: gauge(
     'keelson_disk_silence_seconds',
     'Time since the disk last completed an operation, while operations are pending.',

@@ -128,7 +128,9 @@ function observers({ config, logger, metrics }: ProcessContext): Observers {
     },
     observe: memberObserver(metrics, realClock),
     onApplied: applyObserver(metrics, logger.child('state/state-machine.ts'), config.warningApplyMs),
-    onStatus: ({ phase, repairs }) => {
+    onStatus: ({ phase, repairs }, condition) => {
+      metrics.memberCondition.clear()
+      metrics.memberCondition.with(condition.current).value = 1
       metrics.stateDamaged.value = Number(phase !== 'healthy')
       metrics.repairInProgress.value = Number(phase === 'repairing')
       metrics.repairs.value = repairs

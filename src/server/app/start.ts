@@ -14,6 +14,7 @@ import { type Handlers, openHandlers } from './handlers.ts'
 import { warnOfOtherMembers } from './initial-cluster-warning.ts'
 import { EarlyProbes, Listeners } from './listeners.ts'
 import { connectMetrics } from './metrics/connect-metrics.ts'
+import { measureKeptData } from './metrics/kept-data-metrics.ts'
 import { hostOptions, openProcessContext, type ProcessContext, type RunningComponent } from './process-context.ts'
 import { waitForLostQuorum } from './quorum-wait.ts'
 import { checkFollowFlag, removeDownloads } from './replica.ts'
@@ -83,6 +84,9 @@ export async function start(startOptions: StartOptions): Promise<void> {
     'cluster-version': host.clusterVersion() ?? 'to_be_decided',
   })
   connectMetrics(context.metrics, host, config)
+  const measuring = new AbortController()
+  started.push({ name: 'the measurement of kept data', stop: async () => measuring.abort() })
+  void measureKeptData(context.metrics, options, measuring.signal)
 
   activity = new Activity(context, host, auditOutput)
   handlers = await openHandlers(context, host, activity)

@@ -28,6 +28,7 @@ import { help, options, version } from './help.ts'
 import { history } from './history.ts'
 import { importKeys } from './import.ts'
 import { k8sStatus } from './k8s-status.ts'
+import { kept } from './kept.ts'
 import { lease } from './lease.ts'
 import { lock } from './lock.ts'
 import { makeMirror } from './make-mirror.ts'
@@ -88,6 +89,7 @@ export const program: Program = {
           commands: [endpointHashKv, endpointHealth, endpointStatus],
         },
         { name: 'k8s', summary: 'Kubernetes related commands', commands: [k8sStatus] },
+        kept,
         member,
         moveLeader,
         quota,

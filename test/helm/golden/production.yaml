@@ -638,7 +638,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: keelson-backup-bind-698e7b0f
+  name: keelson-backup-bind-55f0f50c
   namespace: keelson
   labels:
     helm.sh/chart: keelson-0.5.0

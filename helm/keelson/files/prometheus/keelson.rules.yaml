@@ -253,6 +253,14 @@ groups:
           summary: A member has repaired damaged files.
           description: '{{ $labels.job }}: {{ $labels.instance }} repaired itself in the last hour. Check its disk.'
           runbook_url: docs/runbooks.md#damaged-files
+      - alert: KeelsonDataKept
+        expr: sum without (kind) (keelson_kept_data_count{job=~".*keelson.*"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A member keeps data that may hold writes that the cluster lacks.
+          description: '{{ $labels.job }}: {{ $labels.instance }} keeps data that only an operator deletes.'
+          runbook_url: docs/runbooks.md#kept-data
       # After this time the member transfers leadership, or its clients move to other members.
       - alert: KeelsonDiskStalled
         expr: keelson_disk_silence_seconds{job=~".*keelson.*"} > 2
