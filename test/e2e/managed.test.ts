@@ -265,9 +265,7 @@ test('on termination, a restart exits immediately and a scale-down keeps voting 
   // A repair must not cut the wait short.
   const state = join(dataDir(2), 'member', 'state')
   await rename(join(state, 'CURRENT'), join(state, 'CURRENT.away'))
-  await leaving.waitForLine(({ msg }) => msg === 'leaving the repair to the next start')
-  await rename(join(state, 'CURRENT.away'), join(state, 'CURRENT'))
-  await rm(join(state, 'DAMAGED'))
+  await leaving.waitForLine(({ msg }) => msg === 'repaired the state from a peer')
   await put(0, 'while leaving')
   await change(MemberChangeKind.REMOVE, { memberId })
   assert.equal(await ending, 0)

@@ -42,8 +42,7 @@ export class FormerMembers {
   async setAside(id: bigint, isRemovedByQuorum: boolean): Promise<void> {
     // A repeat after a crash finds nothing to move, and must not replace what the first attempt moved.
     if (!(await this.hasMemberData())) return
-    if (!isRemovedByQuorum || (await holdsOtherHistory(this.#files, this.#member)))
-      await this.#keep(this.#member, id)
+    if (!isRemovedByQuorum || (await holdsOtherHistory(this.#files, this.#member))) await this.#keep(this.#member, id)
     else {
       const directory = join(this.#dataDir, dataNames.obsoletePrefix + hexId(id))
       await this.#files.remove(directory)
