@@ -154,8 +154,8 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'log-in-memory-without-bound': [
     patch(
       'server/member/background/log-truncator.ts',
-      'appliedBytes >= bytesMax',
-      'appliedBytes >= (BROKEN ? Infinity : bytesMax)',
+      'bytes >= bytesMax',
+      'bytes >= (BROKEN ? Infinity : bytesMax)',
     ),
   ],
   'progress-before-events': [
@@ -246,7 +246,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     ),
   ],
   'full-disk-is-permanent': [
-    patch('server/member/disk-recovery.ts', 'if (isCancelled()) return', 'if (BROKEN || isCancelled()) return'),
+    patch('server/member/supervisor/disk-recovery.ts', 'if (isCancelled()) return', 'if (BROKEN || isCancelled()) return'),
   ],
   'install-not-finished-by-start': [
     patch('server/member/transfer/incoming-state.ts', 'if (wasCommitted) {', 'if (wasCommitted && !BROKEN) {'),
