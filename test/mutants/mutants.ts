@@ -7,6 +7,16 @@ import { recoveryMutants } from './recovery.ts'
 
 export const mutants: readonly Mutant[] = [
   ...recoveryMutants,
+  ...mutate(
+    'server/regions/tiers/tiers.ts',
+    {
+      'rule 5: a repaired member votes': ["'MsgTimeoutNow') && this.#abstains", "'MsgTimeoutNow') && false"],
+      'rule 5: a repaired member campaigns in its region': ['(this.#abstains &&', '(false &&'],
+      'rule 5: a repaired member campaigns in the cluster': [' || this.#abstains)', ')'],
+      'rule 5: a repaired member abstains forever': ['this.local.store.decided < (', '0 < ('],
+    },
+    'test/sim/regions/repaired-member.test.ts',
+  ),
   ...mutate('client/health.ts', {
     'the received position lags': ['this.#bytes = bytesReceived', ''],
     'an old grace period is kept': ['replaceAtMs = undefined', 'continue'],

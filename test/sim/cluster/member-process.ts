@@ -13,6 +13,7 @@ import { type QueueOwners, queueDepths } from '../../../src/server/app/metrics/q
 import { differenceMessage } from '../../../src/server/member/history/history-check.ts'
 import type { Host } from '../../../src/server/member/host.ts'
 import type { Queue } from '../../../src/server/member/limits.ts'
+import type { Member } from '../../../src/server/member/member.ts'
 import { RepairImpossible } from '../../../src/server/member/repair/status.ts'
 import { exitCodeForError, startupExitCodes } from '../../../src/server/member/start/startup-error.ts'
 import { replicaHandlers } from '../../../src/server/replica/service.ts'
@@ -100,11 +101,11 @@ export class MemberProcess extends Process {
     this.#machine.hasOpened = true
     this.#machine.forcesNewCluster = false
     this.#machine.undoBitFlip = undefined
-    const { name, repairs } = this.#machine
-    const status = host.member.consensus.status()
-    this.#world.promises.onStart(name, status)
-    if (repairs.isDamaged) this.#world.promises.checkSlots(name, status, this.recoveredSlots)
-    repairs.onOpened(host)
+    const first = host.member
+    this.#checkOpened(first)
+    this.onMemberStart = (member) => {
+      if (member !== first) this.#checkOpened(member)
+    }
     this.#machine.outbox.attach(this, host)
     this.#services = createServices(host, {
       timers: {
@@ -120,10 +121,29 @@ export class MemberProcess extends Process {
     await host.start()
     await host.published
     if (this.#stopping) return
-    repairs.onServing()
     const methods = this.#services.hosted.flatMap((service) => service.methods)
     this.methods = new Map(methods.map((method) => [method.definition.path, method]))
+    this.#machine.repairs.checkClientView()
     this.#world.runLog.note(`${this.#machine.name} serves clients`)
+  }
+
+  /** Must run before the member receives a message, because the leader would resend whatever the member has lost. */
+  #checkOpened(member: Member): void {
+    const { name, repairs } = this.#machine
+    const status = member.consensus.status()
+    this.#world.promises.onStart(name, status)
+    if (repairs.isDamaged) this.#world.promises.checkSlots(name, status, this.recoveredSlots)
+    repairs.onOpened(member)
+  }
+
+  #onReplaced(): void {
+    const { runLog } = this.#world
+    const hasDiskRecovered = this.host?.condition.is('diskFailed')
+    runLog.note(`${this.#machine.name} ${hasDiskRecovered ? 'reopens its data' : 'installs a state from the leader'}`)
+    runLog.count(hasDiskRecovered ? 'disks recovered' : 'states installed')
+    if (hasDiskRecovered) this.#machine.drive.hasFailed = false
+    if (this.host?.condition.is('halted')) runLog.count('swaps of a halted member')
+    this.#services?.onSnapshotInstall()
   }
 
   #hostOptions(): HostInTest {
@@ -165,17 +185,13 @@ export class MemberProcess extends Process {
       access: { tokens, passwords: this.#passwords(), clientCertAuth: true },
       onApplied: () => {
         this.#world.replicas.onApplied(this.#machine)
-        this.#machine.repairs.onApplied()
+        this.#machine.repairs.checkClientView()
         checkWriteBehind(this.#world, this.#machine)
       },
       onFatal,
       onStatus: (status) => this.#machine.repairs.onStatus(status),
       onRemoved: () => void this.setTimer(removedLingerMs, () => this.#onRemoved()),
-      onReplaced: () => {
-        runLog.note(`${name} installs a state from the leader`)
-        runLog.count('states installed')
-        this.#services?.onSnapshotInstall()
-      },
+      onReplaced: () => this.#onReplaced(),
     }
   }
 

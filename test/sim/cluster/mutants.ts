@@ -152,11 +152,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     patch('server/member/state/state-machine.ts', '!this.#writeBehind.full', 'BROKEN || !this.#writeBehind.full'),
   ],
   'log-in-memory-without-bound': [
-    patch(
-      'server/member/background/log-truncator.ts',
-      'bytes >= bytesMax',
-      'bytes >= (BROKEN ? Infinity : bytesMax)',
-    ),
+    patch('server/member/background/log-truncator.ts', 'bytes >= bytesMax', 'bytes >= (BROKEN ? Infinity : bytesMax)'),
   ],
   'progress-before-events': [
     patch(
@@ -246,7 +242,11 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     ),
   ],
   'full-disk-is-permanent': [
-    patch('server/member/supervisor/disk-recovery.ts', 'if (isCancelled()) return', 'if (BROKEN || isCancelled()) return'),
+    patch(
+      'server/member/supervisor/disk-recovery.ts',
+      'if (isCancelled()) return',
+      'if (BROKEN || isCancelled()) return',
+    ),
   ],
   'install-not-finished-by-start': [
     patch('server/member/transfer/incoming-state.ts', 'if (wasCommitted) {', 'if (wasCommitted && !BROKEN) {'),

@@ -33,15 +33,8 @@ export class Outbox {
   attach(process: Process, host: Host): void {
     const { transport } = defined(host.peers, 'an open host has its transport')
     const send = transport.send.bind(transport)
-    let member = host.running
     const checkOffer = this.#offerCheck(host)
     transport.send = (to, message, urgent) => {
-      if (host.running !== undefined && host.running !== member) {
-        // A member restarts after installing a snapshot.
-        member = host.running
-        this.#world.promises.onStart(this.#machine.name, member.consensus.status())
-        this.#machine.repairs.onOpened(host)
-      }
       if (message.type === 'parcel') return send(to, message, urgent)
       this.#world.runLog.trace(() => this.#describe(message))
       this.#world.promises.onSend(this.#machine.name, message)

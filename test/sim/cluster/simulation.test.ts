@@ -63,6 +63,7 @@ const milestones: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'damaged file snapshots rejected': (plan) => plan.profile.config.snapshotCount === 5 && has(plan, 'crash'),
   'log reads from disk': retainsLog,
   'log reads failed': retainsLog,
+  'disks recovered': (plan) => plan.profile.members === 1 && has(plan, 'fillDisk'),
   'scrubs completed': (plan) => has(plan, 'scrubAll'),
   'proposals doubled': (plan) => has(plan, 'doubleMessages'),
   'restored keys compared': (plan) => has(plan, 'restore'),

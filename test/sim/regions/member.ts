@@ -35,6 +35,7 @@ export class SimMember {
   #entries: Entry[] = []
   #lastIndex = 1
   #diskFreeMs = 0
+  #uncheckedIndex = 0
   #snapshots: SnapshotSender | undefined
   /** The completions that a hung disk holds back, in order. */
   #blocked = { local: [] as (() => void)[], state: [] as (() => void)[] }
@@ -51,7 +52,12 @@ export class SimMember {
   start(): void {
     if (this.tiers !== undefined || this.isInstalling) return
     this.#snapshots = new SnapshotSender(this.#world, this, this.#keepEntries)
-    const settings = { ...this.#world.settings, id: this.id, region: regionOf(this.id) }
+    const settings = {
+      ...this.#world.settings,
+      id: this.id,
+      region: regionOf(this.id),
+      uncheckedIndex: this.#uncheckedIndex,
+    }
     this.tiers = new Tiers(settings, this.#ports(), this.#localLog)
     const tick = (tiers: Tiers): void => {
       this.#resumeDisks()
@@ -118,6 +124,21 @@ export class SimMember {
       }
       done(succeeded)
     })
+  }
+
+  /** The durable part of the region's log. */
+  get localLog(): LocalLog {
+    return this.#localLog
+  }
+
+  /** Restarts the member as after the repair of a state that did not open, with the newest state and this log. */
+  restartRepaired(localLog: LocalLog): void {
+    this.applied = this.#world.model.applied
+    this.#uncheckedIndex = this.applied
+    this.#localLog = localLog
+    this.#entries = []
+    this.crash()
+    this.start()
   }
 
   get #keepEntries(): number {

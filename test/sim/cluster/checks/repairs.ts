@@ -2,8 +2,8 @@
  * Checks the invariants of a repair against what the simulation has really damaged. `raft-promises.ts` checks that the
  * term, the vote, the entries and the slots survive.
  */
-import type { Host } from '../../../../src/server/member/host.ts'
 import type { Member } from '../../../../src/server/member/member.ts'
+import { isRepairSnapshot } from '../../../../src/server/member/repair/calls.ts'
 import type { RepairStatus } from '../../../../src/server/member/repair/status.ts'
 import type { Machine } from '../machine.ts'
 import { badTableName } from '../platform/bad-block.ts'
@@ -49,38 +49,40 @@ export class RepairChecker {
   }
 
   /** Called for each member that opens, at a start or on a snapshot. */
-  onOpened(host: Host): void {
+  onOpened(member: Member): void {
     const { name, drive } = this.#machine
-    const { runLog, leader } = this.#world
-    this.#watchSnapshots(host.member)
+    const { runLog } = this.#world
+    this.#watchSnapshots(member)
+    this.checkClientView()
     if (!this.isDamaged || drive.disk.sizeOf(`${statePath}/${badTableName}`) > 0) return
-    if (host.repairStatus.phase !== 'healthy') return
+    if (member.condition.needsRepair) return
     if (this.#isTagged(statePath)) drive.disk.drop(`${statePath}/${tagName}`)
     else {
-      const { lastIndex } = host.member.consensus.status()
-      const { appliedIndex } = host.member.machine
+      const { lastIndex } = member.consensus.status()
+      const { appliedIndex } = member.machine
       runLog.note(`${name} is repaired: state at ${appliedIndex}, log up to ${lastIndex}`)
       runLog.count('repairs')
       if (lastIndex > appliedIndex) runLog.count('repairs that keep entries')
-      if (leader === undefined) runLog.count('repairs without a leader')
+      if (appliedIndex < this.#highestApplied) runLog.count('repairs with an older state')
     }
     this.isDamaged = false
     this.isDamageKnown = false
   }
 
-  onApplied(): void {
-    this.#highestApplied = Math.max(this.#highestApplied, this.#machine.member?.machine.appliedIndex ?? 0)
-  }
-
-  onServing(): void {
-    const applied = this.#machine.member?.machine.appliedIndex
-    if (applied === undefined || applied >= this.#highestApplied) return
+  /** Called whenever a member opens, applies entries or starts to serve. */
+  checkClientView(): void {
+    const { member, process } = this.#machine
+    if (member === undefined) return
+    const applied = member.machine.appliedIndex
+    this.#highestApplied = Math.max(this.#highestApplied, applied)
+    if (process?.methods === undefined || applied === this.#highestApplied) return
     this.#fail('no client sees a member go back', `serves at index ${applied}, and had applied ${this.#highestApplied}`)
   }
 
   #watchSnapshots(member: Member): void {
     const sendState = member.sendState.bind(member)
     member.sendState = (message, send) => {
+      if (isRepairSnapshot(message) && !member.isLeader) this.#fail('only a leader repairs', 'sends its state')
       const damage = member.machine.engine.damage.first
       if (damage === undefined) return sendState(message, send)
       return sendState(message, async () =>

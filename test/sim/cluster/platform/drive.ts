@@ -19,7 +19,7 @@ export class Drive {
   extraMs = 0
   /** While this is above 0, every call that needs a new file descriptor fails. */
   descriptorShortages = 0
-  /** True if the current process got an I/O error, found the disk full or ran out of descriptors. */
+  /** True if the current process got an I/O error, found the disk full or ran out of descriptors, and has not recovered. */
   hasFailed = false
   /** The last completed durable write. */
   lastFlush: { readonly path: string; readonly position: number } | undefined

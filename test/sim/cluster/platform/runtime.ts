@@ -5,6 +5,7 @@
 import { Agent, Server } from 'node:http'
 import type { LookupFunction } from 'node:net'
 import { realProcesses } from '../../../../src/platform/io/processes.ts'
+import { Member } from '../../../../src/server/member/member.ts'
 import { Wal, type WalOptions } from '../../../../src/storage/wal/wal.ts'
 import type { Engines } from './engine.ts'
 import type { Network } from './network.ts'
@@ -50,6 +51,11 @@ function install(): void {
     return opened
   }
   Wal.create = (options) => create({ ...options, ...current.wal })
+  const { start } = Member.prototype
+  Member.prototype.start = function (this: Member) {
+    runningProcess().onMemberStart?.(this)
+    start.call(this)
+  }
   installNetwork()
   installProcessIds()
 }

@@ -9,6 +9,7 @@
 import { setImmediate as realImmediate } from 'node:timers'
 import { defined } from '../../../../src/base/assert.ts'
 import type { Clock, Timer } from '../../../../src/platform/io/clock.ts'
+import type { Member } from '../../../../src/server/member/member.ts'
 import { ExpiryHeap, type ExpiryHeapEntry } from '../../../../src/state/lease/expiry-heap.ts'
 import type { LogSlot } from '../../../../src/storage/wal/entry.ts'
 import { SeededEntropy } from '../../../support/simulated/entropy.ts'
@@ -112,6 +113,8 @@ export class Process implements Clock {
   engineReadMs = 0
   /** The fast path slots in the Raft log when it was last opened. */
   recoveredSlots: readonly LogSlot[] = []
+  /** Called before a member runs, which after a swap is before the host shows it. */
+  onMemberStart: ((member: Member) => void) | undefined
   /** Tasks that became due during a pause. Undefined while the process runs. */
   deferredTasks: Task[] | undefined
   readonly #startMs: number

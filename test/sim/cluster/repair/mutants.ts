@@ -1,4 +1,4 @@
-/** Bugs that break the invariants of docs/internals/repair.md, in their order there. `../mutants.ts` explains `BROKEN`. */
+/** Bugs that break the rules of docs/internals/repair.md. `../mutants.ts` explains `BROKEN`. */
 import { type Patch, patch } from '../../../support/patch.ts'
 import { type Scenario, scenarios } from './scenarios.ts'
 
@@ -10,8 +10,9 @@ interface Mutant {
 }
 
 const logPlan = 'server/member/repair/log-plan.ts'
-const fetchState = 'server/member/repair/fetch-state.ts'
-const sources = 'server/member/repair/sources.ts'
+const plan = 'server/member/repair/plan.ts'
+const runningTarget = 'server/member/repair/running-target.ts'
+const source = 'server/member/repair/source.ts'
 const incomingState = 'server/member/transfer/incoming-state.ts'
 
 /** Returns a patch that inserts `text` before `find`. */
@@ -23,51 +24,66 @@ function skipSyncAfter(rename: string): Patch {
   return patch(incomingState, `files.rename(${rename})\n`, `files.rename(${rename})\nif (!BROKEN)`)
 }
 
+/** Returns a patch that makes a swap append the fields in `write` to the log that it should keep unchanged. */
+function appendInSwap(write: string): Patch {
+  const append = `await log.append({ entries: [], mustSync: true, ${write} })`
+  const text = `if (BROKEN) { const { hardState } = storage.initialState(); return void (${append}) }`
+  return before(runningTarget, 'if (index <= machine.appliedIndex) return', text)
+}
+
 export const mutants: Readonly<Record<string, Mutant>> = {
   'repair-forgets-vote': {
-    patches: [before(logPlan, 'newTerm === term', '!BROKEN &&')],
+    patches: [before(logPlan, 'newTerm === term', 'BROKEN ? 0n :')],
     scenario: scenarios['after a vote'],
     violates: /^a vote survives/,
   },
+  'swap-forgets-vote': {
+    patches: [before(runningTarget, 'senderTerm > term ?', 'BROKEN ||')],
+    scenario: scenarios['under writes'],
+    violates: /^a vote survives/,
+  },
   'repair-drops-acknowledged-entries': {
-    patches: [before(logPlan, 'if (isInLog)', 'if (!BROKEN)')],
-    scenario: scenarios['after an acknowledgement'],
+    patches: [
+      appendInSwap(
+        'snapshot: { ...snapshot, data: encodeConfState(confState) }, hardState: { ...hardState, commit: index }',
+      ),
+    ],
+    scenario: scenarios['under writes'],
     violates: /^acknowledged entries stay/,
   },
-  // The repair writes the log again, with its entries but without its slots.
+  // A log that restarts after the new state loses its slots.
   'repair-drops-slots': {
     patches: [
-      before(fetchState, 'await wal.append(', 'if (BROKEN) await wal.append({ ...log, mustSync: true });'),
       before('storage/wal/replay.ts', 'Object.assign(state, stateAfterReceived', 'if (BROKEN) this.#slots.clear();'),
     ],
-    scenario: scenarios['after a fast vote'],
+    scenario: scenarios['under fast writes'],
     violates: /^fast votes stay/,
   },
+  // The member truncates its log during the transfer, and swaps regardless.
   'repair-leaves-gap': {
     patches: [
-      before(logPlan, 'state.index < minStateIndex(log)', '!BROKEN &&'),
-      before(sources, 'minIndex, 1)', 'BROKEN ? 1 :'),
+      before(
+        'server/member/background/log-truncator.ts',
+        'if (this.#isHeld) return bytes',
+        'if (BROKEN) return entries >= snapshotCount;',
+      ),
+      before(runningTarget, 'index < truncator.markedIndex', '!BROKEN &&'),
+      before(runningTarget, 'index >= truncator.markedIndex', 'BROKEN ||'),
     ],
-    scenario: scenarios['while it reaches only a lagging peer'],
+    scenario: scenarios['under writes'],
     violates: /^only a fault damages a state/,
   },
   'repaired-member-serves-at-once': {
-    patches: [
-      before(
-        'server/member/host.ts',
-        'void member.published.then(',
-        'if (BROKEN && this.repairStatus.repairs > 0) this.#onPublished();',
-      ),
-    ],
-    scenario: { ...scenarios['while it reaches only a lagging peer'], profile: {} },
+    patches: [before('server/member/supervisor/client-view.ts', 'member.machine.appliedIndex <', '!BROKEN &&')],
+    scenario: scenarios['under writes'],
     violates: /^no client sees a member go back/,
   },
   'old-state-removed-first': {
     patches: [
       before(
-        fetchState,
-        'await this.#options.receive(',
-        "if (BROKEN) await this.#options.files.remove('/data/member/state');",
+        'server/member/supervisor/receive-state.ts',
+        'const format = await',
+        "if (BROKEN) await files.remove('/data/member/state');",
       ),
     ],
     scenario: scenarios['while running'],
@@ -78,17 +94,37 @@ export const mutants: Readonly<Record<string, Mutant>> = {
     scenario: scenarios['while running'],
     violates: /^the old state stays/,
   },
+  // A damaged leader keeps leading, and repairs the others.
   'damaged-member-sends-snapshot': {
     patches: [
-      before(sources, 'engine.damage.first !== undefined', '!BROKEN &&'),
-      before('server/member/member.ts', 'damage === undefined ?', 'BROKEN ||'),
+      before(
+        'server/member/condition/permits.ts',
+        '!conditionTable[condition][permit]',
+        "!(BROKEN && ['sendsSnapshot', 'repairs'].includes(permit)) &&",
+      ),
+      before(plan, '!conditionTable[leader.condition].repairs', '!BROKEN &&'),
+      before(plan, 'isEligible &&', '!BROKEN &&'),
     ],
     scenario: scenarios['while another runs with damage'],
     violates: /^a damaged member sends no snapshot/,
   },
-  'repair-needs-leader': {
-    patches: [before(sources, 'member.stopping ||', '(BROKEN && !member.isLeader) ||')],
+  'repair-from-follower': {
+    patches: [
+      patch(plan, '=> isLeader)', '=> BROKEN || isLeader)'),
+      before(source, 'await confirmSource(', 'if (!BROKEN)'),
+    ],
     scenario: scenarios['together with another'],
-    violates: /^one healthy peer is enough/,
+    violates: /^only a leader repairs/,
+  },
+  'repair-from-unconfirmed-leader': {
+    patches: [before(source, 'await toPromise(', 'if (!BROKEN)')],
+    // Under writes, the member would reject a state that lacks the leader's uncommitted entries.
+    scenario: { ...scenarios['while it and the third member are down'], profile: { workloads: [] } },
+    violates: /^a repair needs a quorum/,
+  },
+  'swap-without-permit': {
+    patches: [before(runningTarget, "!this.#options.member.condition.is('halted')", '!BROKEN &&')],
+    scenario: scenarios['while the third member is down'],
+    violates: /^a repair needs a quorum/,
   },
 }

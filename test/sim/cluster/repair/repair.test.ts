@@ -9,7 +9,7 @@ import { reachScenario, scenarios } from './scenarios.ts'
 const simulator = await Simulator.open()
 after(() => simulator[Symbol.dispose]())
 
-for (const name of ['while the third member is down', 'in a region of three'] as const) {
+for (const name of ['while the third member is down', 'under writes', 'in a region of three'] as const) {
   test(`a member that is damaged ${name} is repaired`, () => reachScenario(simulator, scenarios[name]))
 }
 

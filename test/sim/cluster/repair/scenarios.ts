@@ -19,15 +19,29 @@ export const seedsMax = 60
 /** The log is soon cut, so only scenarios that leave a healthy quorum can use it. */
 const shortLog = { config: { snapshotCount: 5, snapshotCatchupEntries: 1, valueCacheBytes: 0, retainedLogBytes: 0 } }
 const running = 'bad block while running'
+const withoutQuorum = {
+  fault: 'damageWithoutQuorum',
+  mustWait: true,
+  reaches: 'repairs that wait for a quorum',
+} as const
 
 export const scenarios = {
   'while running': { fault: 'damageOne', kind: running, profile: shortLog, reaches: 'repairs' },
   'while stopped': { fault: 'damageOne', kind: 'flipped bit', profile: shortLog, reaches: 'repairs' },
-  'together with another': { fault: 'damageAllButOne', kind: 'deleted file', reaches: 'repairs without a leader' },
-  'while the third member is down': {
-    fault: 'damageWithoutQuorum',
+  'together with another': { fault: 'damageTwo', kind: 'deleted file', profile: { members: 5 }, reaches: 'repairs' },
+  'while the third member is down': { ...withoutQuorum, kind: running, profile: { workloads: [] } },
+  'while it and the third member are down': { ...withoutQuorum, kind: 'deleted file' },
+  'under writes': {
+    fault: 'writeDuringRepair',
     kind: running,
-    reaches: 'recoveries with one peer',
+    profile: shortLog,
+    reaches: 'repairs with an older state',
+  },
+  'under fast writes': {
+    fault: 'writeDuringRepair',
+    kind: running,
+    profile: { members: 5, fastPath: 1 },
+    reaches: 'slots kept',
   },
   'while another runs with damage': {
     fault: 'damageAllButOne',
@@ -41,17 +55,17 @@ export const scenarios = {
     profile: shortLog,
     reaches: 'repairs',
   },
-  'after a vote': { fault: 'damageAfterVote', kind: 'deleted directory', reaches: 'repairs without a leader' },
+  'after a vote': { fault: 'damageAfterVote', kind: 'deleted directory', reaches: 'repairs' },
   'after an acknowledgement': {
     fault: 'damageAfterAcknowledgement',
-    kind: 'deleted file',
+    kind: running,
     reaches: 'repairs that keep entries',
   },
   'after a fast vote': {
     fault: 'damageAfterAcknowledgement',
     kind: 'deleted file',
     profile: { members: 4, fastPath: 1 },
-    reaches: 'slots kept',
+    reaches: 'repairs',
   },
   'during a membership change': { fault: 'damageInMemberChange', profile: { members: 4 }, reaches: 'repairs' },
   'while it repairs another': { fault: 'disturbRepairSource', reaches: 'repair sources disturbed' },
@@ -59,12 +73,15 @@ export const scenarios = {
   'alone in its region': { fault: 'damageOne', profile: { ...shortLog, regions: 3 }, reaches: 'repairs' },
 } satisfies Record<string, Scenario>
 
-const crashing = { fault: 'crashInRepair', reaches: 'crashes in a repair' } as const
+const crashing = { fault: 'crashInRepair', reaches: 'repairs' } as const
+const swapping = { ...crashing, kind: running, reaches: 'crashes in a swap' } as const
 
-/** The repairs that `sweepRepair` interrupts. Under writes the peer's state replaces the log, and otherwise the log is kept. */
+/** The repairs that `sweepRepair` interrupts. */
 export const sweeps = {
-  'a running member': { ...crashing, kind: running, profile: shortLog },
-  'an idle member': { ...crashing, kind: running, profile: { workloads: [] } },
+  'a running member': { ...swapping, profile: shortLog },
+  'an idle member': { ...swapping, profile: { workloads: [] } },
+  'a halted member': { ...crashing, halts: true, profile: { workloads: [] }, reaches: 'swaps of a halted member' },
+  'a running member of a region': { ...swapping, profile: { ...shortLog, regions: 1 } },
   'a deleted state': { ...crashing, kind: 'deleted directory', profile: { fastPath: 1 } },
   'the memory engine': { ...crashing, kind: 'flipped bit', profile: { engine: 'memory' } },
   'a member of a region': { ...crashing, kind: 'deleted file', profile: { ...shortLog, regions: 1 } },
@@ -86,19 +103,19 @@ export function planScenario({ fault, profile, reaches: _, ...script }: Scenario
   return { seed, plan: { profile: { ...base, ...profile }, faults } }
 }
 
-/** Asserts that the run passes. Returns true if it reached the scenario's event. */
-export async function passScenario(simulator: Simulator, scenario: Scenario, seed: number): Promise<boolean> {
+/** Asserts that the run passes. Returns the events that it reached. */
+export async function passScenario(simulator: Simulator, scenario: Scenario, seed: number): Promise<string[]> {
   const outcome = await simulator.run(planScenario(scenario, seed))
   assert.equal(outcome.violation, undefined, formatRunLog(outcome))
   assert.equal(outcome.eventCounts['clusters beyond repair'], undefined, formatRunLog(outcome))
-  return scenario.reaches in outcome.eventCounts
+  return Object.keys(outcome.eventCounts)
 }
 
 /** Asserts that at least `seedsMin` seeds pass, and that one of them reaches the scenario's event. */
 export async function reachScenario(simulator: Simulator, scenario: Scenario, seedsMin = 1): Promise<void> {
   for (let seed = 1, isReached = false; seed <= seedsMin || !isReached; seed++) {
     assert.ok(seed <= seedsMax, `no run got as far as ${scenario.reaches}`)
-    if (await passScenario(simulator, scenario, seed)) isReached = true
+    if ((await passScenario(simulator, scenario, seed)).includes(scenario.reaches)) isReached = true
   }
 }
 
@@ -109,7 +126,13 @@ export async function reachScenario(simulator: Simulator, scenario: Scenario, se
 export async function sweepRepair(simulator: Simulator, scenario: Scenario): Promise<number> {
   let crashes = 0
   for (const how of ['kill', 'power'] as const) {
-    for (let step = 1; await passScenario(simulator, { ...scenario, crash: { step, how } }, 1); step++) crashes++
+    let isReached = false
+    for (let step = 1; ; step++, crashes++) {
+      const events = await passScenario(simulator, { ...scenario, crash: { step, how } }, 1)
+      if (!events.includes('crashes in a repair')) break
+      isReached ||= events.includes(scenario.reaches)
+    }
+    assert.ok(isReached, `no run got as far as ${scenario.reaches}`)
   }
   assert.ok(crashes > 20, `the repair had only ${crashes} crash points`)
   return crashes

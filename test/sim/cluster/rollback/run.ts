@@ -2,15 +2,18 @@
  * An operator's mistake: any subset of the members goes back to an older copy of its disk. Writes may be lost and
  * members may exit, but those that serve in the end must return the same data.
  */
+import { divergenceMarkerPath } from '../../../../src/server/member/data-files.ts'
 import type { Random } from '../../../support/random.ts'
 import { allKeys, CallFailed, Client, catchCallFailed, kv } from '../clients/client.ts'
 import type { Machine } from '../machine.ts'
 import { generatePlan, type Plan } from '../plan.ts'
 import { type Outcome, simulate } from '../run.ts'
 import { brief } from '../run-log.ts'
+import { statePath } from '../state-damage.ts'
 import { World } from '../world.ts'
 
 const agreementRule = 'members that serve agree'
+const outvotedRule = 'an outvoted member stays down with its data'
 const settleMs = 15_000
 
 export async function runRollback(seed: number, verbose: boolean): Promise<Outcome> {
@@ -36,12 +39,36 @@ async function drive(world: World): Promise<void> {
   await outside.sleep(random.between(1_000, 5_000))
   world.isRolledBack = true
   runLog.onlyRule = agreementRule
+  const outvoted = watchForVerdicts(machines)
   await Promise.all(machines.map((machine) => interrupt(world, random, machine, copies.get(machine))))
   await client.pause(5_000)
   world.busy = false
   await writing
   await outside.sleep(settleMs)
   await checkAgreement(client)
+  runLog.onlyRule = outvotedRule
+  for (const machine of outvoted) {
+    runLog.count('members outvoted')
+    if (machine.member !== undefined) runLog.fail(outvotedRule, `${machine.name} runs again`)
+    if (!hasVerdict(machine)) runLog.fail(outvotedRule, `${machine.name} has lost its state`)
+  }
+}
+
+/** Returns a set that collects the members that exit as outvoted. */
+function watchForVerdicts(machines: readonly Machine[]): ReadonlySet<Machine> {
+  const outvoted = new Set<Machine>()
+  for (const machine of machines) {
+    machine.onExit = () => {
+      if (hasVerdict(machine)) outvoted.add(machine)
+    }
+  }
+  return outvoted
+}
+
+/** The marker is inside the state's directory, so it disappears if that state is replaced. */
+function hasVerdict({ drive: { disk } }: Machine): boolean {
+  const marker = divergenceMarkerPath(statePath)
+  return disk.sizeOf(marker) > 0 && disk.peek(marker).includes('"outvoted":true')
 }
 
 /** Returns, for a subset that is not empty, a function that puts the copy back. */
@@ -72,7 +99,6 @@ async function checkAgreement(client: Client): Promise<void> {
   const { machines, runLog } = client.world
   const views = new Map<string, string>()
   for (const at of machines) {
-    if (at.drive.disk.sizeOf('/data/member/state.diverged.1/DIVERGED') > 0) runLog.count('states kept aside')
     if (at.member?.condition.is('disputed')) runLog.count('members in dispute')
     const response = await catchCallFailed(client.call(kv.range, allKeys, { at }))
     if (response instanceof CallFailed) continue

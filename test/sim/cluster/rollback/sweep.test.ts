@@ -12,5 +12,5 @@ test('members that serve agree after any subset has gone back to an older disk',
     totals.add(outcome)
   }
   t.diagnostic(`${totals}`)
-  for (const event of ['members that serve', 'states kept aside']) assert.ok(event in totals.eventCounts, event)
+  for (const event of ['members that serve', 'members outvoted']) assert.ok(event in totals.eventCounts, event)
 })
