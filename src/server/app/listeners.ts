@@ -20,6 +20,8 @@ import type { ProcessContext } from './process-context.ts'
 /** How long shutdown waits for in-flight requests. The whole shutdown should take less than five seconds. */
 const drainMs = 3_000
 const dismissIntervalMs = 1_000
+/** Scripts wait for this line of etcd's, after a start and after a recovery. */
+const readyMessage = 'ready to serve client requests'
 
 interface BoundUrl {
   readonly url: Url
@@ -38,6 +40,7 @@ export class Listeners {
   #binding: Promise<BoundUrl[]> | undefined
   readonly #grpc: ConnectionHost
   #dismissing: Timer | undefined
+  #awaitsRecovery = false
   #isServing = false
   #isStopped = false
 
@@ -89,7 +92,7 @@ export class Listeners {
     const bound = await this.#binding
     for (const { url, address, traffic } of bound) {
       logServing(logger, 'client', url, address, this.#logFields)
-      logger.info('ready to serve client requests')
+      logger.info(readyMessage)
       const what = { traffic, address: url.path || `${url.host}:${url.port}` }
       if (isSecureScheme(url.scheme)) logger.info('serving client traffic securely', what)
       else logger.info('serving client traffic insecurely; this is strongly discouraged!', what)
@@ -114,6 +117,11 @@ export class Listeners {
    */
   onCondition(condition: MemberCondition): void {
     if (!this.#isServing || this.#isStopped) return
+    if (condition.needsRepair || condition.is('diskFailed')) this.#awaitsRecovery = true
+    else if (this.#awaitsRecovery && condition.is('healthy')) {
+      this.#awaitsRecovery = false
+      this.#context.logger.info(readyMessage)
+    }
     const { reads, votes } = condition.permits
     this.#services.setWritable(reads && votes && !condition.is('haltedAlone'))
     if (reads) {

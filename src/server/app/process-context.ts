@@ -1,5 +1,6 @@
 import { hexId } from '../../base/bytes.ts'
 import { realClock } from '../../platform/io/clock.ts'
+import { deviceReader } from '../../platform/io/device-reader.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { readSecret } from '../../platform/process/secret.ts'
@@ -86,6 +87,7 @@ export function hostOptions(
     clock: realClock,
     entropy: realEntropy,
     files: realFiles,
+    deviceReader,
     logger: logger.child('server/member/member.ts'),
     tls: tls.peer,
     peerSecret: readSecret(config.lifecycleSecretFile),

@@ -1,9 +1,14 @@
 /** A bad sector and a brief failure of a network volume cause the same read error. Only another read tells them apart. */
 import { join } from 'node:path'
-import type { Files } from '../../../platform/io/files.ts'
+import type { FileReader, Files } from '../../../platform/io/files.ts'
 import { findFault } from '../../../storage/engine/damage.ts'
 
 const readBytes = 1 << 20
+
+interface Disk {
+  readonly files: Files
+  readonly deviceReader?: FileReader
+}
 
 /** Recognizes the texts of Node.js, glibc and musl. */
 export function isReadError(damage: string): boolean {
@@ -11,13 +16,13 @@ export function isReadError(damage: string): boolean {
 }
 
 /** Reads all files in `directory`. Their checksums are left to the engine. */
-export async function isReadable(files: Files, directory: string): Promise<boolean> {
+export async function isReadable({ files, deviceReader = files }: Disk, directory: string): Promise<boolean> {
   const buffer = Buffer.allocUnsafeSlow(readBytes)
   const fault = await findFault(async () => {
     for (const name of await files.list(directory)) {
       const path = join(directory, name)
       if ((await files.stat(path))?.isDirectory) continue
-      const file = await files.open(path, { mode: 'read' })
+      const file = await deviceReader.open(path, { mode: 'read' })
       try {
         for (let at = 0; (await file.read(buffer, at)) === readBytes; ) at += readBytes
       } finally {
@@ -33,13 +38,14 @@ export async function isReadable(files: Files, directory: string): Promise<boole
  * open may also be replaced from outside, as when a volume is mounted over it.
  */
 export async function watchForReturn(
-  files: Files,
+  disk: Disk,
   directory: string,
   damage: string,
   isClosed: boolean,
 ): Promise<(() => Promise<boolean>) | undefined> {
-  if (isReadError(damage)) return () => isReadable(files, directory)
+  if (isReadError(damage)) return () => isReadable(disk, directory)
   if (!isClosed) return undefined
+  const { files } = disk
   const listNames = async (): Promise<string> =>
     (await files.stat(directory))?.isDirectory ? (await files.list(directory)).toSorted().join() : ''
   const names = await listNames()

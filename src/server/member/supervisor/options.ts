@@ -1,3 +1,4 @@
+import type { FileReader } from '../../../platform/io/files.ts'
 import type { StartJob } from '../bulk/jobs.ts'
 import type { MemberCondition } from '../condition/member-condition.ts'
 import type { OpenMemberOptions } from '../open-member.ts'
@@ -18,6 +19,8 @@ export interface HostOptions
     StartSources {
   readonly config: OpenMemberOptions['config'] & HostConfig
   readonly observePeers: PeerObserver
+  /** Tests whether a read error has passed, without the page cache. Defaults to `files`. */
+  readonly deviceReader?: FileReader
   /** Defaults to a worker thread for each job. */
   readonly startBulkJob?: StartJob
   /** The controller's RPCs, which are served on the peer port. */

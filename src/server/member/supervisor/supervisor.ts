@@ -232,10 +232,10 @@ export class Supervisor {
 
   /** A read error may have passed, and may have marked all members at once, so that none could repair the others. */
   async #readDamage(): Promise<string | undefined> {
-    const { files, directory, logger } = this.#options
+    const { directory, logger } = this.#options
     const damage = await this.#markers.readDamage()
     if (damage === undefined || !isReadError(damage)) return damage
-    if (!(await isReadable(files, stateDirectories(directory.member).current))) return damage
+    if (!(await isReadable(this.#options, stateDirectories(directory.member).current))) return damage
     await this.#markers.clearDamage()
     logger.warn('the state is readable again', { error: damage, advice: 'check the disk' })
     return undefined
@@ -366,10 +366,10 @@ export class Supervisor {
 
   /** A repair is preferred, because it also replaces files that are only readable at times. */
   async #reopenWhenFilesReturn(generation: Generation): Promise<void> {
-    const { files, directory, clock, logger } = this.#options
+    const { directory, clock, logger } = this.#options
     const { condition, member, closed } = generation
     const { current } = stateDirectories(directory.member)
-    const hasReturned = await watchForReturn(files, current, condition.facts.damage, member === undefined)
+    const hasReturned = await watchForReturn(this.#options, current, condition.facts.damage, member === undefined)
     while (hasReturned !== undefined && !closed.signal.aborted) {
       await sleep(clock, backOffMs(this.#reopens, discoveryMs, maxReopenDelayMs), closed.signal)
       const isIdle = (): boolean => !closed.signal.aborted && !this.#isStopping && !this.isBusy
