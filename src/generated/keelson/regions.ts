@@ -822,6 +822,8 @@ export interface MemberStatus {
   readonly hasRemoteSource: boolean
   /** The member is sending a snapshot to the receiver, or has sent one and keeps the entries after it. */
   readonly offersLog: boolean
+  /** The member's local log may lack entries that it acknowledged, up to this global index. 0 once it has caught up. */
+  readonly uncheckedIndex: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -833,6 +835,7 @@ export interface MemberStatusInit {
   readonly aheadOfRegion?: boolean | undefined
   readonly hasRemoteSource?: boolean | undefined
   readonly offersLog?: boolean | undefined
+  readonly uncheckedIndex?: number | undefined
 }
 
 export const MemberStatus: Codec<MemberStatus, MemberStatusInit> = {
@@ -891,6 +894,9 @@ export function sizeMemberStatus(m: MemberStatusInit): number {
   if (m.offersLog !== undefined && m.offersLog) {
     bytes += 1 + 1
   }
+  if (m.uncheckedIndex !== undefined && m.uncheckedIndex !== 0) {
+    bytes += 1 + sizeNumber(m.uncheckedIndex)
+  }
   return bytes
 }
 
@@ -925,6 +931,10 @@ export function writeMemberStatus(m: MemberStatusInit, buffer: Buffer, start: nu
     buffer[at++] = 56
     at = writeBool(buffer, at, m.offersLog)
   }
+  if (m.uncheckedIndex !== undefined && m.uncheckedIndex !== 0) {
+    buffer[at++] = 64
+    at = writeNumber(buffer, at, m.uncheckedIndex)
+  }
   return at
 }
 
@@ -936,6 +946,7 @@ const fieldsOfMemberStatus: FieldNames = {
   5: 'ahead_of_region',
   6: 'has_remote_source',
   7: 'offers_log',
+  8: 'unchecked_index',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -947,6 +958,7 @@ export function readMemberStatus(r: Reader, earlier?: MemberStatus): MemberStatu
   let aheadOfRegion: boolean = false
   let hasRemoteSource: boolean = false
   let offersLog: boolean = false
+  let uncheckedIndex: number = 0
   if (earlier !== undefined) {
     region = earlier.region
     stalled = earlier.stalled
@@ -954,6 +966,7 @@ export function readMemberStatus(r: Reader, earlier?: MemberStatus): MemberStatu
     aheadOfRegion = earlier.aheadOfRegion
     hasRemoteSource = earlier.hasRemoteSource
     offersLog = earlier.offersLog
+    uncheckedIndex = earlier.uncheckedIndex
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -985,11 +998,14 @@ export function readMemberStatus(r: Reader, earlier?: MemberStatus): MemberStatu
       case 56:
         offersLog = r.bool()
         break
+      case 64:
+        uncheckedIndex = r.uint64Number()
+        break
       default:
         r.skip(tag, 'keelson.regions.MemberStatus', fieldsOfMemberStatus)
     }
   }
-  return { region, reachableRegions, stalled, durableIndex, aheadOfRegion, hasRemoteSource, offersLog }
+  return { region, reachableRegions, stalled, durableIndex, aheadOfRegion, hasRemoteSource, offersLog, uncheckedIndex }
 }
 
 export function createMemberStatus(init?: MemberStatusInit): MemberStatus {
@@ -1001,6 +1017,7 @@ export function createMemberStatus(init?: MemberStatusInit): MemberStatus {
     aheadOfRegion: init?.aheadOfRegion ?? false,
     hasRemoteSource: init?.hasRemoteSource ?? false,
     offersLog: init?.offersLog ?? false,
+    uncheckedIndex: init?.uncheckedIndex ?? 0,
   }
 }
 
@@ -1014,6 +1031,7 @@ export function toJsonMemberStatus(m: MemberStatusInit, _lists?: ListsToJson): J
   if (m.aheadOfRegion !== undefined && m.aheadOfRegion) json['ahead_of_region'] = m.aheadOfRegion
   if (m.hasRemoteSource !== undefined && m.hasRemoteSource) json['has_remote_source'] = m.hasRemoteSource
   if (m.offersLog !== undefined && m.offersLog) json['offers_log'] = m.offersLog
+  if (m.uncheckedIndex !== undefined && m.uncheckedIndex !== 0) json['unchecked_index'] = String(m.uncheckedIndex)
   return json
 }
 
@@ -1041,6 +1059,10 @@ export function fromJsonMemberStatus(json: unknown, depth = 0): MemberStatus {
       'keelson.regions.MemberStatus.has_remote_source',
     ),
     offersLog: fromBool(pick(from, 'offers_log', 'offersLog'), 'keelson.regions.MemberStatus.offers_log'),
+    uncheckedIndex: fromUint64Number(
+      pick(from, 'unchecked_index', 'uncheckedIndex'),
+      'keelson.regions.MemberStatus.unchecked_index',
+    ),
   }
 }
 

@@ -124,6 +124,8 @@ export interface ConditionResponse {
   /** The term and the CRC-32C of the requested entry. Each is 0 if the member does not know it. */
   readonly entryTerm: number
   readonly entryChecksum: number
+  /** The caller has compared its history with the state that this member runs on now. */
+  readonly hasCompared: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -133,6 +135,7 @@ export interface ConditionResponseInit {
   readonly lastIndex?: number | undefined
   readonly entryTerm?: number | undefined
   readonly entryChecksum?: number | undefined
+  readonly hasCompared?: boolean | undefined
 }
 
 export const ConditionResponse: Codec<ConditionResponse, ConditionResponseInit> = {
@@ -182,6 +185,9 @@ export function sizeConditionResponse(m: ConditionResponseInit): number {
   if (m.entryChecksum !== undefined && m.entryChecksum !== 0) {
     bytes += 1 + sizeUint32(m.entryChecksum)
   }
+  if (m.hasCompared !== undefined && m.hasCompared) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -207,6 +213,10 @@ export function writeConditionResponse(m: ConditionResponseInit, buffer: Buffer,
     buffer[at++] = 40
     at = writeUint32(buffer, at, m.entryChecksum)
   }
+  if (m.hasCompared !== undefined && m.hasCompared) {
+    buffer[at++] = 48
+    at = writeBool(buffer, at, m.hasCompared)
+  }
   return at
 }
 
@@ -216,6 +226,7 @@ const fieldsOfConditionResponse: FieldNames = {
   3: 'last_index',
   4: 'entry_term',
   5: 'entry_checksum',
+  6: 'has_compared',
 }
 
 export function readConditionResponse(r: Reader): ConditionResponse {
@@ -224,6 +235,7 @@ export function readConditionResponse(r: Reader): ConditionResponse {
   let lastIndex: number = 0
   let entryTerm: number = 0
   let entryChecksum: number = 0
+  let hasCompared: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -243,11 +255,14 @@ export function readConditionResponse(r: Reader): ConditionResponse {
       case 40:
         entryChecksum = r.uint32()
         break
+      case 48:
+        hasCompared = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.repair.ConditionResponse', fieldsOfConditionResponse)
     }
   }
-  return { condition, isLeader, lastIndex, entryTerm, entryChecksum }
+  return { condition, isLeader, lastIndex, entryTerm, entryChecksum, hasCompared }
 }
 
 export function createConditionResponse(init?: ConditionResponseInit): ConditionResponse {
@@ -257,6 +272,7 @@ export function createConditionResponse(init?: ConditionResponseInit): Condition
     lastIndex: init?.lastIndex ?? 0,
     entryTerm: init?.entryTerm ?? 0,
     entryChecksum: init?.entryChecksum ?? 0,
+    hasCompared: init?.hasCompared ?? false,
   }
 }
 
@@ -267,6 +283,7 @@ export function toJsonConditionResponse(m: ConditionResponseInit, _lists?: Lists
   if (m.lastIndex !== undefined && m.lastIndex !== 0) json['last_index'] = String(m.lastIndex)
   if (m.entryTerm !== undefined && m.entryTerm !== 0) json['entry_term'] = String(m.entryTerm)
   if (m.entryChecksum !== undefined && m.entryChecksum !== 0) json['entry_checksum'] = m.entryChecksum
+  if (m.hasCompared !== undefined && m.hasCompared) json['has_compared'] = m.hasCompared
   return json
 }
 
@@ -281,6 +298,106 @@ export function fromJsonConditionResponse(json: unknown, depth = 0): ConditionRe
     entryChecksum: fromUint32(
       pick(from, 'entry_checksum', 'entryChecksum'),
       'keelson.repair.ConditionResponse.entry_checksum',
+    ),
+    hasCompared: fromBool(pick(from, 'has_compared', 'hasCompared'), 'keelson.repair.ConditionResponse.has_compared'),
+  }
+}
+
+/** Asks the leader for its state. Release 0.4 sends an empty message. */
+export interface StateRequest {
+  /** The caller's state is open, and has shown that its log is complete. */
+  readonly hasCheckedLog: boolean
+}
+
+/** To be encoded: what is missing has its default. */
+export interface StateRequestInit {
+  readonly hasCheckedLog?: boolean | undefined
+}
+
+export const StateRequest: Codec<StateRequest, StateRequestInit> = {
+  typeName: 'keelson.repair.StateRequest',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeStateRequest(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeStateRequest(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeStateRequest(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeStateRequest(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeStateRequest(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readStateRequest(new Reader(buffer, start, end))
+  },
+  create: createStateRequest,
+  toJson: toJsonStateRequest,
+  fromJson: (json) => fromJsonStateRequest(json),
+}
+
+export function sizeStateRequest(m: StateRequestInit): number {
+  let bytes = 0
+  if (m.hasCheckedLog !== undefined && m.hasCheckedLog) {
+    bytes += 1 + 1
+  }
+  return bytes
+}
+
+export function writeStateRequest(m: StateRequestInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.hasCheckedLog !== undefined && m.hasCheckedLog) {
+    buffer[at++] = 8
+    at = writeBool(buffer, at, m.hasCheckedLog)
+  }
+  return at
+}
+
+const fieldsOfStateRequest: FieldNames = { 1: 'has_checked_log' }
+
+export function readStateRequest(r: Reader): StateRequest {
+  let hasCheckedLog: boolean = false
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 8:
+        hasCheckedLog = r.bool()
+        break
+      default:
+        r.skip(tag, 'keelson.repair.StateRequest', fieldsOfStateRequest)
+    }
+  }
+  return { hasCheckedLog }
+}
+
+export function createStateRequest(init?: StateRequestInit): StateRequest {
+  return {
+    hasCheckedLog: init?.hasCheckedLog ?? false,
+  }
+}
+
+export function toJsonStateRequest(m: StateRequestInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.hasCheckedLog !== undefined && m.hasCheckedLog) json['has_checked_log'] = m.hasCheckedLog
+  return json
+}
+
+export function fromJsonStateRequest(json: unknown, depth = 0): StateRequest {
+  const from = fromObject(json, 'keelson.repair.StateRequest', depth)
+
+  return {
+    hasCheckedLog: fromBool(
+      pick(from, 'has_checked_log', 'hasCheckedLog'),
+      'keelson.repair.StateRequest.has_checked_log',
     ),
   }
 }

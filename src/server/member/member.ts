@@ -392,6 +392,12 @@ export class Member implements MemberPort {
     return this.#parts.truncator.firstIndex
   }
 
+  /** True if a state at `index` makes every damaged segment of this member's logs unnecessary. */
+  coversDamagedSegments(index: number): boolean {
+    const { log, regions } = this.#parts
+    return (log.retiredIndex ?? 0) <= index && regions?.log?.hasRetiredSegments !== true
+  }
+
   get logSegments(): number {
     return this.#parts.log.segmentCount ?? 0
   }

@@ -62,3 +62,8 @@ export class DamageLatch {
     return error
   }
 }
+
+/** True for damage that may pass. Recognizes the texts of Node.js, glibc and musl. */
+export function isReadError(damage: string): boolean {
+  return /(Input\/output|I\/O) error/i.test(damage)
+}

@@ -68,10 +68,17 @@ export class Markers {
   }
 
   /** Protects the state from deletion until `releaseState`. */
-  async keepState(reason: string): Promise<void> {
-    if ((await this.#files.stat(this.#state)) === undefined) return
-    if ((await this.#files.stat(this.#divergence)) === undefined)
-      await this.#write(this.#divergence, { reason, majority: [], undecided: true })
+  async keepState(reason: string, otherHash = false): Promise<void> {
+    const earlier = await readFields(this.#files, this.#divergence)
+    // A marker of release 0.4 does not say when it may be removed.
+    const undecided = earlier?.['reason'] === undefined || earlier['undecided'] === true
+    await this.#write(this.#divergence, { reason, majority: [], undecided, otherHash })
+  }
+
+  /** True if only a scrub can clear the state. An unreadable marker may have been a scrub's verdict. */
+  async needsScrub(): Promise<boolean> {
+    const fields = await readFields(this.#files, this.#divergence)
+    return fields !== undefined && (fields['otherHash'] === true || fields['reason'] === undefined)
   }
 
   async releaseState(): Promise<void> {

@@ -35,7 +35,7 @@ for (const [script, condition, permits, actions] of [
   ['agreed inconclusive', 'healthy', all, ''],
   ['agreed otherHash', 'suspect', 'votes reads serves maintains', 'keepState'],
   ['agreed alarm', 'suspect', 'votes reads serves maintains', 'keepState'],
-  ['otherHash alarm agreed sameHash', 'suspect', 'votes reads serves maintains', ''],
+  ['otherHash alarm agreed sameHash', 'suspect', 'votes reads serves maintains', 'keepState'],
   ['agreed alarm disarmed', 'healthy', all, 'releaseState'],
   ['agreed damaged', 'damaged', 'votes reads serves maintains', 'reportDamage markDamaged'],
   ['damaged', 'damaged', 'votes maintains', 'reportDamage markDamaged'],
@@ -59,6 +59,16 @@ for (const [script, condition, permits, actions] of [
     assert.deepEqual([conditions[0], granted.join(' '), kinds.join(' ')], [condition, permits, actions])
   })
 }
+
+test('a read error does not hide lasting damage, in either order', () => {
+  for (const [first = '', second = ''] of [
+    ['I/O error', 'checksum'],
+    ['checksum', 'I/O error'],
+  ]) {
+    const { facts } = step(initialFacts, { kind: 'damaged', damage: first })
+    assert.equal(step(facts, { kind: 'halted', damage: second, isSoleVoter: false }).facts.damage, 'checksum')
+  }
+})
 
 test('an impossible finding breaks an invariant', () => {
   for (const script of ['damaged stateless', 'stateless halted', 'stateless agreed', 'halted haltedAlone'])

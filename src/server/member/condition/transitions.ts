@@ -5,6 +5,7 @@
  * The facts describe one opened state. Damage therefore never heals here: a repair opens a new state, with new facts.
  */
 import { assert } from '../../../base/assert.ts'
+import { isReadError } from '../../../storage/engine/damage.ts'
 import { allConditions, type Condition } from './permits.ts'
 
 export interface Divergence {
@@ -41,7 +42,7 @@ export type Action =
 
 export interface Facts {
   readonly state: 'intact' | 'damaged' | 'halted' | 'haltedAlone' | 'stateless'
-  /** The first damage that was found, or '' while the state is intact. */
+  /** The damage that was found, or '' while the state is intact. */
   readonly damage: string
   readonly history: 'uncompared' | 'unconfirmed' | 'agreed' | 'disputed' | 'outvoted'
   readonly hasOtherHash: boolean
@@ -107,7 +108,11 @@ function changesOf(before: Facts, finding: Finding): Partial<Facts> {
     case 'damaged':
       return before.state === 'intact' ? { state: 'damaged', damage: finding.damage } : {}
     case 'halted':
-      return { state: finding.isSoleVoter ? 'haltedAlone' : 'halted', damage: before.damage || finding.damage }
+      // A read error may pass, so it must not hide lasting damage.
+      return {
+        state: finding.isSoleVoter ? 'haltedAlone' : 'halted',
+        damage: before.damage === '' || isReadError(before.damage) ? finding.damage : before.damage,
+      }
     case 'diskFailed':
       return { hasDiskFailed: true }
     case 'inconclusive':
@@ -147,7 +152,7 @@ function actionsOf(before: Facts, after: Facts, finding: Finding): Action[] {
     if (after.state === 'stateless' || after.state === 'halted') actions.push({ kind: 'waitForFiles' })
     return actions
   }
-  if (mayDiffer(after) && !mayDiffer(before)) {
+  if (mayDiffer(after) && (!mayDiffer(before) || after.hasOtherHash !== before.hasOtherHash)) {
     const reason = finding.kind === 'disputed' ? finding.reason : "this member's hash differs from a peer's"
     return [{ kind: 'keepState', reason }]
   }

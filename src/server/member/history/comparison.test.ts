@@ -76,7 +76,10 @@ async function connect(...logs: string[]) {
       logger: silentLogger,
     } as unknown as ComparisonOptions
     const comparison = new Comparison(options)
-    const handlers = historyHandlers(() => ({ machine: options.machine, history: { comparison, serveTally: never } }))
+    const handlers = historyHandlers(() => ({
+      machine: options.machine,
+      history: { comparison, onDoubt: () => undefined, serveTally: never },
+    }))
     return { comparison, handlers, fixture }
   })
   const member = (id: bigint) => members[Number(id) - 1] ?? assert.fail()

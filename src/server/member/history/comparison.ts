@@ -44,6 +44,8 @@ interface Testimony {
 
 export class Comparison {
   readonly readings: Readings
+  /** The peers that have agreed with this state, or have read its sample. One that found a difference has marked its own state. */
+  readonly comparedPeers = new Set<bigint>()
   readonly #options: ComparisonOptions
 
   constructor(options: ComparisonOptions) {
@@ -116,6 +118,13 @@ export class Comparison {
     return groups.find((group) => this.isMajority(group) && !group.includes(this.#options.memberId))
   }
 
+  /** Tells peers that their hash differs from this member's, and that no majority has decided. */
+  async shareDoubt(ids: readonly bigint[]): Promise<void> {
+    await Promise.all(
+      ids.map((id) => this.#call(id, 'historyDoubt', {}).catch((error: unknown) => this.skip(error, id))),
+    )
+  }
+
   /** The fewest connected voters that form a majority with this member. The leader is the last choice. */
   chooseVoters(leader: bigint): bigint[] {
     const { memberId, peers } = this.#options
@@ -166,6 +175,7 @@ export class Comparison {
     let difference = findContradiction(before, peer, readCounters(machine))
     if (!difference && peer.hash !== (await hashSample(machine.store.state, sample, peer.revision)))
       difference = `has other keys or values at revision ${peer.revision}`
+    if (difference === undefined) this.comparedPeers.add(id)
     return difference === undefined ? 'agrees' : `member ${hexId(id)} ${difference}`
   }
 

@@ -40,7 +40,10 @@ async function comparePage(
     if (comparison.isMajority(own)) return { verdict: 'equal', next: page?.next }
     if (hasDiffered && others.length > 0) {
       const reason = `this member's hash at revision ${revision} differs from that of ${others.flat().map(hexId).join(', ')}`
-      return { verdict: { reason, majority: others.find((group) => comparison.isMajority(group)) ?? [] } }
+      const majority = others.find((group) => comparison.isMajority(group)) ?? []
+      // Either side may be the wrong one, so neither may be copied.
+      if (majority.length === 0) await comparison.shareDoubt(others.flat())
+      return { verdict: { reason, majority } }
     }
     hasDiffered = others.length > 0
   }

@@ -6,7 +6,7 @@ import type { HistoryCheck } from './history-check.ts'
 import { type HistoryCall, historyCalls, type RequestOf, type ResponseOf } from './messages.ts'
 
 interface Responder {
-  readonly history: Pick<HistoryCheck, 'comparison' | 'serveTally'>
+  readonly history: Pick<HistoryCheck, 'comparison' | 'serveTally' | 'onDoubt'>
   readonly machine: Pick<StateMachine, 'membership'>
 }
 
@@ -14,12 +14,12 @@ interface Responder {
 export function historyHandlers(member: () => Responder): Record<HistoryCall, PeerRpc> {
   const serve = <Call extends HistoryCall>(
     name: Call,
-    run: (history: Responder['history'], request: RequestOf<Call>) => Promise<ResponseOf<Call>>,
+    run: (history: Responder['history'], request: RequestOf<Call>, from: bigint) => Promise<ResponseOf<Call>>,
   ): PeerRpc => ({
     from: 'members',
     handle: async (from, body) => {
       const { history, machine } = member()
-      const response = await run(history, historyCalls[name].request.decode(body)).catch((error: unknown) => {
+      const response = await run(history, historyCalls[name].request.decode(body), from).catch((error: unknown) => {
         throw toUnavailableError(error) ?? error
       })
       // After --force-new-cluster, this member's history is no longer meant to match its former peers'. A witness may
@@ -27,6 +27,7 @@ export function historyHandlers(member: () => Responder): Record<HistoryCall, Pe
       const { membership } = machine
       if (name === 'historyEvidence' ? membership.isRemoved(from) : membership.member(from) === undefined)
         throw new RequestError('MemberNotFound')
+      if (name === 'historySample') history.comparison.comparedPeers.add(from)
       return historyCalls[name].response.encode(response)
     },
   })
@@ -34,6 +35,10 @@ export function historyHandlers(member: () => Responder): Record<HistoryCall, Pe
     historySample: serve('historySample', ({ comparison }, sample) => comparison.readings.readSample(sample)),
     historyTally: serve('historyTally', (history, sample) => history.serveTally(sample)),
     historyHash: serve('historyHash', ({ comparison }, page) => comparison.readings.hashPage(page)),
+    historyDoubt: serve('historyDoubt', async (history, _request, from) => {
+      history.onDoubt(from)
+      return {}
+    }),
     historyEvidence: serve('historyEvidence', ({ comparison }, request) => comparison.readings.readEvidence(request)),
   }
 }

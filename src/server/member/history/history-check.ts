@@ -3,7 +3,7 @@
  * docs/internals/histories.md has the design.
  *
  * A false alarm would stop a healthy cluster, so a member acts only on a difference that it has seen twice in a row,
- * and only ever against itself. A peer that cannot be compared counts for nothing.
+ * and stops only itself. A peer that cannot be compared counts for nothing.
  */
 import { backOffMs } from '../../../base/back-off.ts'
 import { hexId } from '../../../base/bytes.ts'
@@ -104,13 +104,21 @@ export class HistoryCheck {
     return agreeing
   }
 
+  /** A voter's scrub has found another hash than this member's. This member's own next scrub decides. */
+  onDoubt(from: bigint): void {
+    if (this.comparison.otherVoters.includes(from))
+      this.#options.condition.report({ kind: 'hashCompared', differs: true })
+  }
+
   /** The last step of a scrub. Returns a description if this member's full hash differs and is not a majority's. */
   async compareFullHashes(pace: FullComparisonOptions['pace']): Promise<string | undefined> {
     const { comparison } = this
     const { condition, consensus, machine, logger } = this.#options
-    if (comparison.otherVoters.length === 0) return undefined
     const { revision } = machine.store
-    const found = await compareAllPages({ comparison, revision, leader: () => consensus.leader, pace })
+    const found =
+      comparison.otherVoters.length === 0
+        ? 'equal'
+        : await compareAllPages({ comparison, revision, leader: () => consensus.leader, pace })
     if (found === 'equal') condition.report({ kind: 'hashCompared', differs: false })
     if (found === 'unknown') logger.info('the scrub could not compare its hash with a majority')
     if (typeof found === 'string' || this.#isStopped) return undefined

@@ -1,4 +1,4 @@
-/** The peer calls that compare members' data. Release 0.4 serves all but `historyEvidence`, and 0.3 serves none. */
+/** The peer calls that compare members' data. Release 0.4 serves the first three, and 0.3 serves none. */
 import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
 import type { PageHash, PageRequest } from '../../../state/mvcc/hash-page.ts'
 import type { KeySample, SampledRow } from '../../../state/mvcc/key-sample.ts'
@@ -27,12 +27,14 @@ interface Messages {
   historyTally: { request: KeySample; response: readonly bigint[] }
   historyHash: { request: PageRequest; response: PageHash }
   historyEvidence: { request: EvidenceRequest; response: Evidence }
+  historyDoubt: { request: object; response: object }
 }
 
 export type HistoryCall = keyof Messages
 export type RequestOf<Call extends HistoryCall> = Messages[Call]['request']
 export type ResponseOf<Call extends HistoryCall> = Messages[Call]['response']
 
+const empty = jsonCodec('Empty', object<object>({}))
 const unsigned = integerFrom(0)
 const sampleFields = { keys: array(string), withValues: boolean }
 const keySample = jsonCodec('KeySample', object<KeySample>(sampleFields))
@@ -76,6 +78,7 @@ export const historyCalls: {
     request: jsonCodec('EvidenceRequest', object<EvidenceRequest>({ ...sampleFields, revision: unsigned })),
     response: jsonCodec('Evidence', evidence),
   },
+  historyDoubt: { request: empty, response: empty },
 }
 
 /** True if the peer's release does not serve the call that failed. */

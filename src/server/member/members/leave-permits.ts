@@ -9,12 +9,15 @@ const requestTtlMs = 5_000
 /** A permit expires after this long. By then the member is back, or visibly absent. */
 const permitTtlMs = 30_000
 
+/** A damaged member of release 0.4 asks every second, even if it will never swap. It therefore blocks only its like. */
+export type SwapTime = 'now' | 'possibly'
+
 export class LeavePermits {
   readonly #nowMs: () => number
   readonly #connectedSinceMs: (id: bigint) => number | undefined
   readonly #requestedAtMs = new Map<bigint, number>()
   readonly #granted = new Map<bigint, number>()
-  #swap: { readonly id: bigint; readonly grantedMs: number } | undefined
+  #swap: { readonly id: bigint; readonly grantedMs: number; readonly when: SwapTime } | undefined
 
   /** @param connectedSinceMs returns when a member connected, or undefined if it is disconnected */
   constructor(nowMs: () => number, connectedSinceMs: (id: bigint) => number | undefined) {
@@ -44,13 +47,16 @@ export class LeavePermits {
   /** True if the member holds a permit. */
   isLeaving(id: bigint): boolean {
     const grantedMs = this.#granted.get(id)
-    return id === this.#swapping || (grantedMs !== undefined && !this.#isPermitFinished(id, grantedMs, this.#nowMs()))
+    return (
+      id === this.#findSwapping('now') ||
+      (grantedMs !== undefined && !this.#isPermitFinished(id, grantedMs, this.#nowMs()))
+    )
   }
 
   /** Like `requestRestart`. The caller has checked that the voters that are not leaving are a quorum. */
-  requestSwap(id: bigint): string | undefined {
-    if ((this.#swapping ?? id) !== id) return 'another member is swapping its state'
-    this.#swap = { id, grantedMs: this.#nowMs() }
+  requestSwap(id: bigint, when: SwapTime): string | undefined {
+    if ((this.#findSwapping(when) ?? id) !== id) return 'another member is swapping its state'
+    this.#swap = { id, grantedMs: this.#nowMs(), when }
     return undefined
   }
 
@@ -58,8 +64,10 @@ export class LeavePermits {
     if (this.#swap?.id === id) this.#swap = undefined
   }
 
-  get #swapping(): bigint | undefined {
-    return this.#swap !== undefined && this.#nowMs() - this.#swap.grantedMs <= permitTtlMs ? this.#swap.id : undefined
+  #findSwapping(when: SwapTime): bigint | undefined {
+    const swap = this.#swap
+    if (swap === undefined || this.#nowMs() - swap.grantedMs > permitTtlMs) return undefined
+    return swap.when === 'now' || when === 'possibly' ? swap.id : undefined
   }
 
   /** True if the member has reconnected since the permit was granted, or the permit has expired. */

@@ -55,6 +55,7 @@ export type PeerCall =
   | 'historyTally'
   | 'historyHash'
   | 'historyEvidence'
+  | 'historyDoubt'
   /** ReplicaLeaderRequest -> ReplicaLeaderResponse; to the leader. */
   | 'replica'
 

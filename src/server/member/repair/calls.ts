@@ -2,7 +2,13 @@
 import { RequestError } from '../../../base/errors.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
 import { MemberListRequest, MemberListResponse } from '../../../generated/etcdserverpb/cluster.ts'
-import { ConditionRequest, ConditionResponse, SwapRequest, SwapResponse } from '../../../generated/keelson/repair.ts'
+import {
+  ConditionRequest,
+  ConditionResponse,
+  StateRequest,
+  SwapRequest,
+  SwapResponse,
+} from '../../../generated/keelson/repair.ts'
 import { allConditions, type Condition } from '../condition/permits.ts'
 import { boolean, integerFrom, jsonCodec, object } from '../history/json-codec.ts'
 import { historyCalls, isUnknownCall } from '../history/messages.ts'
@@ -51,7 +57,7 @@ export async function askCondition(peers: Caller, id: bigint, entryIndex: number
     return { ...response, id, condition, release: 'current' }
   }
   const legacy = await ask('repairStatus', noBody)
-  const assumed = { id, condition: 'healthy', entryTerm: 0, entryChecksum: 0 } as const
+  const assumed = { id, condition: 'healthy', entryTerm: 0, entryChecksum: 0, hasCompared: false } as const
   if (legacy === undefined) return { ...assumed, isLeader: false, lastIndex: Number.POSITIVE_INFINITY, release: '0.3' }
   const { appliedIndex, isLeader } = legacyStatus.decode(legacy)
   return { ...assumed, isLeader, lastIndex: appliedIndex, release: '0.4' }
@@ -64,9 +70,9 @@ export async function readMembers(peers: Caller, id: bigint, timeoutMs: number):
 }
 
 /** Resolves once the leader has confirmed its quorum and its history, and has agreed to send its state. */
-export async function requestState(peers: Caller, leader: PeerReport): Promise<void> {
+export async function requestState(peers: Caller, leader: PeerReport, hasCheckedLog: boolean): Promise<void> {
   if (leader.release === '0.4') await confirmLegacyLeader(peers, leader.id)
-  await peers.call(leader.id, 'repairSend', noBody, quorumTimeoutMs)
+  await peers.call(leader.id, 'repairSend', StateRequest.encode({ hasCheckedLog }), quorumTimeoutMs)
 }
 
 /** Release 0.4 confirms neither by itself. */

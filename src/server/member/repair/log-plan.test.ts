@@ -58,21 +58,30 @@ for (const [what, index, term, entryTerm, entryChecksum, classic, fast] of [
   ['ends before the committed entry', 10, 2, 0, 0, 'differs', 'differs'],
   ['has that entry', 20, 7, 3, crc32c(data), 'continues', 'continues'],
   ['has another entry with the same term', 20, 2, 2, 1, 'differs', 'differs'],
-  ['knows only its term', 20, 7, 2, 0, 'continues', 'continues'],
+  ['knows only its term', 20, 7, 2, 0, 'unknown', 'unknown'],
   ['knows only another term', 20, 7, 3, 0, 'differs', 'unknown'],
-  ['has truncated it in the same term', 20, 2, 0, 0, 'continues', 'continues'],
+  ['has truncated it in the same term', 20, 2, 0, 0, 'unknown', 'unknown'],
   ['has truncated it in an earlier term', 20, 1, 0, 0, 'differs', 'unknown'],
   ['has truncated it in a later term', 20, 7, 0, 0, 'unknown', 'unknown'],
 ] as const) {
   test(`for a leader that ${what}, the result is "${classic}", and with the fast path "${fast}"`, () => {
     const entries = log.entries.map((entry) => ({ ...entry, data }))
     const compare = (needsFastPath: boolean) =>
-      compareLogs({ ...log, entries, needsFastPath }, { index, term }, { entryTerm, entryChecksum })
+      compareLogs({ ...log, entries, needsFastPath }, { index, term }, { entryTerm, entryChecksum, hasCompared: false })
     assert.deepEqual([compare(false), compare(true)], [classic, fast])
   })
 }
 
+test('a leader that the member has compared itself with continues its log, unless the terms contradict that', () => {
+  const compare = (entryTerm: number) =>
+    compareLogs(log, { index: 20, term: 7 }, { entryTerm, entryChecksum: 0, hasCompared: true })
+  assert.deepEqual([0, 2, 3].map(compare), ['continues', 'continues', 'differs'])
+})
+
 test('the log of a restored member that has never run proves nothing', () => {
   const restored = { ...log, snapshot: { ...log.snapshot, index: 1, term: 1 }, entries: [] }
-  assert.equal(compareLogs(restored, { index: 5, term: 2 }, { entryTerm: 1, entryChecksum: 0 }), 'unknown')
+  assert.equal(
+    compareLogs(restored, { index: 5, term: 2 }, { entryTerm: 1, entryChecksum: 0, hasCompared: true }),
+    'unknown',
+  )
 })

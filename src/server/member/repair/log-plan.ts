@@ -25,13 +25,13 @@ export function lastCommitted({ hardState, snapshot, entries }: OwnLog): EntryId
 }
 
 /**
- * Whether a confirmed leader continues what this member has committed. The state cannot be read, so only the log can tell.
+ * Whether a confirmed leader continues what this member has committed. The state itself cannot be compared.
  * @param leader its report of the entry at the index of `lastCommitted`
  */
 export function compareLogs(
   log: OwnLog,
   state: EntryId,
-  leader: Pick<PeerReport, 'entryTerm' | 'entryChecksum'>,
+  leader: Pick<PeerReport, 'entryTerm' | 'entryChecksum' | 'hasCompared'>,
 ): 'continues' | 'differs' | 'unknown' {
   const own = lastCommitted(log)
   if (state.index < own.index) return 'differs'
@@ -39,9 +39,11 @@ export function compareLogs(
   if (own.index <= bootstrapIndex) return own.index === 0 ? 'continues' : 'unknown'
   if (own.checksum !== 0 && leader.entryChecksum !== 0)
     return own.checksum === leader.entryChecksum ? 'continues' : 'differs'
-  if ((leader.entryTerm || state.term) === own.term) return 'continues'
+  const hasOtherTerm = leader.entryTerm === 0 ? state.term < own.term : leader.entryTerm !== own.term
   // With the fast path, one entry can have two terms.
-  return !log.needsFastPath && (leader.entryTerm !== 0 || state.term < own.term) ? 'differs' : 'unknown'
+  if (hasOtherTerm && !log.needsFastPath) return 'differs'
+  // Equal terms prove nothing, because members that went back to older disks use the same terms again.
+  return leader.hasCompared ? 'continues' : 'unknown'
 }
 
 /**

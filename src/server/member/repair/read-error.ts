@@ -1,18 +1,13 @@
 /** A bad sector and a brief failure of a network volume cause the same read error. Only another read tells them apart. */
 import { join } from 'node:path'
 import type { FileReader, Files } from '../../../platform/io/files.ts'
-import { findFault } from '../../../storage/engine/damage.ts'
+import { findFault, isReadError } from '../../../storage/engine/damage.ts'
 
 const readBytes = 1 << 20
 
 interface Disk {
   readonly files: Files
   readonly deviceReader?: FileReader
-}
-
-/** Recognizes the texts of Node.js, glibc and musl. */
-export function isReadError(damage: string): boolean {
-  return /(Input\/output|I\/O) error/i.test(damage)
 }
 
 /** Reads all files in `directory`. Their checksums are left to the engine. */
@@ -45,9 +40,11 @@ export async function watchForReturn(
 ): Promise<(() => Promise<boolean>) | undefined> {
   if (isReadError(damage)) return () => isReadable(disk, directory)
   if (!isClosed) return undefined
-  const { files } = disk
-  const listNames = async (): Promise<string> =>
-    (await files.stat(directory))?.isDirectory ? (await files.list(directory)).toSorted().join() : ''
-  const names = await listNames()
-  return async () => (await listNames()) !== names
+  const names = await listNames(disk.files, directory)
+  return async () => (await listNames(disk.files, directory)) !== names
+}
+
+/** Returns '' if the directory is missing or empty. */
+export async function listNames(files: Files, directory: string): Promise<string> {
+  return (await files.stat(directory))?.isDirectory ? (await files.list(directory)).toSorted().join() : ''
 }

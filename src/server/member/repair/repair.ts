@@ -32,6 +32,8 @@ const failedTransfersMax = 6
 
 /** What differs between the repair of a running member and that of a state that does not open. */
 export interface RepairTarget {
+  /** True if an open state has shown that the log is complete. */
+  readonly hasCheckedLog: boolean
   /** The entry that the peers are asked about, or 0. */
   readonly entryIndex: number
   peerIds(): readonly bigint[]
@@ -99,7 +101,8 @@ export class Repair {
    */
   accept({ from, snapshot }: Message, install: (leader: PeerReport) => Promise<void>): Promise<void> {
     const attempt = this.#attempt
-    if (attempt?.leader.id !== from || (snapshot?.index ?? 0) < attempt.leader.lastIndex)
+    if (attempt?.leader.id !== from || snapshot === undefined) throw new RequestError('SnapshotStale')
+    if (!this.#options.target.hasCheckedLog && snapshot.index < attempt.leader.lastIndex)
       throw new RequestError('SnapshotStale')
     this.#attempt = undefined
     attempt.installing = install(attempt.leader)
@@ -140,10 +143,10 @@ export class Repair {
 
   /** Resolves once the state is installed, or if the leader declines. */
   async #fetch(leader: PeerReport): Promise<void> {
-    const { peers, clock, logger, signal } = this.#options
+    const { peers, target, clock, logger, signal } = this.#options
     const attempt: Attempt = { leader, decided: new AbortController() }
     this.#attempt = attempt
-    const refusal = await requestState(peers, leader).catch(errorMessage)
+    const refusal = await requestState(peers, leader, target.hasCheckedLog).catch(errorMessage)
     if (refusal === undefined && !signal.aborted) {
       this.#setProgress({ phase: 'repairing' })
       logger.info('repairing the state from a peer', { 'from-peer': hexId(leader.id) })

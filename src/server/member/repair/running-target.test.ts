@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { flipBit } from '../../../../test/support/flip-bit.ts'
-import { startHosts, until } from '../../../../test/support/host-cluster.ts'
+import { startHosts, type TestHost, until } from '../../../../test/support/host-cluster.ts'
 import { keysOf, put } from '../../../../test/support/starts/member-on-disk.ts'
 import { errorTable } from '../../../base/errors.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
@@ -12,6 +12,13 @@ import { listSegments } from '../../../storage/wal/reader.ts'
 
 const shortLog = { snapshotCount: 5, snapshotCatchupEntries: 1 }
 const repaired = { phase: 'healthy', damage: '', repairs: 1 }
+const readMemoryLimits = () => ({ processBytes: 160 << 20, heapBytes: 1 << 30 })
+
+async function damageLog(member: TestHost): Promise<string> {
+  const segment = member.path('wal', (await listSegments(realFiles, member.path('wal'))).at(-1) ?? assert.fail())
+  await flipBit(segment, 20)
+  return segment
+}
 
 test('a member serves during a transfer that fails, and keeps what it acknowledges during the next one', async () => {
   await using cluster = await startHosts(['a', 'b', 'c'], shortLog)
@@ -86,7 +93,6 @@ test('a halted member with the only complete log passes that log on, and then th
 })
 
 test('a halted member stops storing entries at its memory limit, and is still repaired', async () => {
-  const readMemoryLimits = () => ({ processBytes: 160 << 20, heapBytes: 1 << 30 })
   await using cluster = await startHosts(['a', 'b', 'c'])
   const { a, b } = cluster
   await b.stop()
@@ -101,6 +107,25 @@ test('a halted member stops storing entries at its memory limit, and is still re
   await b.becomes('healthy')
   assert.equal(b.host.revision, a.host.revision)
 })
+
+for (const fault of ['is full', 'is damaged after the state'] as const) {
+  test(`a halted member that the quorum needs fetches another state if its log ${fault}`, async () => {
+    await using cluster = await startHosts(['a', 'b', 'c'])
+    const { a, b, c } = cluster
+    await b.stop()
+    await b.start({ config: { readMemoryLimits } })
+    await c.stop()
+    const transfer = b.hold('transfer')
+    b.halt()
+    await transfer.reached()
+    await a.put('later')
+    if (fault === 'is full') while (!b.host.member.consensus.isLogFull) await a.put('large', 'x'.repeat(1 << 20))
+    else await damageLog(b)
+    transfer.release(fault === 'is full' ? new Error('the link broke') : undefined)
+    await b.becomes('healthy')
+    assert.match(b.log, /failed to fetch/)
+  })
+}
 
 test('damaged members serve until a healthy peer returns, which then leads and repairs both', async () => {
   await using cluster = await startHosts(['a', 'b', 'c'], shortLog)
@@ -123,8 +148,7 @@ for (const fault of ['findDamage', 'halt'] as const) {
   test(`a member replaces a damaged WAL segment before it reopens, after ${fault}`, async () => {
     await using cluster = await startHosts(['a', 'b', 'c'])
     const { b } = cluster
-    const segment = b.path('wal', (await listSegments(realFiles, b.path('wal'))).at(-1) ?? assert.fail())
-    await flipBit(segment, 20)
+    const segment = await damageLog(b)
     b[fault]()
     await b.logs('repaired the state from a peer')
     assert.equal(existsSync(segment), false)

@@ -8,6 +8,7 @@ import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
+import { conditionTable } from '../condition/permits.ts'
 import type { Log } from '../loop/log.ts'
 import type { Member } from '../member.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
@@ -31,11 +32,15 @@ export interface RunningTargetOptions {
 }
 
 export class RunningTarget implements RepairTarget {
+  readonly hasCheckedLog = true
   readonly entryIndex = 0
   readonly #options: RunningTargetOptions
   /** The commit index in the previous round. A peer that has reached it is at most a round behind. */
   #earlierCommit: number
-  #earlierReports = Number.POSITIVE_INFINITY
+  /** The peers that were running when this member last started a scrub. */
+  #scrubbedWith: string | undefined
+  /** The peers that serve clients, or undefined before the first round. */
+  #serving: bigint[] | undefined
   #stepDownAtMs = 0
 
   constructor(options: RunningTargetOptions) {
@@ -52,10 +57,16 @@ export class RunningTarget implements RepairTarget {
 
   async onReports(peers: readonly PeerReport[]): Promise<void> {
     const { condition, consensus, background, isLeader } = this.#options.member
-    // A member that has come back may settle which hash is the right one.
-    if (condition.facts.hasOtherHash && peers.length > this.#earlierReports)
+    this.#serving = peers.flatMap((peer) => (conditionTable[peer.condition].serves ? [peer.id] : []))
+    // Another set of members may settle which hash is the right one.
+    const running = peers
+      .map(({ id }) => id)
+      .toSorted()
+      .join()
+    if (condition.facts.hasOtherHash && consensus.leader !== 0n && running !== this.#scrubbedWith) {
+      this.#scrubbedWith = running
       background.scrubber.scrubNow({ background: false })
-    this.#earlierReports = peers.length
+    }
     if (isLeader && !condition.permits.leads) await this.#stepDown(peers)
     this.#earlierCommit = consensus.status().commit
   }
@@ -72,7 +83,7 @@ export class RunningTarget implements RepairTarget {
   }
 
   async whileLogIsKept(fetch: () => Promise<void>): Promise<void> {
-    if (await this.#canReopenLog()) await this.#options.member.truncator.holdMarker(fetch)
+    if (await this.#canReopenLog(Number.POSITIVE_INFINITY)) await this.#options.member.truncator.holdMarker(fetch)
   }
 
   /**
@@ -82,7 +93,7 @@ export class RunningTarget implements RepairTarget {
    */
   async swapWhenSafe({ index }: Snapshot, swap: (keepsLog: boolean) => Promise<void>): Promise<void> {
     const { member, peers, clock, logger } = this.#options
-    if (!(await this.#canReopenLog())) throw new Error('a damaged WAL segment has to be replaced first')
+    if (!(await this.#canReopenLog(index))) throw new Error('a damaged WAL segment has to be replaced first')
     const startMs = clock.monotonicMs()
     let denial = ''
     for (let waitedMs = 0; waitedMs < swapWaitMs; waitedMs = clock.monotonicMs() - startMs) {
@@ -122,10 +133,23 @@ export class RunningTarget implements RepairTarget {
     return index >= consensus.status().lastIndex ? 'restart' : 'wait'
   }
 
-  /** Only a running member can replace a damaged segment. A halted one does that in its swap: see `keepLog`. */
-  async #canReopenLog(): Promise<boolean> {
-    const { background, condition } = this.#options.member
-    return (await background.scrubber.prepareLogsForReopen()) || condition.is('halted')
+  /** True if a halted member can try its state again. That may fail, so no working quorum must depend on the member. */
+  async mayReopen(): Promise<boolean> {
+    const { member } = this.#options
+    const serving = this.#serving
+    if (serving === undefined || (serving.length > 0 && !member.isQuorum(serving))) return false
+    // A dispute is not stored, and would be forgotten.
+    return !member.condition.is('disputed') && member.background.scrubber.prepareLogsForReopen()
+  }
+
+  /**
+   * Only a running member can replace a damaged segment. A halted one does that in its swap (`keepLog`), which takes a
+   * state that covers the segment.
+   */
+  async #canReopenLog(stateIndex: number): Promise<boolean> {
+    const { member } = this.#options
+    if (await member.background.scrubber.prepareLogsForReopen()) return true
+    return member.condition.is('halted') && member.coversDamagedSegments(stateIndex)
   }
 
   async #stepDown(peers: readonly PeerReport[]): Promise<void> {
@@ -159,10 +183,11 @@ export class RunningTarget implements RepairTarget {
 export async function keepLog({ storage, machine, truncator }: Member, log: Log, snapshot: Snapshot): Promise<void> {
   const { index, confState } = snapshot
   assert(index >= truncator.markedIndex, 'a state reaches the start of the log', index, truncator.markedIndex)
-  if (index <= machine.appliedIndex) return
+  if (index <= machine.appliedIndex && log.retiredIndex === undefined) return
   // A halted member could not truncate its log, which may therefore be long or hold a damaged segment.
-  const term = storage.term(index)
-  assert(typeof term === 'number', 'an entry stays in memory until it is applied', index)
+  // With the fast path, this log may have another term for the entry than the leader's.
+  const ownTerm = storage.term(index)
+  const term = typeof ownTerm === 'number' ? ownTerm : snapshot.term
   await log.markSnapshot({ index, term, data: encodeConfState(confState) })
   await log.release(index)
 }

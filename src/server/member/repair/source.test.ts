@@ -10,12 +10,16 @@ const askForSwap = (member: TestHost, leader: TestHost, isFinished = false) =>
   callSwap(peersOf(member), leader.host.memberId, { isFinished })
 
 async function askForState(member: TestHost, source: TestHost): Promise<void> {
-  await requestState(peersOf(member), await askCondition(peersOf(member), source.host.memberId, 0))
+  await requestState(peersOf(member), await askCondition(peersOf(member), source.host.memberId, 0), false)
 }
 
 test('one member swaps at a time, and only while the others are a quorum', async () => {
   await using cluster = await startHosts(['a', 'b', 'c', 'd', 'e'], { autoRepair: false })
   const { a, b, c, d, e } = cluster
+  const askAsLegacy = (member: TestHost) =>
+    peersOf(member).call(a.host.memberId, 'repairStatus', Buffer.alloc(0), 30_000)
+  await askAsLegacy(d)
+  await assert.rejects(askAsLegacy(e), { reason: 'QuorumAtRisk' })
   assert.equal(await askForSwap(b, a), '')
   assert.equal(await askForSwap(c, a), 'another member is swapping its state')
   await askForSwap(b, a, true)
@@ -29,8 +33,7 @@ test('one member swaps at a time, and only while the others are a quorum', async
   const activity = { voters, active: new Set(voters) }
   assert.equal(a.host.member.leavePermits.requestRestart(e.host.memberId, activity), undefined)
   assert.equal(await askForSwap(b, a), 'the quorum depends on this member')
-  const legacy = peersOf(b).call(a.host.memberId, 'repairStatus', Buffer.alloc(0), 30_000)
-  await assert.rejects(legacy, { reason: 'QuorumAtRisk' })
+  await assert.rejects(askAsLegacy(b), { reason: 'QuorumAtRisk' })
 })
 
 test('only the leader supplies a state, after it has committed a new entry', async () => {
@@ -57,6 +60,8 @@ test('a leader with another hash, a CORRUPT alarm or damage supplies no state', 
       { reason },
     )
   }
+  // A scrub would clear the finding.
+  await member.background.scrubber.close()
   member.condition.report({ kind: 'hashCompared', differs: true })
   await assertRefuses('HistoryUnconfirmed')
   member.condition.report({ kind: 'hashCompared', differs: false })

@@ -5,10 +5,17 @@ import { RequestError } from '../../../base/errors.ts'
 import type { PeerRpc } from '../../../consensus/peer/handlers.ts'
 import { newMessage } from '../../../consensus/raft/message.ts'
 import { AlarmAction, AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
-import { ConditionRequest, ConditionResponse, SwapRequest, SwapResponse } from '../../../generated/keelson/repair.ts'
+import {
+  ConditionRequest,
+  ConditionResponse,
+  StateRequest,
+  SwapRequest,
+  SwapResponse,
+} from '../../../generated/keelson/repair.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { toPromise } from '../../../protocols/api/member-port.ts'
 import type { Member } from '../member.ts'
+import type { SwapTime } from '../members/leave-permits.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import { legacyStatus, readMembers, repairContext } from './calls.ts'
 
@@ -28,29 +35,29 @@ export function repairHandlers(options: SourceOptions): Record<RepairCall, PeerR
     handle: async (from, body) => handle(options.member(), from, body),
   })
   return {
-    condition: serve(async (member, _from, body) => reportCondition(member, ConditionRequest.decode(body))),
-    repairSend: serve(async (member, to) => {
+    condition: serve(async (member, from, body) => reportCondition(member, from, ConditionRequest.decode(body))),
+    repairSend: serve(async (member, to, body) => {
       if (options.isSendingTo(to)) throw new RequestError('SnapshotBusy')
-      await confirmSource(member, to)
+      await confirmSource(member, to, StateRequest.decode(body))
       options.peers.send([newMessage({ type: 'MsgSnap', to, from: member.memberId, context: repairContext })])
       return Buffer.alloc(0)
     }),
     repairSwap: serve(async (member, from, body) => {
       if (!SwapRequest.decode(body).isFinished)
-        return SwapResponse.encode({ denial: await grantSwap(options, member, from) })
+        return SwapResponse.encode({ denial: await grantSwap(options, member, from, 'now') })
       member.leavePermits.finishSwap(from)
       return SwapResponse.encode({})
     }),
-    // A member of release 0.4 closes as soon as this call succeeds, so the response is its permit to swap.
+    // A member of release 0.4 may close as soon as this call succeeds, so the response is its permit to swap.
     repairStatus: serve(async (member, from) => {
       requireSource(member, from)
-      if ((await grantSwap(options, member, from)) !== undefined) throw new RequestError('QuorumAtRisk')
+      if ((await grantSwap(options, member, from, 'possibly')) !== undefined) throw new RequestError('QuorumAtRisk')
       return legacyStatus.encode({ appliedIndex: member.machine.appliedIndex, isLeader: true })
     }),
   }
 }
 
-function reportCondition(member: Member, { entryIndex }: ConditionRequest): Buffer {
+function reportCondition(member: Member, from: bigint, { entryIndex }: ConditionRequest): Buffer {
   if (member.stopping) throw new RequestError('Stopped')
   const { condition, consensus, storage, isLeader } = member
   const entry = consensus.entry(entryIndex)
@@ -61,6 +68,7 @@ function reportCondition(member: Member, { entryIndex }: ConditionRequest): Buff
     lastIndex: consensus.status().lastIndex,
     entryTerm: entry?.term ?? (typeof term === 'number' ? term : 0),
     entryChecksum: entry === undefined ? 0 : crc32c(entry.data),
+    hasCompared: member.history.comparison.comparedPeers.has(from),
   })
 }
 
@@ -73,13 +81,15 @@ function requireSource(member: Member, receiver: bigint): void {
 }
 
 /**
- * Commits and applies an entry without effect. A receiver without a state cannot acknowledge that entry, so the quorum
- * does not include it. Every later state also covers all that the receiver has ever acknowledged.
+ * For a receiver without a state, the leader commits an entry without effect. The receiver cannot acknowledge it, so the
+ * quorum excludes the receiver, and every later state covers all that it has ever acknowledged. For any other receiver a
+ * read is enough, which also succeeds if the quorum depends on a halted member whose log is full.
  */
-async function confirmSource(member: Member, receiver: bigint): Promise<void> {
+async function confirmSource(member: Member, receiver: bigint, { hasCheckedLog }: StateRequest): Promise<void> {
   requireSource(member, receiver)
   const value = { action: AlarmAction.GET, memberId: 0n, alarm: AlarmType.NONE }
-  await toPromise((finish) => member.consensus.propose({ case: 'alarm', value }, finish))
+  if (hasCheckedLog) await member.confirmLeader()
+  else await toPromise((finish) => member.consensus.propose({ case: 'alarm', value }, finish))
   requireSource(member, receiver)
 }
 
@@ -87,7 +97,12 @@ async function confirmSource(member: Member, receiver: bigint): Promise<void> {
  * Returns the reason to wait, or undefined if the permit is granted. A connection proves little, because the peer may be
  * frozen, far behind or without a state. Only the voters that serve a linearizable read right now are counted.
  */
-async function grantSwap({ peers, logger }: SourceOptions, member: Member, id: bigint): Promise<string | undefined> {
+async function grantSwap(
+  { peers, logger }: SourceOptions,
+  member: Member,
+  id: bigint,
+  when: SwapTime,
+): Promise<string | undefined> {
   if (!member.isLeader) throw new RequestError('NotLeader')
   const { leavePermits, limits, machine, memberId } = member
   const working = [memberId]
@@ -104,5 +119,5 @@ async function grantSwap({ peers, logger }: SourceOptions, member: Member, id: b
     Promise.all(others.map(probe)).then(resolve, reject)
   })
   if (!member.isLeader) throw new RequestError('NotLeader')
-  return holdsWithout() ? leavePermits.requestSwap(id) : 'the quorum depends on this member'
+  return holdsWithout() ? leavePermits.requestSwap(id, when) : 'the quorum depends on this member'
 }

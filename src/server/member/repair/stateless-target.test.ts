@@ -26,7 +26,16 @@ test('a member without a state keeps its files until the others are a quorum, an
   const { vote, leader } = b.host.member.consensus.status()
   assert.equal(vote, leader)
   assert.deepEqual(await keysOf(b.host), await keysOf(a.host))
-  assert.equal(existsSync(b.path('state.diverged.1')), false)
+})
+
+test('a state that does not open is deleted if the leader has seen its history', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { a, b } = cluster
+  await until('the two have compared', () => a.host.member.history.comparison.comparedPeers.has(b.host.memberId))
+  await b.stop()
+  await breakState(b)
+  await b.start()
+  assert.deepEqual([b.host.repairStatus.repairs, existsSync(b.path('state.diverged.1'))], [1, false])
 })
 
 for (const knowsEntry of [true, false]) {

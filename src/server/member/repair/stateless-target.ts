@@ -12,6 +12,7 @@ import { type LogPlan, lastCommitted, type OwnLog, possibleMembers } from './log
 import { discoveryMs, type RepairTarget } from './repair.ts'
 
 export class StatelessTarget implements RepairTarget {
+  readonly hasCheckedLog = false
   readonly log: OwnLog
   readonly entryIndex: number
   readonly #others: Set<bigint>

@@ -127,14 +127,18 @@ export class Scrubber {
   /**
    * Verifies the logs, and starts to replace any damaged segment, which only a running member can do. Returns false
    * while such a segment is still needed, and after `close`. An error that is not damage is only logged, so that it
-   * cannot prevent the repair of the state. Calls must not overlap.
+   * cannot prevent the repair of the state.
    */
   async prepareLogsForReopen(): Promise<boolean> {
     const { signal } = this.#stopped
     if (this.#isOnDisk && !this.#hasDamagedLog && !signal.aborted) {
-      this.#verifyingLogs = this.#verifyLogs(signal).catch((error: unknown) => {
-        if (!signal.aborted) this.#options.logger.warn('cannot verify the WAL', { error })
-      })
+      this.#verifyingLogs ??= this.#verifyLogs(signal)
+        .catch((error: unknown) => {
+          if (!signal.aborted) this.#options.logger.warn('cannot verify the WAL', { error })
+        })
+        .finally(() => {
+          this.#verifyingLogs = undefined
+        })
       await this.#verifyingLogs
     }
     return !signal.aborted && !this.#hasDamagedLog

@@ -41,25 +41,36 @@ test('a member that waits for a repair starts on its own state if that comes bac
   assert.deepEqual([await keysOf(b.host), b.host.repairStatus.repairs], [['k=v@2'], 0])
 })
 
-test('members that a read error has halted at once resume without a repair, but only once their files are readable', async () => {
-  await using cluster = await startHosts(['a', 'b'], { autoRepair: false })
-  const { a, b } = cluster
+test('members that a read error has halted at once resume without a repair, once their files are readable and no quorum depends on them', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'], { autoRepair: false })
+  const { a, b, c } = cluster
   const error = Object.assign(new Error('EIO: i/o error, read'), { code: 'EIO' })
   let isFailing = false
-  let failedReads = 0
+  let reads = 0
   const open: Files['open'] = (path, how) => {
-    if (!isFailing || !path.endsWith('state.dump')) return realFiles.open(path, how)
-    failedReads++
-    return Promise.reject(error)
+    if (!path.endsWith('state.dump') || how.mode !== 'read') return realFiles.open(path, how)
+    reads++
+    return isFailing ? Promise.reject(error) : realFiles.open(path, how)
   }
   await b.stop()
   await b.start({ files: { ...realFiles, open } })
   isFailing = true
-  for (const member of [a, b]) member.halt(damageError('/state', error.message))
-  await until('b has tried its files', () => failedReads > 0)
-  await a.put('without b')
-  assert.equal(b.host.condition.current, 'halted')
+  for (const member of [a, b, c]) member.halt(damageError('/state', error.message))
+  await Promise.race([a.logs('readable again'), c.logs('readable again')])
+  for (const member of [a, c]) {
+    await member.stop()
+    await member.start()
+  }
+  await c.stop()
+  const waitForAttempts = (count: number): Promise<void> => {
+    reads = 0
+    return until('b has tried its files', () => reads >= count || !b.host.condition.is('halted'))
+  }
+  await waitForAttempts(1)
   isFailing = false
+  await waitForAttempts(2)
+  assert.equal(b.host.condition.current, 'halted')
+  await c.start()
   await b.becomes('healthy')
   assert.deepEqual([b.host.repairStatus.repairs, existsSync(b.path('state/DAMAGED'))], [0, false])
 })

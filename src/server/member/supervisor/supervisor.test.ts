@@ -7,6 +7,7 @@ import { startHosts, type TestHost, until } from '../../../../test/support/host-
 import { keysOf, put } from '../../../../test/support/starts/member-on-disk.ts'
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
+import { revisionKey } from '../../../storage/engine/keyspace.ts'
 
 const shortLog = { snapshotCount: 5, snapshotCatchupEntries: 1, retainedLogBytes: 0 }
 
@@ -62,6 +63,7 @@ for (const finding of [
     const { a, b } = cluster
     const { lastIndex } = b.host.member.consensus.status()
     b.host.member.history.stop()
+    await b.host.member.background.scrubber.close()
     b.host.condition.report(finding)
     await b.stop()
     await truncatePast(a, lastIndex)
@@ -69,6 +71,34 @@ for (const finding of [
     assert.ok(existsSync(b.path('state.diverged.1/state.dump')))
   })
 }
+
+test('two members with different hashes both stay suspect, also after a restart, until the third one decides', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { a, b, c } = cluster
+  await a.put('paid', 'right')
+  // The row must be too old for the sample.
+  await Promise.all(Array.from({ length: 300 }, (_, i) => b.put(`later/${i}`)))
+  await c.put('last')
+  await c.stop()
+  const { machine } = b.host.member
+  await machine.drain()
+  const key = revisionKey(3, 0)
+  const value = Buffer.from((await machine.engine.getMany([key]))[0] ?? assert.fail())
+  value.write('wrong', value.indexOf('right'))
+  await machine.engine.write([{ key, value }])
+
+  assert.match((await a.host.member.history.compareFullHashes(async () => undefined)) ?? '', /hash at revision/)
+  assert.deepEqual([a.host.condition.current, b.host.condition.current], ['suspect', 'suspect'])
+  for (const marker of [undefined, '{"torn']) {
+    await b.stop()
+    if (marker !== undefined) await writeFile(b.path('state/DIVERGED'), marker)
+    await b.spawn()
+    assert.equal(b.host.condition.current, 'suspect')
+  }
+  await c.spawn()
+  await assertOutvoted(b)
+  await a.becomes('healthy')
+})
 
 test('a member that a majority has confirmed after a dispute drops its marker', async () => {
   await using cluster = await startHosts(['a'])

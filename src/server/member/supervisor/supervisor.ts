@@ -17,7 +17,7 @@ import { RequestError } from '../../../base/errors.ts'
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { sleep } from '../../../platform/io/clock.ts'
 import type { Resources } from '../../../resources/resources.ts'
-import { isStateDamage } from '../../../storage/engine/damage.ts'
+import { isReadError, isStateDamage } from '../../../storage/engine/damage.ts'
 import { StorageError } from '../../../storage/engine/storage-error.ts'
 import { readLog } from '../../../storage/wal/reader.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
@@ -32,7 +32,7 @@ import type { Member } from '../member.ts'
 import { openMember } from '../open-member.ts'
 import { isRepairSnapshot, type PeerReport } from '../repair/calls.ts'
 import { compareLogs, planLog } from '../repair/log-plan.ts'
-import { isReadable, isReadError, watchForReturn } from '../repair/read-error.ts'
+import { isReadable, listNames, watchForReturn } from '../repair/read-error.ts'
 import { addRepair, noRepairs, readHistory, writeHistory } from '../repair/records.ts'
 import { discoveryMs, Repair } from '../repair/repair.ts'
 import { keepLog, RunningTarget, restartLog } from '../repair/running-target.ts'
@@ -208,6 +208,7 @@ export class Supervisor {
   async #openMember(condition: MemberCondition): Promise<void> {
     const { files, clock, logger, onFatal } = this.#options
     const damage = await this.#readDamage()
+    const hasOtherHash = await this.#markers.needsScrub()
     const member: Member = await openMember({
       ...this.#options,
       condition,
@@ -220,6 +221,7 @@ export class Supervisor {
     // A process whose clients are connected keeps serving them during the comparison, as after a leader change.
     if (this.#hasServed) condition.report({ kind: 'inconclusive' })
     const generation = this.#begin(condition, member, new RunningTarget({ member, peers, files, clock, logger }))
+    condition.report({ kind: 'hashCompared', differs: hasOtherHash })
     const { engine } = member.machine
     if (damage !== undefined) engine.damage.report(new StorageError('Damaged', engine.directory, damage))
     engine.damage.listen(({ message }) => condition.report({ kind: 'damaged', damage: message }))
@@ -305,7 +307,7 @@ export class Supervisor {
         if (condition.is('haltedAlone') && !this.#hasServed) this.#fail(new RepairImpossible('alone', damage))
         break
       case 'keepState':
-        this.#mark(() => this.#markers.keepState(action.reason))
+        this.#mark(() => this.#markers.keepState(action.reason, condition.facts.hasOtherHash))
         break
       case 'releaseState':
         this.#mark(() => this.#markers.releaseState())
@@ -367,14 +369,15 @@ export class Supervisor {
   /** A repair is preferred, because it also replaces files that are only readable at times. */
   async #reopenWhenFilesReturn(generation: Generation): Promise<void> {
     const { directory, clock, logger } = this.#options
-    const { condition, member, closed } = generation
+    const { condition, member, target, closed } = generation
     const { current } = stateDirectories(directory.member)
     const hasReturned = await watchForReturn(this.#options, current, condition.facts.damage, member === undefined)
     while (hasReturned !== undefined && !closed.signal.aborted) {
       await sleep(clock, backOffMs(this.#reopens, discoveryMs, maxReopenDelayMs), closed.signal)
       const isIdle = (): boolean => !closed.signal.aborted && !this.#isStopping && !this.isBusy
       const onError = (error: unknown): void => logger.debug('cannot inspect the state', { error })
-      if (!isIdle() || !(await hasReturned().catch(onError)) || !isIdle()) continue
+      if (!isIdle() || !(await hasReturned().catch(onError))) continue
+      if ((target instanceof RunningTarget && !(await target.mayReopen())) || !isIdle()) continue
       this.#reopens++
       await this.#reopen(generation)
     }
@@ -453,7 +456,10 @@ export class Supervisor {
       await this.#marking
       // The first attempt to write this marker may have failed. The swap must not go ahead without it.
       if (mayDiffer(member.condition.facts))
-        await this.#markers.keepState('it was replaced while its history was in doubt')
+        await this.#markers.keepState(
+          'it was replaced while its history was in doubt',
+          member.condition.facts.hasOtherHash,
+        )
       await (keepsLog ? keepLog(member, log, snapshot) : restartLog(member, log, snapshot, message.term))
     }
     return this.#switch(() => member.abandon(joinLog).then(() => this.#swapStates(snapshot.index, keepsLog)))
@@ -481,7 +487,9 @@ export class Supervisor {
     )
     if (plan === undefined) throw new RequestError('SnapshotStale')
     const install = async (): Promise<'swapped'> => {
-      if (comparison === 'unknown') await this.#markers.keepState("it could not be compared with the leader's")
+      const hasFiles = (await listNames(files, stateDirectories(directory.member).current)) !== ''
+      if (comparison === 'unknown' && hasFiles)
+        await this.#markers.keepState("it could not be compared with the leader's")
       if (openRegions !== undefined) {
         this.#history = { ...this.#history, uncheckedIndex: snapshot.index }
         await writeHistory(files, directory.member, this.#history)

@@ -17,7 +17,8 @@ export interface LastStatus extends MemberStatus {
 
 /**
  * What this member knows about the others from their announcements and statuses. It is used for routing, for choosing a
- * region leader, for choosing a member to fetch entries from, and for status output. Safety does not depend on it.
+ * region leader, for choosing a member to fetch entries from, and for status output. Safety depends on it only
+ * after a disk has lost synced writes: see `abstention.ts`.
  *
  * Members of release 0.1 send announcements but no statuses.
  */

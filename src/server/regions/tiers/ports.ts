@@ -109,10 +109,7 @@ export interface TierSettings {
   readonly inflightBatchesMax: number
   /** The number of entries, in either log, between snapshots of the local log. */
   readonly snapshotCount: number
-  /**
-   * The global index of a state that has replaced one that did not open. The local log may have lost acknowledged entries
-   * with that state, so the member takes no part in elections until the log has reached this index again.
-   */
+  /** The global index of a state that has replaced one that did not open. See `abstention.ts`. */
   readonly uncheckedIndex?: number
 }
 

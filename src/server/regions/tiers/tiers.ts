@@ -7,6 +7,7 @@ import { type Entry, type MemberId, noMember } from '../../../consensus/raft/ent
 import { type Message, newMessage } from '../../../consensus/raft/message.ts'
 import type { ProposeResult } from '../../../consensus/raft/ready.ts'
 import type { Announcement } from '../../../generated/keelson/regions.ts'
+import { Abstention } from './abstention.ts'
 import { Failover } from './failover.ts'
 import { FetchServer } from './fetch-server.ts'
 import { Fetcher } from './fetcher.ts'
@@ -15,6 +16,10 @@ import { LocalGroup, type LocalLog, requiredGlobalIndex } from './local-group.ts
 import { PeerView } from './peer-view.ts'
 import type { Packet, TierPorts, TierSettings } from './ports.ts'
 import { RegionLeader } from './region-leader.ts'
+
+function isAboutElection({ type }: Message): boolean {
+  return type === 'MsgVote' || type === 'MsgPreVote' || type === 'MsgTimeoutNow'
+}
 
 export class Tiers {
   readonly local: LocalGroup
@@ -28,6 +33,7 @@ export class Tiers {
   stalled = false
   /** How many of the `local.silentTicks` passed while the cluster had committed entries that this member lacks. */
   heldTicks = 0
+  readonly #abstention: Abstention
   readonly #settings: TierSettings
   readonly #ports: TierPorts
   #wasStorageStalled = false
@@ -39,6 +45,7 @@ export class Tiers {
     this.#ports = ports
     this.local = new LocalGroup(settings, ports, log)
     this.peers = new PeerView(settings, ports)
+    this.#abstention = new Abstention(settings, this.local, this.peers)
     this.fetcher = new Fetcher(settings, ports, this.local, this.peers)
     this.fetchServer = new FetchServer(settings, ports, this.peers)
     this.failover = new Failover(settings, ports, this.local, this.peers)
@@ -55,14 +62,6 @@ export class Tiers {
     return this.regionLeader?.lead ?? (this.local.isCurrent ? this.local.store.lead : noLead)
   }
 
-  get #abstains(): boolean {
-    return this.local.store.decided < (this.#settings.uncheckedIndex ?? 0)
-  }
-
-  #ignores({ type }: Message): boolean {
-    return (type === 'MsgVote' || type === 'MsgPreVote' || type === 'MsgTimeoutNow') && this.#abstains
-  }
-
   get #isDiskStalled(): boolean {
     return this.stalled || this.local.isStalled
   }
@@ -77,12 +76,11 @@ export class Tiers {
     this.fetcher.tick()
     // Neighbors wait while this member fetches entries. Probe the disk, so that the status tells them if it hangs.
     if (this.fetcher.isBehind && ticks % localElectionTicks === 0) this.local.probeDisk()
-    // The only voter of a region must lead it, because nothing else can bring its log up to date.
-    this.local.node.setStalled(this.#isDiskStalled || (this.#abstains && this.local.confState.voters.length > 1))
+    this.local.node.setStalled(this.#isDiskStalled || this.#abstention.isLocal)
     this.local.tick()
     this.#dropDeposedRegionLeader()
     const { regionLeader } = this
-    regionLeader?.node.setStalled(this.#isRegionStalled || this.#abstains)
+    regionLeader?.node.setStalled(this.#isRegionStalled || this.#abstention.isGlobal)
     regionLeader?.tick()
     this.#observeStalls()
     this.failover.tick({
@@ -134,13 +132,17 @@ export class Tiers {
   receive(from: MemberId, packet: Packet): void {
     switch (packet.case) {
       case 'local':
-        if (this.#ignores(packet.value)) return
+        if (isAboutElection(packet.value) && this.#abstention.uncheckedIndex > 0) {
+          if (this.#abstention.isLocal) return
+          // The winner must know of this log before it acts for the region.
+          this.#sendStatus()
+        }
         if (this.fetcher.ensure(requiredGlobalIndex(packet.value), from, { isNeighbor: true }))
           this.local.node.step(packet.value)
         this.#dropDeposedRegionLeader()
         return
       case 'global':
-        if (this.#ignores(packet.value.message)) return
+        if (isAboutElection(packet.value.message) && this.#abstention.isGlobal) return
         if (this.fetcher.ensure(packet.value.message.snapshot?.index ?? 0, from, { isNeighbor: false }))
           this.regionLeader?.step(from, packet.value)
         return
@@ -250,6 +252,7 @@ export class Tiers {
       durableIndex: committed.durableIndex(),
       aheadOfRegion: fetcher.isAheadOfRegion,
       hasRemoteSource: fetcher.hasRemoteSource,
+      uncheckedIndex: this.#abstention.uncheckedIndex,
     }
     const { voters, learners } = this.local.confState
     const receivers = committed.snapshotReceivers()
