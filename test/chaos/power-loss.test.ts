@@ -4,8 +4,11 @@ import { watch } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { realFiles } from '../../src/platform/io/real-files.ts'
+import { Markers } from '../../src/server/member/condition/markers.ts'
 import { methods } from '../support/client.ts'
 import { type ClusterMember, TestCluster } from '../support/cluster.ts'
+import { eventually } from '../support/eventually.ts'
 import { fillStore, truncateLog } from '../support/large-store.ts'
 import { CheckedLoad } from '../support/workloads/checked-load.ts'
 import { VolatileDisk, volatileDiskMissing } from './volatile-disk.ts'
@@ -20,6 +23,9 @@ async function cutPower(members: readonly ClusterMember[], { mayRepair = false }
   for (const member of members) await disks.get(member)?.losePower()
   // A repair would hide a state that did not survive.
   await Promise.all(members.map((member) => member.start([`--auto-repair=${mayRepair}`])))
+  // A damaged member whose state opens serves before its repair.
+  for (const member of mayRepair ? members : [])
+    await eventually(`${member.name} is repaired`, async () => (await member.status()).errors.length === 0 || undefined)
   await load.assertIntact(cluster)
   for (const member of members) assert.deepEqual((await member.status(60_000)).errors, [])
 }
@@ -87,13 +93,21 @@ describe('no acknowledged write is lost when the power fails', { skip: volatileD
     })
   }
 
-  for (const [i, step] of [...swapSteps, 'repaired the state from a peer'].entries()) {
-    test(`on a member that repairs its state, at "${step}"`, async () => {
-      const member = cluster.member(i % 3)
-      await member.stop()
-      await rm(join(member.dataDir, 'member/state/CURRENT'))
-      await runUntil(member, step)
-      await cutPower([member], { mayRepair: swapSteps.includes(step) })
-    })
+  const damages: Readonly<Record<string, (directory: string) => Promise<void>>> = {
+    'a state that does not open': (directory) => rm(join(directory, 'state/CURRENT')),
+    'its state while it runs': (directory) => new Markers(realFiles, directory).markDamaged('a bad checksum', false),
+  }
+  // The members take turns, because each repairs itself only three times a day.
+  let repairs = 0
+  for (const [what, damage] of Object.entries(damages)) {
+    for (const step of [...swapSteps, 'repaired the state from a peer']) {
+      test(`on a member that repairs ${what}, at "${step}"`, async () => {
+        const member = cluster.member(repairs++ % 3)
+        await member.stop()
+        await damage(join(member.dataDir, 'member'))
+        await runUntil(member, step)
+        await cutPower([member], { mayRepair: swapSteps.includes(step) })
+      })
+    }
   }
 })
