@@ -97,7 +97,7 @@ export class TestHost {
       if (error !== undefined) throw error
     })
     this.#stop.signal.addEventListener('abort', () => release())
-    return { reached: () => until(`the ${step} is held`, () => isReached), release }
+    return { reached: () => this.#until(`reaches its ${step}`, () => isReached), release }
   }
 
   findDamage(): void {
@@ -119,11 +119,18 @@ export class TestHost {
   }
 
   becomes(condition: Condition): Promise<void> {
-    return until(`${this.#config.name} is ${condition}`, () => this.#host?.running?.condition.current === condition)
+    return this.#until(`is ${condition}`, () => this.#host?.running?.condition.current === condition)
   }
 
   logs(text: string): Promise<void> {
-    return until(`${this.#config.name} logs "${text}"`, () => this.log.includes(text))
+    return this.#until(`logs "${text}"`, () => this.log.includes(text))
+  }
+
+  #until(what: string, isDone: () => boolean): Promise<void> {
+    return until(`${this.#config.name} ${what}`, () => {
+      if (this.failure !== undefined) throw this.failure
+      return isDone()
+    })
   }
 
   async lead(): Promise<void> {
