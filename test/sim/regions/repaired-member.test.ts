@@ -40,3 +40,24 @@ for (const [tier, shape] of Object.entries(tiers)) {
     world.drain()
   })
 }
+
+test('a region whose majority was repaired elects its own leader, which abstains until the region has caught up', () => {
+  const { world, leader } = settled({ regions: 3, members: 3, fast: false })
+  const regions = [0, 3, 6].map((first) => world.members.slice(first, first + 3))
+  const leading = regions.find((region) => region.includes(leader)) ?? assert.fail()
+  const [own = [], lagging = []] = regions.filter((region) => region !== leading)
+  const [intact = assert.fail(), ...repaired] = own
+  const shortLogs = new Map(repaired.map((member) => [member, member.localLog]))
+  for (const member of [intact, ...lagging]) member.crash()
+  world.serve([...leading, ...repaired])
+  for (const member of [...leading, ...repaired]) member.crash()
+  world.run(100)
+
+  for (const [member, log] of shortLogs) member.restartRepaired(log)
+  for (const member of [intact, ...lagging]) member.start()
+  world.run(10_000)
+  assert.ok(world.regionLeaders.some((member) => own.includes(member)))
+  assert.equal(world.leaders.length, 0)
+  for (const member of leading) member.start()
+  world.serve()
+})

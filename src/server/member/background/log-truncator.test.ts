@@ -235,3 +235,30 @@ for (const [reason, change] of [
     )
   })
 }
+
+test('a repair holds the marker up to its memory limit, and a stopped truncator writes none', async () => {
+  const { log, storage } = await logOfSixty()
+  const indexes = { appliedIndex: 0, flushedIndex: 60, syncedIndex: 60 }
+  const machine = {
+    ...indexes,
+    appliedBytes: 0,
+    confStateRecord: encodeConfState(confState),
+    sync: async () => machine.appliedIndex,
+  }
+  const rest = { logger: silentLogger, snapshotCount: 5, keepEntries: 0, onFailure: assert.ifError }
+  const truncator = new LogTruncator({ machine, storage, log, heldBytesMax: () => 50_000, ...rest }, 0)
+  const markAfter = async (appliedIndex: number, appliedBytes: number): Promise<number> => {
+    Object.assign(machine, { appliedIndex, appliedBytes })
+    truncator.onApplied()
+    await truncator.waitUntilIdle()
+    return truncator.markedIndex
+  }
+  await truncator.holdMarker(async () => {
+    assert.equal(await markAfter(20, 40_000), 0)
+    assert.equal(await markAfter(30, 45_000), 30)
+  })
+  assert.equal(await markAfter(40, 0), 40)
+  await truncator.stop()
+  assert.equal(await markAfter(50, 0), 40)
+  await log.close()
+})

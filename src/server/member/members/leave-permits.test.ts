@@ -53,3 +53,19 @@ test('a member that stops requesting a permit counts as staying', () => {
   wait(25_000)
   assert.equal(ask(3n), true)
 })
+
+test('a swap delays restarts and other swaps until its holder returns the permit, or that expires', () => {
+  let nowMs = 0
+  const permits = new LeavePermits(
+    () => nowMs,
+    () => 0,
+  )
+  const voters = [1n, 2n, 3n]
+  const mayRestart = (): boolean => permits.requestRestart(3n, { voters, active: new Set(voters) }) === undefined
+  assert.equal(permits.requestSwap(2n, 'now'), undefined)
+  permits.finishSwap(3n)
+  assert.notEqual(permits.requestSwap(3n, 'possibly'), undefined)
+  assert.equal(mayRestart(), false)
+  nowMs += 31_000
+  assert.equal(mayRestart(), true)
+})

@@ -64,6 +64,21 @@ test('a member with a verified state does not swap while the quorum depends on i
   await b.becomes('healthy')
 })
 
+test('a member drops a received state that its log does not reach back to, and fetches another', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { b } = cluster
+  const transfer = b.hold('transfer')
+  b.findDamage()
+  await transfer.reached()
+  await b.put('later')
+  await b.host.member.machine.drain()
+  await b.host.member.truncator.truncate(0)
+  transfer.release()
+  await b.becomes('healthy')
+  assert.match(b.log, /the log has outgrown/)
+  assert.deepEqual(await keysOf(b.host), ['k=v@2', 'later=v@3'])
+})
+
 test('a halted member keeps the quorum, and swaps although the quorum depends on it', async () => {
   await using cluster = await startHosts(['a', 'b', 'c'])
   const { a, b, c } = cluster

@@ -56,7 +56,7 @@ for (const knowsEntry of [true, false]) {
     await b.stop()
     await breakState(b)
     await restartOthers((path) => rm(path, { recursive: true }).then(() => rename(`${path}.copy`, path)))
-    await a.put('other history')
+    for (let i = 0; i < 5; i++) await a.put('other history')
     if (knowsEntry) {
       for (const _start of [1, 2]) await assert.rejects(b.start(), /lacks the entry that it committed/)
       assert.ok(existsSync(b.path('state/state.dump')))

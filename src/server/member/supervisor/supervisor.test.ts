@@ -100,6 +100,19 @@ test('two members with different hashes both stay suspect, also after a restart,
   await a.becomes('healthy')
 })
 
+test('a leader neither expires leases nor compacts during a dispute', async (t) => {
+  await using cluster = await startHosts(['a'])
+  const { condition, leases, background } = cluster.a.host.member
+  const tasks = [t.mock.method(leases.lessor, 'onLeader'), t.mock.method(background, 'onLeader')]
+  condition.report({ kind: 'disputed', reason: 'a peer differs' })
+  condition.report({ kind: 'agreed' })
+  for (const { mock } of tasks)
+    assert.deepEqual(
+      mock.calls.map((call) => call.arguments[0]),
+      [false, true],
+    )
+})
+
 test('a member that a majority has confirmed after a dispute drops its marker', async () => {
   await using cluster = await startHosts(['a'])
   const { a } = cluster

@@ -1,9 +1,10 @@
 /** Tests replacing one state with another, with a crash at every step. */
 import assert from 'node:assert/strict'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { appliedKey, encodeApplied, RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
@@ -91,3 +92,19 @@ test('an unneeded snapshot never replaces a newer state, however far the log has
     await rm(directory, { recursive: true, force: true })
   }
 })
+
+// An uncommitted swap would hide the old state's applied index, which shows whether the log has lost its end.
+for (const [damaged, logMark, done] of [
+  ['state.dump', 50, 'finished'],
+  ['state.dump', 40, 'undone'],
+  ['DAMAGED', 50, 'undone'],
+] as const) {
+  test(`with garbage in ${damaged} and the log's marker at ${logMark}, a swap to index 50 is ${done}`, async () => {
+    await using directory = await temporaryDirectory()
+    const { current, next } = stateDirectories(directory.path)
+    await stateAt(current, 60)
+    await stateAt(next, 50)
+    await writeFile(join(current, damaged), 'garbage')
+    assert.equal(await recoverStateSwap({ files: realFiles, directory: directory.path, logMark, open }), done)
+  })
+}

@@ -16,7 +16,7 @@ import { readApplied } from '../../../storage/engine/applied.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { spaceKey } from '../../../storage/engine/keyspace.ts'
-import { damageMarkerPath, divergenceMarkerPath, memberNames, stateDirectories } from '../data-files.ts'
+import { divergenceMarkerPath, memberNames, stateDirectories } from '../data-files.ts'
 
 /** Removes `state.old`, or keeps it as `state.diverged.N` if it is marked as diverged. */
 async function discardOldState(files: Files, directory: string): Promise<void> {
@@ -133,8 +133,7 @@ export async function recoverStateSwap(options: {
   const hasState = await exists(current)
   const isLogAhead = async (mark: number): Promise<boolean> => {
     // A damaged state may be missing, fail to open, or be behind the log for another reason.
-    const isIntact = hasState && !(await exists(damageMarkerPath(directory)))
-    const ownIndex = isIntact ? await indexIfIntact(current) : undefined
+    const ownIndex = hasState ? await indexIfIntact(current) : undefined
     return (ownIndex ?? 0) < mark && (await indexIfIntact(next)) === mark
   }
   const wasMovedAside = !hasState && (logMark === undefined || (await exists(old)))
