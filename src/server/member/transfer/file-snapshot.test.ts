@@ -271,6 +271,13 @@ test('a receiver without space rejects the offer, and one whose disk fills up re
   await filling.assertNothingLeft()
 })
 
+test('a receiver abandons the files before its disk is full, if another program has taken the space', async (t) => {
+  const free = [1 << 30]
+  const link = connect(t, { receiverFiles: { ...realFiles, freeBytes: async () => free.pop() ?? 1 << 20 } })
+  await assert.rejects(link.transfer(), /no space for a snapshot: the disk of .* has 1 MiB free/)
+  await link.assertNothingLeft()
+})
+
 test('a receiver rejects rows that would only just fit, because they also pass through the log', async (t) => {
   const link = connect(t, { receiverFiles: withFreeBytes(engine.sizes().totalBytes + (1 << 20)) })
   await assert.rejects(link.transfer(), /no space for a snapshot, which needs/)

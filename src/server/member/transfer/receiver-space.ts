@@ -1,6 +1,6 @@
 /**
- * Keeps a snapshot of rows from filling the receiver's disk. RocksDB can hang after a failed write, which stops the whole
- * member, so the receiver must give up before that write.
+ * Keeps a snapshot from filling the receiver's disk. A failed write of the log or of RocksDB stops the whole member,
+ * so the receiver must give up before that write.
  */
 import { formatBinarySize } from '../../../base/format-size.ts'
 import type { Files } from '../../../platform/io/files.ts'

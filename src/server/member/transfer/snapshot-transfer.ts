@@ -154,13 +154,14 @@ async function fromRows(
   }
 }
 
-async function fromFiles(options: ReceiveOptions, first: Buffer, chunks: AsyncIterator<Buffer>): Promise<StateBuilder> {
-  const { files, verify, message, onCheckpointUnusable } = options
+async function fromFiles(options: ReceiveOptions, first: Buffer, rest: AsyncIterator<Buffer>): Promise<StateBuilder> {
+  const { files, directory, verify, message, onCheckpointUnusable } = options
   if (verify === undefined) throw new SnapshotStreamError("this member's storage engine does not accept files")
   const { applied, listed } = decodeFileStreamHeader(first)
   checkPosition(applied, message)
   return {
     prepare: async (path) => {
+      const chunks = stopBeforeDiskIsFull(files, directory, { [Symbol.asyncIterator]: () => rest })
       await writeStreamedFiles(files, path, { listed, chunks })
       await verify(path, applied)
     },
