@@ -65,6 +65,20 @@ const rows: readonly { name: string; evidence: Evidence; says: readonly string[]
     says: ['critical damage a', 'warning damage b', 'note damage c'],
   },
   {
+    name: 'a halted member that cannot validate the token counts towards the quorum',
+    evidence: evidenceOf(three, {
+      view: {
+        ...clusterOf(three),
+        members: clusterOf(three).members.map((view, i) =>
+          i === 0
+            ? view
+            : { ...view, status: undefined, trouble: new RequestError(i === 1 ? 'StateDamaged' : 'Stopped').message },
+        ),
+      },
+    }),
+    says: ['warning quorum', 'warning members c', 'critical damage b'],
+  },
+  {
     name: 'one member keeps data',
     evidence: evidenceOf([
       { ...a, metrics: 'keelson_kept_data_count{kind="state"} 1\n' },

@@ -7,7 +7,7 @@ import { formatBinarySize } from '../../base/format-size.ts'
 import { quoteShellWord } from '../../base/shell-word.ts'
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
-import { findReportedLeader, getMemberDisplayName, type MemberView } from './cluster-view.ts'
+import { findReportedLeader, getMemberDisplayName, isResponding, type MemberView } from './cluster-view.ts'
 import { damage, scrub } from './damage.ts'
 import { disk } from './disk.ts'
 import { type Evidence, groupMembersByHash } from './evidence.ts'
@@ -55,7 +55,7 @@ function reachableMembers(members: readonly MemberView[]) {
 
 function quorum({ view: { members, regions } }: Evidence): readonly Finding[] {
   const [overall, ...regionFindings] = regions === undefined ? [memberQuorum(members)] : regionQuorum(regions, members)
-  const down = members.filter(({ status }) => status === undefined)
+  const down = members.filter((view) => !isResponding(view))
   // A new member joins the region of the member that it contacts, so no single URL is right for a multi-region cluster.
   const peerUrl = regions === undefined ? reachableMembers(members)[0]?.member.peerUrls[0] : undefined
   return [
@@ -68,7 +68,7 @@ function quorum({ view: { members, regions } }: Evidence): readonly Finding[] {
 function memberQuorum(members: readonly MemberView[]): Finding {
   const check = 'quorum'
   const voters = members.filter(({ member }) => !member.isLearner)
-  const reachable = voters.filter(({ status }) => status !== undefined).length
+  const reachable = voters.filter(isResponding).length
   const needed = majoritySize(voters.length)
   const responding = `${reachable} of ${voters.length} voting members respond`
   if (reachable < needed) {
@@ -81,7 +81,7 @@ function memberQuorum(members: readonly MemberView[]): Finding {
     )
   }
   if (reachable === needed && voters.length > 1) {
-    const advice = 'restart or replace the unreachable members before doing anything else'
+    const advice = 'start the unreachable members before doing anything else'
     return clusterFinding(check, 'warning', `${responding}: one more failure stops all writes`, advice)
   }
   const spare = reachable - needed

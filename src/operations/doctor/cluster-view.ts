@@ -1,4 +1,5 @@
 /** The status of all members of a cluster at one moment, as observed by `keelsonctl` or a member's console. */
+import { RequestError } from '../../base/errors.ts'
 import type { Member } from '../../generated/etcdserverpb/cluster.ts'
 import type { AlarmMember, StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
@@ -48,6 +49,13 @@ export interface ClusterView {
   readonly alarms: readonly AlarmMember[] | undefined
   /** Set only in a multi-region cluster. */
   readonly regions?: readonly Region[] | undefined
+}
+
+const haltedText = new RequestError('StateDamaged').message
+
+/** A halted member cannot validate a new token. It then returns no status, but still votes. */
+export function isResponding({ status, trouble }: MemberView): boolean {
+  return status !== undefined || trouble.includes(haltedText)
 }
 
 /** Falls back to the peer URL or id, because a member that has never started has no name. */

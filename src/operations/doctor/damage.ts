@@ -1,6 +1,6 @@
 /** The checks for damaged files, repairs and scrubs. */
 import { formatBinarySize } from '../../base/format-size.ts'
-import type { MemberView } from './cluster-view.ts'
+import { isResponding, type MemberView } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'
 import { checkedMetrics, hoursUp } from './member-metrics.ts'
@@ -20,7 +20,7 @@ const effectByCondition: Readonly<Record<string, string>> = {
 /** Reports nothing for etcd and for releases before 0.4. */
 export function damage({ view, scrubs, nowMs }: Evidence): readonly Finding[] {
   const members = view.members.filter(({ metrics }) => metrics?.sum(checkedMetrics.scrubCompleted) !== undefined)
-  const findings = members.flatMap((member) => assessMember(member, nowMs) ?? [])
+  const findings = view.members.flatMap((member) => assessMember(member, nowMs) ?? [])
   // After a scrub, that check says whether all is well.
   if (members.length === 0 || findings.length > 0 || scrubs !== undefined) return findings
   const hours = Math.max(...members.map((member) => hoursSinceScrub(member, nowMs)))
@@ -36,8 +36,10 @@ function assessMember(view: MemberView, nowMs: number): Finding | undefined {
   const read = (name: keyof typeof checkedMetrics): number => metrics?.sum(checkedMetrics[name]) ?? 0
   if (read('repairing') > 0)
     return memberFinding(check, 'warning', member, 'is repairing its state from the leader', 'let the repair finish')
-  if (read('stateDamaged') > 0) {
-    const effect = effectByCondition[metrics?.samples(checkedMetrics.condition)[0]?.labels['condition'] ?? ''] ?? ''
+  const isHalted = view.status === undefined && isResponding(view)
+  if (isHalted || read('stateDamaged') > 0) {
+    const condition = isHalted ? 'halted' : metrics?.samples(checkedMetrics.condition)[0]?.labels['condition']
+    const effect = effectByCondition[condition ?? ''] ?? ''
     return memberFinding(check, 'critical', member, `has a damaged state${effect}`, repairAdvice)
   }
   const hours = hoursSinceScrub(view, nowMs)

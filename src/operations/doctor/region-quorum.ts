@@ -2,7 +2,7 @@
 
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
-import type { MemberView } from './cluster-view.ts'
+import { isResponding, type MemberView } from './cluster-view.ts'
 import { clusterFinding, type Finding } from './finding.ts'
 
 export function votingRegions(regions: readonly Region[]): readonly Region[] {
@@ -24,7 +24,7 @@ export function regionQuorum(regions: readonly Region[], members: readonly Membe
 /** `margin` is the number of further failures that would cost the region its majority. */
 function countVoters(region: Region, members: readonly MemberView[]): { margin: number; problem: string | undefined } {
   const voters = members.filter(({ member }) => !member.isLearner && region.members.some(({ id }) => id === member.id))
-  const reachable = voters.filter(({ status }) => status !== undefined).length
+  const reachable = voters.filter(isResponding).length
   const margin = voters.length === 0 ? 0 : reachable - majoritySize(voters.length) + 1
   const responding = `${reachable} of its ${voters.length} voting members respond`
   if (margin <= 0) return { margin, problem: `the region ${region.name} has no majority: ${responding}` }
