@@ -86,6 +86,7 @@ export class Member implements MemberPort {
   readonly #timers: Timer[] = []
   #stopping = false
   #warnedAboutRegions = false
+  #warnedAboutFullLog = false
   /** The permit as of the last update of the leader's tasks. */
   #maintains = true
   #publishing = false
@@ -455,6 +456,11 @@ export class Member implements MemberPort {
     this.writes.tick()
     this.background.tick()
     this.history.tick()
+    if (this.consensus.isLogFull && !this.#warnedAboutFullLog) {
+      this.#warnedAboutFullLog = true
+      const advice = 'start the other members, so that this one can be repaired'
+      this.#logger.error('this halted member has no memory for further log entries', { advice })
+    }
   }
 
   /**

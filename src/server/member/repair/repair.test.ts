@@ -53,6 +53,9 @@ test("a member without a state accepts only the requested snapshot, which reache
   assert.deepEqual(requests, [{ hasCheckedLog: false }])
   await assert.rejects(offer(2n, 9), stale)
   await assert.rejects(offer(3n, 8), stale)
+  await pollUntil('the attempt has ended', () => repair.progress.phase === 'waiting')
+  clock.advance(2_000)
+  await pollUntil('the state is requested again', () => requests.length === 2)
   await offer(3n, 9)
   await assert.rejects(offer(3n, 9), stale)
   await running

@@ -102,8 +102,11 @@ export class Repair {
   accept({ from, snapshot }: Message, install: (leader: PeerReport) => Promise<void>): Promise<void> {
     const attempt = this.#attempt
     if (attempt?.leader.id !== from || snapshot === undefined) throw new RequestError('SnapshotStale')
-    if (!this.#options.target.hasCheckedLog && snapshot.index < attempt.leader.lastIndex)
-      throw new RequestError('SnapshotStale')
+    if (!this.#options.target.hasCheckedLog && snapshot.index < attempt.leader.lastIndex) {
+      // The leader sends one snapshot at a time, so this one has displaced the requested one.
+      attempt.decided.abort(new RequestError('SnapshotStale'))
+      throw attempt.decided.signal.reason
+    }
     this.#attempt = undefined
     attempt.installing = install(attempt.leader)
     attempt.decided.abort()

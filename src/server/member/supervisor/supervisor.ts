@@ -220,12 +220,13 @@ export class Supervisor {
     const peers = this.port.connect({ memberId, clusterId })
     // A process whose clients are connected keeps serving them during the comparison, as after a leader change.
     if (this.#hasServed) condition.report({ kind: 'inconclusive' })
+    const wasRepaired = this.#generation?.member?.condition.needsRepair === true
     const generation = this.#begin(condition, member, new RunningTarget({ member, peers, files, clock, logger }))
     condition.report({ kind: 'hashCompared', differs: hasOtherHash })
     const { engine } = member.machine
     if (damage !== undefined) engine.damage.report(new StorageError('Damaged', engine.directory, damage))
     engine.damage.listen(({ message }) => condition.report({ kind: 'damaged', damage: message }))
-    this.#showWhenCaughtUp(member, generation.closed.signal).catch(onFatal)
+    this.#showWhenCaughtUp(member, wasRepaired, generation.closed.signal).catch(onFatal)
     this.#publishStatus()
     if (this.#isStarted && !this.#isStopping) this.#run(generation)
     this.#opening?.resolve()
@@ -275,8 +276,12 @@ export class Supervisor {
     this.#repairIfNeeded(generation)
   }
 
-  async #showWhenCaughtUp(member: Member, closed: AbortSignal): Promise<void> {
-    while (!closed.aborted && !this.view.tryToShow(member)) await sleep(this.#options.clock, replayPollMs, closed)
+  async #showWhenCaughtUp(member: Member, wasRepaired: boolean, closed: AbortSignal): Promise<void> {
+    const { clock } = this.#options
+    // Until the leader's next heartbeat, a watch that requires a leader would be canceled instead of retried.
+    const untilMs = clock.monotonicMs() + (wasRepaired ? 2 * member.limits.electionTimeoutMs : 0)
+    const awaitsLeader = (): boolean => !member.hasLeader() && clock.monotonicMs() < untilMs
+    while (!closed.aborted && (awaitsLeader() || !this.view.tryToShow(member))) await sleep(clock, replayPollMs, closed)
   }
 
   /** Keeps the lock unless RocksDB's lock takes its place. See `data-directory.ts`. */
