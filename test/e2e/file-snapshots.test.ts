@@ -55,7 +55,9 @@ test('a damaged table file does not spread, and another leader sends the snapsho
   await damageTables(leader)
   receiver.spawn()
   await waitForError(receiver, /\.sst is damaged: the block at offset \d+ fails its checksum/)
-  await leader.running.waitForLine(({ msg, condition }) => msg === 'leadership transfer starting' && condition === 'damaged')
+  await leader.running.waitForLine(
+    ({ msg, condition }) => msg === 'leadership transfer starting' && condition === 'damaged',
+  )
   await assertCaughtUp(receiver, healthy)
   await leader.running.waitForLine(({ msg }) => msg === 'repaired the state from a peer')
   for (const member of cluster.members) await assertNoLeftovers(member)

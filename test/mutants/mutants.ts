@@ -10,11 +10,16 @@ export const mutants: readonly Mutant[] = [
   ...mutate(
     'server/regions/tiers/tiers.ts',
     {
-      'rule 5: a repaired member votes': ["'MsgTimeoutNow') && this.#abstains", "'MsgTimeoutNow') && false"],
-      'rule 5: a repaired member campaigns in its region': ['(this.#abstains &&', '(false &&'],
-      'rule 5: a repaired member campaigns in the cluster': [' || this.#abstains)', ')'],
-      'rule 5: a repaired member abstains forever': ['this.local.store.decided < (', '0 < ('],
+      'rule 5: a repaired member votes in its region': ['if (this.#abstention.isLocal) return', ''],
+      'rule 5: a repaired member votes in the cluster': ['&& this.#abstention.isGlobal) return', '&& false) return'],
+      'rule 5: a repaired member campaigns in its region': [' || this.#abstention.isLocal)', ')'],
+      'rule 5: a repaired member campaigns in the cluster': [' || this.#abstention.isGlobal)', ')'],
     },
+    'test/sim/regions/repaired-member.test.ts',
+  ),
+  ...mutate(
+    'server/regions/tiers/abstention.ts',
+    { 'rule 5: a repaired member abstains forever': ['this.#local.store.decided < ', '0 < '] },
     'test/sim/regions/repaired-member.test.ts',
   ),
   ...mutate('client/health.ts', {
