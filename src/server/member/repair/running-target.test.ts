@@ -59,6 +59,8 @@ test('a member with a verified state does not swap while the quorum depends on i
   transfer.release()
   await until('the leader has responded twice', () => requests() > 2 || b.host.repairStatus.repairs > 0)
   assert.equal(b.host.repairStatus.repairs, 0)
+  await until('the leader is free to send other snapshots', () => cluster.a.log.includes('sent database snapshot'))
+  assert.doesNotMatch(b.log, /cannot swap in/)
   await b.put('meanwhile')
   await c.start()
   await b.becomes('healthy')

@@ -91,7 +91,11 @@ export class RunningTarget implements RepairTarget {
    * @param swap must stop the member before it first awaits
    * @throws Error if no such moment comes. The member is then unchanged.
    */
-  async swapWhenSafe({ index }: Snapshot, swap: (keepsLog: boolean) => Promise<void>): Promise<void> {
+  async swapWhenSafe(
+    { index }: Snapshot,
+    swap: (keepsLog: boolean) => Promise<void>,
+    onDenied: () => void,
+  ): Promise<void> {
     const { member, peers, clock, logger } = this.#options
     if (!(await this.#canReopenLog(index))) throw new Error('a damaged WAL segment has to be replaced first')
     const startMs = clock.monotonicMs()
@@ -112,6 +116,7 @@ export class RunningTarget implements RepairTarget {
         if (asks) void callSwap(peers, leader, { isFinished: true }).catch(onError)
         return
       }
+      if (denial !== '') onDenied()
       await sleep(clock, swapPollMs)
     }
     throw new Error(`cannot swap in the received state: ${denial || 'the log has not reached it'}`)

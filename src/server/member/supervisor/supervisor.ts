@@ -434,10 +434,15 @@ export class Supervisor {
       })
     if (!isRepairSnapshot(message)) return this.#catchUp(member, message, receive)
     if (repair === undefined) throw new RequestError('SnapshotStale')
-    return repair.accept(message, (leader) => {
-      if (target instanceof StatelessTarget) return this.#repairStateless(target, leader, message, receive)
-      const snapshot = defined(message.snapshot, 'an accepted message has a snapshot')
-      return receive(() => target.swapWhenSafe(snapshot, (keepsLog) => this.#replaceMember(message, keepsLog)))
+    // A denied permit ends the transfer, because the quorum may be waiting for the leader's next snapshot.
+    return new Promise((endTransfer, reject) => {
+      const install = (leader: PeerReport): Promise<void> => {
+        if (target instanceof StatelessTarget) return this.#repairStateless(target, leader, message, receive)
+        const snapshot = defined(message.snapshot, 'an accepted message has a snapshot')
+        const swap = (keepsLog: boolean): Promise<void> => this.#replaceMember(message, keepsLog)
+        return receive(() => target.swapWhenSafe(snapshot, swap, endTransfer))
+      }
+      repair.accept(message, install).then(endTransfer, reject)
     })
   }
 
