@@ -55,6 +55,8 @@ export async function runRecovery({
     await outside.sleep(schedule.endMs + 2 * pauseAllowanceMs(schedule.profile))
     observedUntilMs = world.nowMs
     world.network.snapshotBytesPerSecond = undefined
+    // A catch-up may still be under way. The writes that its quorum lacks must be missed in both runs.
+    await outside.sleep(pauseAllowanceMs(schedule.profile))
     if (autoRepair) await awaitRepairs(world, load, excused)
     await Promise.all(machines.map((machine) => load.read(machine)))
     for (const { kind, member } of autoRepair ? schedule.faults : []) {

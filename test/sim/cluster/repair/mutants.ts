@@ -28,7 +28,7 @@ function skipSyncAfter(rename: string): Patch {
 function appendInSwap(write: string): Patch {
   const append = `await log.append({ entries: [], mustSync: true, ${write} })`
   const text = `if (BROKEN) { const { hardState } = storage.initialState(); return void (${append}) }`
-  return before(runningTarget, 'if (index <= machine.appliedIndex) return', text)
+  return before(runningTarget, 'if (index <= machine.appliedIndex &&', text)
 }
 
 export const mutants: Readonly<Record<string, Mutant>> = {
@@ -74,7 +74,10 @@ export const mutants: Readonly<Record<string, Mutant>> = {
     violates: /^only a fault damages a state/,
   },
   'repaired-member-serves-at-once': {
-    patches: [before('server/member/supervisor/client-view.ts', 'member.machine.appliedIndex <', '!BROKEN &&')],
+    patches: [
+      before('server/member/supervisor/client-view.ts', 'member.machine.appliedIndex <', '!BROKEN &&'),
+      before('server/member/supervisor/supervisor.ts', '!member.hasLeader()', '!BROKEN &&'),
+    ],
     scenario: scenarios['under writes'],
     violates: /^no client sees a member go back/,
   },

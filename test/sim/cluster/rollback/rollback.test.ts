@@ -7,7 +7,7 @@ import { formatRunLog } from '../runner/report.ts'
 import { Simulator } from '../runner/simulator.ts'
 
 const mutant = 'histories-always-agree'
-const find = 'difference === undefined'
+const find = 'difference === undefined ?'
 const patches = { [mutant]: [patch('server/member/history/comparison.ts', find, `BROKEN || ${find}`)] }
 const worker = new URL('worker.ts', import.meta.url)
 const simulator: Simulator = await Simulator.openWorker(worker, patchesOf([mutant], patches))
