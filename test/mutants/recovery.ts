@@ -28,7 +28,7 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 7: --force-new-cluster keeps the verdict', supervisor, 'await this.#markers.clearVerdict()', ';', supervisor],
   ['rule 8: a snapshot deletes a disputed state', supervisor, "case 'keepState':", "case 'keepState': break", supervisor],
   ['rule 8: a repair deletes a state that it cannot compare', supervisor, "comparison === 'unknown'", 'false', stateless],
-  ['rule 9: clients see the member go back', 'supervisor/client-view', 'earlier?.appliedIndex ?? 0', '0', running],
+  ['rule 9: clients see the member go back', 'supervisor/client-view', 'earlier?.appliedIndex ?? 0', '0', 'supervisor/client-view'],
   ['rule 9: a swap drops acknowledged entries', running, "swap(fit === 'keep')", 'swap(false)', running],
 ]
 

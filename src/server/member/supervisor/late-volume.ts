@@ -1,10 +1,11 @@
 /**
  * With `--wal-dir`, a member's data is on two volumes, and one may be mounted after the process has started. The other
- * volume then shows that data is absent. Nothing is written while the member waits, not even a lock file.
+ * volume then shows that data is absent. Nothing is written below the empty mount point, not even a lock file.
  */
 
 import { join } from 'node:path'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
+import { lockDirectory } from '../../../platform/io/directory-lock.ts'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { dataNames, memberDirectory, stateDirectories, walDirectory } from '../data-files.ts'
@@ -21,7 +22,7 @@ export interface VolumeOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** @throws the signal's reason */
+/** @throws DirectoryLocked, or the signal's reason */
 export async function waitForVolumes({ config, files, clock, logger, signal }: VolumeOptions): Promise<void> {
   const { dataDir, walDir } = config
   if (walDir === '') return
@@ -38,8 +39,12 @@ export async function waitForVolumes({ config, files, clock, logger, signal }: V
   const isEmpty = async (directory: string): Promise<boolean> => (await listData(files, directory))?.length === 0
   const hasLog = async (): Promise<boolean> =>
     (await listData(files, walDir))?.some((name) => name.endsWith('.wal')) ?? false
+  const lacksData = async (): Promise<boolean> =>
+    (await isEmpty(member)) && (await isEmpty(join(dataDir, dataNames.restoreStaging))) && hasLog()
+  // A log that is in use belongs to another member, so no volume is coming.
+  if (await lacksData()) await (await lockDirectory(files, walDir)).release()
   await wait(
-    async () => (await isEmpty(member)) && (await isEmpty(join(dataDir, dataNames.restoreStaging))) && hasLog(),
+    lacksData,
     'waiting for the data volume: there is a log, but the data directory is empty',
     `mount the volume, or correct --data-dir. If the volume is lost, create the directory ${current}, and the leader supplies the state`,
   )
