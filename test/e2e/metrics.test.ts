@@ -75,6 +75,8 @@ const zeroOnSingleMember: { readonly [N in Name]?: string } = {
   repairInProgress: notHappened,
   repairs: notHappened,
   logRepairs: notHappened,
+  keptData: notHappened,
+  keptDataBytes: notHappened,
   scrubCompleted: 'the first scrub comes after five minutes: scrub.test.ts requests one',
   scrubVerified: 'as scrubCompleted',
   streamFailures: notHappened,
