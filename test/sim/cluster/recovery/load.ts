@@ -6,6 +6,8 @@ import type { World } from '../world.ts'
 
 const writeIntervalMs = 250
 const readIntervalMs = 1_500
+/** The simulated client pauses between the parts of a response, which grows with every write. */
+const readDeadlineMs = 15_000
 const written = { key: 'written/', rangeEnd: 'written0' }
 const fillTransactions = 16
 const keysPerTransaction = 10
@@ -51,7 +53,8 @@ export class Load {
   /** Returns false if the member does not serve a linearizable read. */
   async read(at: Machine): Promise<boolean> {
     const expected = [...this.acknowledged.keys()]
-    const response = await catchCallFailed(this.client.call(kv.range, { ...written, keysOnly: true }, { at }))
+    const options = { at, deadlineMs: readDeadlineMs }
+    const response = await catchCallFailed(this.client.call(kv.range, { ...written, keysOnly: true }, options))
     if (response instanceof CallFailed) return false
     const found = new Set(response.kvs.map(({ key }) => key))
     const missing = expected.filter((key) => !found.has(key) && !this.missed.has(key))
