@@ -111,8 +111,9 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...['client', archive, backup, follower, peer, 'state/auth', cluster, etcdDatabase],
     ...[commandLine, io, telemetry, processSetup],
   ],
+  'kubernetes/api': [io],
   // The controller calls members on their peer port.
-  'kubernetes/controller': [raft, peer, io, podConventions, telemetry],
+  'kubernetes/controller': ['kubernetes/api', raft, peer, io, podConventions, telemetry],
   'kubernetes/app': ['kubernetes/controller', config, peer, io, tls, telemetry, processSetup],
   // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.
   'tools/proxy': [api, http, 'client', io],
@@ -121,6 +122,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'tools/keelsonctl': [
     ...['client', archive, backup, doctor, follower, keyFiles, scraping, 'kubernetes/controller', 'server/salvage'],
     ...[api, config, member, mvcc, cluster, etcdDatabase, etcdFiles, commandLine, io, tls, telemetry],
+    // `kubectl keelson` finds a release by the chart's conventions, and `console` logs in through the console's routes.
+    ...['kubernetes/api', podConventions, 'protocols/console'],
   ],
   'tools/proxy-programs': [
     ...['tools/proxy', 'tools/keelsonctl', 'client', scraping, api, rpc, http],

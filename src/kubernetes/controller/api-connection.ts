@@ -1,20 +1,17 @@
 /**
- * Sends requests to the API server. Each kind of request is defined in the table in `kube-calls.ts`.
- *
- * The generated clients of `@kubernetes/client-node` are not used, for three reasons. They open a TLS connection for
- * each call, which is too expensive under a small CPU limit. They drop unknown fields from an object that is written
- * back. And they cannot cancel a watch that is still waiting for its response headers.
+ * Makes the calls of `kube-calls.ts` with the library's clients, and adds the timeouts and retries that the library lacks.
  *
  * A 429 or 5xx response with `Retry-After` is retried after that delay, up to ten times as in client-go, within the
  * call's timeout. The delay also applies to later calls of the same kind, so that a caller's own retry loop cannot
  * bypass the delay.
  */
-import { type IncomingMessage, request as plainRequest } from 'node:http'
-import { Agent, type RequestOptions, request as secureRequest } from 'node:https'
-import { text } from 'node:stream/consumers'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
+import { ApiError } from '../api/api-error.ts'
+import { ApiServer } from '../api/api-server.ts'
+import { KubeCredentials } from '../api/credentials.ts'
+import { loadContext } from '../api/kubeconfig.ts'
+import { type Parameters, type RequestName, type Selectors, sendRequest, type WatchName } from './api-requests.ts'
 import { type KubeCall, type KubeCallName, kubeCalls } from './kube-calls.ts'
-import { KubeCredentials } from './kube-credentials.ts'
 
 export interface ApiConnectionOptions {
   /** '' selects the pod's service account. */
@@ -25,25 +22,9 @@ export interface ApiConnectionOptions {
   readonly onError: (call: KubeCall, code: number) => void
 }
 
-export interface ApiRequest {
-  readonly name?: string
-  readonly query?: Readonly<Record<string, string>>
-  /** For a patch, an array is a JSON patch and an object is a merge patch. */
-  readonly body?: object
+/** For a patch, an array is a JSON patch and an object is a merge patch. */
+export interface ApiRequest extends Partial<Omit<Parameters, 'namespace'>> {
   readonly signal?: AbortSignal
-}
-
-/** An error response from the API server. */
-export class ApiError extends Error {
-  readonly code: number
-  /** Set if the response asks the client to retry later. */
-  readonly retryAfterMs: number | undefined
-
-  constructor(code: number, message: string, retryAfterMs?: number) {
-    super(`the API server responded with ${code}: ${message}`)
-    this.code = code
-    this.retryAfterMs = retryAfterMs
-  }
 }
 
 /** A write that the API server applies after this timeout is harmless, because every write is conditional. */
@@ -55,48 +36,56 @@ const listTimeoutMs = 60_000
  */
 const watchSeconds = 30
 export const watchTimeoutMs = 1.5 * watchSeconds * 1000
-/** Shorter than the idle timeout of common load balancers. */
-const idleMs = 30_000
 const retriesMax = 10
-/** A misconfigured proxy must not be able to stop the controller for hours. */
-const retryAfterMaxMs = 300_000
-const methods = {
-  get: 'GET',
-  list: 'GET',
-  watch: 'GET',
-  create: 'POST',
-  update: 'PUT',
-  patch: 'PATCH',
-  delete: 'DELETE',
-}
 
 export class ApiConnection {
   readonly #options: ApiConnectionOptions
-  readonly #credentials: KubeCredentials
-  /** The keep-alive agent for direct HTTPS connections. If undefined, requests use the kubeconfig's agent. */
-  readonly #agent: Agent | undefined
+  readonly #server: ApiServer
   readonly #running = new Set<AbortController>()
   /** The latest response with `Retry-After` for each kind of call, and when its delay ends. */
   readonly #throttled = new Map<KubeCallName, { readonly error: ApiError; readonly untilMs: number }>()
 
   /** @throws Error if the kubeconfig cannot be read */
   constructor(options: ApiConnectionOptions) {
+    const { kubeconfig, clock } = options
     this.#options = options
-    this.#credentials = new KubeCredentials(options.kubeconfig, options.clock)
-    const direct = this.#credentials.server.startsWith('https:') && !this.#credentials.usesProxy
-    this.#agent = direct ? new Agent({ keepAlive: true, timeout: idleMs }) : undefined
+    const credentials = new KubeCredentials(loadContext(kubeconfig === '' ? [] : [kubeconfig]), clock)
+    this.#server = new ApiServer(credentials, clock, 'keelson-controller')
   }
 
   /** @throws ApiError, or another Error if no response arrives in time */
-  call<T>(name: KubeCallName, request: ApiRequest): Promise<T> {
+  call<T>(name: RequestName, request: ApiRequest): Promise<T> {
     const timeoutMs = kubeCalls[name].verb === 'list' ? listTimeoutMs : callTimeoutMs
-    return this.#exchange(name, request, timeoutMs, async (response) => JSON.parse(await text(response)) as T)
+    const parameters = { name: '', body: {}, ...request, namespace: this.#options.namespace }
+    return this.#exchange(
+      name,
+      request,
+      timeoutMs,
+      (signal) => sendRequest(this.#server, name, parameters, signal) as Promise<T>,
+    )
   }
 
-  /** Resolves when the API server closes the watch. @throws the errors of `call` and of `onEvent` */
-  watch<T>(name: KubeCallName, request: ApiRequest, onEvent: (event: T) => void): Promise<void> {
-    const query = { ...request.query, watch: 'true', allowWatchBookmarks: 'true', timeoutSeconds: String(watchSeconds) }
-    return this.#exchange(name, { ...request, query }, watchTimeoutMs, async (response) => {
+  /**
+   * Resolves when the API server closes the watch. The library's `Watch` is not used, because it hides `Retry-After`, skips
+   * events that it cannot parse, and cannot be canceled before the response arrives.
+   * @throws the errors of `call` and of `onEvent`
+   */
+  watch<T>(
+    name: WatchName,
+    from: Selectors & { readonly resourceVersion: string },
+    signal: AbortSignal,
+    onEvent: (event: T) => void,
+  ): Promise<void> {
+    const { group, resource } = kubeCalls[name]
+    const query = new URLSearchParams({
+      ...from,
+      watch: 'true',
+      allowWatchBookmarks: 'true',
+      timeoutSeconds: String(watchSeconds),
+    })
+    const path = `/${group === '' ? 'api' : `apis/${group}`}/v1/namespaces/${this.#options.namespace}/${resource}?${query}`
+    return this.#exchange(name, { signal }, watchTimeoutMs, async (running) => {
+      const response = await this.#server.stream(path, { signal: running })
       let partialLine = ''
       for await (const chunk of response.setEncoding('utf8')) {
         const lines = `${partialLine}${chunk}`.split('\n')
@@ -108,15 +97,14 @@ export class ApiConnection {
 
   close(): void {
     for (const running of this.#running) running.abort(new Error('the controller is stopping'))
-    this.#credentials.close()
-    this.#agent?.destroy()
+    this.#server.close()
   }
 
   async #exchange<T>(
     name: KubeCallName,
     request: ApiRequest,
     timeoutMs: number,
-    read: (response: IncomingMessage) => Promise<T>,
+    send: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     const { clock } = this.#options
     const deadlineMs = clock.monotonicMs() + timeoutMs
@@ -129,7 +117,7 @@ export class ApiConnection {
       for (let retries = 0; ; retries++) {
         await this.#waitWhileThrottled(name, deadlineMs, running.signal)
         try {
-          return await this.#attempt(kubeCalls[name], request, timeoutMs, running, read)
+          return await this.#attempt(kubeCalls[name], request, timeoutMs, running, send)
         } catch (error) {
           if (!(error instanceof ApiError) || error.retryAfterMs === undefined) throw error
           this.#throttled.set(name, { error, untilMs: clock.monotonicMs() + error.retryAfterMs })
@@ -157,17 +145,14 @@ export class ApiConnection {
     request: ApiRequest,
     timeoutMs: number,
     running: AbortController,
-    read: (response: IncomingMessage) => Promise<T>,
+    send: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     const { clock, onError } = this.#options
     const timer = clock.setTimer(timeoutMs, () =>
       running.abort(new Error(`the API server did not respond within ${timeoutMs} ms`)),
     )
     try {
-      const response = await this.#send(call, request, running.signal)
-      const { statusCode = 0 } = response
-      if (statusCode < 300) return await read(response)
-      throw new ApiError(statusCode, await readErrorMessage(response), retryAfterMs(response, clock.wallMs()))
+      return await abortable(send(running.signal), running.signal)
     } catch (error) {
       const code = error instanceof ApiError ? error.code : 0
       // A missing object, a conflict, an expired resource version and a cancellation are normal outcomes.
@@ -176,30 +161,6 @@ export class ApiConnection {
     } finally {
       timer.cancel()
     }
-  }
-
-  async #send(call: KubeCall, { name, query, body }: ApiRequest, signal: AbortSignal): Promise<IncomingMessage> {
-    const [resource, subresource] = call.resource.split('/')
-    const root = call.group === '' ? 'api' : `apis/${call.group}`
-    const path = [root, 'v1/namespaces', this.#options.namespace, resource, name, subresource].filter(Boolean).join('/')
-    const url = new URL(`${this.#credentials.server}/${path}?${new URLSearchParams(query)}`)
-    const bytes = Buffer.from(body === undefined ? '' : JSON.stringify(body))
-    const patch = Array.isArray(body) ? 'json-patch+json' : 'merge-patch+json'
-    const headers = {
-      'user-agent': 'keelson-controller',
-      'content-type': `application/${call.verb === 'patch' ? patch : 'json'}`,
-      'content-length': bytes.length,
-    }
-    const options: RequestOptions = { method: methods[call.verb], headers, signal }
-    const onUnauthorized = await abortable(this.#credentials.authorize(options), signal)
-    const send = url.protocol === 'https:' ? secureRequest : plainRequest
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      send(url, { ...options, agent: this.#agent ?? options.agent }, resolve)
-        .on('error', reject)
-        .end(bytes)
-    })
-    if (response.statusCode === 401) onUnauthorized()
-    return response
   }
 }
 
@@ -211,38 +172,4 @@ function abortable<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
     signal.addEventListener('abort', onAbort)
     work.finally(() => signal.removeEventListener('abort', onAbort)).then(resolve, reject)
   })
-}
-
-/** The API server sends seconds; a proxy may send an HTTP date. */
-function retryAfterMs({ statusCode = 0, headers }: IncomingMessage, wallMs: number): number | undefined {
-  const value = headers['retry-after']
-  if (value === undefined || (statusCode !== 429 && statusCode < 500)) return undefined
-  const delayMs = /^\d+$/.test(value) ? Number(value) * 1000 : value.endsWith('GMT') ? Date.parse(value) - wallMs : NaN
-  return Number.isNaN(delayMs) ? undefined : Math.min(Math.max(delayMs, 0), retryAfterMaxMs)
-}
-
-/** The API server responds with a Status object, but a proxy in front of it may respond with anything. */
-async function readErrorMessage(response: IncomingMessage): Promise<string> {
-  const body = await text(response)
-  const excerpt = body.slice(0, 200)
-  try {
-    return (JSON.parse(body) as { message?: string } | null)?.message ?? excerpt
-  } catch {
-    return excerpt
-  }
-}
-
-/** Awaits `call`. Returns undefined instead of throwing if the API server responds with one of `codes`. */
-export async function ignoreStatus<T>(codes: readonly number[], call: Promise<T>): Promise<T | undefined> {
-  try {
-    return await call
-  } catch (error) {
-    if (error instanceof ApiError && codes.includes(error.code)) return undefined
-    throw error
-  }
-}
-
-/** Returns true if the write succeeds, and false on a conflict: another client updated or created the object first. */
-export async function succeedsUnlessConflict(call: Promise<unknown>): Promise<boolean> {
-  return (await ignoreStatus([409], call)) !== undefined
 }

@@ -5,7 +5,8 @@
 import { V1MicroTime } from '@kubernetes/client-node'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { type ApiConnection, ApiError, succeedsUnlessConflict } from './api-connection.ts'
+import { ApiError, succeedsUnlessConflict } from '../api/api-error.ts'
+import type { ApiConnection } from './api-connection.ts'
 import type { KubeEvent } from './kube.ts'
 
 export interface EventQueueOptions {

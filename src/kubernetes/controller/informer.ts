@@ -1,22 +1,28 @@
 /**
- * Caches objects of one kind, as client-go's reflector does: a paged list, then consecutive watches, each starting at
- * the resource version where the previous one stopped. After a failure, the informer backs off exponentially and lists
- * again. If the API server only throttled the watch or refused the connection, the informer resumes the watch instead,
- * because a list is far more expensive for the API server.
+ * Caches objects of one kind in the library's `ListWatch`, and adds what client-go's reflector has and `ListWatch` lacks: paged
+ * lists, and retries with exponential backoff. After a failure the informer lists again. If the API server only throttled the watch
+ * or refused the connection, the informer resumes the watch instead, because a list is far more expensive for the API server.
  */
-import type { KubernetesListObject, KubernetesObject, V1ListMeta, V1Status } from '@kubernetes/client-node'
+import {
+  type KubernetesListObject,
+  type KubernetesObject,
+  ListWatch,
+  type V1Status,
+  type Watch,
+} from '@kubernetes/client-node'
 import { backOffMs } from '../../base/back-off.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { type ApiConnection, ApiError, type ApiRequest } from './api-connection.ts'
-import type { KubeCallName } from './kube-calls.ts'
+import { ApiError } from '../api/api-error.ts'
+import type { ApiConnection } from './api-connection.ts'
+import type { RequestName, Selectors, WatchName } from './api-requests.ts'
 
 export interface InformerOptions<T, Cached> {
   readonly api: Pick<ApiConnection, 'call' | 'watch'>
-  readonly list: KubeCallName
-  readonly watch: KubeCallName
-  readonly query?: ApiRequest['query']
+  readonly list: RequestName
+  readonly watch: WatchName
+  readonly selectors?: Selectors
   /** Converts an object for the cache. Returns undefined for an object of another workload, whose changes are ignored. */
   readonly toCached: (object: T) => Cached | undefined
   readonly onChange: () => void
@@ -29,18 +35,23 @@ type WatchEvent<T> =
   | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'; readonly object: T }
   | { readonly type: 'ERROR'; readonly object: V1Status }
 
+/** The metadata that `ListWatch` needs, and the converted object. */
+type Entry<Cached> = KubernetesObject & { readonly value: Cached | undefined }
+
 /** A watch that closes sooner counts as failed, even without an error. */
 const shortWatchMs = 1_000
 const maxBackoffMs = 30_000
 /** client-go's page size. Only one page of full objects is in memory at a time. */
 const pageSize = 500
+/** The result of a watch after which `ListWatch` lists again. */
+const gone = { code: 410 }
 
 export class Informer<T extends KubernetesObject, Cached> {
   readonly #options: InformerOptions<T, Cached>
-  #query: ApiRequest['query']
-  #cache = new Map<string | undefined, Cached>()
+  #selectors: Selectors | undefined
+  /** The latest cache that holds a complete list. */
+  #cache: ListWatch<Entry<Cached>> | undefined
   #listed = false
-  #version = ''
   #failures = 0
   #retryTimer: Timer | undefined
   /** Undefined while the informer is stopped. */
@@ -48,7 +59,7 @@ export class Informer<T extends KubernetesObject, Cached> {
 
   constructor(options: InformerOptions<T, Cached>) {
     this.#options = options
-    this.#query = options.query
+    this.#selectors = options.selectors
   }
 
   /** True once a complete list has been loaded into the cache. */
@@ -57,12 +68,37 @@ export class Informer<T extends KubernetesObject, Cached> {
   }
 
   get all(): Cached[] {
-    return [...this.#cache.values()]
+    return this.#cache?.list().flatMap(({ value }) => (value === undefined ? [] : [value])) ?? []
   }
 
   start(): void {
-    this.#running = new AbortController()
-    this.#run(this.#running.signal, 'list')
+    const running = new AbortController()
+    const { signal } = running
+    const { onChange } = this.#options
+    this.#running = running
+    // `ListWatch` starts a watch as soon as it has applied a list.
+    const watch: Watch['watch'] = async (_path, { resourceVersion }, deliver, done) => {
+      if (signal.aborted) return running
+      this.#cache = cache
+      if (!this.#listed) {
+        this.#listed = true
+        onChange()
+      }
+      this.#watch(String(resourceVersion), deliver, signal).then(
+        () => done(null),
+        (error: unknown) => {
+          if (isOverload(error)) this.#retry(error, 'watch', signal, () => done(null))
+          else this.#retry(error, 'list', signal, () => done(gone))
+        },
+      )
+      // `ListWatch` aborts this controller after each watch, so it cannot be the informer's own.
+      return new AbortController()
+    }
+    const cache = new ListWatch<Entry<Cached>>('', { watch } as Watch, () => this.#list(signal), false)
+    const list = (): void => void cache.start() // never rejects: a failed list is an `error` event
+    cache.on('change', onChange)
+    cache.on('error', (error: unknown) => this.#retry(error, 'list', signal, list))
+    list()
   }
 
   stop(): void {
@@ -73,81 +109,58 @@ export class Informer<T extends KubernetesObject, Cached> {
 
   /** Switches a running informer to another label selector. `listed` is false until the new list is complete. */
   select(labelSelector: string): void {
-    if (this.#running === undefined || labelSelector === this.#query?.['labelSelector']) return
+    if (this.#running === undefined || labelSelector === this.#selectors?.labelSelector) return
     this.stop()
-    this.#query = { ...this.#query, labelSelector }
+    this.#selectors = { ...this.#selectors, labelSelector }
     this.#listed = false
     this.start()
   }
 
-  #run(signal: AbortSignal, from: 'list' | 'watch'): void {
+  #retry(error: unknown, next: 'list' | 'watch', signal: AbortSignal, run: () => void): void {
+    if (signal.aborted) return
     const { clock, entropy, logger, watch } = this.#options
-    let canResume = false
-    const listAndWatch = async (): Promise<void> => {
-      if (from === 'list') await this.#list(signal)
-      canResume = true
-      await this.#watch(signal)
-    }
-    listAndWatch().catch((error: unknown) => {
-      if (signal.aborted) return
-      this.#failures++
-      const delayMs = backOffMs(this.#failures - 1, 1000, maxBackoffMs, entropy.below(1000) / 1000)
-      const next = canResume && isOverload(error) ? 'watch' : 'list'
-      logger.warn('a list or watch failed; retrying', { watch, error, next, 'next-in-ms': Math.round(delayMs) })
-      this.#retryTimer = clock.setTimer(delayMs, () => this.#run(signal, next))
-    })
+    const delayMs = backOffMs(this.#failures++, 1000, maxBackoffMs, entropy.below(1000) / 1000)
+    logger.warn('a list or watch failed; retrying', { watch, error, next, 'next-in-ms': Math.round(delayMs) })
+    this.#retryTimer = clock.setTimer(delayMs, run)
   }
 
-  /** The cache is replaced only after the last page, so readers never see a partial list. */
-  async #list(signal: AbortSignal): Promise<void> {
-    const { api, list, toCached, onChange } = this.#options
-    const cache = new Map<string | undefined, Cached>()
-    let metadata: V1ListMeta & { readonly continue?: string } = {}
-    do {
-      const query = {
-        ...this.#query,
-        limit: String(pageSize),
-        ...(metadata.continue && { continue: metadata.continue }),
-      }
-      const page = await api.call<KubernetesListObject<T>>(list, { query, signal })
+  async #list(signal: AbortSignal): Promise<KubernetesListObject<Entry<Cached>>> {
+    const { api, list } = this.#options
+    const items: Entry<Cached>[] = []
+    for (let token: string | undefined; ; ) {
+      const request = { ...this.#selectors, limit: pageSize, ...(token && { _continue: token }), signal }
+      const page = await api.call<KubernetesListObject<T>>(list, request)
       signal.throwIfAborted()
-      for (const object of page.items ?? []) {
-        const cached = toCached(object)
-        if (cached !== undefined) cache.set(object.metadata?.name, cached)
-      }
-      metadata = page.metadata ?? {}
-    } while (metadata.continue)
-    this.#cache = cache
-    this.#version = metadata.resourceVersion ?? ''
-    this.#listed = true
-    onChange()
-  }
-
-  async #watch(signal: AbortSignal): Promise<void> {
-    const { api, watch, clock } = this.#options
-    while (!signal.aborted) {
-      const startMs = clock.monotonicMs()
-      const query = { ...this.#query, resourceVersion: this.#version }
-      await api.watch<WatchEvent<T>>(watch, { query, signal }, (event) => {
-        if (!signal.aborted) this.#onEvent(event)
-      })
-      if (clock.monotonicMs() - startMs < shortWatchMs) throw new Error('the API server closed the watch at once')
-      this.#failures = 0
+      items.push(
+        ...(page.items ?? []).map((object) => this.#toEntry(object)).filter(({ value }) => value !== undefined),
+      )
+      // StatefulSets come from the untyped client, but they are selected by name and so have one page.
+      token = page.metadata?._continue
+      if (!token) return { ...page, items }
     }
   }
 
-  #onEvent({ type, object }: WatchEvent<T>): void {
-    if (type === 'ERROR') throw new ApiError(object.code ?? 0, object.message ?? '')
-    const { toCached, onChange } = this.#options
-    this.#version = object.metadata?.resourceVersion ?? this.#version
-    if (type !== 'BOOKMARK' && this.#put(object, type === 'DELETED' ? undefined : toCached(object))) onChange()
+  async #watch(
+    resourceVersion: string,
+    deliver: (type: string, entry: Entry<Cached>) => void,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { api, watch, clock } = this.#options
+    const startMs = clock.monotonicMs()
+    await api.watch<WatchEvent<T>>(watch, { ...this.#selectors, resourceVersion }, signal, ({ type, object }) => {
+      if (type === 'ERROR') throw new ApiError(object.code ?? 0, object.message ?? '')
+      if (signal.aborted) return
+      const entry = this.#toEntry(object, type === 'ADDED' || type === 'MODIFIED')
+      // Deleting an object that is not cached only advances the resource version.
+      deliver(entry.value === undefined && type !== 'BOOKMARK' ? 'DELETED' : type, entry)
+    })
+    if (clock.monotonicMs() - startMs < shortWatchMs) throw new Error('the API server closed the watch at once')
+    this.#failures = 0
   }
 
-  /** Returns true if the cache changed. */
-  #put({ metadata }: T, cached: Cached | undefined): boolean {
-    if (cached === undefined) return this.#cache.delete(metadata?.name)
-    this.#cache.set(metadata?.name, cached)
-    return true
+  #toEntry(object: T, exists = true): Entry<Cached> {
+    const { name = '', resourceVersion = '' } = object.metadata ?? {}
+    return { metadata: { name, resourceVersion }, value: exists ? this.#options.toCached(object) : undefined }
   }
 }
 

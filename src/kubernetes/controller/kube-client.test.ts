@@ -144,7 +144,9 @@ test('a list is read in pages, and the cache changes only after the last page', 
   await answer('GET pods', { items: [pod('k-0')], metadata: { continue: 'page-2', resourceVersion: '7' } })
   const { query, response } = await next('GET pods')
   assert.deepEqual([query.get('limit'), query.get('continue'), kube.cached().pods], ['500', 'page-2', []])
-  response.end(JSON.stringify({ items: [pod('k-1')], metadata: { resourceVersion: '7' } }))
+  response
+    .setHeader('content-type', 'application/json')
+    .end(JSON.stringify({ items: [pod('k-1')], metadata: { resourceVersion: '7' } }))
   assert.equal((await next('WATCH pods')).query.get('resourceVersion'), '7')
   assert.equal(kube.cached().pods.length, 2)
 })

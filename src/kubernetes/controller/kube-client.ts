@@ -13,7 +13,8 @@ import { defined } from '../../base/assert.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { ApiConnection, type ApiConnectionOptions, ignoreStatus, succeedsUnlessConflict } from './api-connection.ts'
+import { ignoreStatus, succeedsUnlessConflict } from '../api/api-error.ts'
+import { ApiConnection, type ApiConnectionOptions } from './api-connection.ts'
 import { EventQueue } from './event-queue.ts'
 import { Informer } from './informer.ts'
 import type {
@@ -70,12 +71,11 @@ export class KubeClient implements Kube, KubeSecrets {
     const shared = { ...options, api: this.#api }
     this.lease = kubeLease(this.#api, `${name}${leaseSuffix}`, options.clock)
     this.#events = new EventQueue(shared)
-    const query = { fieldSelector: `metadata.name=${name}` }
     this.#sets = new Informer({
       ...shared,
       list: 'listSet',
       watch: 'watchSet',
-      query,
+      selectors: { fieldSelector: `metadata.name=${name}` },
       toCached: (set: V1StatefulSet) => {
         // The pods are listed again only if the selector differs from the current one.
         this.#pods.select(podSelector(set))
@@ -86,7 +86,7 @@ export class KubeClient implements Kube, KubeSecrets {
       ...shared,
       list: 'listPods',
       watch: 'watchPods',
-      query: { labelSelector: podSelector({}) },
+      selectors: { labelSelector: podSelector({}) },
       toCached: (pod: V1Pod) => (isPodOf(name, pod) ? toPod(pod) : undefined),
     })
     // Claims are listed without a label selector, because a claim that was created by hand, as for a restore, may lack

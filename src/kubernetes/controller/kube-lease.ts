@@ -2,7 +2,8 @@
 import { type V1Lease, V1MicroTime } from '@kubernetes/client-node'
 import { defined } from '../../base/assert.ts'
 import type { Clock } from '../../platform/io/clock.ts'
-import { type ApiConnection, ignoreStatus, succeedsUnlessConflict } from './api-connection.ts'
+import { ignoreStatus, succeedsUnlessConflict } from '../api/api-error.ts'
+import type { ApiConnection } from './api-connection.ts'
 import type { LeaseClient, LeaseRecord } from './lease.ts'
 
 export function kubeLease(api: ApiConnection, name: string, clock: Clock): LeaseClient {

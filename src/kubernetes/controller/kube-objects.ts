@@ -4,7 +4,7 @@ import type { V1PersistentVolumeClaim, V1Pod, V1PodStatus, V1StatefulSet } from 
 import type { KubeClaim, KubePod, KubeSet, PodProblem, StalledExpansion, VolumeSpec } from './kube.ts'
 import { metadataKeys } from './membership-map.ts'
 
-/** Timestamps arrive as strings, despite the library's types. */
+/** Only the library's typed clients convert timestamps. In watch events and StatefulSets they are strings. */
 function toEpochMs(value: Date | string | undefined): number | undefined {
   return value === undefined ? undefined : new Date(value).getTime()
 }

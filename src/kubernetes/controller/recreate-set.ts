@@ -9,7 +9,8 @@
  */
 import type { V1StatefulSet } from '@kubernetes/client-node'
 import { defined } from '../../base/assert.ts'
-import { type ApiConnection, ignoreStatus, succeedsUnlessConflict } from './api-connection.ts'
+import { ignoreStatus, succeedsUnlessConflict } from '../api/api-error.ts'
+import type { ApiConnection } from './api-connection.ts'
 import type { RecreationStatus, VolumeSpec } from './kube.ts'
 
 type Api = Pick<ApiConnection, 'call'>
@@ -36,7 +37,7 @@ export async function copySet(api: Api, name: string, volume: VolumeSpec): Promi
   // Dry-run both calls. The create returns a conflict, because the original still exists. The API server checks for a
   // conflict only after authorization, validation and admission, so the conflict shows that the real create would
   // succeed.
-  await succeedsUnlessConflict(api.call('createSet', { query: { dryRun: 'All' }, body: withoutServerMetadata(copy) }))
+  await succeedsUnlessConflict(api.call('createSet', { dryRun: 'All', body: withoutServerMetadata(copy) }))
   await succeedsUnlessConflict(api.call('deleteSet', { name, body: { ...deleteOptions(copy), dryRun: ['All'] } }))
   return JSON.stringify(copy)
 }

@@ -1,6 +1,7 @@
 /** Runs the credential plugin that a kubeconfig names in `users[].user.exec` (client.authentication.k8s.io). */
 import { execFile } from 'node:child_process'
 import { resolve, sep } from 'node:path'
+import type { Writable } from 'node:stream'
 import { promisify } from 'node:util'
 
 export interface ExecConfig {
@@ -17,6 +18,8 @@ export interface ExecOptions {
   /** Passed to a plugin that sets `provideClusterInfo`. */
   readonly cluster: object
   readonly signal: AbortSignal
+  /** Set if a person is present, who may take any time to log in. Otherwise the plugin has a minute. */
+  readonly stderr?: Writable | undefined
 }
 
 /** The `status` of an ExecCredential. */
@@ -45,10 +48,11 @@ export async function runExecPlugin(config: ExecConfig, options: ExecOptions): P
     const running = promisify(execFile)(program, args ?? [], {
       env: variables,
       signal: options.signal,
-      timeout: timeoutMs,
+      timeout: options.stderr === undefined ? timeoutMs : 0,
       killSignal: 'SIGKILL',
     })
     running.child.stdin?.end()
+    if (options.stderr !== undefined) running.child.stderr?.pipe(options.stderr, { end: false })
     output = (await running).stdout
   } catch (cause) {
     throw new Error(`${failure} failed`, { cause })
