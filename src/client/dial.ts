@@ -1,4 +1,6 @@
 /** Connects to the first of several endpoints that accepts a connection. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { errorMessage } from '../base/error-message.ts'
 import { RequestError } from '../base/errors.ts'
 import { waitForLookup } from '../platform/io/dns/grpc-resolver.ts'
 import { abortable } from './background.ts'
@@ -38,7 +40,7 @@ export async function dial(
   // The dial timeout starts after the DNS lookup, which has its own limit.
   let isDone = false
   const connect = async (first: Link, at: number): Promise<Link> => {
-    await waitForLookup(first.address.target, limit(lookupMsMax))
+    if (first.resolveAddress === undefined) await waitForLookup(first.address.target, limit(lookupMsMax))
     let link = first
     // The wait is counted in short steps, so that a blocked event loop does not use up the timeout.
     for (let remainingMs = dialTimeoutMs; !link.isReady; ) {
@@ -79,11 +81,19 @@ interface Diagnosis {
 async function diagnoseFailures(links: readonly Link[]): Promise<Diagnosis[]> {
   const found = await Promise.all(
     links.map(async (link) => {
-      const reason = link.isClosed ? undefined : await diagnoseConnection(link.grpc, link.address.secure)
+      const reason = link.isClosed ? undefined : await diagnose(link)
       return reason === undefined ? [] : [{ endpoint: link.endpoint, reason }]
     }),
   )
   return found.flat()
+}
+
+/** Behind `resolveAddress`, a failure of the route would look like a server that closes connections. */
+async function diagnose({ grpc, address, resolveAddress }: Link): Promise<string | undefined> {
+  const routeProblem = resolveAddress?.().then(() => undefined, errorMessage)
+  // A route that is still being set up has no error to report.
+  const known = routeProblem && (await Promise.race([routeProblem, pause(pollMs, undefined)]))
+  return known ?? diagnoseConnection(grpc, address.secure)
 }
 
 /** Returns a suffix for the error message. */

@@ -1,7 +1,8 @@
 /** The connection to one endpoint, and the calls that are in flight on it. */
 import type { Socket } from 'node:net'
 import * as grpc from '@grpc/grpc-js'
-import { grpcTarget } from '../platform/io/dns/grpc-resolver.ts'
+import type { HostPort } from '../base/address.ts'
+import { grpcTarget, resolveAddressOption } from '../platform/io/dns/grpc-resolver.ts'
 import { credentialsFor, type Endpoint, parseEndpoint } from './endpoint.ts'
 import type { ClientOptions } from './options.ts'
 import type { Recovery } from './retry.ts'
@@ -26,6 +27,8 @@ export class Link {
   readonly endpoint: string
   readonly address: Endpoint
   readonly grpc: grpc.Client
+  /** Undefined if the endpoint's own address is dialed. */
+  readonly resolveAddress: (() => Promise<HostPort>) | undefined
   readonly calls = new Set<InFlight>()
   readonly #sockets = new Set<Socket>()
   #bytesOfClosedSockets = 0
@@ -40,7 +43,11 @@ export class Link {
     const credentials = credentialsFor(this.address, tls, (socket) =>
       this.#monitorSocket(socket, Math.max(keepAliveMs, this.#pingIntervalMs) + keepAliveTimeoutMs, keepAliveIdle),
     )
-    this.grpc = new grpc.Client(grpcTarget(this.address.target), credentials, {
+    const { socketAddress } = this.address
+    const { resolveAddress } = options
+    this.resolveAddress = resolveAddress && 'host' in socketAddress ? () => resolveAddress(socketAddress) : undefined
+    this.grpc = new grpc.Client(grpcTarget(this.address.target, this.resolveAddress !== undefined), credentials, {
+      [resolveAddressOption]: this.resolveAddress,
       'grpc.max_send_message_length': requestBytesMax ?? 2 * 1024 * 1024,
       'grpc.max_receive_message_length': responseBytesMax ?? -1,
       'grpc-node.flow_control_window': options.receiveWindowBytes ?? defaultWindowBytes,

@@ -1,4 +1,5 @@
 /** The options of a client and of a call. */
+import type { HostPort } from '../base/address.ts'
 import {
   checkArgument,
   checkOptions,
@@ -19,6 +20,11 @@ export interface ClientOptions {
    */
   readonly endpoints: readonly string[] | string
   readonly tls?: TlsOptions | undefined
+  /**
+   * Returns the address to dial for an endpoint's host and port, such as a forwarded port. The server's certificate is still
+   * verified against the endpoint's host.
+   */
+  readonly resolveAddress?: ((address: HostPort) => Promise<HostPort>) | undefined
   /** A user and password, exchanged for a token that is renewed when it expires. */
   readonly credentials?: { readonly user: string; readonly password: string } | undefined
   /** A pre-issued token to send with each call, such as a signed JWT. */
@@ -76,6 +82,7 @@ const windowRule: Rule = {
 const clientRules: OptionRules<ClientOptions> = {
   endpoints: must.unchecked,
   tls: must.object,
+  resolveAddress: { expected: 'a function', accepts: (value) => typeof value === 'function' },
   credentials: must.unchecked,
   token: must.string,
   dialTimeoutMs: must.number,

@@ -4,7 +4,8 @@
  */
 import { isIP } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
-import { experimental, Metadata, status } from '@grpc/grpc-js'
+import { type ChannelOptions, experimental, Metadata, status } from '@grpc/grpc-js'
+import type { HostPort } from '../../../base/address.ts'
 import { resolver } from './lookup.ts'
 
 const scheme = 'keelson-dns'
@@ -13,9 +14,15 @@ const resolutionIntervalMs = 1_000
 /** The default of gRPC's own resolver. */
 const defaultPort = 443
 
-/** The channel target for `host:port`. An IP address or a target with a scheme, such as `unix:`, is unchanged. */
-export function grpcTarget(target: string): string {
-  return hostNameOf(target) === undefined ? target : `${scheme}:${target}`
+/** A channel option whose value, an async function, returns the host and port to dial instead of the target's. */
+export const resolveAddressOption = 'keelson.resolve_address'
+
+/**
+ * The channel target for `host:port`. An IP address or a target with a scheme, such as `unix:`, is unchanged, unless the channel
+ * has the `resolveAddressOption`.
+ */
+export function grpcTarget(target: string, hasResolveAddress = false): string {
+  return hostNameOf(target) === undefined && !hasResolveAddress ? target : `${scheme}:${target}`
 }
 
 /** Resolves when the target's host name has been looked up, successfully or not, or after `limitMs`. */
@@ -31,16 +38,14 @@ function hostNameOf(target: string): string | undefined {
 }
 
 class ChannelResolver implements experimental.Resolver {
-  readonly #host: string
-  readonly #port: number
+  readonly #resolveAddress: () => Promise<HostPort>
   readonly #listener: experimental.ResolverListener
   /** Defined while a resolution runs or its minimum interval has not passed. `again` records a request in that time. */
   #current: { timer?: NodeJS.Timeout; again: boolean } | undefined
 
-  constructor({ path }: experimental.GrpcUri, listener: experimental.ResolverListener) {
+  constructor({ path }: experimental.GrpcUri, listener: experimental.ResolverListener, options: ChannelOptions) {
     const { host = path, port = defaultPort } = experimental.splitHostPort(path) ?? {}
-    this.#host = host
-    this.#port = port
+    this.#resolveAddress = options[resolveAddressOption] ?? (async () => ({ host, port }))
     this.#listener = listener
   }
 
@@ -58,11 +63,17 @@ class ChannelResolver implements experimental.Resolver {
     this.#current = undefined
   }
 
+  async #findAddresses(): Promise<HostPort[]> {
+    const { host, port } = await this.#resolveAddress()
+    const hosts = isIP(host) === 0 ? await resolver.addressesToDial(host) : [host]
+    return hosts.map((each) => ({ host: each, port }))
+  }
+
   async #resolve(): Promise<void> {
     const current: { timer?: NodeJS.Timeout; again: boolean } = { again: false }
     this.#current = current
-    const result = await resolver.addressesToDial(this.#host).then(
-      (hosts) => experimental.statusOrFromValue(hosts.map((host) => ({ addresses: [{ host, port: this.#port }] }))),
+    const result = await this.#findAddresses().then(
+      (found) => experimental.statusOrFromValue(found.map((address) => ({ addresses: [address] }))),
       ({ message }: Error) =>
         experimental.statusOrFromError<never>({
           code: status.UNAVAILABLE,
