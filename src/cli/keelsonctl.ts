@@ -1,19 +1,7 @@
 #!/usr/bin/env node
 /** `keelsonctl`: the command-line client. Its commands, flags, output and exit codes match etcdctl's. */
 import '../platform/process/process-defaults.ts'
-import { requireUtf8Arguments } from '../platform/process/require-utf8.ts'
 import { program } from '../tools/keelsonctl/program.ts'
-import { runProgram } from '../tools/keelsonctl/shared/program.ts'
+import { runKeelsonctl } from './run-keelsonctl.ts'
 
-// A reader that closes the pipe early, such as `head`, is not an error.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code !== 'EPIPE') throw error
-  process.exit(0)
-})
-
-requireUtf8Arguments(['ETCDCTL_', 'KEELSONCTL_'], 128)
-process.exitCode = await runProgram(program, process.argv.slice(2), process.env)
-// Exit even if stdin is open or a connection is still closing.
-if (process.stdout.writableLength === 0) process.exit()
-// `drain` is emitted only if the buffer was full. A write callback runs after all earlier output, however little.
-process.stdout.write('', () => process.exit())
+await runKeelsonctl(program)

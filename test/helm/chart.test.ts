@@ -158,7 +158,7 @@ test('the notes describe the release and its caveats', { skip }, async (t) => {
   assert.match(plain, /scale statefulset keelson --replicas=5/)
   assert.match(plain, /- 4 members tolerate no more failures than 3\n/)
   assert.match(plain, /- client traffic is not encrypted/)
-  assert.match(plain, /localhost:2379 endpoint status\n/)
+  assert.match(plain, /kubectl keelson -n \S+ --release keelson doctor\n/)
   assert.match(plain, /- backups are disabled/)
   assert.match(plain, /- nothing compacts the history/)
   assert.match(
@@ -171,7 +171,7 @@ test('the notes describe the release and its caveats', { skip }, async (t) => {
   }
   assert.match(await notesOf('replicaPolicy=external'), /scales a new StatefulSet to 3 pods once/)
   assert.match(await notesOf('controller.enabled=false,tls.peer.mode=off'), /Do not use `kubectl scale`/)
-  assert.match(await notesOf('console.enabled=true'), /localhost:8379\/ui:\n.* port-forward service\/keelson 8379:2379/)
+  assert.match(await notesOf('console.enabled=true'), /kubectl keelson .* console\n/)
   const exposed = 'metrics.serviceMonitor.enabled=true,service.type=LoadBalancer,tls.client.mode=auto'
   const keptOut = await notesOf(exposed)
   assert.match(keptOut, /- the NetworkPolicy blocks clients of the LoadBalancer.*\[\{"podSelector":\{\}\},\{"ipBlock"/)

@@ -1,12 +1,11 @@
 /** Server features that a chart upgrade enables and disables. */
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import { Client } from '../../src/client/index.ts'
 import { eventually } from '../support/eventually.ts'
-import { programsFolder, skipLong as skip } from '../support/kubernetes/control-plane.ts'
+import { skipLong as skip } from '../support/kubernetes/control-plane.ts'
+import { pluginEnvironment, startPlugin } from '../support/kubernetes/kubectl-plugin.ts'
+import { testDirectory } from '../support/temporary-directory.ts'
 import { ChartRelease } from './chart-release.ts'
 
 const release = new ChartRelease(skip)
@@ -81,15 +80,9 @@ test('console.enabled: the instructions in the notes reach the console', { skip 
   assert.equal(await consoleStatus(), 404)
   const notes = await release.upgrade('console.enabled=true')
   await release.rolledOut()
-  const [, path, words = ''] = /localhost:8379(\S+):\n +kubectl (.*)/.exec(notes) ?? assert.fail(notes)
-  // Without a local port, kubectl picks a free one.
-  const forward = spawn(join(programsFolder(), 'kubectl'), [
-    `--kubeconfig=${release.plane.kubeconfig}`,
-    ...words.replace('8379', '').split(' '),
-  ])
-  t.after(() => forward.kill())
-  const port = /:(\d+) ->/.exec(String(await once(forward.stdout, 'data')))?.[1]
-  const page = await fetch(`http://localhost:${port}${path}`)
+  const [, words = ''] = /kubectl keelson (.* console)/.exec(notes) ?? assert.fail(notes)
+  await using plugin = startPlugin(pluginEnvironment(testDirectory(t), release.plane.kubeconfig), ...words.split(' '))
+  const page = await fetch(await eventually('the URL', () => plugin.stdout[0]))
   assert.equal(page.status, 200)
   assert.match(await page.text(), /<title>/)
 })

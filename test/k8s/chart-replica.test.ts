@@ -59,7 +59,7 @@ test('a release follows etcd while it is scaled, and is then promoted', { skip }
     'follow.tlsSecret=etcd',
     'follow.authSecret=etcd',
   )
-  assert.match(notes, /keelsonctl replica promote/)
+  assert.match(notes, /kubectl keelson .* replica promote/)
   await plane.settled(1)
   const endpoint = await release.endpoint()
   await using replica = new Client({ ...options, endpoints: endpoint })

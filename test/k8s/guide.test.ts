@@ -9,10 +9,11 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { root } from '../support/kubernetes/chart.ts'
-import { ControlPlane, programsFolder, skipLong } from '../support/kubernetes/control-plane.ts'
+import { ControlPlane, skipLong } from '../support/kubernetes/control-plane.ts'
+import { pluginEnvironment } from '../support/kubernetes/kubectl-plugin.ts'
+import { testDirectory } from '../support/temporary-directory.ts'
 
 const run = promisify(execFile)
-const keelsonctl = 'keelsonctl() { node dist/cli/keelsonctl.js "$@"; }'
 
 test("the guide's commands work as documented", { skip: skipLong }, async (t) => {
   const blocks =
@@ -20,9 +21,9 @@ test("the guide's commands work as documented", { skip: skipLong }, async (t) =>
   const commands = blocks.flatMap((block) => block.split(/(?<!\\)\n/))
   assert.match(commands[0] ?? '', /^helm install/)
   await using plane = await ControlPlane.up()
-  const env = { ...process.env, KUBECONFIG: plane.kubeconfig, PATH: `${programsFolder()}:${process.env['PATH']}` }
+  const env = { ...process.env, ...pluginEnvironment(testDirectory(t), plane.kubeconfig) }
   for (const command of [...commands, 'helm -n keelson test keelson']) {
-    const { stdout } = await run('bash', ['-o', 'pipefail', '-c', `${keelsonctl}; ${command}`], {
+    const { stdout } = await run('bash', ['-o', 'pipefail', '-c', command], {
       cwd: root,
       env,
       timeout: 360_000,

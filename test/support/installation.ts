@@ -89,6 +89,7 @@ export async function assertProgramsWork(machine: Machine, bin: string, extensio
   const run = (name: string, ...args: string[]): Promise<string> => machine.run(machine.home, pathOf(name), ...args)
   assert.match(await run('keelson', '--version'), /^etcd Version: /)
   assert.match(await run('keelson-controller', '--help'), /--help/)
+  assert.match(await run('kubectl-keelson', '--help'), /kubectl keelson \[command\]/)
 
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, program: pathOf('keelson') })

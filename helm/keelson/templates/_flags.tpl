@@ -9,7 +9,7 @@
   "listen-peer-urls" (include "keelson.listenUrls" (dict "tls" .Values.tls.peer "port" 2380))
   "initial-advertise-peer-urls" (printf "%s://%s:2380" (include "keelson.peerScheme" .) $host)
   "listen-client-urls" (include "keelson.listenUrls" (dict "tls" .Values.tls.client "port" 2379))
-  "advertise-client-urls" (printf "%s://%s:2379" (include "keelson.clientScheme" .) $host)
+  "advertise-client-urls" (include "keelson.memberUrl" .)
   "listen-metrics-urls" "http://0.0.0.0:2381"
   "log-level" .Values.logLevel
 -}}
@@ -80,6 +80,11 @@
 {{- if not (kindIs "invalid" $value) }}{{ $_ := set $flags $flag (include "keelson.text" $value) }}{{ end -}}
 {{- end -}}
 {{ toJson $flags }}
+{{- end }}
+
+{{/* A member's client URL, for a container that has the variables POD_NAME and POD_NAMESPACE. */}}
+{{- define "keelson.memberUrl" -}}
+{{ include "keelson.clientScheme" . }}://$(POD_NAME).{{ include "keelson.peersName" . }}.$(POD_NAMESPACE).svc:2379
 {{- end }}
 
 {{/* The keys of follow.tlsSecret that members use, by flag, as a JSON object. */}}

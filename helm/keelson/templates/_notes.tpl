@@ -3,28 +3,22 @@
 {{- $namespace := .Release.Namespace -}}
 {{- $tls := ne .Values.tls.client.mode "off" -}}
 {{- $scheme := $tls | ternary "https" "http" -}}
+{{- $plugin := printf "kubectl keelson -n %s --release %s" $namespace $name -}}
 Keelson {{ .Chart.AppVersion }} is installed as {{ $name }} in namespace {{ $namespace }}.
 
 Endpoint inside the namespace:  {{ $scheme }}://{{ $name }}:{{ .Values.service.clientPort }}
-To connect from this machine:
-{{- if $tls }}
-{{- $secret := include "keelson.tlsSecret" (dict "root" . "side" "client") }}
-{{- $files := .Values.tls.client.requireCertificate | ternary (list "ca.crt" "tls.crt" "tls.key") (list "ca.crt") }}
-{{- range $files }}
-  kubectl -n {{ $namespace }} get secret {{ $secret }} -o jsonpath='{.data.{{ . | replace "." "\\." }}}' | base64 -d > {{ . }}
-{{- end }}
-{{- end }}
-  kubectl -n {{ $namespace }} port-forward service/{{ $name }} 2379:{{ .Values.service.clientPort }} &
-  keelsonctl --endpoints={{ $scheme }}://localhost:2379
-  {{- if $tls }} --cacert=ca.crt{{ end }}
-  {{- if and $tls .Values.tls.client.requireCertificate }} --cert=tls.crt --key=tls.key{{ end }} endpoint status
+To use it from this machine, with kubectl-keelson from Keelson's npm package on the PATH:
+  {{ $plugin }} doctor
+  {{ $plugin }} snapshot save backup.db
+Without the plugin:
+  kubectl -n {{ $namespace }} exec {{ $name }}-0 -- keelsonctl doctor
 {{- if ne .Values.service.type "ClusterIP" }}
 To find the external address and port:
   kubectl -n {{ $namespace }} get service {{ $name }}
 {{- end }}
 {{- if (.Values.console).enabled }}
-To open the console{{ if .Values.console.readOnly }} (read-only){{ end }} at {{ $scheme }}://localhost:8379/ui:
-  kubectl -n {{ $namespace }} port-forward service/{{ $name }} 8379:{{ .Values.service.clientPort }}
+To open the console{{ if .Values.console.readOnly }} (read-only){{ end }}:
+  {{ $plugin }} console
 {{- end }}
 To test the release:
   helm -n {{ $namespace }} test {{ .Release.Name }}
@@ -32,9 +26,9 @@ To test the release:
 {{ with (.Values.follow).endpoints -}}
 This cluster follows {{ join "," . }} until you promote it. To watch the first pod copy the source:
   kubectl -n {{ $namespace }} logs --follow {{ $name }}-0
-Connect as shown above. Check the lag and the source's remaining clients, and promote when all clients have moved:
-  keelsonctl replica status
-  keelsonctl replica promote
+Check the lag and the source's remaining clients, and promote when all clients have moved:
+  {{ $plugin }} replica status
+  {{ $plugin }} replica promote
 After the promotion, remove follow.endpoints.
 
 {{ end -}}
@@ -42,7 +36,7 @@ After the promotion, remove follow.endpoints.
 To scale the cluster and follow its progress:
   kubectl -n {{ $namespace }} scale statefulset {{ $name }} --replicas=5
   kubectl -n {{ $namespace }} describe statefulset {{ $name }}
-  keelsonctl k8s status {{ $name }} -n {{ $namespace }}
+  {{ $plugin }} k8s status
 
 {{ if eq .Values.replicaPolicy "followLive" -}}
 With replicaPolicy followLive, `helm upgrade` keeps the live replica count unless replicaCount changes. `helm rollback`
@@ -58,7 +52,7 @@ This is a static cluster (controller.enabled is false). Do not use `kubectl scal
 {{- end }}
 
 Peer TLS: {{ .Values.tls.peer.mode }}. Client TLS: {{ .Values.tls.client.mode }}{{ if .Values.tls.client.requireCertificate }}, client certificates required{{ end }}.
-Authentication: {{ if .Values.auth.enabled }}enabled. The root password is in the Secret {{ .Values.auth.existingSecret }}, unless root already had a password{{ else }}not managed by the chart. Check it with `keelsonctl auth status`{{ end }}.
+Authentication: {{ if .Values.auth.enabled }}enabled. The root password is in the Secret {{ .Values.auth.existingSecret }}, unless root already had a password{{ else }}not managed by the chart. Check it with `{{ $plugin }} auth status`{{ end }}.
 {{- if include "keelson.monitoring" (dict "root" . "part" "dashboard") }}
 Dashboard: the ConfigMap {{ $name }}-dashboards, for Grafana's sidecar.
 {{- end }}

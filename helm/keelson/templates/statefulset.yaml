@@ -115,6 +115,9 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # keelsonctl in this pod connects to this URL, with the files in /tls/client and /login.
+            - name: KEELSONCTL_MEMBER_URL
+              value: {{ include "keelson.memberUrl" . }}
             {{- /* Variables from the values replace the chart's, because server-side apply rejects duplicate names. */}}
             {{- $given := keys (default dict .Values.env) }}
             {{- $extraEnv := include "keelson.extraEnv" . | fromJsonArray }}
@@ -181,6 +184,9 @@ spec:
             - { name: {{ $side }}-tls, mountPath: /tls/{{ $side }}, readOnly: true }
             {{- end }}
             {{- end }}
+            {{- if .Values.auth.existingSecret }}
+            - { name: login, mountPath: /login, readOnly: true }
+            {{- end }}
             {{- if hasPrefix "/" .Values.restore.from }}
             - { name: backup, mountPath: /backup, readOnly: true }
             {{- end }}
@@ -215,6 +221,11 @@ spec:
         - name: {{ $side }}-tls
           secret: { secretName: {{ include "keelson.tlsSecret" (dict "root" $ "side" $side) }} }
         {{- end }}
+        {{- end }}
+        {{- with .Values.auth.existingSecret }}
+        # For keelsonctl and `kubectl keelson`. Optional, because a member must start without it.
+        - name: login
+          secret: { secretName: {{ quote . }}, optional: true }
         {{- end }}
         {{- if hasPrefix "/" .Values.restore.from }}
         - name: backup

@@ -7,7 +7,6 @@ import { bool, duration, type FlagSpecs, text } from '../../platform/command-lin
 import { quote } from '../../platform/command-line/go-text.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
 import { command, type Group } from './shared/command.ts'
-import { readGlobalTls } from './shared/global-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import { httpGet } from './shared/member-http.ts'
 import { type LoadResult, runPuts } from './shared/put-load.ts'
@@ -99,7 +98,7 @@ async function readResidentMemory(session: Session, when: 'before' | 'after'): P
     const { body } = await httpGet(
       defined(endpoint, 'a session has an endpoint'),
       '/metrics',
-      readGlobalTls(globals),
+      await session.access(),
       globals['command-timeout'],
     )
     const bytes = new MetricsText(body).sum(memoryMetric)

@@ -29,6 +29,8 @@ export const completion = command({
     if (!Object.hasOwn(scripts, shell)) {
       throw new UsageFailure(ExitCode.Error, `invalid argument "${shell}" for "${program.name} completion"`)
     }
-    await session.out(scripts[shell as keyof typeof scripts](program.name, collectCompletionWords(program)))
+    await session.out(
+      scripts[shell as keyof typeof scripts](program.name.replace(' ', '-'), collectCompletionWords(program)),
+    )
   },
 })

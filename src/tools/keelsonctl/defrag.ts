@@ -8,7 +8,6 @@ import { nextStep } from './defrag/rolling.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'
 import { clusterFlag, formatElapsed, resolveTargetEndpoints } from './shared/endpoints.ts'
-import { readGlobalTls } from './shared/global-flags.ts'
 import type { Session } from './shared/session.ts'
 
 /** For one poll of all members. Independent of --command-timeout, which may be long enough to hide a hung member. */
@@ -63,7 +62,7 @@ async function defragment(session: Session, client: Client, endpoint: string): P
 async function defragmentRolling(session: Session, client: Client): Promise<void> {
   const { globals } = session
   // Use only the members' advertised URLs, because a given endpoint may be an address shared by several members.
-  const observer = new ClusterObserver(client, [], { tls: readGlobalTls(globals), timeoutMs: pollTimeoutMs })
+  const observer = new ClusterObserver(client, [], { access: await session.access(), timeoutMs: pollTimeoutMs })
   const done = new Set<bigint>()
   const stopped = (reason: string) => new Failure(ExitCode.Error, `stopped after ${done.size} members: ${reason}`)
   let lastHealthyMs = performance.now()

@@ -9,7 +9,6 @@ import { gatherCertificates, gatherHashes, gatherReplica } from './doctor/gather
 import { scrubMembers } from './doctor/scrub.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'
-import { readGlobalTls } from './shared/global-flags.ts'
 import { omitZeroValues } from './shared/json.ts'
 
 const exitCodes: { readonly [severity in Severity]: number } = { ok: 0, note: 0, warning: 1, critical: 2 }
@@ -41,9 +40,9 @@ the damage that a scrub finds.`,
     if (args.length > 0) throw badArguments('doctor accepts no arguments')
     const { globals } = session
     const timeoutMs = globals['command-timeout']
-    const tls = readGlobalTls(globals)
+    const access = await session.access()
     const client = await session.client()
-    const observer = new ClusterObserver(client, await session.endpoints(), { tls, timeoutMs })
+    const observer = new ClusterObserver(client, await session.endpoints(), { access, timeoutMs })
     const onProgress = (line: string): void => session.printStderr(escapeForTerminal(line))
     const before = await observer.observe()
     const scrubs = flags.scrub ? await scrubMembers(client, before, { timeoutMs, onProgress }) : undefined
@@ -55,7 +54,7 @@ the damage that a scrub finds.`,
     const evidence = {
       view,
       scrubs,
-      certificates: await gatherCertificates(view, { path: globals.cert, tls }, timeoutMs),
+      certificates: await gatherCertificates(view, { ...access, path: globals.cert || 'this client' }, timeoutMs),
       hashes: flags.hash ? await gatherHashes(client, view, timeoutMs) : undefined,
       replica: await gatherReplica(client, view, { verify: flags.hash, timeoutMs }),
       nowMs: Date.now(),

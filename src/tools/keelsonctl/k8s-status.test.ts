@@ -91,7 +91,7 @@ test('k8s status: errors explain why the status is unavailable', async () => {
     { words: ['other'], why: 'no controller has reported a status for a StatefulSet other in namespace stores' },
     { words: ['-n', 'none'], why: 'the API server returned an error: /api/v1/namespaces/none/configmaps' },
     { words: ['--context=none'], why: 'no access to Kubernetes: there is no context none' },
-    { words: ['--kubeconfig=/nowhere'], why: 'no access to Kubernetes: ENOENT' },
+    { words: ['--kubeconfig=/nowhere'], why: 'no access to Kubernetes: cannot read /nowhere: ENOENT' },
     { words: ['a', 'b'], why: 'takes one StatefulSet at most' },
   ]
   for (const { words, why } of cases) {

@@ -1,9 +1,9 @@
-import type { ApiException, KubeConfig, V1Lease } from '@kubernetes/client-node'
-import { errorMessage } from '../../base/error-message.ts'
+import type { V1Lease } from '@kubernetes/client-node'
+import { ApiError } from '../../kubernetes/api/api-error.ts'
 import type { MembershipStatus } from '../../kubernetes/controller/membership-map.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
-import { text } from '../../platform/command-line/flags.ts'
 import { formatSeconds } from '../../platform/command-line/progress.ts'
+import type { KubeNamespace } from './kubernetes/namespace.ts'
 import { command } from './shared/command.ts'
 import { formatColumns } from './shared/table.ts'
 
@@ -21,33 +21,13 @@ export const k8sStatus = command({
   description: `Shows keelson-controller's status for a StatefulSet, or for all in the namespace: a summary, each pod, and the
 conditions. Like kubectl, it contacts only the API server. It needs permission to read ConfigMaps, and to read Leases
 in order to report whether a controller is running.`,
-  flags: {
-    namespace: text("Namespace (default: the context's namespace)", '', { short: 'n' }),
-    kubeconfig: text(
-      "Path to the kubeconfig file (default: KUBECONFIG, ~/.kube/config, or this pod's service account)",
-      '',
-      { isFile: true },
-    ),
-    context: text('The kubeconfig context to use'),
-  },
-  async run({ session, args, flags }) {
+  async run({ session, args }) {
     session.rejectFormats('fields', 'protobuf')
-    const [name] = args
     if (args.length > 1) throw badArguments('k8s status takes one StatefulSet at most')
-    // Imported lazily, because no other command needs the Kubernetes client.
-    const kubernetes = await import('@kubernetes/client-node')
-    const config = new kubernetes.KubeConfig()
-    try {
-      if (flags.kubeconfig === '') config.loadFromDefault()
-      else config.loadFromFile(flags.kubeconfig)
-      if (flags.context !== '') config.setCurrentContext(flags.context)
-      if (config.getCurrentCluster() === null) throw new Error(`there is no context ${config.getCurrentContext()}`)
-    } catch (cause) {
-      if (!(cause instanceof Error)) throw cause
-      throw new Failure(ExitCode.Error, `no access to Kubernetes: ${cause.message}`, { cause })
-    }
-    const namespace = flags.namespace || config.getContextObject(config.getCurrentContext())?.namespace || 'default'
-    const found = await fetchStatuses(kubernetes, config, namespace, name)
+    const { release } = session.globals
+    const [name] =
+      args.length > 0 || release === '' ? args : [await findStatefulSet(await session.namespace(), release)]
+    const found = await fetchStatuses(await session.namespace(), name)
     await session.print({
       simple: () => found.map(formatStatus),
       json: () =>
@@ -64,27 +44,26 @@ in order to report whether a controller is running.`,
   },
 })
 
+async function findStatefulSet(namespace: KubeNamespace, release: string): Promise<string | undefined> {
+  const { findPods } = await import('./kubernetes/release.ts')
+  return (await findPods(namespace, { release, pod: '' }))[0]?.statefulSet
+}
+
 async function fetchStatuses(
-  kubernetes: typeof import('@kubernetes/client-node'),
-  config: KubeConfig,
-  namespace: string,
+  namespace: KubeNamespace,
   name: string | undefined,
 ): Promise<readonly StatefulSetReport[]> {
+  // Imported lazily, because most commands do not need the Kubernetes client.
+  const { CoordinationV1Api, CoreV1Api } = await import('@kubernetes/client-node')
   const { membershipLabels, membershipSuffix, leaseSuffix, parseStatus } = await import(
     '../../kubernetes/controller/membership-map.ts'
   )
   const labelSelector = Object.entries(membershipLabels)
     .map((pair) => pair.join('='))
     .join()
-  const core = config.makeApiClient(kubernetes.CoreV1Api)
-  const { items } = await core.listNamespacedConfigMap({ namespace, labelSelector }).catch((cause: unknown) => {
-    const server = config.getCurrentCluster()?.server ?? 'an unknown server'
-    const problem =
-      cause instanceof kubernetes.ApiException
-        ? `the API server returned an error: ${getApiErrorMessage(cause)}`
-        : `cannot query the API server at ${server}: ${errorMessage(cause)}`
-    throw new Failure(ExitCode.Error, problem, { cause })
-  })
+  const { items } = await namespace.call(CoreV1Api, { verb: 'list', resource: 'configmaps' }, (core, namespace) =>
+    core.listNamespacedConfigMap({ namespace, labelSelector }),
+  )
   const maps = items.flatMap(({ metadata, data }) => {
     const set = metadata?.name?.slice(0, -membershipSuffix.length) ?? ''
     const status = parseStatus(data)
@@ -92,28 +71,23 @@ async function fetchStatuses(
   })
   if (maps.length === 0) {
     const which = name === undefined ? 'any StatefulSet' : `a StatefulSet ${name}`
-    throw new Failure(ExitCode.Error, `no controller has reported a status for ${which} in namespace ${namespace}`)
+    throw new Failure(ExitCode.Error, `no controller has reported a status for ${which} in namespace ${namespace.name}`)
   }
-  const coordination = config.makeApiClient(kubernetes.CoordinationV1Api)
   return Promise.all(
     maps.map(async ({ set, status }) => {
-      const lease = coordination.readNamespacedLease({ namespace, name: `${set}${leaseSuffix}` })
+      const lease = namespace.call(CoordinationV1Api, { verb: 'get', resource: 'leases' }, (leases, namespace) =>
+        leases.readNamespacedLease({ namespace, name: `${set}${leaseSuffix}` }),
+      )
       const controller = await lease.then(
         (read) => describeLeaseHolder(read, Date.now()),
-        (error: unknown) => {
-          if (error instanceof kubernetes.ApiException) return `not known: ${getApiErrorMessage(error)}`
+        (error: Failure) => {
+          if (error.cause instanceof ApiError) return `not known: ${error.cause.detail}`
           throw error
         },
       )
-      return { namespace, name: set, controller, ...status }
+      return { namespace: namespace.name, name: set, controller, ...status }
     }),
   )
-}
-
-/** Extracts the message from an API server error, whose body is either an object or a JSON string. */
-function getApiErrorMessage({ body, code }: ApiException<unknown>): string {
-  const { message } = (typeof body === 'string' ? JSON.parse(body) : body) as { readonly message?: string }
-  return message ?? `code ${code}`
 }
 
 function describeLeaseHolder({ spec }: V1Lease, nowMs: number): string {

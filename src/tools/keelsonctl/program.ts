@@ -14,6 +14,7 @@ import { check } from './check.ts'
 import { clients } from './clients.ts'
 import { compaction } from './compaction.ts'
 import { completion } from './completion.ts'
+import { webConsole } from './console.ts'
 import { defrag } from './defrag.ts'
 import { del } from './del.ts'
 import { doctor } from './doctor.ts'
@@ -80,6 +81,7 @@ export const program: Program = {
           ],
         },
         clients,
+        webConsole,
         defrag,
         doctor,
         downgrade,
@@ -114,4 +116,11 @@ export const program: Program = {
       entries: [check, completion, help, makeMirror, options, version],
     },
   ],
+}
+
+export const kubectlPlugin: Program = {
+  ...program,
+  name: 'kubectl keelson',
+  summary: 'Runs the commands of keelsonctl on a Keelson release, with only a kubeconfig.',
+  isKubectlPlugin: true,
 }

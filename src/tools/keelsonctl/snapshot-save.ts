@@ -58,10 +58,8 @@ and then the oldest snapshots whose names differ only in the time are deleted:
       throw badArguments(`--keep needs ${timePlaceholder} in the last part of the name, to tell snapshots apart`)
     }
     const isOffline = given.has('data-dir')
-    if (!isOffline) {
-      rejectDirectoryFlags(flags)
-      await requireOneEndpoint(session)
-    }
+    if (!isOffline) rejectDirectoryFlags(flags)
+    const endpoint = isOffline ? undefined : await selectEndpoint(session)
     const store = await openSnapshotStore(pattern, flags, session.environment)
     const name = pattern.replace(timePlaceholder, formatTimestamp(new Date()))
     const timeoutMs = given.has('command-timeout') ? session.globals['command-timeout'] : undefined
@@ -71,7 +69,7 @@ and then the oldest snapshots whose names differ only in the time are deleted:
     const snapshot =
       copy !== undefined
         ? await readSnapshotFile(copy.path, signal)
-        : (await session.client()).maintenance.snapshot({ timeoutMs, signal })
+        : (await session.client()).maintenance.snapshot({ endpoint, timeoutMs, signal })
     /** Adds a description of the current step to any error. */
     const runStep = <T>(step: string, done: Promise<T>): Promise<T> =>
       done.catch((cause: Error) => {
@@ -91,10 +89,13 @@ and then the oldest snapshots whose names differ only in the time are deleted:
   },
 })
 
-async function requireOneEndpoint(session: Session): Promise<void> {
+/** As in etcdctl, the user selects the member. A deployment lists its most up-to-date member first. */
+async function selectEndpoint(session: Session): Promise<string | undefined> {
   const endpoints = await session.endpoints()
+  if ((await session.deployment()) !== undefined) return endpoints[0]
   if (endpoints.length > 1)
     throw saveFailure(`snapshot must be requested to one selected node, not multiple [${endpoints.join(' ')}]`)
+  return undefined
 }
 
 async function readSnapshotFile(path: string, signal: AbortSignal): Promise<Snapshot> {

@@ -4,7 +4,6 @@ import { bool, duration } from '../../platform/command-line/flags.ts'
 import { realClock, sleep, whenAborted } from '../../platform/io/clock.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'
-import { readGlobalTls } from './shared/global-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import { formatJson } from './shared/json.ts'
 import type { Session } from './shared/session.ts'
@@ -37,7 +36,7 @@ as a line of JSON.`,
     if (args.length > 0) throw badArguments('top accepts no arguments')
     if (flags.interval < intervalMsMin) throw badArguments(`--interval must be at least ${intervalMsMin}ms`)
     const observer = new ClusterObserver(await session.client(), await session.endpoints(), {
-      tls: readGlobalTls(session.globals),
+      access: await session.access(),
       timeoutMs: Math.min(session.globals['command-timeout'], flags.interval),
     })
     const before = await observer.observe()

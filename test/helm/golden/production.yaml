@@ -567,6 +567,9 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # keelsonctl in this pod connects to this URL, with the files in /tls/client and /login.
+            - name: KEELSONCTL_MEMBER_URL
+              value: https://$(POD_NAME).keelson-peers.$(POD_NAMESPACE).svc:2379
             - name: NODE_OPTIONS
               value: "--max-semi-space-size=8"
             - name: UV_THREADPOOL_SIZE
@@ -611,6 +614,7 @@ spec:
             - { name: lifecycle, mountPath: /secret, readOnly: true }
             - { name: peer-tls, mountPath: /tls/peer, readOnly: true }
             - { name: client-tls, mountPath: /tls/client, readOnly: true }
+            - { name: login, mountPath: /login, readOnly: true }
       volumes:
         - name: tmp
           emptyDir: {}
@@ -620,6 +624,9 @@ spec:
           secret: { secretName: keelson-peer-tls }
         - name: client-tls
           secret: { secretName: keelson-client-tls }
+        # For keelsonctl and `kubectl keelson`. Optional, because a member must start without it.
+        - name: login
+          secret: { secretName: "keelson-root", optional: true }
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

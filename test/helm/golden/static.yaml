@@ -148,6 +148,9 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # keelsonctl in this pod connects to this URL, with the files in /tls/client and /login.
+            - name: KEELSONCTL_MEMBER_URL
+              value: http://$(POD_NAME).keelson-peers.$(POD_NAMESPACE).svc:2379
             - name: NODE_OPTIONS
               value: "--max-semi-space-size=8"
             - name: UV_THREADPOOL_SIZE

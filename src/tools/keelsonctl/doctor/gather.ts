@@ -8,12 +8,12 @@ import { ReplicaService } from '../../../generated/keelson/replica.ts'
 import type { ClusterView } from '../../../operations/doctor/cluster-view.ts'
 import type { CertificateEvidence, MemberHash, ReplicaEvidence } from '../../../operations/doctor/evidence.ts'
 import { getLag, isRemoteReachable } from '../../../state/cluster/replica-status.ts'
-import { fetchCertificate } from '../shared/member-http.ts'
+import { fetchCertificate, type MemberAccess } from '../shared/member-http.ts'
 
 /** Fetches the certificates of all TLS client URLs, and adds this client's own certificate. */
 export async function gatherCertificates(
   view: ClusterView,
-  own: { readonly path: string; readonly tls: TlsOptions | undefined },
+  own: MemberAccess & { readonly path: string },
   timeoutMs: number,
 ): Promise<readonly CertificateEvidence[]> {
   const endpoints = view.members.flatMap(({ member, endpoint }) => [endpoint, ...member.clientUrls])
@@ -21,7 +21,7 @@ export async function gatherCertificates(
     (endpoint) => /^(https|unixs):/.test(endpoint) || impliesTls(endpoint, own.tls),
   )
   const unique = secure.filter((endpoint) => !secure.includes(`https://${endpoint}`))
-  const presented = await Promise.all(unique.map((endpoint) => inspectCertificate(endpoint, own.tls, timeoutMs)))
+  const presented = await Promise.all(unique.map((endpoint) => inspectCertificate(endpoint, own, timeoutMs)))
   const { cert } = own.tls ?? {}
   if (cert === undefined) return presented
   const { validTo, subject } = new X509Certificate(cert)
@@ -35,12 +35,12 @@ function impliesTls(endpoint: string, tls: TlsOptions | undefined): boolean {
 
 async function inspectCertificate(
   endpoint: string,
-  tls: TlsOptions | undefined,
+  access: MemberAccess,
   timeoutMs: number,
 ): Promise<CertificateEvidence> {
   const address = endpoint.replace(/^https:\/\//, '')
   try {
-    const certificate = await fetchCertificate(endpoint, tls, timeoutMs)
+    const certificate = await fetchCertificate(endpoint, access, timeoutMs)
     const { subject = '', validToMs } = certificate ?? {}
     return { presentedBy: address, subject, validToMs, trouble: '' }
   } catch (error) {

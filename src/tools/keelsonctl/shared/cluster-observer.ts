@@ -6,11 +6,11 @@
  */
 
 import { causeMessage } from '../../../base/error-message.ts'
-import type { AlarmMember, Client, Member, Members, StatusResponse, TlsOptions } from '../../../client/index.ts'
+import type { AlarmMember, Client, Member, Members, StatusResponse } from '../../../client/index.ts'
 import { type ClusterView, getMemberDisplayName, type MemberView } from '../../../operations/doctor/cluster-view.ts'
 import { readRecentLoad } from '../../../operations/doctor/member-metrics.ts'
 import { MetricsText } from '../../../operations/metrics/metrics-text.ts'
-import { httpGet, type MemberHttpResponse } from './member-http.ts'
+import { httpGet, type MemberAccess, type MemberHttpResponse } from './member-http.ts'
 import { fetchRegions } from './regions.ts'
 
 interface StatusProbe {
@@ -22,19 +22,15 @@ interface StatusProbe {
 export class ClusterObserver {
   readonly #client: Client
   readonly #endpoints: readonly string[]
-  readonly #tls: TlsOptions | undefined
+  readonly #access: MemberAccess
   readonly #timeoutMs: number
   /** The last member list, used when the endpoint that served it becomes unreachable. */
   #lastMembers: Members | undefined
 
-  constructor(
-    client: Client,
-    endpoints: readonly string[],
-    options: { tls: TlsOptions | undefined; timeoutMs: number },
-  ) {
+  constructor(client: Client, endpoints: readonly string[], options: { access: MemberAccess; timeoutMs: number }) {
     this.#client = client
     this.#endpoints = endpoints
-    this.#tls = options.tls
+    this.#access = options.access
     this.#timeoutMs = options.timeoutMs
   }
 
@@ -105,7 +101,7 @@ export class ClusterObserver {
 
   async #fetchMetrics(endpoint: string): Promise<MemberHttpResponse | undefined> {
     try {
-      return await httpGet(endpoint, '/metrics', this.#tls, this.#timeoutMs)
+      return await httpGet(endpoint, '/metrics', this.#access, this.#timeoutMs)
     } catch (error) {
       // Metrics are optional: without them the view only has less detail.
       if (error instanceof Error) return undefined

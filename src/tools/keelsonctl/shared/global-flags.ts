@@ -18,7 +18,7 @@ import {
 } from '../../../platform/command-line/flags.ts'
 import { type ClientFiles, watchClientFiles } from '../../../platform/tls/client-files.ts'
 
-export const globalFlags = {
+export const connectionFlags = {
   endpoints: {
     ...list('member addresses: [http[s]://][HOST]:PORT; alias --endpoint', ['127.0.0.1:2379']),
     alias: 'endpoint',
@@ -48,19 +48,35 @@ export const globalFlags = {
   debug: bool('print the underlying causes of errors to stderr'),
 } as const satisfies FlagSpecs
 
-export type GlobalValues = FlagValues<typeof globalFlags>
+/** Each of these flags makes the command address a release on Kubernetes. */
+export const kubernetesFlags = {
+  namespace: text("Kubernetes: the release's namespace (default: the context's)", '', { short: 'n' }),
+  release: text('Kubernetes: the Helm release or StatefulSet, if the namespace has several'),
+  pod: text("Kubernetes: address only this member's pod"),
+  kubeconfig: text(
+    "Kubernetes: the kubeconfig (default: KUBECONFIG, ~/.kube/config, or this pod's service account)",
+    '',
+    { isFile: true },
+  ),
+  context: text('Kubernetes: the context of the kubeconfig (default: the current one)'),
+} as const satisfies FlagSpecs
 
-const prefixes = ['KEELSONCTL_', 'ETCDCTL_']
+export const globalFlags = { ...connectionFlags, ...kubernetesFlags } as const
+
+export type GlobalValues = FlagValues<typeof globalFlags>
 
 /**
  * Fills in unset flags from environment variables.
+ * @param usesKubernetes ignores the `ETCDCTL_` variables, which describe some other cluster
  * @throws Failure if both a flag and its variable are set, because one of them would be ignored
  */
 export function applyEnvironmentFlags(
   parsed: ParsedFlags,
   inherited: FlagSpecs,
   environment: NodeJS.ProcessEnv,
+  usesKubernetes = false,
 ): ParsedFlags {
+  const prefixes = usesKubernetes ? ['KEELSONCTL_'] : ['KEELSONCTL_', 'ETCDCTL_']
   const values: Record<string, unknown> = { ...parsed.values }
   const given = new Set(parsed.given)
   for (const [name, spec] of Object.entries(inherited)) {

@@ -1,64 +1,68 @@
 /** Queries a member's client port over HTTP for its metrics and clock, and over TLS for its certificate. */
 
-import { request as requestHttp } from 'node:http'
+import { type IncomingMessage, type RequestOptions, request as requestHttp } from 'node:http'
 import { request as requestHttps } from 'node:https'
+import type { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
 import { formatHostPort } from '../../../base/address.ts'
-import { parseEndpoint, type TlsOptions } from '../../../client/endpoint.ts'
+import { parseEndpoint } from '../../../client/endpoint.ts'
+import type { ClientOptions } from '../../../client/index.ts'
 import type { ClockReading } from '../../../operations/doctor/cluster-view.ts'
 import { dialTlsOptions, TlsAgent } from '../../../platform/tls/connect.ts'
+
+export type MemberAccess = Pick<ClientOptions, 'tls' | 'resolveAddress'>
 
 export interface MemberHttpResponse extends ClockReading {
   readonly status: number
   readonly body: string
 }
 
-/** @param endpoint as in `--endpoints`; without a scheme, `tls` determines the protocol */
-export function httpGet(
+/** @param endpoint as in `--endpoints`; without a scheme, `access.tls` determines the protocol */
+export async function httpGet(
   endpoint: string,
   path: string,
-  tls: TlsOptions | undefined,
+  access: MemberAccess,
   timeoutMs: number,
 ): Promise<MemberHttpResponse> {
-  const { secure, target } = resolveTarget(endpoint, tls)
-  const options = {
-    ...target,
-    path,
-    // Use a fresh connection, so that it sees the member's current certificate.
-    agent: false as const,
-    headers: { host: 'host' in target ? formatHostPort(target) : 'localhost' },
-    signal: AbortSignal.timeout(timeoutMs),
-  }
   const started = performance.now()
+  const response = await requestMember(endpoint, access, { path, signal: AbortSignal.timeout(timeoutMs) })
+  const { date } = response.headers
+  return {
+    status: response.statusCode ?? 0,
+    memberMs: date === undefined ? undefined : Date.parse(date),
+    localMs: Date.now(),
+    roundTripMs: performance.now() - started,
+    body: await text(response),
+  }
+}
+
+/** Uses a new connection, which therefore sees the member's current certificate. */
+export async function requestMember(
+  endpoint: string,
+  access: MemberAccess,
+  given: RequestOptions,
+  body?: string | Readable,
+): Promise<IncomingMessage> {
+  const { secure, target, authority } = await resolveTarget(endpoint, access)
+  const options = { ...given, ...target, agent: false as const, headers: { host: authority, ...given.headers } }
   return new Promise((resolve, reject) => {
     const call = secure
-      ? requestHttps({ ...options, ...dialTlsOptions(tls), agent: new TlsAgent() })
+      ? requestHttps({ ...options, ...dialTlsOptions(access.tls), agent: new TlsAgent() })
       : requestHttp(options)
-    call.on('error', reject)
-    call.on('response', (response) => {
-      const roundTripMs = performance.now() - started
-      const localMs = Date.now()
-      const { date } = response.headers
-      const chunks: Buffer[] = []
-      response.on('data', (chunk: Buffer) => chunks.push(chunk))
-      response.on('error', reject)
-      response.on('end', () =>
-        resolve({
-          status: response.statusCode ?? 0,
-          body: Buffer.concat(chunks).toString(),
-          memberMs: date === undefined ? undefined : Date.parse(date),
-          localMs,
-          roundTripMs,
-        }),
-      )
-    })
-    call.end()
+    call.on('error', reject).on('response', resolve)
+    if (typeof body === 'object') body.pipe(call)
+    else call.end(body)
   })
 }
 
-function resolveTarget(endpoint: string, tls: TlsOptions | undefined) {
+async function resolveTarget(endpoint: string, { tls, resolveAddress }: MemberAccess) {
   const { secure, socketAddress } = parseEndpoint(endpoint, tls)
-  return { secure, target: 'path' in socketAddress ? { socketPath: socketAddress.path } : socketAddress }
+  if ('path' in socketAddress) return { secure, target: { socketPath: socketAddress.path }, authority: 'localhost' }
+  const target = resolveAddress
+    ? { ...(await resolveAddress(socketAddress)), servername: socketAddress.host }
+    : socketAddress
+  return { secure, target, authority: formatHostPort(socketAddress) }
 }
 
 export interface PresentedCertificate {
@@ -73,17 +77,17 @@ export interface PresentedCertificate {
  */
 export async function fetchCertificate(
   endpoint: string,
-  tls: TlsOptions | undefined,
+  access: MemberAccess,
   timeoutMs: number,
 ): Promise<PresentedCertificate | undefined> {
-  const { secure, target } = resolveTarget(endpoint, tls)
+  const { secure, target } = await resolveTarget(endpoint, access)
   if (!secure) return undefined
   const address = 'socketPath' in target ? { path: target.socketPath } : target
   return new Promise((resolve, reject) => {
     const socket = connectTls({
       ...address,
       // The certificate is inspected, not trusted: nothing is sent.
-      ...dialTlsOptions({ ...tls, insecureSkipVerify: true }),
+      ...dialTlsOptions({ ...access.tls, insecureSkipVerify: true }),
       timeout: timeoutMs,
     })
     const fail = (error: Error): void => {

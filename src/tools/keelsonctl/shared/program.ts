@@ -13,7 +13,14 @@ import {
 import { suggestName } from '../../../platform/command-line/suggest-name.ts'
 import { memberIdRemedy } from './arguments.ts'
 import type { Command, Group } from './command.ts'
-import { applyEnvironmentFlags, checkTlsFlags, type GlobalValues, globalFlags } from './global-flags.ts'
+import {
+  applyEnvironmentFlags,
+  checkTlsFlags,
+  connectionFlags,
+  type GlobalValues,
+  globalFlags,
+  kubernetesFlags,
+} from './global-flags.ts'
 import { Session, type Streams } from './session.ts'
 
 export interface Section {
@@ -25,6 +32,8 @@ export interface Program {
   readonly name: string
   readonly summary: string
   readonly sections: readonly Section[]
+  /** True if commands address a release on Kubernetes even without a flag that selects one. */
+  readonly isKubectlPlugin?: boolean
 }
 
 const helpFlag = { help: bool('show this help', false, 'h') }
@@ -53,13 +62,15 @@ export async function runProgram(
     }
     // As in etcdctl, `--cluster` is the only command-specific flag that the environment can set.
     const { cluster } = specs as FlagSpecs
-    const inherited: FlagSpecs = cluster === undefined ? globalFlags : { ...globalFlags, cluster }
-    const parsed = applyEnvironmentFlags(commandLine, inherited, environment)
+    const inherited: FlagSpecs = cluster === undefined ? connectionFlags : { ...connectionFlags, cluster }
+    const usesKubernetes =
+      program.isKubectlPlugin === true || Object.keys(kubernetesFlags).some((name) => commandLine.given.has(name))
+    const parsed = applyEnvironmentFlags(commandLine, inherited, environment, usesKubernetes)
     // Safe, because both types are derived from the specs that parsed the values.
     const globals = parsed.values as unknown as GlobalValues
     debug = globals.debug
     checkTlsFlags(globals, parsed.given)
-    await using session = new Session(globals, environment, streams)
+    await using session = new Session({ globals, given: parsed.given, usesKubernetes }, environment, streams)
     const { values, args, dashAt, given } = parsed
     await found.run({ program, session, flags: values as never, args, dashAt, given })
     return 0
@@ -207,7 +218,8 @@ function programHelp(program: Program): string {
 
 export function optionsHelp(): string {
   const variables =
-    'Each can also be set by an environment variable: KEELSONCTL_ENDPOINTS or ETCDCTL_ENDPOINTS for --endpoints.'
+    'Each can also be set by an environment variable: KEELSONCTL_ENDPOINTS or ETCDCTL_ENDPOINTS for --endpoints.\n' +
+    'The flags for Kubernetes have no variables, and with any of these flags the ETCDCTL_ variables are ignored.'
   return `The following options can be passed to any command:\n\n${describeFlags(globalFlags)}\n${variables}\n`
 }
 

@@ -3,13 +3,16 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { type Readable, Writable } from 'node:stream'
 import { errorMessage } from '../../../base/error-message.ts'
-import { Client, type ClientOptions } from '../../../client/index.ts'
+import { Client, type ClientOptions, type TlsOptions } from '../../../client/index.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
 import { discoverEndpoints } from '../../../platform/command-line/discovery.ts'
-import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { textLines } from '../../../platform/io/text-file.ts'
+import type { KubeNamespace } from '../kubernetes/namespace.ts'
+import { type Deployment, findOwnMember } from './deployment.ts'
 import { type GlobalValues, readGlobalTls } from './global-flags.ts'
 import { formatJson, type Json } from './json.ts'
+import type { MemberAccess } from './member-http.ts'
 import { formatTable, type Table } from './table.ts'
 
 const formats = ['simple', 'fields', 'json', 'protobuf', 'table'] as const
@@ -36,17 +39,34 @@ export interface Streams {
   readonly stderr: Writable
 }
 
+export interface SessionFlags {
+  readonly globals: GlobalValues
+  /** The flags that were set on the command line or through the environment. */
+  readonly given: ReadonlySet<string>
+  /** True if the command addresses a release on Kubernetes. */
+  readonly usesKubernetes: boolean
+}
+
+/** A connection through the API server takes several more round trips than a direct one. */
+const forwardedDialTimeoutMs = 10_000
+
 export class Session implements AsyncDisposable {
   readonly globals: GlobalValues
   readonly format: Format
   readonly environment: NodeJS.ProcessEnv
   readonly #streams: Streams
+  readonly #flags: SessionFlags
+  readonly #opened: Disposable[] = []
+  #namespace: Promise<KubeNamespace> | undefined
+  #deployment: Promise<Deployment | undefined> | undefined
+  #access: Promise<MemberAccess> | undefined
   #client: Client | undefined
   #endpoints: Promise<readonly string[]> | undefined
   readonly #promptedPasswords = new Map<string, string>()
   #secretLines: AsyncIterator<string> | undefined
 
-  constructor(globals: GlobalValues, environment: NodeJS.ProcessEnv, streams: Streams) {
+  constructor(flags: SessionFlags, environment: NodeJS.ProcessEnv, streams: Streams) {
+    const { globals } = flags
     const format = formats.find((name) => name === globals['write-out'])
     if (format === undefined)
       throw new Failure(ExitCode.BadFeature, `unsupported output format\nUse one of: ${formats.join(', ')}.`)
@@ -54,9 +74,39 @@ export class Session implements AsyncDisposable {
     this.format = format
     this.environment = environment
     this.#streams = streams
+    this.#flags = flags
   }
 
-  /** The endpoints from `--discovery-srv`, or else from `--endpoints`. Throws if there are none. */
+  /** The namespace that the flags for Kubernetes select. */
+  namespace(): Promise<KubeNamespace> {
+    this.#namespace ??= import('../kubernetes/namespace.ts').then(async ({ KubeNamespace }) =>
+      this.#keep(await KubeNamespace.open(this.globals, this.environment, this.#streams.stderr)),
+    )
+    return this.#namespace
+  }
+
+  /** Undefined if the flags alone describe the cluster. */
+  deployment(): Promise<Deployment | undefined> {
+    this.#deployment ??= this.#findDeployment()
+    return this.#deployment
+  }
+
+  async #findDeployment(): Promise<Deployment | undefined> {
+    const { globals, given, usesKubernetes } = this.#flags
+    const isDiscovered = globals['discovery-srv'] !== ''
+    if (!usesKubernetes) return given.has('endpoints') || isDiscovered ? undefined : findOwnMember(this.environment)
+    if (isDiscovered) throw badArguments('--discovery-srv cannot be combined with a release on Kubernetes')
+    const { findRelease } = await import('../kubernetes/release.ts')
+    const endpoints = given.has('endpoints') ? globals.endpoints : undefined
+    return this.#keep(await findRelease(await this.namespace(), { ...globals, endpoints }))
+  }
+
+  #keep<T extends Disposable>(resource: T): T {
+    this.#opened.push(resource)
+    return resource
+  }
+
+  /** The endpoints of the deployment, from `--discovery-srv`, or else from `--endpoints`. Throws if there are none. */
   endpoints(): Promise<readonly string[]> {
     this.#endpoints ??= this.#findEndpoints()
     return this.#endpoints
@@ -64,6 +114,8 @@ export class Session implements AsyncDisposable {
 
   async #findEndpoints(): Promise<readonly string[]> {
     const { globals } = this
+    const deployment = await this.deployment()
+    if (deployment !== undefined) return deployment.endpoints
     const found = await discoverEndpoints(
       {
         domain: globals['discovery-srv'],
@@ -97,16 +149,32 @@ export class Session implements AsyncDisposable {
   async clientOptions(): Promise<ClientOptions> {
     const { globals } = this
     const token = globals['auth-jwt-token']
-    const options = { ...this.connection, endpoints: await this.endpoints(), tls: readGlobalTls(globals) }
+    const deployment = await this.deployment()
+    const endpoints = deployment?.servingEndpoints ?? (await this.endpoints())
+    const options = { ...this.connection, ...(await this.access()), endpoints }
     if (token !== '') return { ...options, token }
+    // A certificate can identify the user too, and `--user ''` asks for no login.
+    const hasOwnIdentity = this.#flags.given.has('user') || globals.cert !== ''
+    if (deployment !== undefined && !hasOwnIdentity) return { ...options, credentials: await deployment.login() }
     return { ...options, credentials: await this.credentials(globals.user, globals.password) }
+  }
+
+  /** How to connect to a member, also without a client. */
+  access(): Promise<MemberAccess> {
+    this.#access ??= this.deployment().then(async (deployment) => {
+      const given = readGlobalTls(this.globals)
+      const found = this.globals.cacert === '' ? await deployment?.tls() : undefined
+      const tls = given && found ? mergeTls(given, found) : (given ?? found)
+      return { tls, resolveAddress: deployment?.resolveAddress }
+    })
+    return this.#access
   }
 
   /** The timeouts and size limits from the global flags, without endpoints, TLS settings or credentials. */
   get connection(): Omit<ClientOptions, 'endpoints'> {
-    const { globals } = this
+    const { globals, given, usesKubernetes } = this.#flags
     return {
-      dialTimeoutMs: globals['dial-timeout'],
+      dialTimeoutMs: usesKubernetes && !given.has('dial-timeout') ? forwardedDialTimeoutMs : globals['dial-timeout'],
       requestTimeoutMs: globals['command-timeout'],
       keepAliveMs: globals['keepalive-time'],
       keepAliveTimeoutMs: globals['keepalive-timeout'],
@@ -195,6 +263,24 @@ export class Session implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#client?.close()
+    for (const resource of this.#opened.toReversed()) resource[Symbol.dispose]()
+  }
+}
+
+/** Adds a deployment's CA to the flags, and its certificate unless the flags name one. Both sources may follow files. */
+function mergeTls(given: TlsOptions, found: TlsOptions): TlsOptions {
+  const identity = given.cert === undefined ? found : given
+  return {
+    get ca() {
+      return found.ca
+    },
+    get cert() {
+      return identity.cert
+    },
+    get key() {
+      return identity.key
+    },
+    insecureSkipVerify: given.insecureSkipVerify,
   }
 }
 

@@ -1,0 +1,22 @@
+/** What the chart puts into a member's pod for `keelsonctl`. `kubectl keelson` finds the same Secrets through the pod's spec. */
+
+export const memberPod = {
+  container: 'keelson',
+  /** Holds the member's client URL. */
+  urlVariable: 'KEELSONCTL_MEMBER_URL',
+  /** The files are `ca.crt`, `tls.crt` and `tls.key`. */
+  clientTls: { volume: 'client-tls', path: '/tls/client' },
+  /** The files are `password`, and `username` unless the user is root. */
+  login: { volume: 'login', path: '/login' },
+} as const
+
+/** A file or a Secret that was written with an editor or `echo` ends with a line break, which is no part of its value. */
+export function withoutFinalLineBreak(text: string): string {
+  return text.replace(/\r?\n$/, '')
+}
+
+/** Returns the login that the files of the volume `login` describe, if any. */
+export function parseLogin(read: (file: string) => string | undefined): { user: string; password: string } | undefined {
+  const password = withoutFinalLineBreak(read('password') ?? '')
+  return password === '' ? undefined : { user: withoutFinalLineBreak(read('username') ?? 'root'), password }
+}

@@ -1,0 +1,42 @@
+/** A cluster that `keelsonctl` finds by itself: a release on Kubernetes, or the member in whose pod it runs. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { type ClientOptions, readTlsFiles, type TlsOptions } from '../../../client/index.ts'
+import { readIfExists } from '../../../platform/io/text-file.ts'
+import { memberPod, parseLogin } from '../../../platform/kubernetes/member-pod.ts'
+
+/** The credentials are read on demand, because flags can replace them. */
+export interface Deployment extends Disposable {
+  /** One for each member, starting with the member that is most likely to be up to date. */
+  readonly endpoints: readonly string[]
+  /** The endpoints for requests that any member can serve. */
+  readonly servingEndpoints: readonly string[]
+  readonly resolveAddress: NonNullable<ClientOptions['resolveAddress']>
+  tls(): Promise<TlsOptions | undefined>
+  login(): Promise<ClientOptions['credentials']>
+}
+
+/**
+ * Returns the member of this pod, or undefined outside a member's pod. The member is dialed on loopback, because DNS may still
+ * have the address of the pod's predecessor, and is verified by its name, because a certificate need not cover loopback.
+ */
+export function findOwnMember(environment: NodeJS.ProcessEnv): Deployment | undefined {
+  const url = environment[memberPod.urlVariable]
+  if (!url) return undefined
+  const find = (directory: string, name: string): string | undefined => {
+    const path = join(directory, name)
+    return existsSync(path) ? path : undefined
+  }
+  return {
+    endpoints: [url],
+    servingEndpoints: [url],
+    resolveAddress: async (address) =>
+      address.host === new URL(url).hostname ? { ...address, host: '127.0.0.1' } : address,
+    async tls() {
+      const [ca, cert, key] = ['ca.crt', 'tls.crt', 'tls.key'].map((name) => find(memberPod.clientTls.path, name))
+      return cert === undefined ? undefined : readTlsFiles({ ca, cert, key })
+    },
+    login: async () => parseLogin((name) => readIfExists(join(memberPod.login.path, name))),
+    [Symbol.dispose]: () => undefined,
+  }
+}
