@@ -51,15 +51,21 @@ LABEL org.opencontainers.image.title="Keelson" \
       org.opencontainers.image.description="An etcd-v3-compatible key-value server" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.licenses="Apache-2.0"
+RUN apt-get update \
+ && apt-get install --yes --no-install-recommends tini \
+ && rm -rf /var/lib/apt/lists/*
 COPY --from=packages /opt/keelson /opt/keelson
-COPY LICENSE /opt/keelson/
+COPY LICENSE deploy/launch /opt/keelson/
 COPY deploy/etcdutl /usr/local/bin/
-RUN ln -s /opt/keelson/dist/cli/keelson.js /usr/local/bin/keelson \
- && ln -s /opt/keelson/dist/cli/keelsonctl.js /usr/local/bin/keelsonctl \
- && ln -s /opt/keelson/dist/cli/keelson-controller.js /usr/local/bin/keelson-controller \
- && ln -s keelson /usr/local/bin/etcd \
- && ln -s keelsonctl /usr/local/bin/etcdctl \
- && chmod 0755 /usr/local/bin/etcdutl \
+# Each name in /opt/keelson/bin becomes a command that runs through deploy/launch.
+RUN mkdir /opt/keelson/bin \
+ && ln -s /opt/keelson/dist/cli/keelson.js /opt/keelson/bin/keelson \
+ && ln -s /opt/keelson/dist/cli/keelsonctl.js /opt/keelson/bin/keelsonctl \
+ && ln -s /opt/keelson/dist/cli/keelson-controller.js /opt/keelson/bin/keelson-controller \
+ && ln -s keelson /opt/keelson/bin/etcd \
+ && ln -s keelsonctl /opt/keelson/bin/etcdctl \
+ && for program in /opt/keelson/bin/*; do ln -s /opt/keelson/launch "/usr/local/bin/${program##*/}"; done \
+ && chmod 0755 /opt/keelson/launch /usr/local/bin/etcdutl \
  && install -d -o node -g node -m 0700 /var/lib/keelson
 # The same as src/server/app/runtime-environment.ts; docs/guides/install.md explains them.
 ENV NODE_ENV=production \

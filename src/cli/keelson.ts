@@ -4,7 +4,6 @@
  * it also provides two proxies, `keelson gateway` and `keelson grpc-proxy`. Subcommands such as `keelson vault` accept
  * the command lines of the other stores that it can replace.
  */
-import '../platform/process/early-signals.ts'
 import '../platform/process/process-defaults.ts'
 import { readText } from '../platform/io/text-file.ts'
 import { requireUtf8Arguments } from '../platform/process/require-utf8.ts'
@@ -21,11 +20,7 @@ if (first === 'gateway' || first === 'grpc-proxy') {
 let argv: readonly string[] = process.argv.slice(2)
 let translated: DeferredLogLine | undefined
 if (first === 'vault' || first === 'meta' || first === 'mini' || first === 'rbkv') {
-  const { listenToSignals } = await import('../platform/process/early-signals.ts')
   const { translate } = await import('../protocols/stores/commands/stores.ts')
-  // Translating the command line may have to wait for the cluster that this member joins. Nothing needs cleaning up
-  // yet, so a signal exits the process immediately.
-  listenToSignals(() => process.exit(0))
   const own = await translate(first, process.argv.slice(3))
   if ('code' in own) {
     ;(own.code === 0 ? process.stdout : process.stderr).write(own.text)
@@ -54,8 +49,7 @@ if (commandLine.kind === 'exit') {
 } else {
   const { reexecWithSettings } = await import('../server/app/startup-settings.ts')
   const { canReexec } = await import('../server/app/can-reexec.ts')
-  const mayRestart = await canReexec(commandLine.config, filesRead)
-  const advice = reexecWithSettings(commandLine.config, mayRestart)
+  const advice = await reexecWithSettings(commandLine.config, canReexec(commandLine.config, filesRead))
   const { log, logRotation } = commandLine.config
   const logOptions = { ...log, caller: 'cli/keelson.ts' }
   const logger =

@@ -110,10 +110,10 @@ test("Dockerfile: uses an unprivileged user and the server's environment, and li
   const final = text.slice(text.lastIndexOf('\nFROM '))
   const { bin } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { bin: Record<string, string> }
   for (const [name, path] of Object.entries(bin)) {
-    assert.ok(final.includes(`ln -s /opt/keelson/${path} /usr/local/bin/${name}`), name)
+    assert.ok(final.includes(`ln -s /opt/keelson/${path} /opt/keelson/bin/${name}`), name)
   }
-  assert.match(final, /ln -s keelson \/usr\/local\/bin\/etcd /)
-  assert.match(final, /ln -s keelsonctl \/usr\/local\/bin\/etcdctl /)
+  assert.match(final, /ln -s keelson \/opt\/keelson\/bin\/etcd /)
+  assert.match(final, /ln -s keelsonctl \/opt\/keelson\/bin\/etcdctl /)
   assert.match(final, /\nCOPY deploy\/etcdutl \/usr\/local\/bin\/\n/)
   const unit = readFileSync(join(root, 'docs/guides/install.md'), 'utf8')
   for (const [name, value] of Object.entries(runtimeEnvironment)) {

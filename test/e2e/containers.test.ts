@@ -4,21 +4,15 @@
  */
 
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
-import { readdir, readFile, stat } from 'node:fs/promises'
+import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { appliedKey, encodeApplied, RowCounter } from '../../src/storage/engine/applied.ts'
 import { openEngine } from '../../src/storage/engine/open.ts'
 import { methods, TestClient } from '../support/client.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { container, insideOf, lacksPidNamespaces as skip } from '../support/pid-namespace.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-
-const asUser = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user']
-const container = ['unshare', ...asUser, '--pid', '--fork', '--kill-child', '--mount-proc']
-const [command = '', ...words] = container
-const skip =
-  spawnSync(command, [...words, 'true']).status !== 0 && 'needs the right to make process namespaces (unshare --pid)'
 
 /** Lists a directory recursively, with enough metadata to detect any change. */
 async function contentOf(folder: string): Promise<readonly string[]> {
@@ -29,11 +23,6 @@ async function contentOf(folder: string): Promise<readonly string[]> {
       return `${name} ${ino} ${size} ${mtimeNs}`
     }),
   )
-}
-
-/** Returns the pid of the server, which is the only child of `unshare`. */
-async function insideOf({ pid }: KeelsonProcess): Promise<number> {
-  return Number((await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8')).trim())
 }
 
 for (const engine of ['memory', 'rocksdb'] as const) {

@@ -45,6 +45,7 @@ export const stages = {
       ip: 'iproute2',
       'mkfs.ext4': 'e2fsprogs',
       'systemd-notify': 'systemd',
+      tini: 'tini',
       zsh: 'zsh',
     },
   },

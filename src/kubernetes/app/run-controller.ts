@@ -7,6 +7,7 @@ import { PeerClient } from '../../consensus/peer/peer-client.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import { readSecret } from '../../platform/process/secret.ts'
+import { listenToSignals } from '../../platform/process/stop-signals.ts'
 import { controllerMetricTable } from '../../platform/telemetry/controller-table.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
@@ -29,7 +30,7 @@ export async function runController(config: ControllerConfig, logger: Logger): P
   const shutdownRequested = new Promise<{ readonly fatal?: unknown; readonly signal?: string }>((resolve) => {
     requestShutdown = resolve
   })
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => requestShutdown({ signal }))
+  listenToSignals((signal) => requestShutdown({ signal }))
   process.on('uncaughtException', (fatal) => requestShutdown({ fatal }))
   process.on('unhandledRejection', (fatal) => requestShutdown({ fatal }))
   const { statefulSet, namespace, identity } = config

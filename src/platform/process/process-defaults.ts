@@ -5,6 +5,9 @@
 import { getDefaultAutoSelectFamilyAttemptTimeout, setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
 import { addressAttemptMs } from '../io/dns/address-order.ts'
 import { replaceDnsLookup } from '../io/dns/lookup.ts'
+import { emulateDefaultAction } from './stop-signals.ts'
+
+emulateDefaultAction()
 
 // By default SIGUSR1 opens an unauthenticated debugger and SIGUSR2 kills the process. Log rotation scripts send both;
 // etcd ignores them.

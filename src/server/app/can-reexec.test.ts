@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts'
-import { listenToSignals } from '../../platform/process/early-signals.ts'
 import { canReexec } from './can-reexec.ts'
 
 const rows = [
@@ -17,25 +16,18 @@ const rows = [
 ]
 
 for (const { name, config, files, want } of rows) {
-  test(`a start with ${name} is ${want ? '' : 'not '}repeatable`, async () => {
-    assert.equal(await canReexec(config, files), want)
+  test(`a start with ${name} is ${want ? '' : 'not '}repeatable`, () => {
+    assert.equal(canReexec(config, files), want)
   })
 }
-
-test('a start is not repeatable while a signal waits to be handled', async () => {
-  process.kill(process.pid, 'SIGTERM')
-  assert.equal(await canReexec({}, []), false)
-  listenToSignals(() => undefined)
-  assert.equal(await canReexec({}, []), true)
-})
 
 const lacksFlock = process.platform !== 'linux' || spawnSync('flock', ['--version']).status !== 0
 
 test('a start is not repeatable while a descriptor holds a file lock', { skip: lacksFlock }, async () => {
   await using directory = await temporaryDirectory()
   const descriptor = openSync(join(directory.path, 'lock'), 'w')
-  assert.equal(await canReexec({}, []), true)
+  assert.equal(canReexec({}, []), true)
   spawnSync('flock', ['3'], { stdio: ['ignore', 'ignore', 'inherit', descriptor] })
-  assert.equal(await canReexec({}, []), false)
+  assert.equal(canReexec({}, []), false)
   closeSync(descriptor)
 })

@@ -3,6 +3,7 @@ import { errorMessage } from '../../base/error-message.ts'
 import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { enableHardwareCrc } from '../../platform/io/hardware-crc.ts'
+import { killProcess } from '../../platform/io/kill-process.ts'
 import { collectYoungGeneration } from '../../platform/io/young-collector.ts'
 import { extendStartTimeout, reportToSystemd } from '../../platform/process/systemd-status.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -34,6 +35,7 @@ export async function runServer(config: Config, logger: Logger): Promise<number>
   for (let current = config; ; current = { ...config, forceNewCluster: false }) {
     const result = await runOnce(current, logger, shutdownSignals, quarantine)
     if ('code' in result) return result.code
+    if (shutdownSignals.wasSignaled) return 0
     quarantine = result.quarantine
   }
 }
@@ -47,6 +49,8 @@ async function runOnce(
   shutdownSignals: ShutdownSignals,
   quarantine: Quarantine | undefined,
 ): Promise<RunResult> {
+  const orKill = <T>(stopped: Promise<T>): Promise<T> =>
+    stopOrKill(stopped, { clock: realClock, logger, process, kill: killProcess })
   let served = false
   const started: RunningComponent[] = []
   let pod: ManagedPod | undefined
@@ -67,7 +71,7 @@ async function runOnce(
     if (served) await Promise.race([reportToSystemd('READY=1', logger), shutdownSignals.pending])
   } catch (error) {
     logFailedStart(config, logger, error)
-    await stopAll(started, logger)
+    await orKill(stopAll(started, logger))
     return { code: exitCodeForError(error) }
   }
   let reason = await shutdownSignals.take()
@@ -86,10 +90,10 @@ async function runOnce(
     // Exiting would cause a crash loop under a StatefulSet, so the process stays up and reports the problem.
     if (config.managed && isWrongClusterError(reason.error)) {
       logger.error('this volume holds the data of another cluster; leaving it untouched', { error: reason.error })
-      await stopAll(started, logger)
+      await orKill(stopAll(started, logger))
       return { quarantine: { phase: SlotPhase.FOREIGN_DATA, reason: errorMessage(reason.error) } }
     }
-    await host?.recordFailure(reason.error)
+    if (host !== undefined) await orKill(host.recordFailure(reason.error))
     const advice = adviseOnLostData(config, reason.error)
     const isExpected = advice !== undefined || exitCodeForError(reason.error) !== 1
     logger.fatal('stopping this member after a fatal error', {
@@ -102,8 +106,7 @@ async function runOnce(
   }
   logger.info('closing etcd server', { name: config.name, 'data-dir': config.dataDir })
   const notified = restartsInProcess ? undefined : reportToSystemd('STOPPING=1', logger)
-  const kill = (): void => void process.kill(process.pid, 'SIGKILL')
-  const clean = await stopOrKill(stopAll(started, logger), { clock: realClock, logger, process, kill })
+  const clean = await orKill(stopAll(started, logger))
   await notified
   logger.info('closed etcd server', { name: config.name, 'data-dir': config.dataDir })
   if (!clean) return { code: 1 }

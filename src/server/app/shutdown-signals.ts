@@ -1,4 +1,4 @@
-import { listenToSignals } from '../../platform/process/early-signals.ts'
+import { listenToSignals } from '../../platform/process/stop-signals.ts'
 
 export type ShutdownReason =
   | { readonly kind: 'signal'; readonly signal: 'terminated' | 'interrupt' }
@@ -11,6 +11,7 @@ export class ShutdownSignals {
   #next: (reason: ShutdownReason) => void = () => undefined
   /** Resolves with the first request after the last call to `take`. */
   #pending = this.#wait()
+  #wasSignaled = false
 
   constructor() {
     process.on('uncaughtException', (error) => this.add({ kind: 'fatal', error }))
@@ -19,7 +20,13 @@ export class ShutdownSignals {
   }
 
   add(reason: ShutdownReason): void {
+    if (reason.kind === 'signal') this.#wasSignaled = true
     this.#next(reason)
+  }
+
+  /** True once a signal has arrived, even if `take` skips it because another request was pending. */
+  get wasSignaled(): boolean {
+    return this.#wasSignaled
   }
 
   get pending(): Promise<ShutdownReason> {

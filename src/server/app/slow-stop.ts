@@ -4,6 +4,7 @@
  * power failure.
  */
 import type { Clock } from '../../platform/io/clock.ts'
+import { stopSignals } from '../../platform/process/stop-signals.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 
 /**
@@ -24,17 +25,16 @@ export interface SlowStopOptions {
 /** Waits for the shutdown to finish. */
 export async function stopOrKill<T>(stopped: Promise<T>, options: SlowStopOptions): Promise<T> {
   const { clock, logger, process, kill } = options
-  const signals = ['SIGTERM', 'SIGINT'] as const
   const timer = clock.setTimer(slowMs, () => {
     const message =
       'shutdown is slow, possibly because the disk is unresponsive: send another signal to exit immediately'
     logger.warn(message, { 'data-loss': 'none: acknowledged writes are in the WAL' })
-    for (const signal of signals) process.on(signal, kill)
+    for (const signal of stopSignals) process.on(signal, kill)
   })
   try {
     return await stopped
   } finally {
     timer.cancel()
-    for (const signal of signals) process.off(signal, kill)
+    for (const signal of stopSignals) process.off(signal, kill)
   }
 }

@@ -1,9 +1,12 @@
 /**
  * Applies the settings that can only be chosen before a process starts. If any would help, the server replaces
- * itself with `execve`, which keeps its process ID. Node.js 20 has no `execve`.
+ * itself with `execve`, which keeps its process ID. Node.js 20 has no `execve`. Process 1 of a container
+ * would lose signals meanwhile, so it starts a child instead.
  */
 import { availableParallelism, totalmem } from 'node:os'
 import { fixedMallocThresholds } from '../../platform/io/allocator.ts'
+import { execve } from '../../platform/io/kill-process.ts'
+import { continueInChild, isProcessOne } from '../../platform/process/stop-signals.ts'
 import type { Config } from '../config/config.ts'
 import type { MemoryLimits } from '../member/background/memory-budget.ts'
 import { largerHeapMiB, memoryLimits, nodeOptions } from './heap-limit.ts'
@@ -53,10 +56,10 @@ export function missingSettings(situation: Situation): StartupSettings {
  * @param mayRestart see `canReexec`
  * @returns advice for the user, if settings are missing and the program cannot restart itself
  */
-export function reexecWithSettings(
+export async function reexecWithSettings(
   { quotaBackendBytes, memoryLimitBytes }: Pick<Config, 'quotaBackendBytes' | 'memoryLimitBytes'>,
   mayRestart: boolean,
-): string | undefined {
+): Promise<string | undefined> {
   const missing = missingSettings({
     limits: memoryLimits(memoryLimitBytes),
     machineBytes: totalmem(),
@@ -74,9 +77,9 @@ export function reexecWithSettings(
   // The loader removes `MALLOC_*` from the environment of a program that has capabilities or is set-user-ID.
   if (process.env[restartedVariable] === String(process.pid))
     return `run Node.js without file capabilities or set-user-ID: the system removed ${assignments.join(' ')}`
-  const { execve } = process as { execve?: (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => never }
   if (!mayRestart) return `set ${assignments.join(' ')}`
   if (execve === undefined) return `use Node.js 24, or set ${assignments.join(' ')}`
-  const args = [process.execPath, ...missing.nodeOptions, ...process.execArgv, ...process.argv.slice(1)]
-  return execve(process.execPath, args, { ...process.env, ...missing.env, [restartedVariable]: String(process.pid) })
+  const args = [...missing.nodeOptions, ...process.execArgv, ...process.argv.slice(1)]
+  const env = { ...process.env, ...missing.env, [restartedVariable]: String(process.pid) }
+  return isProcessOne ? continueInChild(args, env) : execve(process.execPath, [process.execPath, ...args], env)
 }

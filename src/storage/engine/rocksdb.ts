@@ -7,15 +7,18 @@
  * RocksDB's own log is not synced on every write. After a power loss, the state may be an older prefix of the writes
  * (`rocksdb-log.ts` ensures this), and the Raft log is replayed from its applied index.
  */
+
 import { join } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'
 import { setTimeout as pause } from 'node:timers/promises'
+import { isMainThread } from 'node:worker_threads'
 import { defined } from '../../base/assert.ts'
 import { noteBufferGarbage } from '../../base/buffer-garbage.ts'
 import { toError } from '../../base/error-message.ts'
 import { openFileBudget } from '../../platform/io/file-limit.ts'
 import { type Files, isDataLoss } from '../../platform/io/files.ts'
 import { guardDirectory } from '../../platform/io/guarded-files.ts'
+import { killProcess } from '../../platform/io/kill-process.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { CheckpointFile, type CheckpointStorage } from './checkpoint-file.ts'
 import { DamageLatch, damageError } from './damage.ts'
@@ -476,9 +479,11 @@ class RocksDbEngine implements Engine {
     this.#failure = failure
     this.damage.report(failure)
     for (const reject of this.#waiting) reject(failure)
+    // A worker thread opens only read-only copies, whose calls never wait for a flush.
+    if (!isMainThread) return
     // Process exit waits for the thread pool, so a blocked thread would hang the process forever.
     process.once('exit', () => {
-      if (this.#handle.isBusy) process.kill(process.pid, 'SIGKILL')
+      if (this.#handle.isBusy) killProcess()
     })
   }
 

@@ -5,7 +5,7 @@
 
 import { Failure } from '../../platform/command-line/failure.ts'
 import { bool, describeFlags, parseFlags, UsageFailure } from '../../platform/command-line/flags.ts'
-import { listenToSignals, type TerminationSignal } from '../../platform/process/early-signals.ts'
+import { listenToSignals, type StopSignal } from '../../platform/process/stop-signals.ts'
 import { reportToSystemd } from '../../platform/process/systemd-status.ts'
 import { createLogger, type Logger } from '../../platform/telemetry/log.ts'
 import { errorText } from '../../platform/telemetry/log-format.ts'
@@ -41,7 +41,7 @@ export async function runProxy(name: keyof typeof commands, words: readonly stri
 }
 
 async function runUntilSignal(start: () => Promise<() => Promise<void>>, logger: Logger): Promise<number> {
-  const shutdownRequested = new Promise<TerminationSignal | { readonly fatal: unknown }>((resolve) => {
+  const shutdownRequested = new Promise<StopSignal | { readonly fatal: unknown }>((resolve) => {
     listenToSignals(resolve)
     process.on('uncaughtException', (fatal) => resolve({ fatal }))
     process.on('unhandledRejection', (fatal) => resolve({ fatal }))
