@@ -262,6 +262,7 @@ test('on termination, a restart exits immediately and a scale-down keeps voting 
   const ending = stop(2, 'decommission')
   const status = await inPhase(2, SlotPhase.LEAVING)
   assert.equal(status.memberId, memberId)
+  assert.deepEqual([await probe(2, '/livez'), await probe(2, '/readyz')], [200, 503])
   // A repair must not cut the wait short.
   const state = join(dataDir(2), 'member', 'state')
   await rename(join(state, 'CURRENT'), join(state, 'CURRENT.away'))

@@ -26,7 +26,7 @@ async function serving(
   const { backend, ...options } = parts
   const handler = createHttpHandler({
     mount: 'client',
-    health: createProbe(fakeMemberPort(backend), new FakeTimers()),
+    health: { ...createProbe(fakeMemberPort(backend), new FakeTimers()), servesClients: () => true },
     metricsText: async () => metrics,
     versions: () => ({ etcdserver: '3.7.1', etcdcluster: '3.7.0', storage: '3.7.0' }),
     debugVars: () => ({ cmdline: ['keelson'], 'raft.status': { id: 2n ** 60n } }),

@@ -14,14 +14,17 @@ import { sendNotFound, sendText } from './reply.ts'
 
 /** The member state that the checks inspect, and listeners for their results. */
 export interface HealthPort extends Probe {
+  /** False while the client port is closed or draining. The metrics port opens earlier, and closes later. */
+  servesClients(): boolean
   /** Called with the result of each `/health` request. */
   onHealth?(healthy: boolean): void
   /** Called with the result of each individual check. */
   onCheck?(probe: 'livez' | 'readyz', name: string, ok: boolean): void
 }
 
-/** etcd has no such check. It is listed only when it fails, so that the output of a healthy member equals etcd's. */
+/** etcd lacks these checks. They are listed only when they fail, so that the output of a healthy member equals etcd's. */
 const writableCheck = 'disk_writable'
+const servingCheck = 'serving_clients'
 
 /**
  * Serves `GET /health`. `?serializable=true` skips checks that need other members, and `?exclude=NOSPACE` ignores that
@@ -52,7 +55,9 @@ async function unhealthyReason(
   if (port.isReadOnly()) return 'DISK NOT WRITABLE'
   if (!serializable && !port.hasLeader()) return 'RAFT NO LEADER'
   const failed = await getReadError(() => (serializable ? port.serializableRead() : port.linearizableRead()))
-  return failed === undefined ? '' : `RANGE ERROR:${failed}`
+  if (failed !== undefined) return `RANGE ERROR:${failed}`
+  // The serializable form is a liveness probe, which must not restart a member that is starting or stopping.
+  return serializable || port.servesClients() ? '' : 'NOT SERVING CLIENTS'
 }
 
 /** Resolves to a failure message, or to undefined on success. */
@@ -67,6 +72,7 @@ const checksByProbe: Readonly<Record<'livez' | 'readyz', ReadonlyMap<string, Hea
     ['serializable_read', serializableRead],
     ['linearizable_read', (port) => getReadError(() => port.linearizableRead())],
     [writableCheck, async (port) => (port.isReadOnly() ? errorTable.DiskFailed.text : undefined)],
+    [servingCheck, async (port) => (port.servesClients() ? undefined : 'the client port is not serving')],
     ['non_learner', async (port) => (port.isLearner() ? 'not supported for learner' : undefined)],
   ]),
 }
@@ -90,6 +96,7 @@ export async function serveProbe(
   const query = queryOf(request)
   const excluded = new Set(query.getAll('exclude'))
   if (!port.isReadOnly()) excluded.add(writableCheck)
+  if (port.servesClients()) excluded.add(servingCheck)
   const checks = [...checksByProbe[probe]].filter(([name]) =>
     checkName === undefined ? !excluded.has(name) : name === checkName,
   )

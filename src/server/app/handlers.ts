@@ -60,7 +60,12 @@ export interface Handlers {
 /** The services, timers and observer that every transport shares. */
 type TransportPorts = Omit<ServicePorts, 'log' | 'member'>
 
-export async function openHandlers(context: ProcessContext, host: Host, activity: Activity): Promise<Handlers> {
+export async function openHandlers(
+  context: ProcessContext,
+  host: Host,
+  activity: Activity,
+  servesClients: () => boolean,
+): Promise<Handlers> {
   const { config, logger, metrics, tracer, regions } = context
   const observer = grpcObserver(metrics)
   const times = new RevisionTimes(realClock.wallMs)
@@ -78,7 +83,7 @@ export async function openHandlers(context: ProcessContext, host: Host, activity
   })
   const hosted = { services: services.hosted, timers, observer }
   const grpc = await openGrpc(context, { ...hosted, resources: host.resources, recorder: activity.recorder })
-  const monitoring = monitoringRoutes(context, host, services, activity)
+  const monitoring = monitoringRoutes(context, host, services, activity, servesClients)
   const maxMessageBytes = config.maxRequestBytes + receiveOverheadBytes
   const recording = activity.recording('http')
   const gateway = { ...hosted, log: logger.child('protocols/http/gateway.ts'), maxMessageBytes, recording }
@@ -128,9 +133,10 @@ function monitoringRoutes(
   host: Host,
   services: Services,
   activity: Activity,
+  servesClients: () => boolean,
 ): Omit<HttpHandlerOptions, 'mount'> {
   return {
-    health: withProbeMetrics(createProbe(host, timers), metrics),
+    health: withProbeMetrics({ ...createProbe(host, timers), servesClients }, metrics),
     metricsText: (format: 'text' | 'openMetrics') => {
       refreshLabeledMetrics(metrics, host)
       refreshQueueMetrics(metrics, { config, host, services, passwords: access.passwords })

@@ -41,7 +41,8 @@ export class Listeners {
   readonly #grpc: ConnectionHost
   #dismissing: Timer | undefined
   #awaitsRecovery = false
-  #isServing = false
+  /** `binding`: the ports that are already open serve requests. */
+  #phase: 'starting' | 'binding' | 'serving' = 'starting'
   #isStopped = false
 
   constructor(context: ProcessContext, handlers: Handlers, memberId: bigint) {
@@ -74,6 +75,11 @@ export class Listeners {
     ]
   }
 
+  /** True from the moment when every client URL serves until the shutdown begins. */
+  get servesClients(): boolean {
+    return this.#phase === 'serving' && !this.#isStopped
+  }
+
   async serveMetrics(): Promise<void> {
     const { config, tls, logger } = this.#context
     for (const url of config.listenMetricsUrls) {
@@ -85,11 +91,12 @@ export class Listeners {
   async serveClients(): Promise<ListenAddress[]> {
     if (this.#isStopped) return []
     const { logger } = this.#context
-    this.#isServing = true
+    this.#phase = 'binding'
     this.#services.setServing(true)
     this.#console.start()
     this.#binding ??= this.#bindClients()
     const bound = await this.#binding
+    this.#phase = 'serving'
     for (const { url, address, traffic } of bound) {
       logServing(logger, 'client', url, address, this.#logFields)
       logger.info(readyMessage)
@@ -116,7 +123,7 @@ export class Listeners {
    * connection, and reaches another member only once that connection has closed.
    */
   onCondition(condition: MemberCondition): void {
-    if (!this.#isServing || this.#isStopped) return
+    if (this.#phase === 'starting' || this.#isStopped) return
     if (condition.needsRepair || condition.is('diskFailed')) this.#awaitsRecovery = true
     else if (this.#awaitsRecovery && condition.is('healthy')) {
       this.#awaitsRecovery = false
@@ -144,7 +151,7 @@ export class Listeners {
   /** Until the member serves, a probe must fail as it does on a closed port. */
   #onceServing(listener: RequestListener, exceptPaths?: RegExp): RequestListener {
     return (request, response) => {
-      if (this.#isServing || exceptPaths?.test(request.url ?? '')) listener(request, response)
+      if (this.#phase !== 'starting' || exceptPaths?.test(request.url ?? '')) listener(request, response)
       else sendText(response, 503, `${errorTable.NoQuorum.text}\n`)
     }
   }

@@ -89,8 +89,8 @@ export async function start(startOptions: StartOptions): Promise<void> {
   void measureKeptData(context.metrics, options, measuring.signal)
 
   activity = new Activity(context, host, auditOutput)
-  handlers = await openHandlers(context, host, activity)
-  const listeners = new Listeners(context, handlers, host.memberId)
+  handlers = await openHandlers(context, host, activity, () => listeners.servesClients)
+  const listeners: Listeners = new Listeners(context, handlers, host.memberId)
   started.push({ name: 'the metrics listeners', stop: () => listeners.stopMetrics() })
   started.push({ name: clientListeners, stop: () => listeners.stopClients() })
   const waiting = new AbortController()
@@ -160,7 +160,7 @@ async function awaitAdmission(startOptions: StartOptions, options: HostOptions, 
     host: options,
     signal,
     onRestart: (why) => shutdown.add({ kind: 'restart', why }),
-    onMissedShutdownSignal: () => process.kill(process.pid, 'SIGTERM'),
+    onMissedShutdownSignal: () => shutdown.add({ kind: 'signal', signal: 'terminated' }),
   })
   started.push({ name: 'the managed pod', stop: async () => managed.close() })
   const host = await managed.openMember(quarantine)
