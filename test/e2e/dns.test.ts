@@ -33,13 +33,13 @@ async function namedCluster() {
   const wrapper = ['unshare', '-rm', 'sh', '-c', 'mount --bind "$0" /etc/resolv.conf && exec "$@"', resolvConf]
   const ports = await freePorts(3)
   const running = new Map<number, KeelsonProcess>()
-  const start = async (at: number): Promise<void> => {
+  const start = async (at: number, address = zone.addresses[at]): Promise<void> => {
     const member = KeelsonProcess.spawn({
       dataDir: join(directory.path, `m${at}`),
       wrapper,
       args: [
         `--name=m${at}`,
-        `--listen-peer-urls=http://${zone.addresses[at]}:${ports[at]}`,
+        `--listen-peer-urls=http://${address}:${ports[at]}`,
         `--initial-advertise-peer-urls=http://m${at}:${ports[at]}`,
         `--initial-cluster=${ports.map((port, i) => `m${i}=http://m${i}:${port}`)}`,
       ],
@@ -80,7 +80,7 @@ test('a restarted member regains the quorum whatever DNS does', { skip }, async 
   const restart = (at: number) => kill(at).then(() => start(at))
   zone.delayMs = 2_500
   await t.test('the cluster forms although lookups take longer than the connect timeout', async () => {
-    await Promise.all([0, 1, 2].map(start))
+    await Promise.all([0, 1, 2].map((at) => start(at)))
   })
   await t.test("a slow lookup does not count against the client's dial timeout", async () => {
     const { stdout } = await cluster.keelsonctl(0, '--command-timeout=60s', 'get', 'k')
@@ -100,5 +100,9 @@ test('a restarted member regains the quorum whatever DNS does', { skip }, async 
     zone.silent = new Set([2])
     zone.addresses[1] = '127.0.0.2'
     await restart(1)
+  })
+  await t.test('a name still points to the old address', async () => {
+    await kill(1)
+    await start(1, '127.0.0.1')
   })
 })

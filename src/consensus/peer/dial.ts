@@ -2,6 +2,7 @@
 
 import { type Agent, type ClientRequest, request as httpRequest, type RequestOptions } from 'node:http'
 import { request as httpsRequest } from 'node:https'
+import { formatHostPort } from '../../base/address.ts'
 import { trackAddressTimeouts } from '../../platform/io/dns/address-order.ts'
 import { lookup } from '../../platform/io/dns/lookup.ts'
 import { isSelfConnection } from '../../platform/io/listen.ts'
@@ -15,10 +16,15 @@ export interface DialOptions {
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly tls: PeerTls | undefined
-  /** Overrides the DNS address of a host. */
-  readonly addressOf?: ((host: string) => string | undefined) | undefined
+  /** Replaces the DNS lookup. The certificate and the `Host` header still have the URL's host name. */
+  readonly address?: string | undefined
   /** A connection pool. If undefined, the request gets its own connection. */
   readonly agent?: Agent | TlsAgent | undefined
+}
+
+interface Target extends Pick<RequestOptions, 'host' | 'port' | 'socketPath'> {
+  readonly servername?: string
+  readonly headers?: { readonly host: string }
 }
 
 const keepAliveProbeMs = 15_000
@@ -33,15 +39,14 @@ const keepAlive = { connection: 'keep-alive' }
  * The caller must handle the `error`, `response` and `upgrade` events.
  * @throws Error if the URL requires TLS and no peer TLS is configured
  */
-export function dial(url: PeerUrl, { method, path, headers, tls, agent, addressOf }: DialOptions): ClientRequest {
-  const target =
-    'path' in url.address ? { socketPath: url.address.path } : tcpOptions(url.address, addressOf?.(url.address.host))
+export function dial(url: PeerUrl, { method, path, headers, tls, agent, address }: DialOptions): ClientRequest {
+  const target: Target = 'path' in url.address ? { socketPath: url.address.path } : tcpOptions(url.address, address)
   const options: RequestOptions = {
     ...target,
     lookup,
     method,
     path,
-    headers: { ...keepAlive, ...headers },
+    headers: { ...keepAlive, ...target.headers, ...headers },
     agent: agent ?? (url.secure ? new TlsAgent() : false),
   }
   const request = url.secure ? httpsRequest({ ...clientOptions(tls, url), ...options }) : httpRequest(options)
@@ -60,8 +65,10 @@ export function dial(url: PeerUrl, { method, path, headers, tls, agent, addressO
 function tcpOptions(
   { host, port }: { readonly host: string; readonly port: number },
   address: string | undefined,
-): RequestOptions & { readonly servername?: string } {
-  return address === undefined ? { host, port } : { host: address, port, servername: host }
+): Target {
+  return address === undefined
+    ? { host, port }
+    : { host: address, port, servername: host, headers: { host: formatHostPort({ host, port }) } }
 }
 
 function clientOptions(tls: PeerTls | undefined, url: PeerUrl): object {

@@ -110,7 +110,8 @@ export function areVersionsCompatible(one: string, other: string): boolean {
 
 const versionPattern = /^(\d{1,6})\.(\d{1,6})\.\d{1,6}(?:[-+].*)?$/
 
-function parseHexId(text: string | null): bigint | undefined {
+/** Returns 0n for a missing ID, and undefined for a malformed one. */
+export function parseHexId(text: string | null): bigint | undefined {
   if (text === null) return 0n
   return /^[0-9a-f]{1,16}$/.test(text) ? BigInt(`0x${text}`) : undefined
 }

@@ -17,17 +17,26 @@ import {
   parseHandshake,
 } from './handshake.ts'
 import { IncomingStream } from './incoming-stream.ts'
+import { encodeSources, type Sources } from './learned-address.ts'
 import { type StreamKind, streamKinds } from './outgoing-stream.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { headerLines, rejectUpgrade } from './peer-server.ts'
 import type { PeerStatsTable } from './peer-stats.ts'
-import { clusterHeader, instanceHeader, progressHeader, streamPath, streamProtocol } from './wire-names.ts'
+import {
+  clusterHeader,
+  instanceHeader,
+  progressHeader,
+  sourcesHeader,
+  streamPath,
+  streamProtocol,
+} from './wire-names.ts'
 
 export interface IncomingStreamsOptions<M> {
   readonly clusterId: bigint
   readonly instance: string
   /** True if another process is running as the member that sent this handshake. */
   readonly isDuplicate: (handshake: Handshake, remoteAddress: string | undefined) => boolean
+  readonly sources: () => Sources
   readonly admission: PeerAdmission
   readonly proofs: PeerAuthenticator
   readonly codec: MessageCodec<M>
@@ -101,9 +110,15 @@ export class IncomingStreams<M> {
     const logFields = { 'remote-peer-id': hexId(from), 'stream-reader-type': kind }
     this.#streams.get(name)?.close('replaced by a new stream from the peer')
     ;(socket as Socket).setTimeout(0)
+    const headers = {
+      [clusterHeader]: hexId(clusterId),
+      [instanceHeader]: instance,
+      [sourcesHeader]: encodeSources(this.#options.sources()),
+      ...proofs.responseHeaders,
+    }
     socket.write(
       `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${streamProtocol}\r\n` +
-        `${headerLines({ [clusterHeader]: hexId(clusterId), [instanceHeader]: instance, ...proofs.responseHeaders })}\r\n`,
+        `${headerLines(headers)}\r\n`,
     )
     log.info('established TCP streaming connection with remote peer', logFields)
     const stream = new IncomingStream<M>({

@@ -157,9 +157,10 @@ export class OutgoingStream {
     }
   }
 
-  /** Drops an open connection and reconnects, after the peer's addresses or the certificates have changed. */
+  /** Drops the connection or the attempt in progress, and reconnects, after the peer's addresses or the certificates have changed. */
   reconnect(reason: string): void {
     if (this.#state.at === 'open') this.#dropConnection(this.#state, reason)
+    else if (this.#state.at === 'connecting') this.#connectAgain(this.#state)
     else this.skipBackoff()
   }
 
@@ -230,12 +231,15 @@ export class OutgoingStream {
       const status = response.statusCode ?? 0
       const reason = `${status} ${text.slice(0, maxRejectionTextLength).trim()}`
       if (this.#state !== state) return
-      if (retryNow) {
-        state.timer.cancel()
-        state.request.destroy()
-        this.#connect()
-      } else this.#fail(state, { reason, status, connectionRefused: false })
+      if (retryNow) this.#connectAgain(state)
+      else this.#fail(state, { reason, status, connectionRefused: false })
     })
+  }
+
+  #connectAgain(state: State & { at: 'connecting' }): void {
+    state.timer.cancel()
+    state.request.destroy()
+    this.#connect()
   }
 
   #fail(state: State & { at: 'connecting' }, failure: DialFailure): void {

@@ -51,8 +51,8 @@ export interface CallOptions {
 export interface PeerClientOptions {
   readonly clock: Clock
   readonly tls?: PeerTls | undefined
-  /** Overrides the DNS address of a host. The peer's certificate must still match the host name. */
-  readonly addressOf?: (host: string) => string | undefined
+  /** Overrides the DNS address of a URL's host. The peer's certificate must still match the host name. */
+  readonly addressOf?: (host: string, url: string) => string | undefined
   /** The caller's identity. Defaults to a non-member. */
   readonly identity?: PeerIdentity
   /** If set, each call carries a proof that the caller knows the cluster secret. */
@@ -210,7 +210,8 @@ export class PeerClient {
       }
       const postOptions = method === 'POST' ? { headers } : {}
       const { tls, addressOf } = this.#options
-      return dial(target, { method, path, tls, agent, addressOf, ...postOptions })
+      const address = 'host' in target.address ? addressOf?.(target.address.host, url) : undefined
+      return dial(target, { method, path, tls, agent, address, ...postOptions })
     } catch (cause) {
       throw new PeerCallError('unreachable', errorMessage(cause), { cause })
     }

@@ -1,4 +1,5 @@
 /** Parses peer URLs: `http://host:port`, `https://host:port`, `unix://path`, `unixs://path`. */
+import { isIP } from 'node:net'
 import { type Address, formatHostPort, isSecureScheme, parseAddress } from '../../base/address.ts'
 
 export type PeerAddress = { readonly host: string; readonly port: number } | { readonly path: string }
@@ -19,6 +20,12 @@ export function parsePeerUrl(text: string): PeerUrl {
 /** True if `parsePeerUrl` accepts the string. */
 export function isPeerUrl(text: string): boolean {
   return tryParse(text) !== undefined
+}
+
+/** True if the URL is valid, and has neither an IP address nor a socket path. */
+export function hasHostName(text: string): boolean {
+  const address = tryParse(text)?.address
+  return address !== undefined && 'host' in address && isIP(address.host) === 0
 }
 
 /** Unlike a URL in a flag, a stored peer URL must have both a scheme and a host (or socket path). */

@@ -5,6 +5,7 @@ import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { BackOff } from './back-off.ts'
+import { LearnedAddress } from './learned-address.ts'
 import { type DialFailure, OutgoingStream, type StreamKind, streamKinds } from './outgoing-stream.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import type { PeerStats } from './peer-stats.ts'
@@ -17,7 +18,8 @@ export interface PeerOptions {
   readonly log: Logger
   readonly limits: PeerLimits
   readonly stats: PeerStats
-  readonly dial: (url: string, kind: StreamKind) => ClientRequest
+  /** `address` replaces the DNS lookup. */
+  readonly dial: (url: string, kind: StreamKind, address: string | undefined) => ClientRequest
   /** Called with each response from a URL. See the `recordChallenge` option of an outgoing stream. */
   readonly recordChallenge: (response: IncomingMessage, url: string) => boolean
   readonly checkUpgrade: (response: IncomingMessage) => string | undefined
@@ -43,6 +45,9 @@ export class Peer {
   #movedUrls: readonly string[] = []
   /** The index of the URL that each stream uses. A failure advances it. */
   readonly #urlIndex: Record<StreamKind, number> = { control: 0, log: 0 }
+  readonly #learned = new LearnedAddress()
+  /** The learned address that each stream uses or will try next. Undefined if the stream uses DNS. */
+  readonly #address: Record<StreamKind, string | undefined> = { control: undefined, log: undefined }
   #activeSinceMs: number | undefined
   #lastFailure = ''
   #lossReportScheduled = false
@@ -77,6 +82,34 @@ export class Peer {
     return [...urls.slice(first), ...urls.slice(0, first)]
   }
 
+  /** The learned address at which the log stream is open, if that stream uses `url`. */
+  verifiedAddress(url: string): string | undefined {
+    return this.#streams.log.isOpen && this.urlFor('log') === url ? this.#address.log : undefined
+  }
+
+  /** The address that the peer's latest stream came from. */
+  get source(): string | undefined {
+    return this.#learned.source
+  }
+
+  /** Call when a stream from this peer has been admitted. */
+  onStreamFrom(source: string): void {
+    if (!this.#learned.onStreamFrom(source, this.#activeSinceMs !== undefined)) return
+    for (const kind of streamKinds) {
+      const stream = this.#streams[kind]
+      const candidate = this.#learned.candidateFor(this.urlFor(kind))
+      if (candidate === undefined || (stream.isOpen && this.#address[kind] === undefined)) continue
+      // A stream that is open at an earlier source may lead to a clone of the peer, so DNS decides between the two.
+      this.#address[kind] = stream.isOpen ? undefined : candidate
+      stream.reconnect('the peer has connected from a new address')
+    }
+  }
+
+  /** Call when another member reports where this peer's streams come from. */
+  onSourceReported(source: string): void {
+    if (this.#activeSinceMs === undefined) this.#learned.onReported(source)
+  }
+
   get activeSinceMs(): number | undefined {
     return this.#activeSinceMs
   }
@@ -97,6 +130,7 @@ export class Peer {
     if (urls.join() === this.#urls.join()) return
     this.#urls = urls
     this.#movedUrls = []
+    for (const kind of streamKinds) this.#address[kind] = undefined
     this.reconnect('the addresses of the peer have changed')
   }
 
@@ -140,7 +174,7 @@ export class Peer {
       queue,
       stats,
       backOff: new BackOff({ entropy, minMs: limits.backOffMinMs, maxMs: limits.backOffMaxMs }),
-      dial: () => dial(this.urlFor(kind), kind),
+      dial: () => dial(this.urlFor(kind), kind, this.#address[kind]),
       recordChallenge: (response) => recordChallenge(response, this.urlFor(kind)),
       checkUpgrade,
       onOpen: () => this.#onOpen(kind),
@@ -161,10 +195,12 @@ export class Peer {
     log.info('established TCP streaming connection with remote peer', {
       ...this.#logFields(),
       'stream-writer-type': kind,
+      'learned-address': this.#address[kind],
     })
     if (this.#activeSinceMs !== undefined || !streamKinds.every((each) => this.#streams[each].isOpen)) return
     this.#activeSinceMs = clock.monotonicMs()
     stats.active = true
+    if (streamKinds.every((each) => this.#address[each] === undefined)) this.#learned.onReachedThroughDns()
     log.info('peer became active', this.#logFields())
   }
 
@@ -183,9 +219,13 @@ export class Peer {
   /** Logs a repeated failure only once, not on every attempt. */
   #onFailed(kind: StreamKind, { reason, status, connectionRefused }: DialFailure): void {
     const { log, onRemoved } = this.#options
-    this.#urlIndex[kind]++
+    const learned = this.#address[kind]
+    this.#address[kind] = learned === undefined ? this.#learned.candidateFor(this.urlFor(kind)) : undefined
+    if (this.#address[kind] === undefined) this.#urlIndex[kind]++
     if (kind === 'control') this.#countRefusedConnection(connectionRefused)
-    if (reason !== this.#lastFailure) {
+    if (learned !== undefined) {
+      log.debug('failed to connect to a learned address', { ...this.#logFields(), address: learned, error: reason })
+    } else if (reason !== this.#lastFailure) {
       this.#lastFailure = reason
       log.warn('failed to connect to remote peer', {
         ...this.#logFields(),

@@ -12,7 +12,6 @@ import type { IncomingMessage } from 'node:http'
 import { assertCount } from '../../base/bookkeeping.ts'
 import { hexId } from '../../base/bytes.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
-import { resolver } from '../../platform/io/dns/lookup.ts'
 import { unmapIpv4 } from '../../platform/io/dual-stack.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -24,6 +23,7 @@ import { frameHeaderBytes } from './frame.ts'
 import type { MessageCodec, PeerHandlers } from './handlers.ts'
 import { encodeHandshake, type Handshake, type PeerIdentity } from './handshake.ts'
 import { IncomingStreams } from './incoming-streams.ts'
+import { parseSources } from './learned-address.ts'
 import type { StreamKind } from './outgoing-stream.ts'
 import { Peer } from './peer.ts'
 import { type CallOptions, PeerCallError, PeerClient } from './peer-client.ts'
@@ -39,6 +39,7 @@ import {
   instanceHeader,
   progressHeader,
   snapshotPath,
+  sourcesHeader,
   streamPath,
   streamProtocol,
 } from './wire-names.ts'
@@ -97,14 +98,22 @@ export class PeerTransport<M> {
       codec,
       instance: this.#instance,
       isDuplicate: (handshake, remoteAddress) => this.#isDuplicate(handshake, remoteAddress),
+      sources: () =>
+        [...this.#peers].flatMap(([id, { source }]) => (source === undefined ? [] : [[id, source] as const])),
       onMessages: (from, messages) => handlers.onMessages(from, messages),
       onHandshake: (handshake, remoteAddress) => {
         this.#recordPeerMove(handshake)
-        if (remoteAddress !== undefined) this.#hintAddress(handshake.memberId, unmapIpv4(remoteAddress))
-        this.#dialBack(handshake)
+        this.#dialBack(handshake, remoteAddress)
       },
     })
-    this.#client = new PeerClient({ clock, tls, proofs, identity: self, maxResponseBytes: limits.callBytesMax })
+    this.#client = new PeerClient({
+      clock,
+      tls,
+      proofs,
+      identity: self,
+      addressOf: (_host, url) => this.addressOf(url),
+      maxResponseBytes: limits.callBytesMax,
+    })
     this.#server = new PeerServer({
       tls,
       log,
@@ -123,6 +132,15 @@ export class PeerTransport<M> {
   /** True if this member has streams to a peer and no peer has a stream to it. */
   get isOneWay(): boolean {
     return this.#incoming.count === 0 && [...this.#peers.values()].some((peer) => peer.activeSinceMs !== undefined)
+  }
+
+  /** The address to use instead of DNS for a peer URL, if a stream is open at one (`learned-address.ts`). */
+  addressOf(url: string): string | undefined {
+    for (const peer of this.#peers.values()) {
+      const address = peer.verifiedAddress(url)
+      if (address !== undefined) return address
+    }
+    return undefined
   }
 
   /** Adds URLs to dial if a peer's registered ones fail. The handshake verifies which member responds there. */
@@ -323,7 +341,7 @@ export class PeerTransport<M> {
         log,
         limits: this.#limits,
         stats: this.#statsTable.of(id),
-        dial: (url, kind) => this.#dialStream(id, url, kind),
+        dial: (url, kind, address) => this.#dialStream(id, url, kind, address),
         recordChallenge: (reply, url) => this.#proofs.recordChallenge(url, reply, id),
         checkUpgrade: (reply) => this.#checkUpgradeResponse(id, reply),
         onUnreachable: () => handlers.onUnreachable(id),
@@ -336,7 +354,7 @@ export class PeerTransport<M> {
     this.#peers.set(id, peer)
   }
 
-  #dialStream(to: bigint, url: string, kind: StreamKind): ReturnType<typeof dial> {
+  #dialStream(to: bigint, url: string, kind: StreamKind, address: string | undefined): ReturnType<typeof dial> {
     const { self, tls } = this.#options
     const handshake = encodeHandshake(self, to, self.peerUrls(), {
       movedUrls: this.#movedUrls,
@@ -345,13 +363,14 @@ export class PeerTransport<M> {
     const path = `${streamPath}?kind=${kind}&${handshake}`
     const proof = this.#proofs.requestHeaders(url, path)
     const headers = { connection: 'Upgrade', upgrade: streamProtocol, [progressHeader]: '1', ...proof }
-    return dial(parsePeerUrl(url), { method: 'GET', path, headers, tls })
+    return dial(parsePeerUrl(url), { method: 'GET', path, headers, tls, address })
   }
 
   #dialSnapshot(to: bigint, url: string): ReturnType<typeof dial> {
     const { self, tls } = this.#options
     const path = `${snapshotPath}?${encodeHandshake(self, to)}`
-    return dial(parsePeerUrl(url), { method: 'POST', path, headers: this.#proofs.requestHeaders(url, path), tls })
+    const headers = this.#proofs.requestHeaders(url, path)
+    return dial(parsePeerUrl(url), { method: 'POST', path, headers, tls, address: this.addressOf(url) })
   }
 
   /**
@@ -363,9 +382,11 @@ export class PeerTransport<M> {
       return `unexpected upgrade protocol in the response: ${headers.upgrade ?? 'none'}`
     this.#duplicates.onReached(id, String(headers[instanceHeader]))
     const cluster = headers[clusterHeader]
-    return cluster === hexId(this.#options.self.clusterId)
-      ? undefined
-      : `the response comes from another cluster: ${String(cluster)}`
+    if (cluster !== hexId(this.#options.self.clusterId))
+      return `the response comes from another cluster: ${String(cluster)}`
+    for (const [other, source] of parseSources(String(headers[sourcesHeader] ?? '')))
+      this.#peers.get(other)?.onSourceReported(source)
+    return undefined
   }
 
   #probe(): void {
@@ -403,31 +424,23 @@ export class PeerTransport<M> {
   }
 
   /**
-   * Gives the resolver the address that a peer connected from, as a fallback for the peer's host name. A member that
-   * starts during a DNS outage can then still dial back.
-   */
-  #hintAddress(id: bigint, remoteAddress: string): void {
-    for (const url of this.#peers.get(id)?.urls.filter(isPeerUrl) ?? []) {
-      const { address } = parsePeerUrl(url)
-      if ('host' in address) resolver.addHint(address.host, remoteAddress)
-    }
-  }
-
-  /**
    * Dials back a member that has connected. That member is probably reachable, and responses to it need an outgoing
    * stream.
    */
-  #dialBack({ memberId, peerUrls }: Handshake): void {
-    const peer = this.#peers.get(memberId)
-    if (peer !== undefined && !this.#unknownPeers.has(memberId)) {
-      peer.connectNow()
-      return
-    }
+  #dialBack(handshake: Handshake, remoteAddress: string | undefined): void {
+    this.#addUnknownPeer(handshake)
+    const peer = this.#peers.get(handshake.memberId)
+    if (remoteAddress !== undefined) peer?.onStreamFrom(unmapIpv4(remoteAddress))
+    peer?.connectNow()
+  }
+
+  /** Takes the URLs of a member that is not in the known membership from its handshake. */
+  #addUnknownPeer({ memberId, peerUrls }: Handshake): void {
     if (peerUrls.length === 0 || !peerUrls.every(isPeerUrl)) return
-    if (peer === undefined && this.#unknownPeers.size >= this.#limits.unknownPeers) return
+    const isFull = this.#unknownPeers.size >= this.#limits.unknownPeers
+    if (!this.#unknownPeers.has(memberId) && (this.#peers.has(memberId) || isFull)) return
     this.#unknownPeers.add(memberId)
     this.#setPeer(memberId, peerUrls)
-    this.#peers.get(memberId)?.connectNow()
   }
 }
 

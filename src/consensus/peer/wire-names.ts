@@ -23,3 +23,5 @@ export const challengeHeader = 'keelson-challenge'
 export const proofHeader = 'keelson-proof'
 /** In the response that accepts a stream: the instance ID of the process, see `duplicate-members.ts`. */
 export const instanceHeader = 'x-keelson-instance'
+/** In the same response: where the other members' streams come from, see `learned-address.ts`. Release 0.4 sends none. */
+export const sourcesHeader = 'keelson-sources'

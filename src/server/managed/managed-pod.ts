@@ -100,7 +100,11 @@ export class ManagedPod {
     this.#formerMembers = new FormerMembers(files, config.dataDir, logger)
     this.#options = options
     this.#signing = { secret: options.secret, wallMs: () => clock.wallMs() }
-    this.#client = new PeerClient({ clock, tls })
+    this.#client = new PeerClient({
+      clock,
+      tls,
+      addressOf: (_host, url) => this.#host?.peers?.transport.addressOf(url),
+    })
     this.#lifecycle = new LifecycleClient({ client: this.#client, signing: this.#signing, timeoutMs: rpcTimeoutMs })
   }
 

@@ -240,6 +240,8 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
       'const values = await this.#query(key)',
       'const values = (BROKEN && this.#results.get(key)?.values) || (await this.#query(key))',
     ),
+    // A learned address would hide the bug.
+    patch('consensus/peer/learned-address.ts', 'return hasHostName(url) ?', 'return !BROKEN && hasHostName(url) ?'),
   ],
   'full-disk-is-permanent': [
     patch(

@@ -49,14 +49,3 @@ test('the address of a deleted name is still dialed but does not identify a call
   assert.equal(await outcome(resolver.addressesOf('m1'), undefined), 'pending')
   assert.equal(await outcome(resolver.addressesToDial('m1'), undefined), '127.0.0.1')
 })
-
-test('a hint is dialed until DNS responds, and never identifies a caller', async () => {
-  const { resolver, outcome } = setUp()
-  const waiting = resolver.addressesToDial('m1')
-  resolver.addHint('m1', '127.0.0.9')
-  assert.equal(await outcome(waiting, undefined), '127.0.0.9')
-  assert.equal(await outcome(resolver.addressesOf('m1'), undefined), 'pending')
-  await outcome(resolver.addressesOf('m1'), '127.0.0.1')
-  resolver.addHint('m1', '127.0.0.9')
-  assert.equal(await outcome(resolver.addressesToDial('m1'), undefined), '127.0.0.1')
-})

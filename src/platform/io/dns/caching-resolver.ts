@@ -24,7 +24,7 @@ export class CachingResolver implements NameService {
     this.#names = new LastKnownResults((address) => service.namesOf(address), clock)
   }
 
-  /** Addresses from DNS, excluding hints and names that no longer exist. Use these to verify a caller's identity. */
+  /** Addresses from DNS, excluding names that no longer exist. Use these to verify a caller's identity. */
   addressesOf(host: string): Promise<readonly string[]> {
     return this.#addresses.get(host, 'confirmed')
   }
@@ -33,27 +33,16 @@ export class CachingResolver implements NameService {
     return this.#names.get(address, 'confirmed')
   }
 
-  /**
-   * Addresses to connect to. They may come from `hint`, or belong to a name that no longer exists, such as that of a
-   * deleted headless Service.
-   */
+  /** Addresses to connect to. They may belong to a name that no longer exists, such as that of a deleted headless Service. */
   addressesToDial(host: string): Promise<readonly string[]> {
     return this.#addresses.get(host, 'any')
-  }
-
-  /**
-   * Records that a connection from `host` came from `address`. This hint is dialed only until DNS first returns a
-   * result for `host`.
-   */
-  addHint(host: string, address: string): void {
-    this.#addresses.addHint(host, address)
   }
 }
 
 interface Result {
   readonly values: readonly string[]
-  /** `confirmed`: returned by DNS. `withdrawn`: DNS no longer knows the name. `hint`: seen on a connection. */
-  readonly source: 'confirmed' | 'withdrawn' | 'hint'
+  /** `confirmed`: returned by DNS. `withdrawn`: DNS no longer knows the name. */
+  readonly source: 'confirmed' | 'withdrawn'
 }
 
 class LastKnownResults {
@@ -88,11 +77,6 @@ class LastKnownResults {
         reject(error)
       })
     })
-  }
-
-  addHint(key: string, value: string): void {
-    const source = this.#results.get(key)?.source ?? 'hint'
-    if (source === 'hint') this.#store(key, { values: [value], source })
   }
 
   #refresh(key: string): Promise<readonly string[]> {

@@ -28,3 +28,29 @@ for (const { name, own, listed, isConnected = false, dials = false, advises = fa
     assert.equal(advice.join().includes('--initial-cluster'), advises)
   })
 }
+
+for (const { registered, advertised = registered, advisesUpdate } of [
+  { registered: 'a.db.test', advisesUpdate: false },
+  { registered: 'a.db.test', advertised: 'b.db.test', advisesUpdate: true },
+  { registered: '192.0.2.1', advisesUpdate: true },
+]) {
+  const outcome = advisesUpdate ? 'advises' : 'does not advise'
+  test(`an unreachable member at ${advertised}, registered as ${registered}, ${outcome} \`member update\``, () => {
+    const advice: unknown[] = []
+    const reachability = new Reachability({
+      memberId: 1n,
+      logger: { warn: (_msg, fields) => void advice.push(fields?.['advice']) },
+      advertisedUrls: [`http://${advertised}:2380`],
+      registeredUrls: () => [`http://${registered}:2380`],
+      initialCluster: [],
+      peers: () => [],
+      isConnected: () => true,
+      suggest: () => undefined,
+      isOneWay: () => true,
+      announce: () => undefined,
+    })
+    for (let i = 0; i < 20; i++) reachability.check()
+    assert.equal(advice.length, 1)
+    assert.equal(advice.join().includes('member update'), advisesUpdate)
+  })
+}

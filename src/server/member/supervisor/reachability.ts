@@ -8,6 +8,7 @@
  */
 
 import { hexId } from '../../../base/bytes.ts'
+import { hasHostName } from '../../../consensus/peer/peer-url.ts'
 import { canonicalUrl } from '../../../platform/io/canonical-url.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { InitialMember } from '../start/bootstrap.ts'
@@ -91,12 +92,14 @@ export class Reachability {
     const { memberId, logger, advertisedUrls, registeredUrls } = this.#options
     this.#checksUntilWarning = checksBetweenWarnings
     const update = `etcdctl member update ${hexId(memberId)} --peer-urls=`
+    // A host name stays valid when its address changes, so the member list needs no update.
+    const check = registeredUrls().every(hasHostName)
+      ? 'check --listen-peer-urls, firewalls and DNS, which may have cached an old address of this member'
+      : `check --listen-peer-urls, firewalls and DNS; if this member has moved, run: ${update}NEW_URL`
     logger.warn('peers cannot connect to this member at its registered peer URLs', {
       'registered-peer-urls': registeredUrls(),
       'advertised-peer-urls': advertisedUrls,
-      advice: hasMoved
-        ? `if this member has moved, run: ${update}${advertisedUrls.join()}`
-        : `check --listen-peer-urls, firewalls and DNS; if this member has moved, run: ${update}NEW_URL`,
+      advice: hasMoved ? `if this member has moved, run: ${update}${advertisedUrls.join()}` : check,
     })
   }
 }
