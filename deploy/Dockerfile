@@ -62,6 +62,7 @@ RUN mkdir /opt/keelson/bin \
  && ln -s /opt/keelson/dist/cli/keelson.js /opt/keelson/bin/keelson \
  && ln -s /opt/keelson/dist/cli/keelsonctl.js /opt/keelson/bin/keelsonctl \
  && ln -s /opt/keelson/dist/cli/keelson-controller.js /opt/keelson/bin/keelson-controller \
+ && ln -s /opt/keelson/dist/cli/kubectl-keelson.js /opt/keelson/bin/kubectl-keelson \
  && ln -s keelson /opt/keelson/bin/etcd \
  && ln -s keelsonctl /opt/keelson/bin/etcdctl \
  && for program in /opt/keelson/bin/*; do ln -s /opt/keelson/launch "/usr/local/bin/${program##*/}"; done \
