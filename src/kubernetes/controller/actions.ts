@@ -106,6 +106,7 @@ export const noticeReasons = [
   'LeaveHeld',
   'LearnerStuck',
   'MemberAway',
+  'PodUnreachable',
   'MemberDiverged',
   'VolumeKept',
   'MemberDamaged',

@@ -37,11 +37,11 @@ export function keptDataNotices(observed: ObservedState, pods: readonly PodView[
     const { claim, status } = view.seen
     if (hasCorruptAlarm(observed, view) && status?.phase !== 'diverged') {
       const id = view.member?.id.toString(16)
-      const message = `pod ${view.ordinal} has a CORRUPT alarm: its data differs from that of the other members. If theirs is right, run keelsonctl member remove ${id} and keelsonctl alarm disarm`
+      const message = `pod ${view.ordinal} has a CORRUPT alarm: its data differs from that of the other members. If keelsonctl doctor --hash shows that they agree, run keelsonctl member remove ${id} and keelsonctl alarm disarm`
       return [warning('MemberDiverged', `alarm/${id}`, message)]
     }
     if (claim?.isKept !== true) return []
-    const message = `${claim.name} may hold the only copy of some writes, so the controller does not delete or replace it. Run keelsonctl kept list in its pod, or delete the claim yourself`
+    const message = `${claim.name} may hold the only copy of some writes, so the controller does not delete or replace it. Run keelsonctl kept list in its pod, and save what you need before you delete the claim`
     return [warning('VolumeKept', claim.uid, message)]
   })
 }

@@ -233,6 +233,7 @@ export class Observer {
       repairedDamage,
       mayHoldOnlyCopy,
       needsNewerLeader,
+      hasLeader: response.leader !== 0n,
       volumeId,
       clusterId,
       memberId,

@@ -134,6 +134,8 @@ export interface ObservedStatus {
   readonly mayHoldOnlyCopy?: boolean
   /** True if the member votes, but its leader's release cannot supply its repair. */
   readonly needsNewerLeader?: boolean
+  /** True if the member leads or follows a leader. */
+  readonly hasLeader?: boolean
   readonly volumeId: string
   /** 0n if the pod has none. */
   readonly clusterId: bigint

@@ -40,7 +40,14 @@ import { checkIntactVoterRemains, countActiveVoters, damageNotices } from './dam
 import { keptDataNotices, planClaimMark } from './kept-volumes.ts'
 import type { ObservedSet, ObservedState } from './observed.ts'
 import { podNotices } from './pod-notices.ts'
-import { classifyPods, type PodState, type PodView, podGoneAfterMs, volumeLostAfterMs } from './pod-state.ts'
+import {
+  awayAfterMs,
+  classifyPods,
+  type PodState,
+  type PodView,
+  podGoneAfterMs,
+  volumeLostAfterMs,
+} from './pod-state.ts'
 import { recover } from './recover.ts'
 import { planBrokenPodRestart, planRollingUpdate } from './rolling-update.ts'
 import { checkVoterStillNeeded, planVolumeExpansion, replaceVolume, volumeNotices } from './volumes.ts'
@@ -49,8 +56,6 @@ import { checkVoterStillNeeded, planVolumeExpansion, replaceVolume, volumeNotice
 const minGraceLeftMs = 120_000
 /** A learner without progress for this long is reported but not removed. */
 const stuckAfterMs = 10 * 60_000
-/** A voter that has been unresponsive for this long is reported but not removed. */
-const awayAfterMs = 60_000
 
 export function plan(observed: ObservedState): Plan {
   const { set, cluster } = observed
@@ -344,9 +349,8 @@ function statusNotices({ set, cluster }: ObservedState, pods: readonly PodView[]
   for (const { ordinal, state, seen, member } of pods) {
     const key = `${ordinal}/${member?.id}`
     if (state === 'away' && seen.silentForMs >= awayAfterMs) {
-      const where = seen.pod === undefined ? 'it does not exist' : `its node is ${seen.pod.node || 'not assigned yet'}`
-      const force = seen.pod?.terminating === true ? ' If that node is permanently lost, force-delete the pod.' : ''
-      warn('MemberAway', key, `pod ${ordinal} is not responding; ${where}. The controller waits for it.${force}`)
+      const isActive = member !== undefined && cluster?.standing.get(member.id)?.steady === true
+      notices.push(awayNotice(ordinal, seen, key, isActive))
     }
     if (state === 'catchingUp' && seen.stuckForMs >= stuckAfterMs) {
       warn('LearnerStuck', key, `the learner of pod ${ordinal} has made no progress for 10 minutes`)
@@ -386,6 +390,19 @@ function statusNotices({ set, cluster }: ObservedState, pods: readonly PodView[]
     )
   }
   return notices
+}
+
+/** @param isActive true if the leader is in contact with the pod's member */
+function awayNotice(ordinal: number, { pod }: PodView['seen'], key: string, isActive: boolean): Notice {
+  if (isActive) {
+    const message = `pod ${ordinal} responds to the leader, but not to the controller. Check the controller's network access to its peer port`
+    return warning('PodUnreachable', key, message)
+  }
+  const where = pod === undefined ? 'it does not exist' : `its node is ${pod.node || 'not assigned yet'}`
+  const message = `pod ${ordinal} is not responding; ${where}. The controller waits for it.`
+  // Within its grace period, a pod may still be stopping.
+  if (pod?.graceLeftMs !== 0) return warning('MemberAway', key, message)
+  return warning('MemberAway', `${key}/overdue`, `${message} If that node is shut down for good, force-delete the pod.`)
 }
 
 function hibernatedNotice({ byOrdinal, bootstrapRecord }: ObservedState): Notice {

@@ -47,6 +47,8 @@ export type PodState = (typeof podStates)[number]
 
 /** A volume counts as lost once the same pod has reported the loss for this long. */
 export const volumeLostAfterMs = 10_000
+/** A voter that has been unresponsive for this long is reported but not removed. */
+export const awayAfterMs = 60_000
 /** A missing pod counts as permanently gone after this long. */
 export const podGoneAfterMs = 30_000
 

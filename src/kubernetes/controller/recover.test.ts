@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { draw, idOf } from '../../../test/support/fixtures/controller.ts'
+import { type Drawing, draw, idOf, podOf } from '../../../test/support/fixtures/controller.ts'
 import { testPlans } from '../../../test/support/fixtures/plan-cases.ts'
 import { plan } from './plan.ts'
+import { expectedBackMs } from './quorum-evidence.ts'
 import { recoveryCode } from './recover.ts'
 
 testPlans([
@@ -73,9 +74,50 @@ test('WakeBlocked reports the replica count needed to wake the cluster', () => {
 })
 
 test('QuorumLost gives a ready-to-run command that names the pod with the newest log', () => {
-  const lost = plan(draw({ slots: 'VVaaa', replicas: 5, status: { 1: { lastIndex: 101 } } }))
+  const lost = plan(draw({ slots: 'VVeee', replicas: 5, status: { 1: { lastIndex: 101 } } }))
   const message = lost.notices.find(({ reason }) => reason === 'QuorumLost')?.message ?? ''
   assert.match(message, /: kubectl annotate statefulset k keelson\/recover-quorum=k-1$/)
+})
+
+const silent = (silentForMs: number, ready: boolean): Pick<Drawing, 'more'> => ({
+  more: { 1: { silentForMs, pod: podOf(1, { ready }) }, 2: { silentForMs, pod: podOf(2, { ready }) } },
+})
+const starting = { phase: 'starting' } as const
+
+/** The reasons of the notices, with `+` after one that suggests a recovery. */
+const evidenceCases: readonly (readonly [string, Partial<Drawing>, string])[] = [
+  ['two pods stall briefly', silent(3_000, true), ''],
+  ['only the controller cannot reach two pods', silent(expectedBackMs, true), 'PodUnreachable'],
+  ['the remaining member has a leader', { status: { 0: { hasLeader: true } } }, 'PodUnreachable'],
+  ['two pods have just failed', silent(20_000, false), 'QuorumLost'],
+  ['two pods are opening their data', { slots: 'Vee', status: { 1: starting, 2: starting } }, 'QuorumLost'],
+  ['two pods have long been down', silent(expectedBackMs, false), 'QuorumLost+'],
+  ['two volumes are empty', { slots: 'Vee' }, 'QuorumLost+'],
+]
+for (const [name, drawing, expected] of evidenceCases) {
+  test(`the controller reports ${expected || 'nothing'} if ${name}`, () => {
+    const { notices } = plan(draw({ slots: 'Vaa', replicas: 3, ...drawing }))
+    const told = notices.map(({ reason, message }) => (message.includes('recover-quorum') ? `${reason}+` : reason))
+    assert.equal(told.join(), expected)
+  })
+}
+
+test('a confirmed recovery does not run while the other pods are ready', () => {
+  const drawing = { slots: 'Vaa', replicas: 3, ...silent(expectedBackMs, true) }
+  const code = recoveryCode(draw(drawing).byOrdinal.get(0)?.status ?? assert.fail())
+  const { step, notices } = plan(draw({ ...drawing, set: { recoverQuorum: 'k-0', recoverQuorumConfirm: code } }))
+  assert.equal(step, undefined)
+  assert.match(notices.at(-1)?.message ?? '', /rejected: k-1 is ready/)
+})
+
+test('force-deleting a pod is suggested only after its grace period, and only if the leader has lost it too', () => {
+  const advise = (graceLeftMs: number, steady: boolean): string => {
+    const standing = new Map([0, 1, 2].map((i) => [idOf(i), { steady: i < 2 || steady, match: 100 }]))
+    const more = { 2: { pod: podOf(2, { terminating: true, graceLeftMs }) } }
+    return JSON.stringify(plan(draw({ slots: 'LVa', replicas: 3, more, cluster: { standing } })).notices)
+  }
+  assert.match(advise(0, false), /force-delete/)
+  assert.doesNotMatch(advise(1_000, false) + advise(0, true), /force-delete/)
 })
 
 test('a member without a state does not delay a recovery, but the operator learns that it may hold newer writes', () => {

@@ -17,6 +17,8 @@ import {
   type ObservedState,
   type ObservedStatus,
 } from './observed.ts'
+import { awayAfterMs } from './pod-state.ts'
+import { findSignOfQuorum, isQuorumExpectedBack } from './quorum-evidence.ts'
 
 interface ReachableMember {
   readonly ordinal: number
@@ -31,6 +33,8 @@ interface QuorumLoss {
   readonly voters: readonly ObservedMember[]
   /** A sentence about the members whose state does not open, or ''. */
   readonly stateless: string
+  /** The evidence that a quorum exists beyond the controller's reach. */
+  readonly signOfQuorum: string | undefined
 }
 
 export function recover(observed: ObservedState, set: ObservedSet): Decision | undefined {
@@ -40,8 +44,9 @@ export function recover(observed: ObservedState, set: ObservedSet): Decision | u
   const [newest] = reachable.toSorted((a, b) => compareLogs(b.status, a.status))
   if (newest === undefined) return undefined
   const voters = newest.status.members.filter(({ isLearner }) => !isLearner)
-  const loss: QuorumLoss = { set, reachable, newest, voters, stateless: describeStateless(observed, set) }
-  const notice = wakeNotice(set, voters) ?? lostNotice(loss)
+  const signOfQuorum = findSignOfQuorum(observed, set, voters)
+  const loss: QuorumLoss = { set, reachable, newest, voters, stateless: describeStateless(observed, set), signOfQuorum }
+  const notice = wakeNotice(set, voters) ?? lostNotice(observed, loss)
   const notices = notice === undefined ? [] : [notice]
   return set.recoverQuorum === undefined ? { notices } : handleRecoveryRequest(loss, set.recoverQuorum, notices)
 }
@@ -73,14 +78,24 @@ ${remedy} wakes the cluster. Nothing was changed`
   return warning('WakeBlocked', `${set.replicas}/${voters.length}`, message)
 }
 
-function lostNotice({ set, reachable, newest, voters, stateless }: QuorumLoss): Notice | undefined {
+function lostNotice(observed: ObservedState, loss: QuorumLoss): Notice | undefined {
+  const { set, reachable, newest, voters, stateless, signOfQuorum } = loss
   const responding = countReachableVoters(reachable, voters)
   const needed = majoritySize(voters.length)
   // With enough reachable voters, an election is in progress.
   if (responding >= needed) return undefined
   const summary = `${responding} of ${voters.length} voters respond, ${needed} are needed`
-  const message = `${summary}.${stateless} The quorum returns if the volumes come back; if they are lost permanently: kubectl annotate statefulset ${set.name} ${metadataKeys.recoverQuorum}=${set.name}-${newest.ordinal}`
-  return warning('QuorumLost', `${responding}/${voters.length}`, message)
+  const key = `${responding}/${voters.length}`
+  if (signOfQuorum !== undefined) {
+    if (![...observed.byOrdinal.values()].some(({ pod, silentForMs }) => pod && silentForMs >= awayAfterMs))
+      return undefined
+    const message = `only ${responding} of ${voters.length} voters respond to the controller, but ${signOfQuorum}. Check the controller's network access to the pods' peer port`
+    return warning('PodUnreachable', key, message)
+  }
+  const waiting = `${summary}.${stateless} The quorum returns when the other pods start with their volumes`
+  if (isQuorumExpectedBack(observed, voters)) return warning('QuorumLost', key, waiting)
+  const message = `${waiting}. Only if those volumes are lost permanently: kubectl annotate statefulset ${set.name} ${metadataKeys.recoverQuorum}=${set.name}-${newest.ordinal}`
+  return warning('QuorumLost', `${key}/recover`, message)
 }
 
 function handleRecoveryRequest(loss: QuorumLoss, podName: string, notices: readonly Notice[]): Decision {
@@ -95,6 +110,7 @@ function handleRecoveryRequest(loss: QuorumLoss, podName: string, notices: reado
   const responding = countReachableVoters(reachable, voters)
   if (responding >= majoritySize(voters.length))
     return reject(`${responding} of ${voters.length} voters respond: a quorum can form`)
+  if (loss.signOfQuorum !== undefined) return reject(`${loss.signOfQuorum}, so a quorum may still exist`)
   if (compareLogs(newest.status, chosen.status) > 0) {
     return reject(
       `${set.name}-${newest.ordinal} holds a newer log (${formatLogPosition(newest.status)} compared with ${formatLogPosition(chosen.status)})`,

@@ -113,7 +113,9 @@ export class Reporter {
 }
 
 function getRoleLabel({ state, member, seen }: PodView, { observed }: Observation): string {
-  if (member === undefined || seen.status === undefined) return state === 'vacant' ? 'joining' : ''
+  if (member === undefined) return state === 'vacant' ? 'joining' : ''
+  // A former leader that no longer responds must not keep its label.
+  if (seen.status === undefined) return state === 'away' ? 'voter' : ''
   if (member.id === observed.cluster?.leader) return 'leader'
   return member.isLearner ? 'learner' : state === 'joining' ? 'joining' : 'voter'
 }
