@@ -18,8 +18,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, severity: critical }
             exp_annotations:
-              summary: The cluster has lost quorum.
-              description: 'keelson: only 1 members are up, so writes fail.'
+              summary: The cluster may have lost quorum.
+              description: 'keelson: only 1 members can be scraped, and none confirms a quorum.'
               runbook_url: docs/runbooks.md#member-down
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -193,6 +193,10 @@ tests:
       - { series: 'up{job="keelson/growing",instance="a"}', values: 1x10 }
       - { series: 'up{job="keelson/growing",instance="b"}', values: 0x10 }
       - { series: 'etcd_server_is_leader{job="keelson/growing",instance="a"}', values: 1x10 }
+      - { series: 'up{job="keelson/unscraped",instance="a"}', values: 1x10 }
+      - { series: 'up{job="keelson/unscraped",instance="b"}', values: 0x10 }
+      - { series: 'etcd_server_has_leader{job="keelson/unscraped",instance="a"}', values: 1x10 }
+      - { series: 'etcd_server_is_learner{job="keelson/unscraped",instance="a"}', values: 0x10 }
       - { series: 'up{job="keelson/one-left",instance="a"}', values: 1x10 }
       - { series: 'etcd_network_known_peers{job="keelson/one-left",instance="a",Local="1",Remote="1"}', values: 1x10 }
       - { series: 'etcd_network_known_peers{job="keelson/one-left",instance="a",Local="1",Remote="2"}', values: 1x10 }

@@ -56,7 +56,8 @@ groups:
           summary: Members are down.
           description: '{{ $labels.job }}: {{ $value }} members are unreachable from Prometheus or from their peers.'
           runbook_url: docs/runbooks.md#member-down
-      # etcd's alert counts only scrape targets. But a pod that waits to join is a target and not a member, so a leader overrules the count.
+      # etcd's alert counts only scrape targets. But a pod that waits to join is a target and not a member, and Prometheus may
+      # fail to scrape a healthy member, so a leader overrules the count. So does a follower, if it is able to campaign and would forget a lost leader.
       # A pending pod is a member and not a target, so the member list also counts. If no target is left, the controller reports the loss.
       - alert: etcdInsufficientMembers
         expr: >-
@@ -64,15 +65,17 @@ groups:
           <= count without (instance, pod) (up{job=~".*keelson.*", job!~".*-(controller|archive)"}) / 2
           or sum without (instance, pod) (up{job=~".*keelson.*", job!~".*-(controller|archive)"})
           <= max without (instance, pod) (sum without (Local, Remote) (etcd_network_known_peers{job=~".*keelson.*"})) / 2)
-          unless max without (instance, pod) (etcd_server_is_leader{job=~".*keelson.*"}) == 1
+          unless max without (instance, pod) (etcd_server_is_leader{job=~".*keelson.*"} == 1
+          or (etcd_server_has_leader{job=~".*keelson.*"} == 1 and etcd_server_is_learner{job=~".*keelson.*"} == 0
+          unless keelson_state_damaged_count{job=~".*keelson.*"} > 0 unless keelson_disk_silence_seconds{job=~".*keelson.*"} > 2))
           or (0 * label_replace(count by (namespace, job) (keelson_controller_quorum_margin{job=~".*keelson.*"} < 0
           and keelson_controller_desired_replicas{job=~".*keelson.*"} > 0 and keelson_controller_lease_held{job=~".*keelson.*"} == 1),
           "job", "$1", "job", "(.*)-controller") unless on (namespace, job) up{job=~".*keelson.*", job!~".*-(controller|archive)"})
         for: 3m
         labels: { severity: critical }
         annotations:
-          summary: The cluster has lost quorum.
-          description: '{{ $labels.job }}: only {{ $value }} members are up, so writes fail.'
+          summary: The cluster may have lost quorum.
+          description: '{{ $labels.job }}: only {{ $value }} members can be scraped, and none confirms a quorum.'
           runbook_url: docs/runbooks.md#member-down
       - alert: etcdNoLeader
         expr: etcd_server_has_leader{job=~".*keelson.*"} == 0
@@ -490,7 +493,7 @@ groups:
         annotations:
           summary: A cluster and its source have different histories.
           description: >-
-            {{ $labels.job }}: {{ if eq $labels.phase "diverged" }}the replica has stopped copying and must be rebuilt{{ else if $labels.phase
+            {{ $labels.job }}: {{ if eq $labels.phase "diverged" }}the replica has stopped copying{{ else if $labels.phase
             }}the feed has stopped and must be started again{{ else }}the former source has
             {{ $value }} revisions that this cluster lacks{{ end }}.
           runbook_url: docs/runbooks.md#replica-diverged
