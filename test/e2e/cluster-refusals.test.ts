@@ -65,7 +65,7 @@ test('a member that lost its data directory exits with code 7, so that no acknow
   const lost = forgetful.spawn()
   behind.spawn()
   assert.deepEqual(await forgetful.ended(), { code: 7, signal: null }, lost.transcript())
-  assert.match(lost.transcript(), /has already been bootstrapped, and its data is not here: remove it from the cluster/)
+  assert.match(lost.transcript(), /has already been bootstrapped, and its data is not here: check --data-dir/)
   // The files written by the failed start do not make it acceptable.
   forgetful.spawn()
   assert.equal((await forgetful.ended()).code, 7)

@@ -114,7 +114,9 @@ export class Listeners {
     this.#binding ??= this.#bindClients()
     await this.#binding
     this.#context.logger.warn('no quorum: serving only endpoint status, member list and snapshot save', {
-      advice: 'start the other members. If they are lost, save a snapshot, then restart with --force-new-cluster',
+      advice:
+        'start the other members, or repair the network to them: they may still have a quorum. ' +
+        'Only if they are permanently lost, follow docs/runbooks.md#quorum-lost-permanently',
     })
   }
 

@@ -201,7 +201,7 @@ export class ReplicaLeader implements Disposable {
   async #promote({ kind, context, following }: Task, request: ReplicaPromoteRequest): Promise<ReplicaStatusInit> {
     const { local, logger, hasAutoCompaction } = this.#options
     if (!request.sourceLost && kind !== 'follow')
-      throw wrongPhase('promote', local.state, 'rebuild it from empty data directories')
+      throw wrongPhase('promote', local.state, "if the source's data is right, rebuild it from empty data directories")
     using scope = new AbortScope(this.#term.signal)
     // The warnings are collected alongside, so that they do not delay the promotion.
     const collecting = collectPromotionWarnings(local, hasAutoCompaction, scope.signal)

@@ -48,5 +48,5 @@ test('if a member is down, the response says what to do', async (t) => {
   const post = await posting(t, 1_000)
   const result = await post()
   assert.equal(result.status, 503)
-  assert.match(await result.text(), /not all members are responding\. Start or remove/)
+  assert.match(await result.text(), /not all members are responding\. Run keelsonctl doctor/)
 })

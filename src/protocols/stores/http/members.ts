@@ -74,7 +74,7 @@ async function retryUntilHealthy(context: RequestContext, change: () => Promise<
       if (attemptsLeft === 1)
         throw new HttpError(
           503,
-          `${error.message}: not all members are responding. Start or remove the unreachable member first`,
+          `${error.message}: not all members are responding. Run keelsonctl doctor to find the member, and start it`,
         )
     }
     await new Promise<void>((resolve) => void context.options.timers.after(unhealthyRetryMs, resolve))

@@ -48,7 +48,9 @@ export async function recordParticipation(log: Log, { memberId }: MemberIdentity
 /** @throws StartupError if the member list shows that `member` has served before */
 export function rejectIfDataLost(member: Pick<MemberInfo, 'id' | 'clientUrls'> | undefined): void {
   if (member === undefined || member.clientUrls.length === 0) return
-  const advice = 'remove it from the cluster, add it again, then start it with --initial-cluster-state=existing'
+  const advice =
+    'check --data-dir and its volume. If the data is lost, remove the member from the cluster, add it again, ' +
+    'then start it with --initial-cluster-state=existing'
   const text = `member ${hexId(member.id)} has already been bootstrapped, and its data is not here: ${advice}`
   throw new StartupError('dataLost', text)
 }

@@ -58,7 +58,7 @@ export async function checkClusterIsDown(options: RunningClusterOptions): Promis
       throw new StartupError('badFlags', `--force-new-cluster: ${problem}: ${advice}`)
     }
     if (knowsOwnRemoval || listed === undefined) {
-      const advice = 'remove its data and add it as a new member; --force-new-cluster needs all others stopped'
+      const advice = 'move its data aside and add it as a new member; --force-new-cluster needs all others stopped'
       throw new StartupError('removed', `this member was removed, and its cluster still runs at ${url}: ${advice}`)
     }
     if (withQuorum === undefined) return

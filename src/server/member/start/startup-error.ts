@@ -54,7 +54,7 @@ export function rejectMissingProposalTable({ lacksProposalTable: lacksProposals,
   if (!lacksProposals) return
   const text =
     `an earlier release has rewritten the state in ${engine.directory} after the cluster was upgraded, and it may lack writes. ` +
-    'Remove this member and add it again with an empty data directory; if it is the only one, start it with --force-new-cluster'
+    'Keep a copy of it. Remove this member and add it again with an empty data directory; if it is the only one, start it with --force-new-cluster'
   throw new StartupError('dataLost', text)
 }
 
