@@ -170,7 +170,12 @@ function exportsOf(file: SourceFile): { values: string[]; types: string[] } {
 }
 
 /** The files whose services belong to modules above the API, and are added by the server's composition root. */
-const addedByServer: readonly string[] = ['keelson/region_admin', 'keelson/replica', 'keelson/scrub']
+const addedByServer: readonly string[] = [
+  'keelson/diagnostics',
+  'keelson/region_admin',
+  'keelson/replica',
+  'keelson/scrub',
+]
 
 /** Emits the table of the API's services, by full name. */
 export function emitServices(files: readonly SourceFile[]): string {

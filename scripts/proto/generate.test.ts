@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { fromBinary } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 import { fileDescriptors } from '../../src/generated/descriptors.ts'
+import { DiagnosticsService } from '../../src/generated/keelson/diagnostics.ts'
 import { RegionsService } from '../../src/generated/keelson/region_admin.ts'
 import { ReplicaService } from '../../src/generated/keelson/replica.ts'
 import { ScrubberService } from '../../src/generated/keelson/scrub.ts'
@@ -35,17 +36,19 @@ const all: readonly ServiceDefinition[] = Object.values(services)
 const methods: readonly MethodDefinition[] = all.flatMap((service) => Object.values(service.methods))
 
 test('the service tables match the descriptors', () => {
-  const seen = [...all, RegionsService, ReplicaService, ScrubberService].map(({ name, methods: table }) => [
-    name,
-    Object.values(table).map((m) => [
-      m.name,
-      m.path,
-      m.requestStream,
-      m.responseStream,
-      m.request.typeName,
-      m.response.typeName,
-    ]),
-  ])
+  const seen = [...all, DiagnosticsService, RegionsService, ReplicaService, ScrubberService].map(
+    ({ name, methods: table }) => [
+      name,
+      Object.values(table).map((m) => [
+        m.name,
+        m.path,
+        m.requestStream,
+        m.responseStream,
+        m.request.typeName,
+        m.response.typeName,
+      ]),
+    ],
+  )
   const declared = [...registry].filter((desc) => desc.kind === 'service')
   const want = declared.map((service) => [
     service.typeName,

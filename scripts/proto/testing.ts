@@ -21,6 +21,7 @@ import * as watch from '../../src/generated/etcdserverpb/watch.ts'
 import * as health from '../../src/generated/grpc/health/v1/health.ts'
 import * as reflection from '../../src/generated/grpc/reflection/v1/reflection.ts'
 import * as clients from '../../src/generated/keelson/clients.ts'
+import * as diagnostics from '../../src/generated/keelson/diagnostics.ts'
 import * as etcdFiles from '../../src/generated/keelson/etcd_files.ts'
 import * as explorer from '../../src/generated/keelson/explorer.ts'
 import * as lifecycle from '../../src/generated/keelson/lifecycle.ts'
@@ -51,6 +52,7 @@ const modules = [
   health,
   reflection,
   clients,
+  diagnostics,
   etcdFiles,
   peer,
   lifecycle,

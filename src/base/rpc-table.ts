@@ -12,6 +12,7 @@ import type { WatchService } from '../generated/etcdserverpb/watch.ts'
 import type { HealthService } from '../generated/grpc/health/v1/health.ts'
 import type { ServerReflectionService } from '../generated/grpc/reflection/v1/reflection.ts'
 import type { ClientsService } from '../generated/keelson/clients.ts'
+import type { DiagnosticsService } from '../generated/keelson/diagnostics.ts'
 import type { ExplorerService } from '../generated/keelson/explorer.ts'
 import type { QuotasService } from '../generated/keelson/quota.ts'
 import type { RegionsService } from '../generated/keelson/region_admin.ts'
@@ -72,6 +73,7 @@ type Service =
   | typeof HealthService
   | typeof ServerReflectionService
   | typeof ClientsService
+  | typeof DiagnosticsService
   | typeof ExplorerService
   | typeof QuotasService
   | typeof RegionsService
@@ -143,6 +145,8 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
   '/keelson.clients.Clients/ClientList':       { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
   '/keelson.clients.Clients/ClientDisconnect': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/keelson.clients.Clients/Authors':          { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
+
+  '/keelson.diagnostics.Diagnostics/MemberReports': { kind: 'read', isReadOnly: true, recovery: 'repeat', onLearner: 'always', withoutQuorum: true },
 
   '/keelson.explorer.Explorer/Tree':    { kind: 'read',  isReadOnly: true,  recovery: 'wait' },
   '/keelson.explorer.Explorer/Search':  { kind: 'read',  isReadOnly: true,  recovery: 'resume' },

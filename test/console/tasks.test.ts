@@ -88,6 +88,7 @@ test('an operator finishes five incident tasks in the console', {
     await eventually('a write goes through the member', () => lost.client.call(methods.put, { key: '/forgotten' }))
     await lost.kill()
     await tab.sees(`keelsonctl member remove ${lost.idHex}`, findings)
+    await tab.sees('unreachable', tab.row(lost.idHex))
     await tab.sees(/Keelson \d\S+ etcd API 3/, tab.row(first.idHex))
     await assertEscaped()
     await tab.inspect('task-replace-symptom')

@@ -8,6 +8,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as grpc from '@grpc/grpc-js'
 import { Client } from '../../src/client/index.ts'
+import { DiagnosticsService } from '../../src/generated/keelson/diagnostics.ts'
 import { ReplicaService } from '../../src/generated/keelson/replica.ts'
 import { ScrubberService } from '../../src/generated/keelson/scrub.ts'
 import type { MethodDefinition } from '../../src/generated/runtime/service.ts'
@@ -113,8 +114,8 @@ test('gRPC: the table is correct and lists every method', async () => {
   await root.auth.deleteUser('gone')
 
   const table = tableBelow('gRPC methods')
-  const all = [...new Set([...Object.values(services), ReplicaService, ScrubberService])].flatMap((service) =>
-    Object.values<MethodDefinition>(service.methods),
+  const all = [...new Set([...Object.values(services), DiagnosticsService, ReplicaService, ScrubberService])].flatMap(
+    (service) => Object.values<MethodDefinition>(service.methods),
   )
   for (const method of all) {
     const named = [...table].filter(([, names]) =>

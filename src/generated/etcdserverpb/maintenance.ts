@@ -1062,7 +1062,8 @@ const fieldsOfStatusResponse: FieldNames = {
   1000: 'fastPath',
 }
 
-export function readStatusResponse(r: Reader): StatusResponse {
+/** A field that comes twice continues the message that came first: `earlier`. */
+export function readStatusResponse(r: Reader, earlier?: StatusResponse): StatusResponse {
   let header: ResponseHeader | undefined
   let version: string = ''
   let dbSize: number = 0
@@ -1070,14 +1071,28 @@ export function readStatusResponse(r: Reader): StatusResponse {
   let raftIndex: number = 0
   let raftTerm: number = 0
   let raftAppliedIndex: number = 0
-  const errors: string[] = []
+  const errors: string[] = earlier === undefined ? [] : (earlier.errors as string[])
   let dbSizeInUse: number = 0
   let isLearner: boolean = false
   let storageVersion: string = ''
   let dbSizeQuota: number = 0
   let downgradeInfo: DowngradeInfo | undefined
   let fastPath: FastPathStatus | undefined
-
+  if (earlier !== undefined) {
+    header = earlier.header
+    version = earlier.version
+    dbSize = earlier.dbSize
+    leader = earlier.leader
+    raftIndex = earlier.raftIndex
+    raftTerm = earlier.raftTerm
+    raftAppliedIndex = earlier.raftAppliedIndex
+    dbSizeInUse = earlier.dbSizeInUse
+    isLearner = earlier.isLearner
+    storageVersion = earlier.storageVersion
+    dbSizeQuota = earlier.dbSizeQuota
+    downgradeInfo = earlier.downgradeInfo
+    fastPath = earlier.fastPath
+  }
   while (r.position < r.end) {
     const tag = r.tag()
     switch (tag) {

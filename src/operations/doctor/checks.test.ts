@@ -66,16 +66,7 @@ const rows: readonly { name: string; evidence: Evidence; says: readonly string[]
   },
   {
     name: 'a halted member that cannot validate the token counts towards the quorum',
-    evidence: evidenceOf(three, {
-      view: {
-        ...clusterOf(three),
-        members: clusterOf(three).members.map((view, i) =>
-          i === 0
-            ? view
-            : { ...view, status: undefined, trouble: new RequestError(i === 1 ? 'StateDamaged' : 'Stopped').message },
-        ),
-      },
-    }),
+    evidence: evidenceOf([a, { ...b, down: true, view: { reason: 'StateDamaged' } }, { ...c, down: true }]),
     says: ['warning quorum', 'warning members c', 'critical damage b'],
   },
   {
@@ -326,6 +317,11 @@ const rows: readonly { name: string; evidence: Evidence; says: readonly string[]
     evidence: evidenceOf(three, { hashes: [hash(1n, 7), hash(2n, 8, 6)] }),
     says: ['note hash'],
   },
+  {
+    name: 'the hashes of some members do not vouch for the others',
+    evidence: evidenceOf(three, { hashes: [hash(1n, 7)] }),
+    says: ['note hash'],
+  },
 ]
 
 for (const { name, evidence, says } of rows) {
@@ -367,4 +363,13 @@ test("a CORRUPT alarm that names no member is described as a replica's fence", (
   const view = clusterOf(three, { alarms: [{ memberId: 0xfe0ce000001n, alarm: AlarmType.CORRUPT }] })
   const found = checks.flatMap((check) => check(evidenceOf(three, { view }))).find(({ check }) => check === 'alarms')
   assert.match(found?.advice ?? '', /keep the alarm/)
+})
+
+test('doctor: replacing members over their data is suggested only if a majority of the voters agrees', () => {
+  const advise = (name: string, more: Partial<Evidence>): string =>
+    checks.flatMap((check) => check(evidenceOf(three, more))).find(({ check }) => check === name)?.advice ?? ''
+  assert.match(advise('hash', { hashes: [hash(1n, 7), hash(2n, 8), hash(3n, 7)] }), /majority agrees \(1, 3\)/)
+  assert.match(advise('hash', { hashes: [hash(1n, 7), hash(2n, 8)] }), /do not replace/)
+  const view = clusterOf(three, { alarms: [{ memberId: 0n, alarm: AlarmType.CORRUPT }] })
+  assert.match(advise('alarms', { view }), /do not replace/)
 })

@@ -3,18 +3,19 @@
  * guide where it gives any.
  */
 
+import { hexId } from '../../base/bytes.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
-import { quoteShellWord } from '../../base/shell-word.ts'
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
-import { findReportedLeader, getMemberDisplayName, isResponding, type MemberView } from './cluster-view.ts'
+import { findReportedLeader, getMemberDisplayName, type MemberView } from './cluster-view.ts'
 import { damage, scrub } from './damage.ts'
 import { disk } from './disk.ts'
 import { type Evidence, groupMembersByHash } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding, type Severity } from './finding.ts'
 import { history, keptData } from './history.ts'
 import { checkedMetrics, hoursUp, readRelease } from './member-metrics.ts'
-import { regionQuorum, votingRegions } from './region-quorum.ts'
+import { quorum } from './quorum.ts'
+import { votingRegions } from './region-quorum.ts'
 import { assessReplica } from './replica.ts'
 
 type DoctorCheck = (evidence: Evidence) => readonly Finding[]
@@ -53,49 +54,6 @@ function reachableMembers(members: readonly MemberView[]) {
   return members.flatMap(({ member, status }) => (status === undefined ? [] : [{ member, status }]))
 }
 
-function quorum({ view: { members, regions } }: Evidence): readonly Finding[] {
-  const [overall, ...regionFindings] = regions === undefined ? [memberQuorum(members)] : regionQuorum(regions, members)
-  const down = members.filter((view) => !isResponding(view))
-  // A new member joins the region of the member that it contacts, so no single URL is right for a multi-region cluster.
-  const peerUrl = regions === undefined ? reachableMembers(members)[0]?.member.peerUrls[0] : undefined
-  return [
-    overall,
-    ...regionFindings,
-    ...down.map((view) => downFinding(view, overall.severity !== 'critical', peerUrl)),
-  ]
-}
-
-function memberQuorum(members: readonly MemberView[]): Finding {
-  const check = 'quorum'
-  const voters = members.filter(({ member }) => !member.isLearner)
-  const reachable = voters.filter(isResponding).length
-  const needed = majoritySize(voters.length)
-  const responding = `${reachable} of ${voters.length} voting members respond`
-  if (reachable < needed) {
-    return clusterFinding(
-      check,
-      'critical',
-      `${responding}, ${needed} are needed: writes are unavailable`,
-      'start the members that are down, or repair the network to them; if they are permanently lost, restore a ' +
-        'snapshot, or start one survivor with --force-new-cluster',
-    )
-  }
-  if (reachable === needed && voters.length > 1) {
-    const advice = 'start the unreachable members before doing anything else'
-    return clusterFinding(check, 'warning', `${responding}: one more failure stops all writes`, advice)
-  }
-  const spare = reachable - needed
-  const finding = voters.length === 1 ? responding : `${responding}: ${spare} more may fail`
-  return clusterFinding(check, 'ok', finding)
-}
-
-function downFinding({ member, endpoint, trouble }: MemberView, hasQuorum: boolean, peerUrl = 'PEER_URL'): Finding {
-  const finding = `does not respond at ${endpoint === '' ? 'any address' : endpoint}: ${trouble}`
-  const replace = `run keelsonctl member remove ${member.id.toString(16)}, and start a new member with an empty data directory and --join ${quoteShellWord(peerUrl)}`
-  const advice = `check its process and log output; if it is permanently lost, ${hasQuorum ? replace : 'restore the quorum before you replace it'}`
-  return memberFinding('members', hasQuorum ? 'warning' : 'critical', member, finding, advice)
-}
-
 function size({ view: { members, regions } }: Evidence): readonly Finding[] {
   const check = 'size'
   const unit = regions === undefined ? 'member' : 'region'
@@ -110,7 +68,7 @@ function size({ view: { members, regions } }: Evidence): readonly Finding[] {
   }
   if (voters % 2 === 0) {
     const finding = `${voters} voting ${unit}s tolerate the loss of ${tolerated}, the same as ${voters - 1} would`
-    const advice = `add or remove one: an even number only increases the quorum size`
+    const advice = `add a ${unit}: an even number only increases the quorum size`
     return [clusterFinding(check, voters === 2 ? 'warning' : 'note', finding, advice)]
   }
   if (voters > 7) {
@@ -126,8 +84,10 @@ function leader({ view }: Evidence): readonly Finding[] {
   if (statuses.length === 0) return []
   const id = findReportedLeader(view)
   if (id === 0n) {
+    // The read came after the statuses, so an election has finished in between.
+    if (view.linearizableRead === 'succeeded') return [clusterFinding(check, 'note', 'a leader has just been elected')]
     const advice = 'check that the members can reach each other on their peer URLs, and check their disk latency'
-    return [clusterFinding(check, 'critical', 'the cluster has no leader', advice)]
+    return [clusterFinding(check, 'critical', 'the members that respond have no leader', advice)]
   }
   const others = view.members.filter(({ status }) => status !== undefined && status.leader !== id)
   const leaderView = view.members.find(({ member }) => member.id === id)
@@ -174,9 +134,12 @@ function learners({ view: { members, regions } }: Evidence): readonly Finding[] 
   })
 }
 
+const noMajorityAdvice =
+  'do not replace any member yet: run keelsonctl snapshot save on each, and see docs/runbooks.md#members-have-different-data'
+
 function alarms({ view: { members, alarms: raised } }: Evidence): readonly Finding[] {
   if (raised === undefined) {
-    return [clusterFinding('alarms', 'note', 'cannot list alarms: this requires a quorum')]
+    return [clusterFinding('alarms', 'note', 'cannot list alarms: this requires a voting member with a quorum')]
   }
   if (raised.length === 0) return [clusterFinding('alarms', 'ok', 'no alarm is set')]
   return raised.map(({ memberId, alarm }) => {
@@ -196,9 +159,13 @@ function alarms({ view: { members, alarms: raised } }: Evidence): readonly Findi
         'if a replica was promoted, move the clients to it and keep the alarm; otherwise keelsonctl alarm disarm'
       return { ...common, finding, advice }
     }
+    if (view === undefined) {
+      const finding = "CORRUPT: the members' data differs, and no majority agrees"
+      return { ...common, finding, advice: noMajorityAdvice }
+    }
     const finding = 'CORRUPT: its data differs from that of the other members'
     const advice =
-      'stop and remove the member, move its data directory aside, and add it again: it then receives a snapshot'
+      'confirm with keelsonctl doctor --hash that the other members agree; then stop and remove the member, keep its data directory, and add it again with an empty one'
     return { ...common, finding, advice }
   })
 }
@@ -374,7 +341,8 @@ function clocks({ view: { members } }: Evidence): readonly Finding[] {
     const finding = `the members' clocks agree, but are ${(Math.abs(median) / 1000).toFixed(0)} s ${median > 0 ? 'ahead of' : 'behind'} the local clock`
     return [clusterFinding(check, 'note', finding, 'correct the clock of this machine')]
   }
-  return [clusterFinding(check, 'ok', 'the clocks of all members agree to within two seconds')]
+  const which = offsets.length === members.length ? 'all members' : 'the members that were queried'
+  return [clusterFinding(check, 'ok', `the clocks of ${which} agree to within two seconds`)]
 }
 
 function certificates({ certificates: presented, nowMs }: Evidence): readonly Finding[] {
@@ -423,7 +391,7 @@ function connections({ view: { members } }: Evidence): readonly Finding[] {
   )
 }
 
-function hashes({ hashes: found }: Evidence): readonly Finding[] {
+function hashes({ view: { members }, hashes: found }: Evidence): readonly Finding[] {
   const check = 'hash'
   if (found === undefined || found.length === 0) return []
   const at = `at revision ${found[0]?.revision}`
@@ -433,9 +401,20 @@ function hashes({ hashes: found }: Evidence): readonly Finding[] {
     return [clusterFinding(check, 'note', finding, 'run the check again shortly')]
   }
   const groups = groupMembersByHash(found)
+  if (groups.size === 1 && found.length < members.length) {
+    const finding = `only ${found.length} of ${members.length} members could be hashed from here, and no difference was found ${at}`
+    return [clusterFinding(check, 'note', finding, 'give --endpoints an address for each member')]
+  }
   if (groups.size === 1) return [clusterFinding(check, 'ok', `all members have the same data ${at}`)]
   const finding = `the members' data differs ${at}: ${[...groups.values()].map((ids) => ids.join(', ')).join(' / ')}`
-  const advice = 'take a snapshot from a member in the majority now, then replace the other members'
+  const voters = members.filter(({ member }) => !member.isLearner).map(({ member }) => hexId(member.id))
+  const majority = [...groups.values()].find(
+    (ids) => ids.filter((id) => voters.includes(id)).length >= majoritySize(voters.length),
+  )
+  const advice =
+    majority === undefined
+      ? noMajorityAdvice
+      : `a majority agrees (${majority.join(', ')}): run keelsonctl snapshot save on each member, then replace the others one at a time`
   return [clusterFinding(check, 'critical', finding, advice)]
 }
 

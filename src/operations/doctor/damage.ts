@@ -69,7 +69,12 @@ export function scrub({ view, scrubs }: Evidence): readonly Finding[] {
   if (scrubs === undefined) return []
   const check = 'scrub'
   const findings = view.members.flatMap(({ member }) => {
-    const { damage = [], repaired = [], complete = false, error = 'it did not respond' } = scrubs.get(member.id) ?? {}
+    const {
+      damage = [],
+      repaired = [],
+      complete = false,
+      error = 'it cannot be reached from here',
+    } = scrubs.get(member.id) ?? {}
     const found = [
       ...damage.map((text) => memberFinding(check, 'critical', member, `found damage: ${text}`, repairAdvice)),
       ...repaired.map((text) => memberFinding(check, 'warning', member, `repaired its log: ${text}`, diskAdvice)),

@@ -1,5 +1,6 @@
 /** Reads what `doctor`, `top` and the console need from a member's metrics page. */
 
+import { hexId } from '../../base/bytes.ts'
 import type { MetricsText } from '../metrics/metrics-text.ts'
 import type { MemberView, RecentLoad } from './cluster-view.ts'
 
@@ -45,4 +46,22 @@ export function readRecentLoad(metrics: MetricsText | undefined): RecentLoad | u
 /** Keelson's release, such as `0.3.0`. Undefined for etcd, and without a metrics page. */
 export function readRelease({ metrics }: MemberView): string | undefined {
   return metrics?.samples(checkedMetrics.memberInfo)[0]?.labels['version']
+}
+
+/** False if the page is another member's, which a load balancer can cause. */
+export function isOwnPage(metrics: MetricsText, memberId: bigint): boolean {
+  return (
+    memberId === 0n || metrics.samples('etcd_server_id').every(({ labels }) => labels['server_id'] === hexId(memberId))
+  )
+}
+
+/** Whether a member is connected to each peer, by peer ID. etcd omits a peer that it has never been connected to. */
+export function readPeerLinks(metrics: MetricsText): ReadonlyMap<bigint, boolean> {
+  return new Map(
+    metrics
+      .samples('etcd_network_active_peers')
+      .flatMap(({ labels: { Remote: id = '' }, value }) =>
+        /^[0-9a-f]+$/.test(id) ? [[BigInt(`0x${id}`), value > 0] as const] : [],
+      ),
+  )
 }

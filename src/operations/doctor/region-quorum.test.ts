@@ -4,21 +4,22 @@ import { clusterOf } from '../../../test/support/fixtures/cluster-view.ts'
 import { checks } from './checks.ts'
 
 /**
- * One word per region and one character per member: `+` responds, `-` does not, `?` responds but its region has no
- * leader, `L` is a learner.
+ * One word per region and one character per member: `+` responds, `-` is down, `~` is stalled, `?` responds but its
+ * region has no leader, `L` is a learner.
  */
 function findingsOf(picture: string): string {
   let id = 0n
   const regions = picture.split(' ').map((signs, i) => ({
     name: `r${i}`,
     role: signs.startsWith('L') ? 'learner' : 'voter',
-    speaker: signs.includes('?') ? 0n : id + 1n,
+    speaker: /\?|---/.test(signs) ? 0n : id + 1n,
     commit: 900,
     members: [...signs].map(() => ({ id: ++id, name: '', peerUrls: [] })),
   }))
   const members = [...picture.replaceAll(' ', '')].map((sign, i) => ({
     name: `m${i}`,
-    down: sign === '-',
+    down: sign === '-' || sign === '~',
+    view: { isUnresponsive: sign === '~' },
     learner: sign === 'L',
   }))
   const evidence = { view: clusterOf(members, { regions }), certificates: [], hashes: undefined, nowMs: 0 }
@@ -36,6 +37,10 @@ const cases: readonly (readonly [string, RegExp])[] = [
   ['+++ +-- +--', /critical quorum: 1 of 3 voting regions are up, 2 are needed/],
   ['++- ++- ---', /warning quorum: 2 of 3 .* one more failed member.*\nwarning regions: the region r2 has no majority/],
   ['+++ +++ ???', /warning quorum: 2 of 3 .* 2 more failed members.*\nwarning regions: no speaker of the region r2/],
+  ['+++ +++ ---', /r2 has no majority.*region remove/],
+  ['+++ --- ---', /^(?!.*remove)critical quorum/s],
+  ['+++ +++ ???', /^(?!.*remove)/s],
+  ['+++ +~~ +~~', /^(?!.*remove)warning quorum: the quorum cannot be verified/s],
   ['+++ +++ +-LL', /the region r2 has no majority: 1 of its 2 voting/],
   ['+ + + LLL', /ok quorum: 3 of 3 .*keelsonctl region promote r3/s],
   ['+++', /ok quorum: 1 of 1 .*\nnote size: there is one voting region/],

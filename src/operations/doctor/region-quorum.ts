@@ -2,45 +2,65 @@
 
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
-import { isResponding, type MemberView } from './cluster-view.ts'
+import type { ClusterView, MemberView } from './cluster-view.ts'
 import { clusterFinding, type Finding } from './finding.ts'
+import { countVoters, isCutOffFromLeader } from './presence.ts'
+import { judgeQuorum } from './quorum-verdict.ts'
 
 export function votingRegions(regions: readonly Region[]): readonly Region[] {
   return regions.filter(({ role }) => role !== 'learner')
 }
 
-/** The first finding covers the whole cluster. The others cover regions that currently cannot vote. */
-export function regionQuorum(regions: readonly Region[], members: readonly MemberView[]): [Finding, ...Finding[]] {
-  const counts = votingRegions(regions).map((region) => countVoters(region, members))
-  const margins = counts.filter(({ problem }) => problem === undefined).map(({ margin }) => margin)
-  const advice =
-    'start its members and check its network links; if the region is permanently lost, run keelsonctl region remove'
-  const regionFindings = counts.flatMap(({ problem }): Finding[] =>
-    problem === undefined ? [] : [{ check: 'regions', severity: 'warning', finding: problem, advice }],
-  )
-  return [clusterQuorum(margins, counts.length), ...regionFindings]
+interface RegionState {
+  readonly state: 'up' | 'down' | 'unverified'
+  /** The number of further failures that would cost the region its majority. */
+  readonly margin: number
+  readonly problem: string
 }
 
-/** `margin` is the number of further failures that would cost the region its majority. */
-function countVoters(region: Region, members: readonly MemberView[]): { margin: number; problem: string | undefined } {
-  const voters = members.filter(({ member }) => !member.isLearner && region.members.some(({ id }) => id === member.id))
-  const reachable = voters.filter(isResponding).length
-  const margin = voters.length === 0 ? 0 : reachable - majoritySize(voters.length) + 1
-  const responding = `${reachable} of its ${voters.length} voting members respond`
-  if (margin <= 0) return { margin, problem: `the region ${region.name} has no majority: ${responding}` }
-  const noSpeaker = `no speaker of the region ${region.name} is reachable, although ${responding}`
-  return { margin, problem: region.speaker === 0n ? noSpeaker : undefined }
+function findMembers(region: Region, members: readonly MemberView[]): readonly MemberView[] {
+  return members.filter(({ member }) => region.members.some(({ id }) => id === member.id))
 }
 
-function clusterQuorum(margins: readonly number[], regions: number): Finding {
+function assessRegion(region: Region, { members }: ClusterView): RegionState {
+  const { total, up, unverified } = countVoters(findMembers(region, members), members)
+  const margin = total === 0 ? 0 : up - majoritySize(total) + 1
+  const responding = `${up} of its ${total} voting members respond`
+  if (margin + unverified <= 0)
+    return { state: 'down', margin, problem: `the region ${region.name} has no majority: ${responding}` }
+  if (margin <= 0)
+    return {
+      state: 'unverified',
+      margin,
+      problem: `the region ${region.name} cannot be verified from here: at least ${responding}`,
+    }
+  const problem = `no speaker of the region ${region.name} is reachable, although ${responding}`
+  return { state: region.speaker === 0n ? 'down' : 'up', margin, problem }
+}
+
+/** Reports the regions that are not known to vote. */
+export function regionFindings(regions: readonly Region[], view: ClusterView, hasQuorum: boolean): Finding[] {
+  return votingRegions(regions).flatMap((region) => {
+    const { state, problem } = assessRegion(region, view)
+    if (state === 'up') return []
+    const voters = findMembers(region, view.members).filter(({ member }) => !member.isLearner)
+    const remaining = voters.filter((each) => !isCutOffFromLeader(each, view)).length
+    const isLost = hasQuorum && region.speaker === 0n && remaining < majoritySize(voters.length)
+    const removal = isLost ? '; if the region is permanently lost, run keelsonctl region remove' : ''
+    return [clusterFinding('regions', 'warning', problem, `check its members and its network links${removal}`)]
+  })
+}
+
+export function regionQuorum(all: readonly Region[], view: ClusterView): Finding {
   const check = 'quorum'
+  const states = votingRegions(all).map((region) => assessRegion(region, view))
+  const regions = states.length
+  const margins = states.filter(({ state }) => state === 'up').map(({ margin }) => margin)
+  const unverified = states.filter(({ state }) => state === 'unverified').length
   const needed = majoritySize(regions)
   const up = `${margins.length} of ${regions} voting regions are up`
-  if (margins.length < needed) {
-    const advice =
-      'start the members that are down and check the network links; for permanently lost regions, see docs/runbooks.md#region-down'
-    return { check, severity: 'critical', finding: `${up}, ${needed} are needed: writes are unavailable`, advice }
-  }
+  const verdict = judgeQuorum(view, { summary: up, up: margins.length, unverified, needed, runbook: 'region-down' })
+  if (verdict !== undefined) return verdict
   const spare = margins.length - needed
   const weakest = margins.toSorted((a, b) => a - b).slice(0, spare + 1)
   const failures = weakest.reduce((sum, margin) => sum + margin)

@@ -38,3 +38,9 @@ for (const [name, status] of Object.entries(replicaStatuses)) {
 test('an ordinary cluster has no replica findings', () => {
   assert.deepEqual(assessReplica(replicaStatuses.ordinary), [])
 })
+
+test('a promotion is suggested only after the source has been unreachable for a minute', () => {
+  const advise = (lagMs: number) => assessReplica({ ...replicaStatuses.disconnected, lagMs })[0]?.advice ?? ''
+  assert.doesNotMatch(advise(59_000), /--source-lost/)
+  assert.match(advise(60_000), /may still serve its clients.*--source-lost/)
+})

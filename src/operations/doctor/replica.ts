@@ -12,6 +12,8 @@ import { clusterFinding, type Finding, type Severity } from './finding.ts'
 
 /** Promotion and demotion need a lag under a second, but a busy cluster exceeds that briefly. */
 const lagWarningMs = 5_000
+/** A restart, an election or a network fault of the source usually ends sooner. */
+const sourceAwayMs = 60_000
 
 /** Returns no findings for a cluster that neither follows, feeds nor guards another cluster. */
 export function assessReplica(status: ReplicaStatus): Finding[] {
@@ -76,8 +78,8 @@ function assessCopy(status: ReplicaStatus, role: 'source' | 'target'): Finding {
     return report(
       'warning',
       `revisions are not being copied ${role === 'source' ? 'from' : 'to'} the ${role}${errorSuffix(status)}`,
-      role === 'source'
-        ? `${remedy}; if the source is permanently lost, run keelsonctl replica promote --source-lost`
+      role === 'source' && status.error !== '' && lag.ms >= sourceAwayMs
+        ? `${remedy}; the source may still serve its clients, so check it from their side; only if it is permanently lost, run keelsonctl replica promote --source-lost`
         : remedy,
     )
   }

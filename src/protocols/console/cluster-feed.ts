@@ -2,9 +2,7 @@
  * Produces the console's view of the cluster. Members are polled only while a page is open, and one poll serves all
  * pages.
  */
-import { BrokenInvariant } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
-import { PeerCallError } from '../../consensus/peer/peer-client.ts'
 import { type AlarmType, StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
 import { ReplicaStatus } from '../../generated/keelson/replica.ts'
@@ -17,11 +15,12 @@ import {
 } from '../../operations/doctor/cluster-view.ts'
 import type { Finding } from '../../operations/doctor/finding.ts'
 import { readRelease } from '../../operations/doctor/member-metrics.ts'
+import { isCutOffFromLeader } from '../../operations/doctor/presence.ts'
 import { describeClients } from '../../operations/doctor/replica.ts'
 import { MetricsText } from '../../operations/metrics/metrics-text.ts'
 import { getLag, getPhaseName, getRemoteRole, isRemoteReachable } from '../../state/cluster/replica-status.ts'
 import type { MemberInfo } from '../api/member-port.ts'
-import type { MemberCalls, MemberPorts, Report } from './member-calls.ts'
+import { type MemberCalls, type MemberPorts, olderReleaseText, type Report, readLinks } from './member-calls.ts'
 import type {
   ClusterMember,
   ClusterRegion,
@@ -45,7 +44,6 @@ interface PolledMember extends MemberView {
 }
 
 const pollCacheMs = 1_000
-const olderReleaseText = 'runs a release that does not report to the console'
 
 export class ClusterFeed {
   readonly #ports: MemberPorts
@@ -136,16 +134,15 @@ export class ClusterFeed {
         recent: report.details.recent,
         http: { memberMs: report.nowMs - (report.nowMs % 1000), localMs: clock.wallMs(), roundTripMs },
         details: { applyBacklog: 0, peers: [], ...report.details },
+        links: readLinks(report),
         followers: report.followers,
         ...(report.replica && { replica: ReplicaStatus.decode(Buffer.from(report.replica, 'base64')) }),
         events: report.events ?? [],
         samples: [...samples, ...report.samples].slice(-samplesKept),
       }
     } catch (error) {
-      if (error instanceof BrokenInvariant || !(error instanceof Error)) throw error
-      const isOlderRelease = error instanceof PeerCallError && error.status === 404
-      const trouble = isOlderRelease ? olderReleaseText : error.message.replace(`${known.endpoint}: `, '')
-      return { ...known, status: undefined, metrics: undefined, http: undefined, trouble, isOlderRelease }
+      const failure = this.#calls.describeFailure(member, error)
+      return { ...known, ...failure, status: undefined, metrics: undefined, http: undefined }
     }
   }
 }
@@ -164,7 +161,8 @@ function toClusterMember(polled: PolledMember, view: ClusterView): ClusterMember
     samples,
     events,
   } as const
-  if (status === undefined || details === undefined) return shown
+  if (status === undefined || details === undefined)
+    return { ...shown, isReplaceable: isCutOffFromLeader(polled, view) }
   const { version, raftTerm: term, dbSize, dbSizeInUse, dbSizeQuota, fastPath } = status
   const committed = Math.max(...view.members.map((each) => each.status?.raftIndex ?? 0))
   const progress = { revision: status.header?.revision ?? 0, lag: Math.max(0, committed - status.raftAppliedIndex) }

@@ -2,12 +2,14 @@
 import { setMaxListeners } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Code, RequestError } from '../../base/errors.ts'
+import type { MemberReportInit } from '../../generated/keelson/diagnostics.ts'
 import { failure, toFailure } from '../api/service.ts'
 import { httpStatus } from '../http/gateway-call.ts'
 import { sendJson, sendText } from '../http/reply.ts'
 import { type ApiOptions, ConsoleApi } from './console-api.ts'
 import { type ConsolePort, checkConsoleAccess, type Exposure, getRequestInfo, isCrossOrigin } from './exposure.ts'
 import { MemberCalls } from './member-calls.ts'
+import { reportMember } from './member-reports.ts'
 import { PageFiles } from './page-files.ts'
 
 export interface ConsoleOptions extends ApiOptions {
@@ -43,6 +45,10 @@ export class WebConsole {
     this.#api = new ConsoleApi(options, this.calls)
     // Each open page adds a listener.
     setMaxListeners(0, options.stopping)
+  }
+
+  reportMembers(): Promise<MemberReportInit[]> {
+    return Promise.all(this.#options.host.cluster.members().map((member) => reportMember(this.calls, member)))
   }
 
   async serve(mount: ConsolePort, path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {

@@ -4,8 +4,10 @@
  * reach the other members' client URLs.
  */
 
+import { BrokenInvariant } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
-import { RequestError } from '../../base/errors.ts'
+import { type Reason, RequestError } from '../../base/errors.ts'
+import { PeerCallError } from '../../consensus/peer/peer-client.ts'
 import type { PeerTransport } from '../../consensus/peer/transport.ts'
 import { StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
@@ -15,7 +17,7 @@ import type { Clock } from '../../platform/io/clock.ts'
 import type { Metrics } from '../../platform/telemetry/metrics.ts'
 import { hasReplicaState } from '../../state/cluster/replica-status.ts'
 import { statusResponse } from '../api/maintenance.ts'
-import type { MemberPort } from '../api/member-port.ts'
+import type { MemberInfo, MemberPort } from '../api/member-port.ts'
 import type { EventLog } from './event-log.ts'
 import type { MemberEvent, MemberStatus, Replication, Sample } from './messages.ts'
 import type { Observation } from './observation.ts'
@@ -41,6 +43,22 @@ export interface Report {
   readonly events?: readonly MemberEvent[]
   readonly samples: readonly Sample[]
 }
+
+/** Whether the reporting member is connected to each of its peers, by peer ID. */
+export function readLinks({ details: { peers = [] } }: Report): ReadonlyMap<bigint, boolean> {
+  return new Map(peers.map(({ id, connected }) => [BigInt(`0x${id}`), connected]))
+}
+
+export interface ReportFailure {
+  readonly trouble: string
+  readonly reason: Reason | undefined
+  /** The member is up, but runs a release without the console. */
+  readonly isOlderRelease: boolean
+  /** The member is connected to this one, and should have reported. */
+  readonly isUnresponsive: boolean
+}
+
+export const olderReleaseText = 'runs a release that does not report to the console'
 
 /** What the console needs from the server, in addition to what the services need. */
 interface ConsoleHost extends MemberPort {
@@ -93,6 +111,19 @@ export class MemberCalls {
 
   async report(id: bigint, afterMs: number): Promise<Report> {
     return (await this.#callMember(id, { ask: 'report', afterMs })) as Report
+  }
+
+  /** Interprets an error of `report`. Rethrows a broken invariant. */
+  describeFailure({ id, peerUrls }: MemberInfo, error: unknown): ReportFailure {
+    if (error instanceof BrokenInvariant || !(error instanceof Error)) throw error
+    const isOlderRelease = error instanceof PeerCallError && error.status === 404
+    const links = [...(this.#ports.host.peers?.transport.peers() ?? [])]
+    return {
+      trouble: isOlderRelease ? olderReleaseText : error.message.replace(`${peerUrls[0]}: `, ''),
+      reason: error instanceof RequestError ? error.reason : undefined,
+      isOlderRelease,
+      isUnresponsive: !isOlderRelease && links.some((link) => link.id === id && link.active),
+    }
   }
 
   async defragment(id: bigint): Promise<void> {

@@ -181,6 +181,8 @@ export interface ClusterMember {
   /** Absent if the member reported no status. `trouble` gives the reason. */
   readonly status?: MemberStatus
   readonly trouble: string
+  /** True if the leader confirms that no member reaches this one. */
+  readonly isReplaceable?: boolean
   /** Absent for a leader, while no leader responds, and under C-Raft. */
   readonly replication?: Replication | undefined
   /**

@@ -5,6 +5,7 @@
 import { isSecureScheme } from '../../base/address.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { PeerRpc } from '../../consensus/peer/handlers.ts'
+import type { MemberReportInit } from '../../generated/keelson/diagnostics.ts'
 import { realClock, type Timer } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Metrics } from '../../platform/telemetry/metrics.ts'
@@ -82,6 +83,10 @@ export class ConsoleMount {
 
   async handlePeerCall(body: Buffer): Promise<Buffer> {
     return (await this.#load()).calls.handlePeerRequest(body)
+  }
+
+  async reportMembers(): Promise<MemberReportInit[]> {
+    return (await this.#load()).reportMembers()
   }
 
   #load(): Promise<WebConsole> {

@@ -2,6 +2,7 @@
 
 import type { RequestListener } from 'node:http'
 import { ClientsService } from '../../generated/keelson/clients.ts'
+import { DiagnosticsService } from '../../generated/keelson/diagnostics.ts'
 import { ReplicaService } from '../../generated/keelson/replica.ts'
 import { ScrubberService } from '../../generated/keelson/scrub.ts'
 import { realClock } from '../../platform/io/clock.ts'
@@ -32,6 +33,7 @@ import { replicaHandlers } from '../replica/service.ts'
 import type { Activity } from './activity.ts'
 import { ConsoleMount } from './console-mount.ts'
 import { debugVars } from './debug-vars.ts'
+import { diagnosticsHandlers } from './diagnostics-service.ts'
 import { refreshActivityMetrics } from './metrics/activity-metrics.ts'
 import { grpcObserver, refreshLabeledMetrics } from './metrics/connect-metrics.ts'
 import { withProbeMetrics } from './metrics/member-metrics.ts'
@@ -75,6 +77,11 @@ export async function openHandlers(
     observer,
     extraServices: (interceptor) => [
       hostService(ClientsService, clientsHandlers(host, activity.memberClients), interceptor),
+      hostService(
+        DiagnosticsService,
+        diagnosticsHandlers(host, () => webConsole.reportMembers()),
+        interceptor,
+      ),
       hostService(ScrubberService, scrubHandlers(host), interceptor),
       hostService(ReplicaService, replicaHandlers(host, regions !== undefined), interceptor),
       ...(regions === undefined ? [] : [regions.service(host, interceptor)]),
@@ -88,7 +95,15 @@ export async function openHandlers(
   const recording = activity.recording('http')
   const gateway = { ...hosted, log: logger.child('protocols/http/gateway.ts'), maxMessageBytes, recording }
   const consoleGateway = { ...gateway, recording: activity.recording('console') }
-  const webConsole = new ConsoleMount({ config, logger, metrics, host, gateway: consoleGateway, times, regions })
+  const webConsole: ConsoleMount = new ConsoleMount({
+    config,
+    logger,
+    metrics,
+    host,
+    gateway: consoleGateway,
+    times,
+    regions,
+  })
   const routes: HttpHandlerOptions = {
     ...monitoring,
     ...clientRoutes(context, host, gateway),

@@ -27,7 +27,8 @@ export const doctor = command({
   description: `Queries all members and checks quorum and fault tolerance, cluster size, leader, alarms, replication lag, quota usage,
 disk latency, damaged files, CPU load, versions, clocks, certificate expiry, open files and the state of a replica. With --hash
 it also checks that all members, and a cluster that they follow or feed, hold the same data, which reads the whole database.
-With --scrub, one member after another verifies the checksums in all of its files.
+With --scrub, one member after another verifies the checksums in all of its files. One endpoint is enough: a member
+that cannot be reached from here is checked through the members that can.
 
 Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. Changes nothing, but a member repairs
 the damage that a scrub finds.`,
@@ -42,7 +43,7 @@ the damage that a scrub finds.`,
     const timeoutMs = globals['command-timeout']
     const access = await session.access()
     const client = await session.client()
-    const observer = new ClusterObserver(client, await session.endpoints(), { access, timeoutMs })
+    const observer = new ClusterObserver(client, await session.endpoints(), { access, timeoutMs, asksPeers: true })
     const onProgress = (line: string): void => session.printStderr(escapeForTerminal(line))
     const before = await observer.observe()
     const scrubs = flags.scrub ? await scrubMembers(client, before, { timeoutMs, onProgress }) : undefined

@@ -10,6 +10,7 @@ import { WatchService } from '../../generated/etcdserverpb/watch.ts'
 import { HealthService } from '../../generated/grpc/health/v1/health.ts'
 import { ServerReflectionService } from '../../generated/grpc/reflection/v1/reflection.ts'
 import { ClientsService } from '../../generated/keelson/clients.ts'
+import { DiagnosticsService } from '../../generated/keelson/diagnostics.ts'
 import { ExplorerService } from '../../generated/keelson/explorer.ts'
 import { QuotasService } from '../../generated/keelson/quota.ts'
 import type { ServiceDefinition } from '../../generated/runtime/service.ts'
@@ -71,6 +72,7 @@ export function createProxyServices(options: ProxyServicesOptions): ProxyService
     // The list of clients would show prefixes outside the namespace.
     ...(options.namespace === '' ? [forward(ClientsService)] : []),
     forward(QuotasService),
+    forward(DiagnosticsService),
     hostService(ServerReflectionService, reflection, interceptor),
     hostService(legacyReflectionService, reflection, interceptor),
   ]

@@ -14,6 +14,7 @@ import { MaintenanceService } from '../../../src/generated/etcdserverpb/maintena
 import { WatchService } from '../../../src/generated/etcdserverpb/watch.ts'
 import { HealthService } from '../../../src/generated/grpc/health/v1/health.ts'
 import { ClientsService } from '../../../src/generated/keelson/clients.ts'
+import { DiagnosticsService } from '../../../src/generated/keelson/diagnostics.ts'
 import { ExplorerService } from '../../../src/generated/keelson/explorer.ts'
 import { QuotasService } from '../../../src/generated/keelson/quota.ts'
 import type { MethodDefinition } from '../../../src/generated/runtime/service.ts'
@@ -242,6 +243,7 @@ export const fuzzedMethods: readonly FuzzedMethod[] = [
   },
   { method: QuotasService.methods.quotaList, message: fc.record({ prefix: key, serializable: flag }), weight: 1 },
   { method: QuotasService.methods.quotaRemove, message: fc.record({ prefix: key }) },
+  { method: DiagnosticsService.methods.memberReports, message: nothing },
   { method: MaintenanceService.methods.status, message: nothing },
   { method: MaintenanceService.methods.defragment, message: nothing },
   { method: MaintenanceService.methods.hash, message: nothing },

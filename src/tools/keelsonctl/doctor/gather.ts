@@ -5,7 +5,7 @@ import { Code } from '../../../base/errors.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client, TlsOptions } from '../../../client/index.ts'
 import { ReplicaService } from '../../../generated/keelson/replica.ts'
-import type { ClusterView } from '../../../operations/doctor/cluster-view.ts'
+import { type ClusterView, isDirectlyReachable } from '../../../operations/doctor/cluster-view.ts'
 import type { CertificateEvidence, MemberHash, ReplicaEvidence } from '../../../operations/doctor/evidence.ts'
 import { getLag, isRemoteReachable } from '../../../state/cluster/replica-status.ts'
 import { fetchCertificate, type MemberAccess } from '../shared/member-http.ts'
@@ -55,7 +55,7 @@ export async function gatherHashes(
   view: ClusterView,
   timeoutMs: number,
 ): Promise<readonly MemberHash[]> {
-  const reachable = view.members.filter(({ status }) => status !== undefined)
+  const reachable = view.members.filter(isDirectlyReachable)
   const revision = Math.min(...reachable.map(({ status }) => status?.header?.revision ?? 0))
   return Promise.all(
     reachable.map(async ({ member, endpoint }) => {
@@ -71,9 +71,13 @@ export async function gatherReplica(
   view: ClusterView,
   { verify, timeoutMs }: { readonly verify: boolean; readonly timeoutMs: number },
 ): Promise<ReplicaEvidence> {
-  const leader = view.members.find(({ member, status }) => status?.leader === member.id)
-  if (leader === undefined) return {}
-  const { endpoint } = leader
+  const reachable = view.members.filter(isDirectlyReachable)
+  // A follower forwards the request to the leader.
+  const source =
+    reachable.find(({ member, status }) => status?.leader === member.id) ??
+    reachable.find(({ member, status }) => !member.isLearner && status?.leader !== 0n)
+  if (source === undefined) return {}
+  const { endpoint } = source
   let status: ReplicaEvidence['status']
   try {
     status = await client.call(ReplicaService.methods.status, {}, { endpoint, timeoutMs })

@@ -5,7 +5,12 @@ import { formatBinarySize } from '../../../base/format-size.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client } from '../../../client/index.ts'
 import { ScrubberService, ScrubStatus } from '../../../generated/keelson/scrub.ts'
-import { type ClusterView, getMemberDisplayName, type MemberView } from '../../../operations/doctor/cluster-view.ts'
+import {
+  type ClusterView,
+  getMemberDisplayName,
+  isDirectlyReachable,
+  type MemberView,
+} from '../../../operations/doctor/cluster-view.ts'
 
 /** A member holds each call for up to this long. */
 const statusWaitMs = 1_000
@@ -24,7 +29,7 @@ export async function scrubMembers(
 ): Promise<ReadonlyMap<bigint, ScrubStatus>> {
   const results = new Map<bigint, ScrubStatus>()
   for (const each of view.members) {
-    if (each.status !== undefined) results.set(each.member.id, await scrubMember(client, each, options))
+    if (isDirectlyReachable(each)) results.set(each.member.id, await scrubMember(client, each, options))
   }
   return results
 }

@@ -24,8 +24,8 @@ export interface MemberStats {
   readonly release: string | undefined
   readonly term: number
   readonly index: number
-  /** Entries that other members have and this member has not applied. */
-  readonly lag: number
+  /** Entries that other members have and this member has not applied. Undefined if it is unreachable. */
+  readonly lag: number | undefined
   readonly dbBytes: number
   readonly dbBytesInUse: number
   readonly quotaBytes: number
@@ -115,7 +115,7 @@ function computeMemberStats(view: MemberView, before: MemberView | undefined, co
     release: readRelease(view),
     term: status?.raftTerm ?? 0,
     index: status?.raftIndex ?? 0,
-    lag: status === undefined ? 0 : Math.max(0, context.highest - status.raftAppliedIndex),
+    lag: status && Math.max(0, context.highest - status.raftAppliedIndex),
     dbBytes: status?.dbSize ?? 0,
     dbBytesInUse: status?.dbSizeInUse ?? 0,
     quotaBytes: status?.dbSizeQuota ?? 0,

@@ -28,7 +28,7 @@ const columns: readonly Column[] = [
   { title: 'ETCD API', dropOrder: 9, left: true, cell: ({ version }) => version },
   { title: 'TERM', dropOrder: 8, cell: ({ term }) => String(term) },
   { title: 'INDEX', dropOrder: 6, cell: ({ index }) => String(index) },
-  { title: 'LAG', dropOrder: 0, cell: ({ lag }) => String(lag) },
+  { title: 'LAG', dropOrder: 0, cell: ({ lag }) => countText(lag) },
   { title: 'DB', dropOrder: 1, cell: ({ dbBytes }) => formatBinarySize(dbBytes) },
   { title: 'QUOTA', dropOrder: 4, cell: quotaText },
   { title: 'PUT/S', dropOrder: 1, cell: ({ putsPerSecond }) => rateText(putsPerSecond) },

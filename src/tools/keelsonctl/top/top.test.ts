@@ -33,7 +33,7 @@ test('top: rates span two observations, counting puts from one member and reads 
     [
       ['leader', 0, '20'],
       ['follower', 10, '20'],
-      ['unreachable', 0, undefined],
+      ['unreachable', undefined, undefined],
     ],
   )
 })

@@ -75,7 +75,9 @@ export function Replace({ cluster, member }: { cluster: ClusterUpdate; member: C
     <FormDialog title={`Replace ${name}`} action="Remove and continue" confirm={name} work={work}>
       <p>If the member still has its data, start it again instead: it catches up by itself.</p>
       <p>This step removes the member for good. The next step shows the command that starts its replacement.</p>
-      <p class="muted">{kubernetesNote}: delete the member's PersistentVolumeClaim and pod instead.</p>
+      <p class="muted">
+        {kubernetesNote}: if the member's volume is lost, delete its PersistentVolumeClaim and pod instead.
+      </p>
     </FormDialog>
   )
 }

@@ -6,9 +6,18 @@ import { formatCount, formatMs, formatSize } from './units.ts'
 export const normalLag = 100
 export const slowMs = 100
 
-/** The committed entries that a member has not applied, as reported by the leader if the member does not respond. */
+/**
+ * The committed entries that a member has not applied. For a member that does not respond, this is the leader's count,
+ * and only if that is large: on an idle cluster, the count of a dead member stays 0.
+ */
 export function findLag({ status, replication }: ClusterMember): number | undefined {
-  return status?.lag ?? replication?.lag ?? undefined
+  const counted = replication?.lag ?? 0
+  return status?.lag ?? (counted > normalLag ? counted : undefined)
+}
+
+/** A member that does not respond is not known to lead or to follow. */
+export function describeRole({ role, status }: ClusterMember): ClusterMember['role'] | 'unreachable' {
+  return status === undefined ? 'unreachable' : role
 }
 
 /** Names the likely cause if the member was slow in the last minute. */

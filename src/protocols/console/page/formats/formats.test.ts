@@ -7,7 +7,7 @@ import { downloadFileName, encodeText, escapeBytes, parseEscaped } from '../../.
 import { readKeyFile, writeKeyFile } from '../../../../operations/key-files/key-files.ts'
 import type { ClusterMember } from '../../messages.ts'
 import { decodeCbor } from './cbor.ts'
-import { diagnose } from './diagnosis.ts'
+import { describeRole, diagnose, findLag } from './diagnosis.ts'
 import { markChangedWords, sideBySide } from './differences.ts'
 import { describeError } from './errors.ts'
 import { buildJoinCommand } from './join-command.ts'
@@ -205,6 +205,11 @@ test('a lag is attributed to applying, the disk or the network', () => {
   assert.match(explain(900, 0, 400), /disk is slow/)
   assert.match(explain(900, 0, 1), /check the network/)
   assert.match(explain(0, 0, 1), /No leader responds/)
+})
+
+test('a member that does not respond has no role, and no lag until the leader counts a large one', () => {
+  const dead = (lag: number) => ({ role: 'follower', replication: { lag } }) as unknown as ClusterMember
+  assert.deepEqual([describeRole(dead(0)), findLag(dead(0)), findLag(dead(300))], ['unreachable', undefined, 300])
 })
 
 test('a leader with a slow disk or slow peers is not reported as healthy', () => {

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { escapeBytes } from '../../../../operations/key-files/bytes.ts'
 import type { ClusterMember, ClusterUpdate, MemberStatus } from '../../messages.ts'
-import { findLag, normalLag } from '../formats/diagnosis.ts'
+import { describeRole, findLag, normalLag } from '../formats/diagnosis.ts'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { formatClock, formatCount, formatSeconds, formatSize } from '../formats/units.ts'
 import { memberName, useCluster } from '../server/cluster.ts'
@@ -16,10 +16,11 @@ import { MemberDetails, MemberRemedies } from './member.tsx'
 import { Regions } from './regions.tsx'
 import { Replica } from './replica.tsx'
 
+const roleTones = { leader: 'good', follower: 'plain', learner: 'warn', unreachable: 'bad' } as const
+
 export function Role({ member }: { member: ClusterMember }) {
-  return (
-    <Badge tone={({ leader: 'good', follower: 'plain', learner: 'warn' } as const)[member.role]}>{member.role}</Badge>
-  )
+  const role = describeRole(member)
+  return <Badge tone={roleTones[role]}>{role}</Badge>
 }
 
 function statusCell(cell: (status: MemberStatus) => ComponentChildren) {
@@ -56,10 +57,7 @@ function Members({ members, regions, alarms, atMs }: ClusterUpdate) {
       </>
     )
   }
-  const troubles = ({ id, status }: ClusterMember) => [
-    ...(status === undefined ? ['no status'] : []),
-    ...alarms.filter(({ memberId }) => memberId === id).map(({ alarm }) => alarm),
-  ]
+  const alarmsOf = ({ id }: ClusterMember) => alarms.filter(({ memberId }) => memberId === id)
   return (
     <Table
       label="Members"
@@ -78,9 +76,9 @@ function Members({ members, regions, alarms, atMs }: ClusterUpdate) {
         Role: (member) => (
           <div class="row" title={member.trouble}>
             <Role member={member} />
-            {troubles(member).map((trouble) => (
-              <Badge key={trouble} tone="bad">
-                {trouble}
+            {alarmsOf(member).map(({ alarm }) => (
+              <Badge key={alarm} tone="bad">
+                {alarm}
               </Badge>
             ))}
           </div>
@@ -108,9 +106,8 @@ function Members({ members, regions, alarms, atMs }: ClusterUpdate) {
   )
 }
 
-function findTones({ members, alarms }: ClusterUpdate) {
-  const voters = members.filter(({ role }) => role !== 'learner')
-  const hasQuorum = voters.filter(({ status }) => status).length > voters.length / 2
+function findTones({ members, alarms, findings }: ClusterUpdate) {
+  const hasQuorum = !findings.some(({ check, severity }) => check === 'quorum' && severity === 'critical')
   const quotaUsed = Math.max(
     0,
     ...members.map(({ status }) => (status?.dbSizeQuota ? status.dbSizeInUse / status.dbSizeQuota : 0)),

@@ -2,7 +2,7 @@
 import type { ClusterMember, ClusterUpdate, MemberEvent, Replication } from '../../messages.ts'
 import { Replace } from '../dialogs/new-member.tsx'
 import { MoveLeader } from '../dialogs/operations.tsx'
-import { diagnose, findLag, normalLag } from '../formats/diagnosis.ts'
+import { describeRole, diagnose, findLag, normalLag } from '../formats/diagnosis.ts'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatCount, formatMs, formatSize, formatTimestamp } from '../formats/units.ts'
 import { memberName } from '../server/cluster.ts'
@@ -47,7 +47,7 @@ function Peers({ cluster, member }: MemberProps) {
         empty="This is the only member."
         columns={{
           Peer: (peer) => <a href={buildPageUrl('cluster', peer.id)}>{memberName(peer)}</a>,
-          Role: ({ role }) => role,
+          Role: describeRole,
           'To the peer': (peer) => describeLink(findLink(member, peer)),
           'From the peer': (peer) => describeLink(findLink(peer, member)),
         }}
@@ -82,14 +82,14 @@ function Events({ cluster, member }: MemberProps) {
 
 /** The remedies for a member that is down, and for a slow leader. */
 export function MemberRemedies({ cluster, member }: MemberProps) {
-  if (member.status === undefined) {
+  if (member.isReplaceable) {
     return (
       <DialogButton admin opens={<Replace cluster={cluster} member={member} />}>
         Replace
       </DialogButton>
     )
   }
-  if (member.role !== 'leader') return null
+  if (describeRole(member) !== 'leader') return null
   const followers = cluster.members.filter(({ role, status }) => role === 'follower' && status)
   const diskMs = ({ status }: ClusterMember) => status?.recent?.diskP99Ms ?? 0
   const [fastest] = followers.toSorted((a, b) => diskMs(a) - diskMs(b))
@@ -102,14 +102,14 @@ export function MemberRemedies({ cluster, member }: MemberProps) {
 }
 
 export function MemberDetails({ cluster, member }: MemberProps) {
-  const { status, replication, role } = member
+  const { status, replication } = member
   const { tone, text } = diagnose(member, cluster.members)
   const lag = findLag(member)
   const facts = {
-    Role: role,
+    Role: describeRole(member),
     'Entries behind': formatOrDash(lag, formatCount),
     'Received, not applied': formatOrDash(status?.applyBacklog, formatCount),
-    Replication: replication ? replicationNames[replication.state] : '–',
+    Replication: replication?.connected ? replicationNames[replication.state] : '–',
   }
   const load = Object.fromEntries(Object.entries(loadFigures).map(([name, show]) => [name, show(member)]))
   const findings = cluster.findings.filter((finding) => finding.member === member.name && isProblem(finding))

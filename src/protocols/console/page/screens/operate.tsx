@@ -14,12 +14,12 @@ import { Role } from './cluster.tsx'
 function MemberActions({ cluster, member }: { cluster: ClusterUpdate; member: ClusterMember }) {
   return (
     <>
-      {member.status === undefined && (
+      {member.isReplaceable && (
         <DialogButton admin opens={<Replace cluster={cluster} member={member} />}>
           Replace
         </DialogButton>
       )}
-      {member.role === 'follower' && (
+      {member.role === 'follower' && member.status && (
         <DialogButton admin opens={<MoveLeader {...member} />}>
           Make leader
         </DialogButton>
