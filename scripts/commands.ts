@@ -57,6 +57,10 @@ const groups: Readonly<Record<string, Group>> = {
       node: ['test/run/on-node-releases.mjs', 'installation and data transfers on each supported Node.js release'],
       arm64: ['test/deploy/arm64-suite.ts', 'the package on arm64, under emulation (needs a cross compiler and QEMU)'],
       image: ['test/deploy/image-suite.ts', 'build and run the container image (needs root, buildah and debootstrap)'],
+      containers: [
+        'test/containers/containers-cli.ts',
+        'the image on Docker and under a real kubelet (needs root and cgroup v1)',
+      ],
       mutants: ['test/mutants/main.ts', 'check that the tests find injected bugs'],
       'raft-scenarios': ['test/raft/scenarios-cli.ts', "scenario files in the format of etcd's Raft library"],
       coverage: [

@@ -3,9 +3,9 @@
  * does not stop the others, but sets exit code 1.
  */
 
+import { createCondaEnvironment } from '../support/conda.ts'
 import { type Installation, installations } from '../support/external-programs.ts'
 import { createVirtualEnvironment, installOnce, pipInstall } from '../support/install.ts'
-import { createCondaEnvironment } from './conda.ts'
 
 function install({ directory, condaPackages, pipPackages }: Installation): boolean {
   if (condaPackages === undefined) return pipPackages !== undefined && createVirtualEnvironment(directory, pipPackages)

@@ -8,10 +8,10 @@ import { existsSync } from 'node:fs'
 import { chmod, chown, cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { createCondaEnvironment } from '../support/conda.ts'
 import { installations } from '../support/external-programs.ts'
 import { freePorts } from '../support/free-port.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { createCondaEnvironment } from './conda.ts'
 import { ConsumerProcess } from './consumer-process.ts'
 
 const run = promisify(execFile)

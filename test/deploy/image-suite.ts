@@ -4,15 +4,12 @@
  * stands in for the official `node` images.
  */
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { test } from 'node:test'
+import { type Buildah, createBaseImages, output } from '../support/base-images.ts'
 import { freePorts } from '../support/free-port.ts'
-import { cacheDirectory, installOnce } from '../support/install.ts'
-import { projectRoot } from '../support/installation.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
-import { fetchNode, mainRelease } from '../support/node-releases.mjs'
 import { testDirectory } from '../support/temporary-directory.ts'
 
 interface ImageConfig {
@@ -25,45 +22,10 @@ interface ImageConfig {
   readonly Healthcheck: { readonly Test: readonly string[] }
 }
 
-type Buildah = (...args: string[]) => string
-
-function output(program: string, ...args: string[]): string {
-  return execFileSync(program, args, {
-    cwd: projectRoot,
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'inherit'],
-  }).trim()
-}
-
 /** Chroot isolation and the vfs driver need no container runtime or overlay file system. All images stay in `storage`. */
 function buildahIn(storage: string): Buildah {
   const options = ['--storage-driver=vfs', `--root=${storage}/root`, `--runroot=${storage}/run`]
   return (...args) => output('env', 'BUILDAH_ISOLATION=chroot', 'buildah', ...options, ...args)
-}
-
-/** Creates both base images, with what the Dockerfile expects of them: Node.js in /usr/local, and the user `node` with uid 1000. */
-function createBaseImages(buildah: Buildah): void {
-  const debian = cacheDirectory('debian-bookworm')
-  installOnce(debian, () => {
-    output('debootstrap', '--variant=minbase', 'bookworm', debian)
-    return true
-  })
-  const container = buildah('from', 'scratch')
-  output('cp', '-a', `${debian}/.`, buildah('mount', container))
-  buildah('copy', container, dirname(fetchNode(mainRelease)), '/usr/local')
-  buildah('config', '--env=PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', container)
-  buildah('run', container, 'useradd', '--uid=1000', '--user-group', 'node')
-  const name = `docker.io/library/node:${Number.parseInt(mainRelease.node, 10)}-bookworm`
-  buildah('commit', '--quiet', container, `${name}-slim`)
-
-  // The build stages reach the npm registry in the same way as this machine.
-  buildah('config', `--env=npm_config_registry=${output('npm', 'config', 'get', 'registry')}`, container)
-  const extraCas = process.env['NODE_EXTRA_CA_CERTS']
-  if (extraCas !== undefined) {
-    buildah('copy', container, extraCas, '/etc/extra-cas.pem')
-    buildah('config', '--env=NODE_EXTRA_CA_CERTS=/etc/extra-cas.pem', container)
-  }
-  buildah('commit', '--quiet', '--rm', container, name)
 }
 
 /** A command prefix that runs a program as a container runtime would with `--read-only`: only the image's volumes are writable. */

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { readResults, summarize } from './results.mjs'
+import { readResults, summarize } from '../support/results.mjs'
 import { firstStage, stages } from './stages.mjs'
 
 const everyChange = Object.keys(stages).filter((name) => !stages[name].nightly)

@@ -11,7 +11,7 @@ import { once } from 'node:events'
 import { run } from 'node:test'
 import { spec as Spec } from 'node:test/reporters'
 import { inspect } from 'node:util'
-import { recordResult } from './results.mjs'
+import { recordResult } from '../support/results.mjs'
 import { isAllowedSkip, skipReason } from './skips.mjs'
 
 const longestShown = 10

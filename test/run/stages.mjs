@@ -150,6 +150,22 @@ export const stages = {
     ...controlPlane,
     tools: [...controlPlane.tools, 'consumers kubeadm prometheus', 'release'],
   },
+  containers: {
+    summary: 'the image on Docker and under a real kubelet',
+    nightly: true,
+    commands: ['suite -- containers'],
+    // None of these has a service. The suite unpacks the daemons into the tool cache.
+    packages: {
+      buildah: 'buildah', // also installs the libraries that dockerd and runc load
+      conntrack: 'conntrack',
+      curl: 'curl',
+      debootstrap: 'debootstrap',
+      ip: 'iproute2',
+      iptables: 'iptables',
+      pgrep: 'procps',
+      tini: 'tini',
+    },
+  },
   rehearsal: {
     summary: 'the production rehearsal, with a new seed',
     nightly: true,

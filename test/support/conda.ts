@@ -2,7 +2,7 @@
  * Creates conda environments from conda-forge, with micromamba or conda.
  */
 import { spawnSync } from 'node:child_process'
-import { step } from '../support/install.ts'
+import { step } from './install.ts'
 
 /** Installs the packages listed in the file `packages`. Returns false if that fails, or if neither program is on the PATH. */
 export function createCondaEnvironment(directory: string, packages: string, { offline = false } = {}): boolean {
