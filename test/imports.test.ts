@@ -30,6 +30,7 @@ const etcdDatabase = 'state/etcd-database'
 const scraping = 'operations/metrics'
 const doctor = 'operations/doctor'
 const keyFiles = 'operations/key-files'
+const access = 'operations/access'
 const backup = 'operations/backup'
 const follower = 'operations/follower'
 const archive = 'operations/archive'
@@ -71,6 +72,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   [scraping]: ['client', tls],
   [doctor]: [scraping, cluster, raft],
   [keyFiles]: [],
+  // A declaration is validated by the rules that the members apply.
+  [access]: [keyFiles, 'state/auth', 'state/quota', commandLine],
   [backup]: [commandLine, io],
   [follower]: ['client', backup, scraping, etcdDatabase, mvcc, io],
   // The archive reads and writes etcd's snapshot files, whose rows are MVCC's.
@@ -109,18 +112,29 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...[config, member, 'server/regions', 'server/replica', 'server/managed', 'server/tls-policy'],
     ...[api, rpc, http, 'protocols/activity', 'protocols/console', 'protocols/stores'],
     ...['client', archive, backup, follower, peer, 'state/auth', cluster, etcdDatabase],
-    ...[commandLine, io, telemetry, processSetup],
+    ...[commandLine, io, podConventions, telemetry, processSetup],
   ],
   'kubernetes/api': [io],
   // The controller calls members on their peer port.
-  'kubernetes/controller': ['kubernetes/api', raft, peer, io, podConventions, telemetry],
+  'kubernetes/controller': ['kubernetes/api', access, raft, peer, io, podConventions, telemetry],
   'kubernetes/app': ['kubernetes/controller', config, peer, io, tls, telemetry, processSetup],
   // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.
   'tools/proxy': [api, http, 'client', io],
   // The offline snapshot commands read and write data directories through the member's code, and `archive revert` plans
   // its transactions with the API's.
   'tools/keelsonctl': [
-    ...['client', archive, backup, doctor, follower, keyFiles, scraping, 'kubernetes/controller', 'server/salvage'],
+    ...[
+      'client',
+      access,
+      archive,
+      backup,
+      doctor,
+      follower,
+      keyFiles,
+      scraping,
+      'kubernetes/controller',
+      'server/salvage',
+    ],
     ...[api, config, member, mvcc, cluster, etcdDatabase, etcdFiles, commandLine, io, tls, telemetry],
     // `kubectl keelson` finds a release by the chart's conventions, and `console` logs in through the console's routes.
     ...['kubernetes/api', podConventions, 'protocols/console'],

@@ -53,7 +53,7 @@ export type PasswordJob =
 export type PasswordResult = { readonly result: string | boolean } | { readonly error: string }
 
 /** bcrypt ignores further bytes, so a longer password would seem stronger than it is. */
-const passwordBytesMax = 72
+export const passwordBytesMax = 72
 /** Capacity of the LRU cache of verified passwords. */
 const maxCachedPasswords = 1_000
 /** Leaves cores free for other work. */

@@ -1,5 +1,6 @@
 /** All `keelsonctl` commands, in the order shown by help. */
 
+import { access } from './access/commands.ts'
 import { alarm } from './alarm.ts'
 import { archiveBase } from './archive/base.ts'
 import { archiveDiff } from './archive/diff.ts'
@@ -110,7 +111,7 @@ export const program: Program = {
       ],
     },
     { title: 'Concurrency commands', entries: [elect, lock] },
-    { title: 'Authentication commands', entries: [auth, role, user] },
+    { title: 'Authentication commands', entries: [access, auth, role, user] },
     {
       title: 'Utility commands',
       entries: [check, completion, help, makeMirror, options, version],

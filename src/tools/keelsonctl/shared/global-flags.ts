@@ -41,6 +41,9 @@ export const connectionFlags = {
   'insecure-skip-tls-verify': bool('skip server certificate verification (for testing only)'),
   user: text('name[:password]; prompts if the password is omitted'),
   password: text('password, if --user does not include one'),
+  'password-file': text('file with the password, read at each login; takes precedence over --password', '', {
+    isFile: true,
+  }),
   'auth-jwt-token': text('auth token to send instead of a user and password'),
   'discovery-srv': text('domain to query for SRV records of the members, instead of --endpoints', '', { short: 'd' }),
   'discovery-srv-name': text('suffix of the etcd-client service name in SRV discovery'),

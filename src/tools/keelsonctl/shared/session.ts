@@ -13,6 +13,7 @@ import { type Deployment, findOwnMember } from './deployment.ts'
 import { type GlobalValues, readGlobalTls } from './global-flags.ts'
 import { formatJson, type Json } from './json.ts'
 import type { MemberAccess } from './member-http.ts'
+import { followPasswordFile } from './password-file.ts'
 import { formatTable, type Table } from './table.ts'
 
 const formats = ['simple', 'fields', 'json', 'protobuf', 'table'] as const
@@ -156,6 +157,8 @@ export class Session implements AsyncDisposable {
     // A certificate can identify the user too, and `--user ''` asks for no login.
     const hasOwnIdentity = this.#flags.given.has('user') || globals.cert !== ''
     if (deployment !== undefined && !hasOwnIdentity) return { ...options, credentials: await deployment.login() }
+    if (globals['password-file'] !== '')
+      return { ...options, credentials: followPasswordFile(globals.user, globals['password-file']) }
     return { ...options, credentials: await this.credentials(globals.user, globals.password) }
   }
 

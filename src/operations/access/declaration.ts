@@ -1,0 +1,40 @@
+/** The declared users, roles and quotas. Keys and prefixes are strings of bytes, and names are text. */
+import { type Permission, PermissionType } from '../../generated/authpb/auth.ts'
+import type { QuotaLimits } from '../../generated/keelson/quota.ts'
+
+export interface Declaration {
+  /** Tells apart several declarations for one cluster. A declaration removes only what it has created. */
+  readonly owner: string
+  /** False leaves authentication as it is. */
+  readonly enablesAuth: boolean
+  readonly users: ReadonlyMap<string, DeclaredUser>
+  readonly roles: ReadonlyMap<string, readonly Permission[]>
+  readonly quotas: ReadonlyMap<string, QuotaLimits>
+}
+
+export interface DeclaredUser {
+  /** The user's position in the declaration's text. */
+  readonly at: number
+  /** Undefined if the declaration does not say how the user authenticates. */
+  readonly login: 'certificate' | { readonly file: string } | { readonly variable: string } | undefined
+  readonly roles: readonly string[]
+  readonly permissions: readonly Permission[]
+}
+
+export { rootName } from '../../state/auth/auth-store.ts'
+export const defaultOwner = 'default'
+
+export const accessTypes = {
+  read: PermissionType.READ,
+  write: PermissionType.WRITE,
+  readwrite: PermissionType.READWRITE,
+} as const
+
+/** A user's own permissions are held by the role with this prefix and the user's name. */
+export const ownRolePrefix = 'user:'
+/** See `ledger.ts`. */
+export const ledgerRolePrefix = 'keelson-declared:'
+
+export function isEmpty({ enablesAuth, users, roles, quotas }: Declaration): boolean {
+  return !enablesAuth && users.size + roles.size + quotas.size === 0
+}

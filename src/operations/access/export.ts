@@ -1,0 +1,64 @@
+/** Describes a cluster's users, roles and quotas as a declaration. Passwords cannot be exported. */
+import { keyToBytes } from '../../base/bytes.ts'
+import { escapeKey } from '../../base/format-key.ts'
+import type { Permission } from '../../generated/authpb/auth.ts'
+import type { QuotaLimits } from '../../generated/keelson/quota.ts'
+import { ledgerRolePrefix, ownRolePrefix, rootName } from './declaration.ts'
+import { accessOf, mergeByRange, prefixOf } from './permissions.ts'
+import type { AccessState, UserState } from './state.ts'
+
+export function exportDeclaration({ enabled, users, roles, quotas }: AccessState): object {
+  const isShared = (role: string): boolean =>
+    role !== rootName && !role.startsWith(ownRolePrefix) && !role.startsWith(ledgerRolePrefix)
+  const exportUser = (name: string, user: UserState): object => {
+    const ownRole = `${ownRolePrefix}${name}`
+    const own = user.roles.includes(ownRole) ? (roles.get(ownRole) ?? []) : []
+    const others = user.roles.filter((role) => role !== ownRole || own.length === 0)
+    return {
+      ...(user.acceptsPassword === false && { certificate: true }),
+      ...(others.length > 0 && { roles: others }),
+      ...(own.length > 0 && exportPermissions(own)),
+    }
+  }
+  return {
+    auth: {
+      enabled,
+      users: Object.fromEntries([...users].map(([name, user]) => [name, exportUser(name, user)])),
+      roles: Object.fromEntries(
+        [...roles].filter(([name]) => isShared(name)).map(([name, held]) => [name, exportPermissions(held)]),
+      ),
+    },
+    quotas: Object.fromEntries([...quotas].map(([prefix, limits]) => exportQuota(prefix, limits))),
+  }
+}
+
+function exportPermissions(held: readonly Permission[]): object {
+  const permissions = [...mergeByRange(held).values()].map((permission) => {
+    const { key, rangeEnd } = permission
+    const prefix = prefixOf(permission)
+    const range = prefix !== undefined ? { prefix } : rangeEnd === '' ? { key } : { key, rangeEnd }
+    const escaped = !Object.values(range).every(isPlainText)
+    const texts = Object.entries(range).map(([field, bytes]) => [field, escapeKey(bytes)])
+    return { ...Object.fromEntries(texts), access: accessOf(permission), ...(escaped && { escaped }) }
+  })
+  return { permissions }
+}
+
+function exportQuota(prefix: string, { bytes, keys, writeBytesPerSecond }: QuotaLimits): [string, object] {
+  const limits = {
+    ...(bytes > 0 && { bytes: exactSize(bytes) }),
+    ...(keys > 0 && { keys }),
+    ...(writeBytesPerSecond > 0 && { writeBytesPerSecond: exactSize(writeBytesPerSecond) }),
+  }
+  return [escapeKey(prefix), isPlainText(prefix) ? limits : { ...limits, escaped: true }]
+}
+
+function isPlainText(bytes: string): boolean {
+  return escapeKey(bytes) === keyToBytes(bytes).toString()
+}
+
+function exactSize(bytes: number): string | number {
+  const units = ['Ki', 'Mi', 'Gi', 'Ti']
+  const power = units.findLastIndex((_, index) => bytes % 1024 ** (index + 1) === 0) + 1
+  return power === 0 ? bytes : `${bytes / 1024 ** power}${units[power - 1]}`
+}

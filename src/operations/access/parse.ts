@@ -1,0 +1,131 @@
+/** Reads a declaration from YAML or JSON. docs/guides/access.md describes the format. */
+import { keyFromBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { unescapeKey } from '../../base/format-key.ts'
+import { parseByteLimit, parseCountLimit } from '../../base/parse-limit.ts'
+import type { Permission } from '../../generated/authpb/auth.ts'
+import { QuotaLimits, QuotaSetRequest } from '../../generated/keelson/quota.ts'
+import { isGrantable } from '../../state/auth/grants.ts'
+import { checkQuota } from '../../state/quota/quota-check.ts'
+import { type FileFormat, parseDocuments } from '../key-files/documents.ts'
+import { PositionError } from '../key-files/syntax.ts'
+import {
+  accessTypes,
+  type Declaration,
+  type DeclaredUser,
+  defaultOwner,
+  ledgerRolePrefix,
+  ownRolePrefix,
+  rootName,
+} from './declaration.ts'
+import { Field } from './field.ts'
+
+/** @throws PositionError that names the field */
+export function parseDeclaration(text: string, format: FileFormat | undefined): Declaration {
+  const [document, second] = parseDocuments(text, format)
+  // Applying an empty declaration can remove users, so an empty file must not be taken for one.
+  if (document === undefined) throw new PositionError(0, 'the file is empty. Write {} to declare nothing.')
+  if (second !== undefined)
+    throw new PositionError(second.at, 'a second document starts here. Merge it into the first.')
+  const { owner, auth, quotas } = new Field(document).fields('owner', 'auth', 'quotas')
+  const { enabled, users, roles } = auth.fields('enabled', 'users', 'roles')
+  const declaredUsers = new Map(users.entries().map(([name, user]) => [name, readUser(name, user)]))
+  const enablesAuth = enabled.boolean()
+  if (enablesAuth && !declaredUsers.has(rootName)) {
+    declaredUsers.set(rootName, { at: enabled.at, login: undefined, roles: [], permissions: [] })
+  }
+  return {
+    owner: owner.text() ?? defaultOwner,
+    enablesAuth,
+    users: declaredUsers,
+    roles: new Map(roles.entries().map(([name, role]) => [name, readRole(name, role)])),
+    quotas: new Map(quotas.entries().map(([prefix, quota]) => readQuota(prefix, quota))),
+  }
+}
+
+function readUser(name: string, user: Field): DeclaredUser {
+  if (name === '') throw user.error('needs a name')
+  const inline = user.entries().find(([key]) => key === 'password')?.[1]
+  if (inline !== undefined)
+    throw inline.error('must not be written into the declaration. Use passwordFile or passwordEnv')
+  const fields = user.fields('passwordFile', 'passwordEnv', 'certificate', 'roles', 'permissions')
+  const [file, variable] = [fields.passwordFile.text(), fields.passwordEnv.text()]
+  const logins: NonNullable<DeclaredUser['login']>[] = []
+  if (file !== undefined) logins.push({ file })
+  if (variable !== undefined) logins.push({ variable })
+  if (fields.certificate.boolean()) logins.push('certificate')
+  if (logins.length > 1) throw user.error('can have only one of passwordFile, passwordEnv and certificate')
+  const roles = fields.roles.items().map((role) => {
+    const roleName = role.text() ?? ''
+    if (roleName === '' || roleName.startsWith(ledgerRolePrefix)) throw role.error('must be the name of a role')
+    return roleName
+  })
+  return {
+    at: user.at,
+    login: logins[0],
+    roles: [...new Set(roles)],
+    permissions: fields.permissions.items().map(readPermission),
+  }
+}
+
+function readRole(name: string, role: Field): readonly Permission[] {
+  if (name === '' || name === rootName || name.startsWith(ownRolePrefix) || name.startsWith(ledgerRolePrefix)) {
+    throw role.error(
+      `has a reserved name. Use one that is not ${rootName}, and starts with neither ${ownRolePrefix} nor ${ledgerRolePrefix}`,
+    )
+  }
+  return role.fields('permissions').permissions.items().map(readPermission)
+}
+
+function readPermission(permission: Field): Permission {
+  const fields = permission.fields('prefix', 'key', 'rangeEnd', 'access', 'escaped')
+  const [prefix, key, end] = [fields.prefix, fields.key, fields.rangeEnd].map((field) => {
+    const text = field.text()
+    return text === undefined ? undefined : toBytes(text, field, fields.escaped.boolean())
+  })
+  const access = fields.access.text()?.toLowerCase() ?? ''
+  const permType = Object.entries(accessTypes).find(([name]) => name === access)?.[1]
+  if (permType === undefined)
+    throw fields.access.error(`must be read, write or readwrite, got ${JSON.stringify(access)}`)
+  if (prefix !== undefined && key === undefined && end === undefined) {
+    return { permType, key: prefix || openEnd, rangeEnd: prefixEnd(prefix) }
+  }
+  if (prefix !== undefined || key === undefined)
+    throw permission.error('needs either a prefix, or a key with an optional rangeEnd')
+  const range = { key, rangeEnd: end ?? '' }
+  if (!isGrantable(range))
+    throw permission.error('covers no key: its key must not be empty, and must sort before its rangeEnd')
+  return { permType, ...range }
+}
+
+function readQuota(name: string, quota: Field): [string, QuotaLimits] {
+  const fields = quota.fields('bytes', 'keys', 'writeBytesPerSecond', 'escaped')
+  // Kubernetes writes decimal units without the B.
+  const parseSize = (text: string): number => parseByteLimit(text.replace(/[kMGT]$/, '$&B'))
+  const limits = QuotaLimits.create({
+    bytes: readLimit(fields.bytes, parseSize),
+    keys: readLimit(fields.keys, parseCountLimit),
+    writeBytesPerSecond: readLimit(fields.writeBytesPerSecond, parseSize),
+  })
+  if (Object.values(limits).every((limit) => limit === 0))
+    throw quota.error('needs one of bytes, keys and writeBytesPerSecond')
+  const prefix = toBytes(name, quota, fields.escaped.boolean())
+  const problem = checkQuota(QuotaSetRequest.create({ prefix, limits }))
+  if (problem !== undefined) throw quota.error(`is invalid: ${problem}`)
+  return [prefix, limits]
+}
+
+function readLimit(field: Field, parse: (text: string) => number): number {
+  const text = field.text()
+  try {
+    return text === undefined ? 0 : parse(text)
+  } catch (error) {
+    throw field.error(`is ${JSON.stringify(text)}: ${errorMessage(error)}`)
+  }
+}
+
+function toBytes(text: string, field: Field, isEscaped: boolean): string {
+  const bytes = isEscaped ? unescapeKey(text) : keyFromBytes(Buffer.from(text))
+  if (bytes === undefined) throw field.error('has an invalid escape. Write a byte as \\xNN, and a backslash as \\x5c')
+  return bytes
+}

@@ -1,0 +1,137 @@
+/** The `access` commands: `diff`, `apply` and `export`. They load the planner and the parsers only when they run. */
+import type { AccessPlan, Change } from '../../../operations/access/plan.ts'
+import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { bool, type FlagValues, text } from '../../../platform/command-line/flags.ts'
+import { singleArgument } from '../shared/arguments.ts'
+import { command, type Group } from '../shared/command.ts'
+import type { Session } from '../shared/session.ts'
+
+const flags = {
+  prune: bool('remove the users, roles and quotas that an earlier version of the declaration created'),
+  'password-dir': text('a directory with one password file for each user, named as the user', '', { isFile: true }),
+}
+
+const format = `The file is YAML or JSON, or - for stdin:
+
+  auth:
+    enabled: true
+    users:
+      root: { passwordFile: root.txt }
+      shop:
+        passwordEnv: SHOP_PASSWORD
+        permissions: [{ prefix: /shop/, access: readwrite }]
+  quotas:
+    /shop/: { bytes: 1Gi }`
+
+const diff = command({
+  name: 'diff',
+  usage: 'access diff [options] <file>',
+  summary: 'Shows what access apply would change',
+  description: `Compares a declaration of users, roles and quotas with the cluster, and exits with 1 if they differ. ${format}`,
+  takesFile: true,
+  flags,
+  async run({ session, flags, args }) {
+    const { plan } = await prepare(session, flags, args)
+    await printChanges(session, plan.changes)
+    if (plan.changes.length > 0) throw new Failure(ExitCode.Error, '')
+  },
+})
+
+const apply = command({
+  name: 'apply',
+  usage: 'access apply [options] <file>',
+  summary: 'Makes the users, roles and quotas as a file declares them',
+  description: `Writes only what differs, changes only what is declared, and never disables authentication. ${format}`,
+  takesFile: true,
+  flags,
+  async run({ session, flags, args }) {
+    const { plan, passwords } = await prepare(session, flags, args)
+    const [{ applyPlan }, { execute }] = [
+      await import('../../../operations/access/apply.ts'),
+      await import('./cluster.ts'),
+    ]
+    const client = await session.client()
+    const { applied, failures } = await applyPlan(plan, (each) => execute(client, each, passwords))
+    if (applied.length > 0 || failures.length === 0) await printChanges(session, applied)
+    if (failures.length > 0)
+      throw new Failure(ExitCode.Error, `${failures.join('\n')}\nRun the command again to apply the rest.`)
+  },
+})
+
+const exportAccess = command({
+  name: 'export',
+  usage: 'access export',
+  summary: 'Prints the users, roles and quotas as a declaration, without passwords',
+  async run({ session, args }) {
+    session.rejectFormats('fields', 'protobuf', 'table')
+    if (args.length > 0) throw badArguments('access export accepts no arguments: redirect its output to a file')
+    const [{ exportDeclaration }, { readAccessState }] = [
+      await import('../../../operations/access/export.ts'),
+      await import('./cluster.ts'),
+    ]
+    const declaration = exportDeclaration(await readAccessState(await session.client(), false))
+    const { stringify } = await import('yaml')
+    // YAML 1.1 quotes more, such as `no`, so Helm reads the file in the same way.
+    await session.out(
+      session.format === 'json'
+        ? `${JSON.stringify(declaration, null, 2)}\n`
+        : stringify(declaration, { version: '1.1' }),
+    )
+  },
+})
+
+export const access: Group = {
+  name: 'access',
+  summary: 'Declares users, roles and quotas in a file',
+  commands: [apply, diff, exportAccess],
+}
+
+/** @throws Failure unless the whole declaration can be applied */
+async function prepare(
+  session: Session,
+  values: FlagValues<typeof flags>,
+  args: readonly string[],
+): Promise<{ readonly plan: AccessPlan; readonly passwords: ReadonlyMap<string, string> }> {
+  session.rejectFormats('fields', 'protobuf', 'table')
+  const path = singleArgument(args, 'the command needs one argument: a file, or - for stdin')
+  const { readDeclarationFile } = await import('./declaration-file.ts')
+  const { declaration, passwords, reject } = await readDeclarationFile(session, path, values['password-dir'])
+  const [{ planAccess }, { checkLogins, readAccessState }] = [
+    await import('../../../operations/access/plan.ts'),
+    await import('./cluster.ts'),
+  ]
+  const client = await session.client()
+  const { state, checks } = await checkLogins(
+    client,
+    declaration,
+    await readAccessState(client, declaration.quotas.size > 0),
+    passwords,
+  )
+  const plan = planAccess({ declaration, state, passwords: checks, leftovers: values.prune ? 'remove' : 'keep' })
+  const [problem] = plan.problems
+  if (problem !== undefined) {
+    const remedy =
+      state.users.has(problem.user) || passwords.has(problem.user)
+        ? ''
+        : '. Give it a passwordFile or a passwordEnv, or pass --password-dir'
+    throw reject(problem.user, `${problem.text}${remedy}`)
+  }
+  for (const note of plan.kept)
+    session.printStderr(`Warning: ${note}${values.prune ? '' : '. Pass --prune to remove it'}`)
+  const unchecked = [...checks.keys()].filter((user) => state.users.has(user))
+  if (!state.enabled && !declaration.enablesAuth && unchecked.length > 0) {
+    session.printStderr(
+      `Warning: authentication is off, so these users' passwords are not checked or changed: ${unchecked.join(', ')}`,
+    )
+  }
+  return { plan, passwords }
+}
+
+async function printChanges(session: Session, changes: readonly Change[]): Promise<void> {
+  const { describeChange } = await import('../../../operations/access/plan.ts')
+  await session.print({
+    simple: () =>
+      changes.length === 0 ? ['Nothing differs\n'] : changes.map((change) => `${describeChange(change)}\n`),
+    json: () => ({ changes: changes.map(({ action, kind, name, details }) => ({ action, kind, name, details })) }),
+  })
+}
