@@ -3,6 +3,25 @@
  * Calls between members and the membership controller on the peer port: pod status, admission of empty volumes and membership
  * changes. They do not need client authentication, and they work while an alarm is active.
  */
+
+import {
+  createRole,
+  createUser,
+  fromJsonRole,
+  fromJsonUser,
+  Role,
+  type RoleInit,
+  readRole,
+  readUser,
+  sizeRole,
+  sizeUser,
+  toJsonRole,
+  toJsonUser,
+  User,
+  type UserInit,
+  writeRole,
+  writeUser,
+} from '../authpb/auth.ts'
 import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
@@ -11,8 +30,10 @@ import {
   fromList,
   fromObject,
   fromText,
+  fromUint32,
   fromUint64,
   fromUint64Number,
+  optional,
   pick,
   toBase64,
   toEnum,
@@ -29,6 +50,7 @@ import {
   sizeBytes,
   sizeInt32,
   sizeNumber,
+  sizeUint32,
   sizeUtf8,
   writeBigint,
   writeBool,
@@ -37,16 +59,35 @@ import {
   writeInt32,
   writeKept,
   writeNumber,
+  writeUint32,
   writeUtf8,
 } from '../runtime/writer.ts'
 import {
+  createQuota,
+  fromJsonQuota,
+  Quota,
+  type QuotaInit,
+  readQuota,
+  sizeQuota,
+  toJsonQuota,
+  writeQuota,
+} from './quota.ts'
+import {
+  Command,
+  type CommandInit,
+  createCommand,
   createMemberRow,
+  fromJsonCommand,
   fromJsonMemberRow,
   MemberRow,
   type MemberRowInit,
+  readCommand,
   readMemberRow,
+  sizeCommand,
   sizeMemberRow,
+  toJsonCommand,
   toJsonMemberRow,
+  writeCommand,
   writeMemberRow,
 } from './raft.ts'
 
@@ -2296,5 +2337,465 @@ export function toJsonLifecycleRecoverResponse(_: LifecycleRecoverResponseInit, 
 
 export function fromJsonLifecycleRecoverResponse(json: unknown, depth = 0): LifecycleRecoverResponse {
   fromObject(json, 'keelson.lifecycle.LifecycleRecoverResponse', depth)
+  return {}
+}
+
+/** Requests the users, roles and quotas, after a linearizable read. */
+export type LifecycleAccessRequest = Readonly<Record<string, never>>
+export type LifecycleAccessRequestInit = LifecycleAccessRequest
+
+export const LifecycleAccessRequest: Codec<LifecycleAccessRequest, LifecycleAccessRequestInit> = {
+  typeName: 'keelson.lifecycle.LifecycleAccessRequest',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeLifecycleAccessRequest(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeLifecycleAccessRequest(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeLifecycleAccessRequest(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeLifecycleAccessRequest(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeLifecycleAccessRequest(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readLifecycleAccessRequest(new Reader(buffer, start, end))
+  },
+  create: createLifecycleAccessRequest,
+  toJson: toJsonLifecycleAccessRequest,
+  fromJson: (json) => fromJsonLifecycleAccessRequest(json),
+}
+
+export function sizeLifecycleAccessRequest(_: LifecycleAccessRequestInit): number {
+  return 0
+}
+
+export function writeLifecycleAccessRequest(_: LifecycleAccessRequestInit, _buffer: Buffer, at: number): number {
+  return at
+}
+
+export function readLifecycleAccessRequest(r: Reader, _earlier?: LifecycleAccessRequest): LifecycleAccessRequest {
+  while (r.position < r.end) r.skip(r.tag(), 'keelson.lifecycle.LifecycleAccessRequest', {})
+  return {}
+}
+
+export function createLifecycleAccessRequest(_?: LifecycleAccessRequestInit): LifecycleAccessRequest {
+  return {}
+}
+
+export function toJsonLifecycleAccessRequest(_: LifecycleAccessRequestInit, _lists?: ListsToJson): JsonObject {
+  return {}
+}
+
+export function fromJsonLifecycleAccessRequest(json: unknown, depth = 0): LifecycleAccessRequest {
+  fromObject(json, 'keelson.lifecycle.LifecycleAccessRequest', depth)
+  return {}
+}
+
+export interface LifecycleAccessResponse {
+  readonly enabled: boolean
+  /** With their password hashes, so that the controller can check a password without sending it. */
+  readonly users: readonly User[]
+  readonly roles: readonly Role[]
+  readonly quotas: readonly Quota[]
+  /** The users and roles are copies of another cluster's. */
+  readonly isReplica: boolean
+  /** The member's `--bcrypt-cost`. */
+  readonly bcryptCost: number
+}
+
+/** To be encoded: what is missing has its default. */
+export interface LifecycleAccessResponseInit {
+  readonly enabled?: boolean | undefined
+  readonly users?: readonly UserInit[] | undefined
+  readonly roles?: readonly RoleInit[] | undefined
+  readonly quotas?: readonly QuotaInit[] | undefined
+  readonly isReplica?: boolean | undefined
+  readonly bcryptCost?: number | undefined
+}
+
+export const LifecycleAccessResponse: Codec<LifecycleAccessResponse, LifecycleAccessResponseInit> = {
+  typeName: 'keelson.lifecycle.LifecycleAccessResponse',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeLifecycleAccessResponse(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeLifecycleAccessResponse(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeLifecycleAccessResponse(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeLifecycleAccessResponse(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeLifecycleAccessResponse(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readLifecycleAccessResponse(new Reader(buffer, start, end))
+  },
+  create: createLifecycleAccessResponse,
+  toJson: toJsonLifecycleAccessResponse,
+  fromJson: (json) => fromJsonLifecycleAccessResponse(json),
+}
+
+export function sizeLifecycleAccessResponse(m: LifecycleAccessResponseInit): number {
+  let bytes = 0
+  if (m.enabled !== undefined && m.enabled) {
+    bytes += 1 + 1
+  }
+  if (m.users !== undefined) {
+    for (const item of m.users) {
+      bytes += 1 + keep(reserve(), sizeUser(item))
+    }
+  }
+  if (m.roles !== undefined) {
+    for (const item of m.roles) {
+      bytes += 1 + keep(reserve(), sizeRole(item))
+    }
+  }
+  if (m.quotas !== undefined) {
+    for (const item of m.quotas) {
+      bytes += 1 + keep(reserve(), sizeQuota(item))
+    }
+  }
+  if (m.isReplica !== undefined && m.isReplica) {
+    bytes += 1 + 1
+  }
+  if (m.bcryptCost !== undefined && m.bcryptCost !== 0) {
+    bytes += 1 + sizeUint32(m.bcryptCost)
+  }
+  return bytes
+}
+
+export function writeLifecycleAccessResponse(m: LifecycleAccessResponseInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.enabled !== undefined && m.enabled) {
+    buffer[at++] = 8
+    at = writeBool(buffer, at, m.enabled)
+  }
+  if (m.users !== undefined) {
+    for (const item of m.users) {
+      buffer[at++] = 18
+      at = writeKept(buffer, at)
+      at = writeUser(item, buffer, at)
+    }
+  }
+  if (m.roles !== undefined) {
+    for (const item of m.roles) {
+      buffer[at++] = 26
+      at = writeKept(buffer, at)
+      at = writeRole(item, buffer, at)
+    }
+  }
+  if (m.quotas !== undefined) {
+    for (const item of m.quotas) {
+      buffer[at++] = 34
+      at = writeKept(buffer, at)
+      at = writeQuota(item, buffer, at)
+    }
+  }
+  if (m.isReplica !== undefined && m.isReplica) {
+    buffer[at++] = 40
+    at = writeBool(buffer, at, m.isReplica)
+  }
+  if (m.bcryptCost !== undefined && m.bcryptCost !== 0) {
+    buffer[at++] = 48
+    at = writeUint32(buffer, at, m.bcryptCost)
+  }
+  return at
+}
+
+const fieldsOfLifecycleAccessResponse: FieldNames = {
+  1: 'enabled',
+  2: 'users',
+  3: 'roles',
+  4: 'quotas',
+  5: 'is_replica',
+  6: 'bcrypt_cost',
+}
+
+export function readLifecycleAccessResponse(r: Reader): LifecycleAccessResponse {
+  let enabled: boolean = false
+  const users: User[] = []
+  const roles: Role[] = []
+  const quotas: Quota[] = []
+  let isReplica: boolean = false
+  let bcryptCost: number = 0
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 8:
+        enabled = r.bool()
+        break
+      case 18: {
+        const outer = r.enter()
+        users.push(readUser(r))
+        r.leave(outer)
+        break
+      }
+      case 26: {
+        const outer = r.enter()
+        roles.push(readRole(r))
+        r.leave(outer)
+        break
+      }
+      case 34: {
+        const outer = r.enter()
+        quotas.push(readQuota(r))
+        r.leave(outer)
+        break
+      }
+      case 40:
+        isReplica = r.bool()
+        break
+      case 48:
+        bcryptCost = r.uint32()
+        break
+      default:
+        r.skip(tag, 'keelson.lifecycle.LifecycleAccessResponse', fieldsOfLifecycleAccessResponse)
+    }
+  }
+  return { enabled, users, roles, quotas, isReplica, bcryptCost }
+}
+
+export function createLifecycleAccessResponse(init?: LifecycleAccessResponseInit): LifecycleAccessResponse {
+  return {
+    enabled: init?.enabled ?? false,
+    users: init?.users?.map((item) => createUser(item)) ?? [],
+    roles: init?.roles?.map((item) => createRole(item)) ?? [],
+    quotas: init?.quotas?.map((item) => createQuota(item)) ?? [],
+    isReplica: init?.isReplica ?? false,
+    bcryptCost: init?.bcryptCost ?? 0,
+  }
+}
+
+export function toJsonLifecycleAccessResponse(
+  m: LifecycleAccessResponseInit,
+  lists: ListsToJson = eagerLists,
+): JsonObject {
+  const json: JsonObject = {}
+  if (m.enabled !== undefined && m.enabled) json['enabled'] = m.enabled
+  if (m.users !== undefined && m.users.length > 0) json['users'] = lists(m.users, (item) => toJsonUser(item, lists))
+  if (m.roles !== undefined && m.roles.length > 0) json['roles'] = lists(m.roles, (item) => toJsonRole(item, lists))
+  if (m.quotas !== undefined && m.quotas.length > 0)
+    json['quotas'] = lists(m.quotas, (item) => toJsonQuota(item, lists))
+  if (m.isReplica !== undefined && m.isReplica) json['is_replica'] = m.isReplica
+  if (m.bcryptCost !== undefined && m.bcryptCost !== 0) json['bcrypt_cost'] = m.bcryptCost
+  return json
+}
+
+export function fromJsonLifecycleAccessResponse(json: unknown, depth = 0): LifecycleAccessResponse {
+  const from = fromObject(json, 'keelson.lifecycle.LifecycleAccessResponse', depth)
+
+  return {
+    enabled: fromBool(pick(from, 'enabled', 'enabled'), 'keelson.lifecycle.LifecycleAccessResponse.enabled'),
+    users: fromList(pick(from, 'users', 'users'), 'keelson.lifecycle.LifecycleAccessResponse.users', (item) =>
+      fromJsonUser(item, depth + 1),
+    ),
+    roles: fromList(pick(from, 'roles', 'roles'), 'keelson.lifecycle.LifecycleAccessResponse.roles', (item) =>
+      fromJsonRole(item, depth + 1),
+    ),
+    quotas: fromList(pick(from, 'quotas', 'quotas'), 'keelson.lifecycle.LifecycleAccessResponse.quotas', (item) =>
+      fromJsonQuota(item, depth + 1),
+    ),
+    isReplica: fromBool(pick(from, 'is_replica', 'isReplica'), 'keelson.lifecycle.LifecycleAccessResponse.is_replica'),
+    bcryptCost: fromUint32(
+      pick(from, 'bcrypt_cost', 'bcryptCost'),
+      'keelson.lifecycle.LifecycleAccessResponse.bcrypt_cost',
+    ),
+  }
+}
+
+/** Changes a user, a role or a quota, or enables authentication, with root's permissions. A password is given as its hash. */
+export interface LifecycleAccessChangeRequest {
+  readonly command: Command | undefined
+}
+
+/** To be encoded: what is missing has its default. */
+export interface LifecycleAccessChangeRequestInit {
+  readonly command?: CommandInit | undefined
+}
+
+export const LifecycleAccessChangeRequest: Codec<LifecycleAccessChangeRequest, LifecycleAccessChangeRequestInit> = {
+  typeName: 'keelson.lifecycle.LifecycleAccessChangeRequest',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeLifecycleAccessChangeRequest(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeLifecycleAccessChangeRequest(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeLifecycleAccessChangeRequest(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeLifecycleAccessChangeRequest(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeLifecycleAccessChangeRequest(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readLifecycleAccessChangeRequest(new Reader(buffer, start, end))
+  },
+  create: createLifecycleAccessChangeRequest,
+  toJson: toJsonLifecycleAccessChangeRequest,
+  fromJson: (json) => fromJsonLifecycleAccessChangeRequest(json),
+}
+
+export function sizeLifecycleAccessChangeRequest(m: LifecycleAccessChangeRequestInit): number {
+  let bytes = 0
+  if (m.command !== undefined) {
+    bytes += 1 + keep(reserve(), sizeCommand(m.command))
+  }
+  return bytes
+}
+
+export function writeLifecycleAccessChangeRequest(
+  m: LifecycleAccessChangeRequestInit,
+  buffer: Buffer,
+  start: number,
+): number {
+  let at = start
+  if (m.command !== undefined) {
+    buffer[at++] = 10
+    at = writeKept(buffer, at)
+    at = writeCommand(m.command, buffer, at)
+  }
+  return at
+}
+
+const fieldsOfLifecycleAccessChangeRequest: FieldNames = { 1: 'command' }
+
+export function readLifecycleAccessChangeRequest(r: Reader): LifecycleAccessChangeRequest {
+  let command: Command | undefined
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 10: {
+        const outer = r.enter()
+        command = readCommand(r, command)
+        r.leave(outer)
+        break
+      }
+      default:
+        r.skip(tag, 'keelson.lifecycle.LifecycleAccessChangeRequest', fieldsOfLifecycleAccessChangeRequest)
+    }
+  }
+  return { command }
+}
+
+export function createLifecycleAccessChangeRequest(
+  init?: LifecycleAccessChangeRequestInit,
+): LifecycleAccessChangeRequest {
+  return {
+    command: init?.command === undefined ? undefined : createCommand(init.command),
+  }
+}
+
+export function toJsonLifecycleAccessChangeRequest(
+  m: LifecycleAccessChangeRequestInit,
+  lists: ListsToJson = eagerLists,
+): JsonObject {
+  const json: JsonObject = {}
+  if (m.command !== undefined) json['command'] = toJsonCommand(m.command, lists)
+  return json
+}
+
+export function fromJsonLifecycleAccessChangeRequest(json: unknown, depth = 0): LifecycleAccessChangeRequest {
+  const from = fromObject(json, 'keelson.lifecycle.LifecycleAccessChangeRequest', depth)
+
+  return {
+    command: optional(pick(from, 'command', 'command'), (value) => fromJsonCommand(value, depth + 1)),
+  }
+}
+
+export type LifecycleAccessChangeResponse = Readonly<Record<string, never>>
+export type LifecycleAccessChangeResponseInit = LifecycleAccessChangeResponse
+
+export const LifecycleAccessChangeResponse: Codec<LifecycleAccessChangeResponse, LifecycleAccessChangeResponseInit> = {
+  typeName: 'keelson.lifecycle.LifecycleAccessChangeResponse',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeLifecycleAccessChangeResponse(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeLifecycleAccessChangeResponse(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeLifecycleAccessChangeResponse(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeLifecycleAccessChangeResponse(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeLifecycleAccessChangeResponse(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readLifecycleAccessChangeResponse(new Reader(buffer, start, end))
+  },
+  create: createLifecycleAccessChangeResponse,
+  toJson: toJsonLifecycleAccessChangeResponse,
+  fromJson: (json) => fromJsonLifecycleAccessChangeResponse(json),
+}
+
+export function sizeLifecycleAccessChangeResponse(_: LifecycleAccessChangeResponseInit): number {
+  return 0
+}
+
+export function writeLifecycleAccessChangeResponse(
+  _: LifecycleAccessChangeResponseInit,
+  _buffer: Buffer,
+  at: number,
+): number {
+  return at
+}
+
+export function readLifecycleAccessChangeResponse(
+  r: Reader,
+  _earlier?: LifecycleAccessChangeResponse,
+): LifecycleAccessChangeResponse {
+  while (r.position < r.end) r.skip(r.tag(), 'keelson.lifecycle.LifecycleAccessChangeResponse', {})
+  return {}
+}
+
+export function createLifecycleAccessChangeResponse(
+  _?: LifecycleAccessChangeResponseInit,
+): LifecycleAccessChangeResponse {
+  return {}
+}
+
+export function toJsonLifecycleAccessChangeResponse(
+  _: LifecycleAccessChangeResponseInit,
+  _lists?: ListsToJson,
+): JsonObject {
+  return {}
+}
+
+export function fromJsonLifecycleAccessChangeResponse(json: unknown, depth = 0): LifecycleAccessChangeResponse {
+  fromObject(json, 'keelson.lifecycle.LifecycleAccessChangeResponse', depth)
   return {}
 }

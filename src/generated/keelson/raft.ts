@@ -928,13 +928,20 @@ const fieldsOfCommand: FieldNames = {
   9900: 'downgrade_version_test',
 }
 
-export function readCommand(r: Reader): Command {
+/** A field that comes twice continues the message that came first: `earlier`. */
+export function readCommand(r: Reader, earlier?: Command): Command {
   let id: bigint = 0n
   let term: bigint = 0n
   let proposalId: Buffer = noBytes
   let header: CommandHeader | undefined
   let request: Command['request']
-
+  if (earlier !== undefined) {
+    id = earlier.id
+    term = earlier.term
+    proposalId = earlier.proposalId
+    header = earlier.header
+    request = earlier.request
+  }
   while (r.position < r.end) {
     const tag = r.tag()
     switch (tag) {

@@ -16,7 +16,8 @@ export interface ClientSocket {
   once(event: 'close', listener: () => void): unknown
 }
 
-export type Protocol = 'grpc' | 'http' | 'console'
+/** `internal` is a change by the controller or by the member itself. */
+export type Protocol = 'grpc' | 'http' | 'console' | 'internal'
 
 export interface CallRecord extends CallOrigin, Pick<Call, 'span'> {
   readonly client: Client

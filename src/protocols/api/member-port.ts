@@ -36,6 +36,8 @@ export interface Call extends CallOrigin {
   readonly deadlineMs: number | undefined
   /** True once the caller has gone away and will not read the response. */
   readonly canceled: boolean
+  /** Set on the member's own calls and the controller's, which have root's permissions. No transport sets it. */
+  readonly isTrusted?: true
   /** Undefined if the response must be in memory whole. See `UnaryCall`. */
   readonly replyInChunks?: unknown
   /** Set before the call is handled, if the call is traced. */

@@ -8,9 +8,11 @@ import { serverVersion } from '../config/version.ts'
 import { rejectEtcdVolume } from '../managed/etcd-volume.ts'
 import { ManagedPod, type Quarantine } from '../managed/managed-pod.ts'
 import { Host, type HostOptions } from '../member/host.ts'
+import { accessCalls } from './access-calls.ts'
 import { Activity, openAuditOutput } from './activity.ts'
 import { consoleCalls } from './console-mount.ts'
 import { type Handlers, openHandlers } from './handlers.ts'
+import { awaitsInitialAuth, enableInitialAuth } from './initial-auth.ts'
 import { warnOfOtherMembers } from './initial-cluster-warning.ts'
 import { EarlyProbes, Listeners } from './listeners.ts'
 import { connectMetrics } from './metrics/connect-metrics.ts'
@@ -62,6 +64,15 @@ export async function start(startOptions: StartOptions): Promise<void> {
   let handlers: Handlers | undefined
   let onCondition: Listeners['onCondition'] | undefined
   const base = hostOptions(context, shutdown, () => handlers?.services)
+  let opened: Host | undefined
+  const controllerCalls = !config.managed
+    ? {}
+    : accessCalls({
+        signing: { secret: readSecret(config.lifecycleSecretFile), wallMs: () => base.clock.wallMs() },
+        bcryptCost: config.bcryptCost,
+        member: () => opened?.running,
+        recording: () => activity?.recording('internal'),
+      })
   const options: HostOptions = {
     ...base,
     onStatus: (status, condition) => {
@@ -69,7 +80,11 @@ export async function start(startOptions: StartOptions): Promise<void> {
       onCondition?.(condition)
     },
     ...embedding?.overrides,
-    consoleCalls: { ...consoleCalls(() => handlers?.console), ...clientsPeerCalls(() => activity?.memberClients) },
+    consoleCalls: {
+      ...consoleCalls(() => handlers?.console),
+      ...clientsPeerCalls(() => activity?.memberClients),
+      ...controllerCalls,
+    },
   }
   await rejectEtcdVolume(options.files, { ...config, advertisePeerUrls: urlStrings(config.advertisePeerUrls) })
   const host = await openHost(startOptions, context, options)
@@ -84,11 +99,12 @@ export async function start(startOptions: StartOptions): Promise<void> {
     'cluster-version': host.clusterVersion() ?? 'to_be_decided',
   })
   connectMetrics(context.metrics, host, config)
-  const measuring = new AbortController()
-  started.push({ name: 'the measurement of kept data', stop: async () => measuring.abort() })
-  void measureKeptData(context.metrics, options, measuring.signal)
+  const stopped = new AbortController()
+  started.push({ name: 'the background work of the start', stop: async () => stopped.abort() })
+  void measureKeptData(context.metrics, options, stopped.signal)
 
   activity = new Activity(context, host, auditOutput)
+  opened = host
   handlers = await openHandlers(context, host, activity, () => listeners.servesClients)
   const listeners: Listeners = new Listeners(context, handlers, host.memberId)
   started.push({ name: 'the metrics listeners', stop: () => listeners.stopMetrics() })
@@ -99,9 +115,19 @@ export async function start(startOptions: StartOptions): Promise<void> {
   const [peerAddress] = await host.start()
   if (peerAddress !== undefined) embedding?.onPeerPort(host, peerAddress.port)
   const published = host.published.then(() => waiting.abort())
-  if (await Promise.race([published, waitForLostQuorum(host, options, waiting.signal)]))
-    await listeners.serveWithoutQuorum()
+  const hasLostQuorum = await Promise.race([published, waitForLostQuorum(host, options, waiting.signal)])
+  if (hasLostQuorum && !awaitsInitialAuth({ config, host })) await listeners.serveWithoutQuorum()
   await host.published
+  const recording = activity.recording('internal')
+  await enableInitialAuth({
+    ...options,
+    config,
+    host,
+    passwords: context.access.passwords,
+    recording,
+    signal: stopped.signal,
+  })
+  if (stopped.signal.aborted) return
   if (config.featureGates.InitialCorruptCheck)
     await runInitialCorruptCheck(host, logger).catch((error: unknown) => rethrowUnlessDamaged(host, error))
   const [clientAddress] = await listeners.serveClients()

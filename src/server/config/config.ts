@@ -122,6 +122,7 @@ export interface Config {
   readonly controllerUrls: readonly string[]
   /** If empty, calls between members and the controller are not signed. */
   readonly lifecycleSecretFile: string
+  readonly initialRootPasswordFile: string
   readonly restoreFrom: string
   /** If not empty, `restoreFrom` is an archive. */
   readonly restoreToTime: string
@@ -236,6 +237,7 @@ function memberSettings(values: Values, warn: Warn) {
     managed: values.membership === 'managed',
     controllerUrls: values['controller-url'].map((url) => completeUrl(url, localhost)),
     lifecycleSecretFile: values['lifecycle-secret-file'],
+    initialRootPasswordFile: values['initial-root-password-file'],
     restoreFrom: values['restore-from'],
     restoreIdentityFile: values['restore-identity-file'],
     restoreToTime: values['restore-to-time'],

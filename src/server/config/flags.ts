@@ -244,6 +244,7 @@ export const flags = {
   'membership': keelson(choice(['static', 'managed']), 'static', 'With managed, keelson-controller adds and removes this member as a pod of a StatefulSet, and --name must be the pod name.'),
   'controller-url': keelson(list, [], 'HTTP URLs of the controller, which tells a terminating pod whether it is restarting or leaving. Requires --membership=managed.'),
   'lifecycle-secret-file': keelson(text, '', 'File with the secret by which members and the controller authenticate each other. Without it, only peer TLS certificates restrict access.'),
+  'initial-root-password-file': keelson(text, '', 'File with the password of the user root. A new cluster creates that user and enables authentication before it serves any client. Has no effect on a cluster that has been written to.'),
   'restore-from': keelson(text, '', 'Snapshot to restore if this member bootstraps a new cluster under --membership=managed: a file, or s3://BUCKET/KEY. Has no effect otherwise.'),
   'restore-to-time': keelson(restoreTime, '', 'The time to restore, such as 2026-12-17T14:05:00Z, or latest. If set, --restore-from must name an archive.'),
   'restore-identity-file': keelson(text, '', 'File with the age private key of the encrypted archive in --restore-from. Read only during the restore.'),

@@ -108,7 +108,7 @@ export class Access implements AuthPort {
       this.#options.logger.warn('invalid auth token', traceIds(call.span))
       throw new RequestError('InvalidAuthToken')
     }
-    return this.#identifyByCertificate(call)
+    return call.isTrusted ? this.internalCaller : this.#identifyByCertificate(call)
   }
 
   /** Returns the name of the user whom the call authenticates. Unlike `identify`, it does not throw or log. */

@@ -1,0 +1,87 @@
+/**
+ * Implements `--initial-root-password-file`: a new cluster serves no client until authentication is enabled.
+ *
+ * "New" is derived from the replicated state, so it holds on every member and across a crash: while the client ports are closed,
+ * nobody can write the first key. An existing cluster keeps serving, whatever is wrong with the file.
+ *
+ * Members may run the steps concurrently, and so may the controller. A step that another has done already fails without effect.
+ */
+import { BrokenInvariant } from '../../base/assert.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { AuthUserAddRequest } from '../../generated/etcdserverpb/auth.ts'
+import { type Clock, sleep } from '../../platform/io/clock.ts'
+import type { Passwords } from '../../platform/io/passwords.ts'
+import { readText } from '../../platform/io/text-file.ts'
+import { withoutFinalLineBreak } from '../../platform/kubernetes/member-pod.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
+import type { Recording } from '../../protocols/api/recorded.ts'
+import { memberItself } from '../../resources/clients.ts'
+import { rootName } from '../../state/auth/auth-store.ts'
+import type { Config } from '../config/config.ts'
+import type { Host } from '../member/host.ts'
+import type { Member } from '../member/member.ts'
+import { type AccessRequest, changeAccess } from './access-calls.ts'
+
+export interface InitialAuthOptions {
+  readonly config: Pick<Config, 'initialRootPasswordFile' | 'restoreFrom'>
+  readonly host: Pick<Host, 'running'>
+  readonly passwords: Passwords
+  readonly recording: Recording
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly signal: AbortSignal
+}
+
+const retryMs = 500
+const firstRevision = 1
+
+/** True while the client ports must stay closed. A replica takes its authentication from its source. */
+export function awaitsInitialAuth({ config, host }: Pick<InitialAuthOptions, 'config' | 'host'>): boolean {
+  if (config.initialRootPasswordFile === '') return false
+  const member = host.running
+  if (member === undefined) return true
+  return (
+    !member.auth.enabled && member.acceptsWrites && (member.revision === firstRevision || config.restoreFrom !== '')
+  )
+}
+
+/** Resolves when the member may serve clients, or when `signal` aborts. Call it once the member has caught up. */
+export async function enableInitialAuth(options: InitialAuthOptions): Promise<void> {
+  const { config, host, clock, logger, signal } = options
+  let lastProblem = ''
+  while (awaitsInitialAuth(options) && !signal.aborted) {
+    try {
+      if (host.running !== undefined) await takeSteps(host.running, options)
+    } catch (error) {
+      if (error instanceof BrokenInvariant) throw error
+      const problem = errorMessage(error)
+      if (problem !== lastProblem && awaitsInitialAuth(options)) {
+        logger.warn('serving no clients until authentication is enabled', {
+          file: config.initialRootPasswordFile,
+          error,
+        })
+      }
+      lastProblem = problem
+    }
+    if (awaitsInitialAuth(options)) await sleep(clock, retryMs, signal)
+  }
+}
+
+async function takeSteps(member: Member, { config, passwords, recording }: InitialAuthOptions): Promise<void> {
+  const password = withoutFinalLineBreak(readText(config.initialRootPasswordFile))
+  if (password === '') throw new Error('the password file is empty')
+  const { auth } = member.machine
+  const requester = { client: memberItself, isWanted: () => true }
+  const change = (request: AccessRequest): Promise<unknown> => changeAccess(member, request, memberItself, recording)
+  const root = auth.user(rootName)
+  if (root === undefined) {
+    const hashedPassword = Buffer.from(await passwords.hash(password, requester)).toString('base64')
+    if (auth.user(rootName) !== undefined) return
+    await change({ case: 'authUserAdd', value: AuthUserAddRequest.create({ name: rootName, hashedPassword }) })
+  } else if (!(await passwords.matches(password, root.password.toString('latin1'), requester))) {
+    throw new Error('the user root already has another password: write that one to the file')
+  }
+  if (auth.permissionsOf(rootName) === undefined) await change({ case: 'authRoleAdd', value: { name: rootName } })
+  await change({ case: 'authUserGrantRole', value: { user: rootName, role: rootName } })
+  await change({ case: 'authEnable', value: {} })
+}
