@@ -150,6 +150,7 @@ tests:
       - { series: 'keelson_controller_membership_synced{job="keelson-controller",instance="x"}', values: 0x90 }
       - { series: 'keelson_controller_held_seconds{job="keelson-controller",instance="x",reason="QuorumAtRisk"}', values: 0+60x90 }
       - { series: 'keelson_controller_learners{job="keelson-controller",instance="x"}', values: 1x90 }
+      - { series: 'keelson_controller_access_failing{job="keelson-controller",instance="x"}', values: 1x90 }
       - { series: 'keelson_controller_learner_lag_entries{job="keelson-controller",instance="x"}', values: 100+5x90 }
       - { series: 'keelson_controller_replacements_total{job="keelson-controller",instance="x",cause="lost"}', values: 0x40 1x50 }
       - { series: 'keelson_controller_lease_held{job="keelson-controller",instance="x"}', values: 1x30 0x60 }
@@ -160,6 +161,7 @@ tests:
           - { labels: '{alertname="KeelsonSplitBrain", severity="critical"}', value: 1 }
           - { labels: '{alertname="KeelsonQuorumAtRisk", severity="critical"}', value: 1 }
           - { labels: '{alertname="KeelsonMembershipNotSynced", severity="warning"}', value: 1 }
+          - { labels: '{alertname="KeelsonAccessNotApplied", severity="warning"}', value: 1 }
           - { labels: '{alertname="KeelsonScaleHeld", severity="warning"}', value: 1 }
           - { labels: '{alertname="KeelsonLearnerStuck", severity="warning"}', value: 1 }
       - expr: count by (alertname, severity) (ALERTS{alertstate="firing", alertname=~"KeelsonMemberReplaced|KeelsonControllerDown|KeelsonCertificateExpires"})

@@ -413,6 +413,15 @@ groups:
           summary: The membership does not match the replica count.
           description: '{{ $labels.job }}: the mismatch has lasted 15 minutes. The StatefulSet events show what the controller is waiting for.'
           runbook_url: docs/runbooks.md#scaling-does-not-finish
+      - alert: KeelsonAccessNotApplied
+        expr: >-
+          keelson_controller_access_failing{job=~".*keelson.*"} == 1 and keelson_controller_lease_held{job=~".*keelson.*"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A declared user, password, role or quota cannot be applied.
+          description: '{{ $labels.job }}: the condition AccessSynced and the StatefulSet events give the reason.'
+          runbook_url: docs/runbooks.md#declared-access-not-applied
       - alert: KeelsonScaleHeld
         expr: >-
           max without (instance, pod) (keelson_controller_held_seconds{job=~".*keelson.*"}

@@ -128,7 +128,11 @@ tls:
 
 auth:
   enabled: false
-  existingSecret: '' # keys `username` and `password`, for tests and backups when authentication is on
+  existingSecret: '' # root's `password`; if empty, the controller generates NAME-root
+  users: {} # shop: { permissions: [{ prefix: /shop/, access: readwrite }] }
+  roles: {}
+
+quotas: {} # /shop/: { bytes: 1Gi }
 
 quotaBackendBytes: '' # 8Gi
 autoCompaction:

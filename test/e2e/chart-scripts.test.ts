@@ -8,7 +8,6 @@ import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import type { TestCluster } from '../support/cluster.ts'
 import { startCluster } from '../support/cluster.ts'
-import { KeelsonProcess } from '../support/keelson-process.ts'
 import { minimalEnv } from '../support/minimal-env.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
@@ -87,30 +86,4 @@ test('cluster: fails while the cluster has a learner', async () => {
   const id = /Member +([0-9a-f]+) added/.exec(added.stdout)?.[1] ?? ''
   const removed = await runKeelsonctl([where, 'member', 'remove', id])
   assert.equal(removed.status, 0, removed.stderr)
-})
-
-test('auth: enables authentication once and keeps the existing configuration', async () => {
-  await using member = await KeelsonProcess.start({ dataDir: join(data.path, 'auth') })
-  const ask = async (...words: string[]) => (await runKeelsonctl([`--endpoints=${member.endpoint}`, ...words])).stdout
-  const run = async (password: string, user = 'root') => {
-    const env = { KEELSONCTL_ENDPOINTS: member.endpoint, KEELSONCTL_USER: user, KEELSONCTL_PASSWORD: password }
-    const { stdout, stderr } = await script('auth.mjs', env)
-    return stdout + stderr
-  }
-  assert.match(await run('secret', 'admin'), /must be root, got "admin"/)
-  await ask('user', 'add', 'root:of-before')
-  assert.match(await run('secret'), /disabled, but a root user exists and this job does not change its password/)
-  assert.match(await ask('auth', 'status'), /Authentication Status: false/)
-  await ask('user', 'delete', 'root')
-  assert.equal(await run('secret'), 'authentication: enabled with the user root\n')
-  assert.match(await ask('--user=root:secret', 'user', 'get', 'root'), /Roles: root/)
-  assert.equal(await run('secret'), 'authentication: already enabled\n')
-  assert.match(await run('another'), /already enabled; the login of the Secret does not work: .*authentication failed/)
-})
-
-test('auth: gives up when no member responds', async () => {
-  const env = { KEELSONCTL_ENDPOINTS: 'http://127.0.0.1:1', KEELSONCTL_DIAL_TIMEOUT: '1s', WAIT_SECONDS: '0' }
-  const ran = await script('auth.mjs', { ...env, KEELSONCTL_USER: 'root', KEELSONCTL_PASSWORD: 'secret' })
-  assert.equal(ran.failed, true)
-  assert.match(ran.stderr, /^authentication: no response for 0 s: [^\n]*\n$/)
 })

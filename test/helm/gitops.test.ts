@@ -41,7 +41,7 @@ test('the Job that binds the backup volume is replaced when its pod template cha
 
 test('jobPodAnnotations reach every pod that runs to completion', { skip }, async () => {
   const set =
-    'jobPodAnnotations.mesh=native,backup.enabled=true,defrag.schedule=@daily,auth.enabled=true,auth.existingSecret=a'
+    'jobPodAnnotations.mesh=native,backup.enabled=true,defrag.schedule=@daily,auth.enabled=true,auth.existingSecret=a,controller.enabled=false,tls.peer.mode=off'
   const manifests = chart.parseManifests(await chart.template(defaults, { set }))
   const finite = manifests.filter(({ kind }) => ['Pod', 'Job', 'CronJob'].includes(kind))
   assert.equal(finite.length, 6)

@@ -57,7 +57,10 @@ test('helm install --wait binds the backup volume on a WaitForFirstConsumer clas
     `${noPeerTls},replicaCount=1,auth.enabled=true,auth.existingSecret=root`,
     'persistence.storageClass=late,backup.enabled=true,backup.storageClass=late,backup.schedule=@yearly',
   )
-  assert.match(await plane.kubectl('logs', 'job/keelson-auth'), /enabled with the user root/)
+  assert.match(
+    await plane.kubectl('exec', 'keelson-0', '--', 'keelsonctl', '--dial-timeout=60s', 'auth', 'status'),
+    /Status: true/,
+  )
 })
 
 test('an upgrade replaces the binding Job, and keeps the secret that the controller created', { skip }, async () => {

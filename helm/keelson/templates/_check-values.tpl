@@ -22,6 +22,7 @@
 {{- fail (printf "quotaBackendBytes is %q, which is not a size: write 8Gi, 500M or a number of bytes" $quota) -}}
 {{- end -}}
 {{- if (.Values.follow).endpoints }}{{ include "keelson.checkFollow" . }}{{ end -}}
+{{- include "keelson.checkAccess" . -}}
 {{- include "keelson.checkResources" . -}}
 {{- include "keelson.checkService" .Values.service -}}
 {{- include "keelson.checkMetadata" . -}}

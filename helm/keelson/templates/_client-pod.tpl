@@ -1,7 +1,7 @@
 {{/* The environment variables that configure keelsonctl in this release's pods. */}}
 {{- define "keelson.clientEnvironment" -}}
 - name: KEELSONCTL_ENDPOINTS
-  value: {{ include "keelson.clientScheme" . }}://{{ include "keelson.fullname" . }}.{{ .Release.Namespace }}.svc:{{ .Values.service.clientPort }}
+  value: {{ include "keelson.serviceUrl" . }}
 - name: KEELSONCTL_DIAL_TIMEOUT
   value: 10s
 {{- if ne .Values.tls.client.mode "off" }}
@@ -14,11 +14,18 @@
   value: /tls/client/tls.key
 {{- end }}
 {{- end }}
-{{- with .Values.auth.existingSecret }}
+{{- with include "keelson.rootSecret" . | fromJson }}
 - name: KEELSONCTL_USER
-  valueFrom: { secretKeyRef: { name: {{ . }}, key: username } }
+{{- if or (include "keelson.enablesAuth" $) (ne .key "password") }}
+  value: root
+{{- else }}
+  valueFrom: { secretKeyRef: { name: {{ quote .name }}, key: username } }
+{{- end }}
+{{- /* The file follows a rotation. Images before 0.5 read only the variable. */}}
+- name: KEELSONCTL_PASSWORD_FILE
+  value: /login/password
 - name: KEELSONCTL_PASSWORD
-  valueFrom: { secretKeyRef: { name: {{ . }}, key: password } }
+  valueFrom: { secretKeyRef: { name: {{ quote .name }}, key: {{ quote .key }} } }
 {{- end }}
 {{- end }}
 
@@ -78,6 +85,9 @@ containers:
       {{- if ne .root.Values.tls.client.mode "off" }}
       - { name: client-tls, mountPath: /tls/client, readOnly: true }
       {{- end }}
+      {{- if include "keelson.loginVolume" .root | fromJson }}
+      - { name: login, mountPath: /login, readOnly: true }
+      {{- end }}
       {{- range .volumes }}
       - {{ toJson .mount }}
       {{- end }}
@@ -87,6 +97,10 @@ volumes:
   {{- if ne .root.Values.tls.client.mode "off" }}
   - name: client-tls
     secret: { secretName: {{ include "keelson.tlsSecret" (dict "root" .root "side" "client") }} }
+  {{- end }}
+  {{- with include "keelson.loginVolume" .root | fromJson }}
+  - name: login
+    secret: {{ toJson . }}
   {{- end }}
   {{- range .volumes }}
   - {{ merge (dict "name" .mount.name) .source | toJson }}

@@ -168,6 +168,10 @@ Secret keeps using it after TLS is enabled, because the members that have not be
 {{- end -}}
 {{- end }}
 
+{{- define "keelson.serviceUrl" -}}
+{{ include "keelson.clientScheme" . }}://{{ include "keelson.fullname" . }}.{{ .Release.Namespace }}.svc:{{ .Values.service.clientPort }}
+{{- end }}
+
 {{- define "keelson.listenUrls" -}}
 {{- $plain := printf "http://0.0.0.0:%d" .port -}}
 {{- $secure := printf "https://0.0.0.0:%d" .port -}}

@@ -52,7 +52,10 @@ This is a static cluster (controller.enabled is false). Do not use `kubectl scal
 {{- end }}
 
 Peer TLS: {{ .Values.tls.peer.mode }}. Client TLS: {{ .Values.tls.client.mode }}{{ if .Values.tls.client.requireCertificate }}, client certificates required{{ end }}.
-Authentication: {{ if .Values.auth.enabled }}enabled. The root password is in the Secret {{ .Values.auth.existingSecret }}, unless root already had a password{{ else }}not managed by the chart. Check it with `{{ $plugin }} auth status`{{ end }}.
+Authentication: {{ if include "keelson.enablesAuth" . }}enabled. The root password is in the Secret {{ (include "keelson.rootSecret" . | fromJson).name }}, unless root already had another one{{ else }}not managed by the chart. Check it with `{{ $plugin }} auth status`{{ end }}.
+{{- range $user, $secret := omit (include "keelson.userSecrets" . | fromJson) "root" }}
+User {{ $user }}: the Secret {{ $secret.name }}.
+{{- end }}
 {{- if include "keelson.monitoring" (dict "root" . "part" "dashboard") }}
 Dashboard: the ConfigMap {{ $name }}-dashboards, for Grafana's sidecar.
 {{- end }}
@@ -121,6 +124,12 @@ the volume is too small: persistence.size is {{ .Values.persistence.size }}, and
 {{- define "keelson.accessWarnings" -}}
 {{- $outside := ne .Values.service.type "ClusterIP" }}
 {{- $client := .Values.tls.client }}
+{{- if and (include "keelson.enablesAuth" .) (include "keelson.predatesAccess" .) }}
+image.tag {{ .Values.image.tag }} does not enable authentication with this chart. It is on only if it was on before
+{{- end }}
+{{- if and .Values.auth.users (not (include "keelson.enablesAuth" .)) }}
+the users' permissions take effect only once authentication is on (auth.enabled)
+{{- end }}
 {{- range $side := list "peer" "client" }}
 {{- if eq (include "keelson.traffic" (index $.Values.tls $side)) "both" }}
 the {{ $side }} port also accepts unencrypted traffic without a certificate until you set tls.{{ $side }}.transition=false
@@ -129,7 +138,7 @@ the {{ $side }} port also accepts unencrypted traffic without a certificate unti
 {{- if and $outside (has $client.mode (list "auto" "certManager")) (not $client.extraHosts) }}
 the certificate contains no external name. Add one with --set 'tls.client.extraHosts={NAME,ADDRESS}'
 {{- end }}
-{{- if and $outside (not .Values.auth.enabled) (not (and $client.requireCertificate (ne $client.mode "off"))) }}
+{{- if and $outside (not (include "keelson.enablesAuth" .)) (not (and $client.requireCertificate (ne $client.mode "off"))) }}
 anyone who can reach the {{ .Values.service.type }} can read and write all keys (auth.enabled, tls.client.requireCertificate)
 {{- end }}
 {{- if .Values.networkPolicy.enabled }}

@@ -1,4 +1,4 @@
-# Scripts for `helm test` and the authentication Job. They run with the image's node and keelsonctl.
+# Scripts for `helm test`. They run with the image's node and keelsonctl.
 apiVersion: v1
 kind: ConfigMap
 metadata:

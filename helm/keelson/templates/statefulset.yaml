@@ -23,6 +23,9 @@ metadata:
     {{- if and .Values.persistence.enabled .Values.controller.enabled }}
     {{- include "keelson.volumeAnnotations" .Values.persistence | nindent 4 }}
     {{- end }}
+    {{- if and .Values.controller.enabled (not (.Values.follow).endpoints) }}
+    keelson/access: {{ include "keelson.access" . | quote }}
+    {{- end }}
     {{- if .Values.controller.paused }}
     keelson/paused: 'true'
     {{- end }}
@@ -118,6 +121,9 @@ spec:
             # keelsonctl in this pod connects to this URL, with the files in /tls/client and /login.
             - name: KEELSONCTL_MEMBER_URL
               value: {{ include "keelson.memberUrl" . }}
+            {{- if include "keelson.enablesAuth" . }}
+            - { name: KEELSON_INITIAL_ROOT_PASSWORD_FILE, value: /login/password }
+            {{- end }}
             {{- /* Variables from the values replace the chart's, because server-side apply rejects duplicate names. */}}
             {{- $given := keys (default dict .Values.env) }}
             {{- $extraEnv := include "keelson.extraEnv" . | fromJsonArray }}
@@ -184,7 +190,7 @@ spec:
             - { name: {{ $side }}-tls, mountPath: /tls/{{ $side }}, readOnly: true }
             {{- end }}
             {{- end }}
-            {{- if .Values.auth.existingSecret }}
+            {{- if include "keelson.loginVolume" . | fromJson }}
             - { name: login, mountPath: /login, readOnly: true }
             {{- end }}
             {{- if hasPrefix "/" .Values.restore.from }}
@@ -222,10 +228,10 @@ spec:
           secret: { secretName: {{ include "keelson.tlsSecret" (dict "root" $ "side" $side) }} }
         {{- end }}
         {{- end }}
-        {{- with .Values.auth.existingSecret }}
-        # For keelsonctl and `kubectl keelson`. Optional, because a member must start without it.
+        {{- with include "keelson.loginVolume" . | fromJson }}
+        # Optional, because a member of an existing cluster must start without it.
         - name: login
-          secret: { secretName: {{ quote . }}, optional: true }
+          secret: {{ set . "optional" true | toJson }}
         {{- end }}
         {{- if hasPrefix "/" .Values.restore.from }}
         - name: backup

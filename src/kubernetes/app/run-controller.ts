@@ -2,10 +2,12 @@
 
 import { existsSync } from 'node:fs'
 import { errorStack } from '../../base/error-message.ts'
+import { AccessClient } from '../../consensus/peer/access-client.ts'
 import { LifecycleClient } from '../../consensus/peer/lifecycle-client.ts'
 import { PeerClient } from '../../consensus/peer/peer-client.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
+import { PasswordThreads } from '../../platform/io/passwords.ts'
 import { readSecret } from '../../platform/process/secret.ts'
 import { listenToSignals } from '../../platform/process/stop-signals.ts'
 import { controllerMetricTable } from '../../platform/telemetry/controller-table.ts'
@@ -13,6 +15,7 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { startTracing } from '../../platform/telemetry/tracing.ts'
 import type { ControllerConfig } from '../../server/config/controller-config.ts'
+import { AccessKeeper } from '../controller/access/access-keeper.ts'
 import { CertificateKeeper } from '../controller/certificate-keeper.ts'
 import { Controller } from '../controller/controller.ts'
 import { HttpService } from '../controller/http-service.ts'
@@ -100,7 +103,19 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
         statefulSet,
       })
     : undefined
+  const access = new AccessKeeper({
+    kube,
+    members: new AccessClient(client, signing),
+    // A pass submits one job at a time.
+    openPasswords: (cost) => new PasswordThreads({ cost, waitingMax: 4 }),
+    certificateMs: config.certificates?.lifetimes.certificateMs,
+    clock: realClock,
+    entropy: realEntropy,
+    logger: logger.child('kubernetes/controller/access/access-keeper.ts'),
+    onChange: () => controller.trigger(),
+  })
   const controller: Controller = new Controller({
+    access,
     certificates,
     lifecycleSecret,
     kube,
@@ -130,6 +145,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
   controller.start()
   return async (): Promise<void> => {
     await controller.stop()
+    await access.close()
     await kube.stop()
     await http.close()
     client.close()

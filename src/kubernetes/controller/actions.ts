@@ -138,6 +138,9 @@ export const noticeReasons = [
   'CertificateFailed',
   'LifecycleSecretCreated',
   'LifecycleSecretFailed',
+  'AccessApplied',
+  'AccessReverted',
+  'AccessFailed',
 ] as const
 export type NoticeReason = (typeof noticeReasons)[number]
 
@@ -152,6 +155,7 @@ export const conditionTypes = [
   'Paused',
   'SplitBrain',
   'VolumesSynced',
+  'AccessSynced',
 ] as const
 export type ConditionType = (typeof conditionTypes)[number]
 

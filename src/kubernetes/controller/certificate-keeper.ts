@@ -122,29 +122,22 @@ export class CertificateKeeper {
   }
 
   #issueCa(side: CertificateSide): Promise<KeyPair> {
-    const { statefulSet, entropy, lifetimes } = this.#options
+    const { statefulSet, clock, entropy, lifetimes } = this.#options
     // Each CA needs a unique subject, because two CAs are trusted at the same time during a rotation.
     const subject = `CN=${statefulSet} ${side} authority ${entropy.bytes(4).toString('hex')}`
-    return issueKeyPair({ subject, ...this.#validity(lifetimes.authorityMs), purposes: ['authority'] })
+    return issueKeyPair({ subject, ...validity(clock.wallMs(), lifetimes.authorityMs), purposes: ['authority'] })
   }
 
   #issueCertificate(side: CertificateSide, hosts: readonly string[], issuer: KeyPair | undefined): Promise<KeyPair> {
-    const { statefulSet, lifetimes } = this.#options
-    const validity = this.#validity(lifetimes.certificateMs)
+    const { statefulSet, clock, lifetimes } = this.#options
     const purposes = ['server', 'client'] as const
     return issueKeyPair({
       subject: `CN=${statefulSet}-${side}`,
-      ...validity,
+      ...validity(clock.wallMs(), lifetimes.certificateMs),
       purposes,
       hosts,
       ...(issuer && { issuer }),
     })
-  }
-
-  #validity(lifetimeMs: number): { readonly notBefore: Date; readonly notAfter: Date } {
-    const nowMs = this.#options.clock.wallMs()
-    const backdateMs = Math.min(clockSkewMs, lifetimeMs / 10)
-    return { notBefore: new Date(nowMs - backdateMs), notAfter: new Date(nowMs + lifetimeMs) }
   }
 
   #reportEvent(reason: Notice['reason'], message: string): void {
@@ -161,6 +154,11 @@ export class CertificateKeeper {
   }
 }
 
+export function validity(nowMs: number, lifetimeMs: number): { readonly notBefore: Date; readonly notAfter: Date } {
+  const backdateMs = Math.min(clockSkewMs, lifetimeMs / 10)
+  return { notBefore: new Date(nowMs - backdateMs), notAfter: new Date(nowMs + lifetimeMs) }
+}
+
 function readStoredCertificates(authority: KubeSecret | undefined, pair: KubeSecret | undefined): StoredCertificates {
   const { [annotations.since]: since = '', [annotations.renew]: renew } = pair?.annotations ?? {}
   return {
@@ -171,7 +169,7 @@ function readStoredCertificates(authority: KubeSecret | undefined, pair: KubeSec
   }
 }
 
-function readKeyPair(secret: KubeSecret | undefined): KeyPair | undefined {
+export function readKeyPair(secret: KubeSecret | undefined): KeyPair | undefined {
   const { 'tls.crt': cert = '', 'tls.key': key = '' } = secret?.data ?? {}
   return cert === '' || key === '' ? undefined : { cert, key }
 }

@@ -14,6 +14,7 @@ import type { controllerMetricTable } from '../../platform/telemetry/controller-
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { CellsOf } from '../../platform/telemetry/metrics.ts'
 import type { Tracer } from '../../platform/telemetry/tracing.ts'
+import type { AccessKeeper } from './access/access-keeper.ts'
 import { act, type StepOutcome } from './act.ts'
 import { type Plan, replacementCauses, type Step } from './actions.ts'
 import type { CertificateKeeper } from './certificate-keeper.ts'
@@ -40,6 +41,7 @@ export interface ControllerOptions extends Pick<ObserverOptions, 'peerUrl' | 'po
   readonly certificates?: Pick<CertificateKeeper, 'reconcile'> | undefined
   /** Undefined if the secret comes from a file, or calls are not signed. */
   readonly lifecycleSecret?: Pick<LifecycleSecretKeeper, 'reconcile'> | undefined
+  readonly access?: Pick<AccessKeeper, 'reconcile' | 'condition'> | undefined
   readonly statefulSet: string
   readonly identity: string
   readonly lease: { readonly durationMs: number; readonly renewDeadlineMs: number; readonly retryMs: number }
@@ -88,6 +90,7 @@ export class Controller {
       onLeading: (leading) => {
         logger.info(leading ? 'acquired the controller lease' : 'lost the controller lease', { identity })
         metrics.leaseHeld.value = leading ? 1 : 0
+        metrics.accessFailing.value = 0
         this.#updateBlockedMetric(undefined)
         this.trigger()
       },
@@ -194,6 +197,8 @@ export class Controller {
     await this.#options.lifecycleSecret?.reconcile()
     await this.#options.certificates?.reconcile()
     const observation = await this.#observer.observe()
+    const { access, onFatal } = this.#options
+    if (this.#elector.leading) access?.reconcile(observation.leaderUrl).catch(onFatal)
     const planned = plan(observation.observed)
     this.#updateMetrics(planned)
     this.#trace?.onPlan(planned)
@@ -205,7 +210,8 @@ export class Controller {
         : planned
     this.#updateBlockedMetric(reported.held)
     // The observation still contains the forgotten record, which the reporter would write back.
-    if (step?.kind !== 'forget') await this.#reporter.reportReconcile(observation, reported)
+    const conditions = [...reported.conditions, ...(access?.condition === undefined ? [] : [access.condition])]
+    if (step?.kind !== 'forget') await this.#reporter.reportReconcile(observation, { ...reported, conditions })
     // After a bootstrap permit, the initial member needs a moment to start.
     if (outcome !== undefined) return outcome.kind === 'done' && step?.kind !== 'permit' ? immediateMs : busyMs
     const isIdle =
@@ -261,6 +267,7 @@ export class Controller {
     metrics.membershipSynced.value = summary.synced ? 1 : 0
     metrics.splitBrain.value = summary.splitBrain ? 1 : 0
     metrics.quorumMargin.value = summary.quorumMargin ?? -1
+    metrics.accessFailing.value = this.#options.access?.condition?.status === 'False' ? 1 : 0
     metrics.learnerLag.value = summary.learnerLagEntries
     for (const state of podStates)
       metrics.podsByState.with(state).value = pods.filter((pod) => pod.state === state).length

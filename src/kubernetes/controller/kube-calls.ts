@@ -23,7 +23,7 @@ export interface KubeCall {
    * `create` by name.
    */
   readonly named: boolean
-  /** The call is made only if one of these controller flags is set. */
+  /** The call is made only if one of these controller flags is set. Secrets are also used for declared users. */
   readonly flags?: readonly string[]
   readonly why: string
 }
@@ -51,7 +51,7 @@ export const kubeCalls = {
   readMembership: { group: '', resource: 'configmaps', verb: 'get', named: true, why: 'the bootstrap record' },
   createMembership: { group: '', resource: 'configmaps', verb: 'create', named: false, why: 'the bootstrap record' },
   updateMembership: { group: '', resource: 'configmaps', verb: 'update', named: true, why: 'the bootstrap record and the status' },
-  readSecret: { group: '', resource: 'secrets', verb: 'get', named: true, flags: secretFlags, why: 'certificates, CAs and the lifecycle secret' },
+  readSecret: { group: '', resource: 'secrets', verb: 'get', named: true, flags: secretFlags, why: 'certificates, CAs, the lifecycle secret and the logins of users' },
   createSecret: { group: '', resource: 'secrets', verb: 'create', named: false, flags: secretFlags, why: 'the first certificates and the lifecycle secret' },
   updateSecret: { group: '', resource: 'secrets', verb: 'patch', named: true, flags: secretFlags, why: 'renewed certificates; the owner reference of an orphaned Secret' },
   createEvent: { group: '', resource: 'events', verb: 'create', named: false, why: 'events for kubectl describe' },

@@ -18,6 +18,8 @@ export const metadataKeys = {
   volumeClass: 'keelson/volume-class',
   volumeAccessModes: 'keelson/volume-access-modes',
   role: 'keelson/role',
+  access: 'keelson/access',
+  accessRecord: 'keelson/access-record',
 } as const
 
 /** Appended to the name of the StatefulSet. */

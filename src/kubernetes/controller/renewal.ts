@@ -76,18 +76,18 @@ export function planRenewal(
   return { toIssue: due && isCaPropagated ? 'certificate' : undefined, trusted: next }
 }
 
-function certificatesIn(pem: string): readonly X509Certificate[] {
+export function certificatesIn(pem: string): readonly X509Certificate[] {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
   return blocks.map((block) => new X509Certificate(block))
 }
 
-function isRenewalDue({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {
+export function isRenewalDue({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {
   const [from, to] = [Date.parse(validFrom), Date.parse(validTo)]
   return nowMs >= from + ((to - from) * 2) / 3
 }
 
 /** Returns the certificate if it is unexpired, matches its key and was issued by a trusted CA. */
-function findUsableCertificate(
+export function findUsableCertificate(
   pair: KeyPair | undefined,
   trusted: readonly X509Certificate[],
   nowMs: number,

@@ -18,8 +18,8 @@ export interface KeyPair {
 }
 
 export interface IssueOptions {
-  /** An RFC 4514 name such as `CN=…`. */
-  readonly subject: string
+  /** An RFC 4514 name such as `CN=…`, or its attributes, whose values need no escaping. */
+  readonly subject: string | Record<string, string[]>[]
   readonly notBefore: Date
   readonly notAfter: Date
   /** `authority` makes a CA, which only signs certificates. `server` and `client` set the extended key usage. */

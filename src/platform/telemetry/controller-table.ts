@@ -54,6 +54,10 @@ export const controllerMetricTable = {
     'Members removed because of a problem with their data, by cause.',
     ['cause'],
   ),
+  accessFailing: gauge(
+    'keelson_controller_access_failing',
+    'Whether a declared user, role or quota cannot be applied: 1 or 0.',
+  ),
   splitBrain: gauge('keelson_controller_split_brain', 'Whether more than one cluster ID is observed: 1 or 0.'),
   quorumMargin: gauge('keelson_controller_quorum_margin', 'Active voters beyond a quorum; -1 if there is no quorum.'),
   intentRequests: counter(

@@ -435,6 +435,7 @@ metadata:
     keelson/peer-traffic: both
     keelson/volume-size: "10Gi"
     keelson/volume-access-modes: "ReadWriteOnce"
+    keelson/access: "{\"declaration\":{\"owner\":\"kubernetes\"}}"
 spec:
   serviceName: store-peers
   replicas: 3

@@ -424,6 +424,7 @@ metadata:
     keelson/peer-traffic: tls
     keelson/volume-size: "10Gi"
     keelson/volume-access-modes: "ReadWriteOnce"
+    keelson/access: "{\"declaration\":{\"owner\":\"kubernetes\"}}"
 spec:
   serviceName: keelson-peers
   replicas: 3

@@ -427,6 +427,7 @@ metadata:
     keelson/external-replicas: 'true'
     keelson/volume-size: "10Gi"
     keelson/volume-access-modes: "ReadWriteOnce"
+    keelson/access: "{\"declaration\":{\"owner\":\"kubernetes\"}}"
 spec:
   serviceName: keelson-peers
   # After a power outage all pods must start together, because none becomes ready without a quorum.

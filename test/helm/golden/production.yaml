@@ -217,8 +217,17 @@ rules:
     resourceNames: [keelson-membership]
     verbs: [get, update]
   - apiGroups: ['']
-    resources: [configmaps, events]
+    resources: [configmaps, events, secrets]
     verbs: [create]
+  - apiGroups: ['']
+    resources: [secrets]
+    resourceNames:
+      - keelson-user-shop
+    verbs: [get, patch]
+  - apiGroups: ['']
+    resources: [secrets]
+    resourceNames: ["reports","keelson-root","keelson-client-tls"]
+    verbs: [get]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [keelson-controller]
@@ -459,6 +468,7 @@ metadata:
     keelson/volume-size: "50Gi"
     keelson/volume-access-modes: "ReadWriteOncePod"
     keelson/volume-class: "fast"
+    keelson/access: "{\"connection\":{\"endpoints\":\"https://keelson.keelson.svc:2379\",\"tlsSecret\":\"keelson-client-tls\"},\"declaration\":{\"auth\":{\"enabled\":true,\"roles\":{\"readers\":{\"permissions\":[{\"access\":\"read\",\"prefix\":\"/catalog/\"}]}},\"users\":{\"reports\":{\"roles\":[\"readers\"]},\"shop\":{\"permissions\":[{\"access\":\"readwrite\",\"prefix\":\"/shop/\"}],\"roles\":[\"readers\"]}}},\"owner\":\"kubernetes\",\"quotas\":{\"/shop/\":{\"bytes\":\"1Gi\",\"keys\":1000000}}},\"secrets\":{\"reports\":{\"generate\":false,\"key\":\"etcd\",\"name\":\"reports\"},\"root\":{\"generate\":false,\"key\":\"password\",\"name\":\"keelson-root\"},\"shop\":{\"generate\":true,\"key\":\"password\",\"name\":\"keelson-user-shop\"}}}"
 spec:
   serviceName: keelson-peers
   replicas: 5
@@ -570,6 +580,7 @@ spec:
             # keelsonctl in this pod connects to this URL, with the files in /tls/client and /login.
             - name: KEELSONCTL_MEMBER_URL
               value: https://$(POD_NAME).keelson-peers.$(POD_NAMESPACE).svc:2379
+            - { name: KEELSON_INITIAL_ROOT_PASSWORD_FILE, value: /login/password }
             - name: NODE_OPTIONS
               value: "--max-semi-space-size=8"
             - name: UV_THREADPOOL_SIZE
@@ -624,9 +635,9 @@ spec:
           secret: { secretName: keelson-peer-tls }
         - name: client-tls
           secret: { secretName: keelson-client-tls }
-        # For keelsonctl and `kubectl keelson`. Optional, because a member must start without it.
+        # Optional, because a member of an existing cluster must start without it.
         - name: login
-          secret: { secretName: "keelson-root", optional: true }
+          secret: {"optional":true,"secretName":"keelson-root"}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
@@ -645,7 +656,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: keelson-backup-bind-55f0f50c
+  name: keelson-backup-bind-df0ae635
   namespace: keelson
   labels:
     helm.sh/chart: keelson-0.5.0
@@ -697,9 +708,11 @@ spec:
             - name: KEELSONCTL_KEY
               value: /tls/client/tls.key
             - name: KEELSONCTL_USER
-              valueFrom: { secretKeyRef: { name: keelson-root, key: username } }
+              value: root
+            - name: KEELSONCTL_PASSWORD_FILE
+              value: /login/password
             - name: KEELSONCTL_PASSWORD
-              valueFrom: { secretKeyRef: { name: keelson-root, key: password } }
+              valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -715,12 +728,15 @@ spec:
           volumeMounts:
             - { name: tmp, mountPath: /tmp }
             - { name: client-tls, mountPath: /tls/client, readOnly: true }
+            - { name: login, mountPath: /login, readOnly: true }
             - {"mountPath":"/backup","name":"backup"}
       volumes:
         - name: tmp
           emptyDir: {}
         - name: client-tls
           secret: { secretName: keelson-client-tls }
+        - name: login
+          secret: {"secretName":"keelson-root"}
         - {"name":"backup","persistentVolumeClaim":{"claimName":"keelson-backup"}}
 ---
 # Source: keelson/templates/backup/backup.yaml
@@ -788,9 +804,11 @@ spec:
                 - name: KEELSONCTL_KEY
                   value: /tls/client/tls.key
                 - name: KEELSONCTL_USER
-                  valueFrom: { secretKeyRef: { name: keelson-root, key: username } }
+                  value: root
+                - name: KEELSONCTL_PASSWORD_FILE
+                  value: /login/password
                 - name: KEELSONCTL_PASSWORD
-                  valueFrom: { secretKeyRef: { name: keelson-root, key: password } }
+                  valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
               securityContext:
                 allowPrivilegeEscalation: false
                 capabilities:
@@ -806,12 +824,15 @@ spec:
               volumeMounts:
                 - { name: tmp, mountPath: /tmp }
                 - { name: client-tls, mountPath: /tls/client, readOnly: true }
+                - { name: login, mountPath: /login, readOnly: true }
                 - {"mountPath":"/backup","name":"backup"}
           volumes:
             - name: tmp
               emptyDir: {}
             - name: client-tls
               secret: { secretName: keelson-client-tls }
+            - name: login
+              secret: {"secretName":"keelson-root"}
             - {"name":"backup","persistentVolumeClaim":{"claimName":"keelson-backup"}}
 ---
 # Source: keelson/templates/defrag/defrag.yaml
@@ -880,9 +901,11 @@ spec:
                 - name: KEELSONCTL_KEY
                   value: /tls/client/tls.key
                 - name: KEELSONCTL_USER
-                  valueFrom: { secretKeyRef: { name: keelson-root, key: username } }
+                  value: root
+                - name: KEELSONCTL_PASSWORD_FILE
+                  value: /login/password
                 - name: KEELSONCTL_PASSWORD
-                  valueFrom: { secretKeyRef: { name: keelson-root, key: password } }
+                  valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
                 - name: KEELSONCTL_COMMAND_TIMEOUT
                   value: "10m"
               securityContext:
@@ -900,11 +923,14 @@ spec:
               volumeMounts:
                 - { name: tmp, mountPath: /tmp }
                 - { name: client-tls, mountPath: /tls/client, readOnly: true }
+                - { name: login, mountPath: /login, readOnly: true }
           volumes:
             - name: tmp
               emptyDir: {}
             - name: client-tls
               secret: { secretName: keelson-client-tls }
+            - name: login
+              secret: {"secretName":"keelson-root"}
 ---
 # Source: keelson/templates/tls/cert-manager.yaml
 # Peers and clients have separate CAs, so that a client certificate cannot be used to act as a member.
@@ -1229,9 +1255,11 @@ spec:
         - name: KEELSONCTL_KEY
           value: /tls/client/tls.key
         - name: KEELSONCTL_USER
-          valueFrom: { secretKeyRef: { name: keelson-root, key: username } }
+          value: root
+        - name: KEELSONCTL_PASSWORD_FILE
+          value: /login/password
         - name: KEELSONCTL_PASSWORD
-          valueFrom: { secretKeyRef: { name: keelson-root, key: password } }
+          valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
         - name: KEELSONCTL_COMMAND_TIMEOUT
           value: "30s"
         - name: KEELSON_PEERS_HOST
@@ -1251,12 +1279,15 @@ spec:
       volumeMounts:
         - { name: tmp, mountPath: /tmp }
         - { name: client-tls, mountPath: /tls/client, readOnly: true }
+        - { name: login, mountPath: /login, readOnly: true }
         - {"mountPath":"/scripts","name":"scripts"}
   volumes:
     - name: tmp
       emptyDir: {}
     - name: client-tls
       secret: { secretName: keelson-client-tls }
+    - name: login
+      secret: {"secretName":"keelson-root"}
     - {"configMap":{"name":"keelson-scripts"},"name":"scripts"}
 ---
 # Source: keelson/templates/tests/smoke.yaml
@@ -1307,9 +1338,11 @@ spec:
         - name: KEELSONCTL_KEY
           value: /tls/client/tls.key
         - name: KEELSONCTL_USER
-          valueFrom: { secretKeyRef: { name: keelson-root, key: username } }
+          value: root
+        - name: KEELSONCTL_PASSWORD_FILE
+          value: /login/password
         - name: KEELSONCTL_PASSWORD
-          valueFrom: { secretKeyRef: { name: keelson-root, key: password } }
+          valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
         - name: KEELSONCTL_COMMAND_TIMEOUT
           value: "30s"
       securityContext:
@@ -1327,102 +1360,13 @@ spec:
       volumeMounts:
         - { name: tmp, mountPath: /tmp }
         - { name: client-tls, mountPath: /tls/client, readOnly: true }
+        - { name: login, mountPath: /login, readOnly: true }
         - {"mountPath":"/scripts","name":"scripts"}
   volumes:
     - name: tmp
       emptyDir: {}
     - name: client-tls
       secret: { secretName: keelson-client-tls }
+    - name: login
+      secret: {"secretName":"keelson-root"}
     - {"configMap":{"name":"keelson-scripts"},"name":"scripts"}
----
-# Source: keelson/templates/auth/enable.yaml
-# Runs after every install and upgrade. It changes nothing if authentication is already enabled.
-apiVersion: batch/v1
-kind: Job
-metadata:
-  name: keelson-auth
-  namespace: keelson
-  labels:
-    helm.sh/chart: keelson-0.5.0
-    app.kubernetes.io/name: keelson
-    app.kubernetes.io/instance: keelson
-    app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.5.0"
-    app.kubernetes.io/managed-by: Helm
-  annotations:
-    helm.sh/hook: post-install,post-upgrade
-    # Kept after it succeeds, because its log shows which password is in effect.
-    helm.sh/hook-delete-policy: before-hook-creation
-spec:
-  backoffLimit: 1
-  # Argo CD waits for hooks indefinitely.
-  activeDeadlineSeconds: 1800
-  ttlSecondsAfterFinished: 86400
-  template:
-    metadata:
-      labels:
-        helm.sh/chart: keelson-0.5.0
-        app.kubernetes.io/name: keelson
-        app.kubernetes.io/instance: keelson
-        app.kubernetes.io/component: script
-        app.kubernetes.io/version: "0.5.0"
-        app.kubernetes.io/managed-by: Helm
-    spec:
-      restartPolicy: Never
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      serviceAccountName: keelson
-      imagePullSecrets:
-        - name: registry
-      securityContext:
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        runAsGroup: 65532
-        runAsNonRoot: true
-        runAsUser: 65532
-        seccompProfile:
-          type: RuntimeDefault
-      containers:
-        - name: auth
-          image: registry.example/keelson@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef
-          imagePullPolicy: IfNotPresent
-          command: ["node","/scripts/auth.mjs"]
-          env:
-            - name: KEELSONCTL_ENDPOINTS
-              value: https://keelson.keelson.svc:2379
-            - name: KEELSONCTL_DIAL_TIMEOUT
-              value: 10s
-            - name: KEELSONCTL_CACERT
-              value: /tls/client/ca.crt
-            - name: KEELSONCTL_CERT
-              value: /tls/client/tls.crt
-            - name: KEELSONCTL_KEY
-              value: /tls/client/tls.key
-            - name: KEELSONCTL_USER
-              valueFrom: { secretKeyRef: { name: keelson-root, key: username } }
-            - name: KEELSONCTL_PASSWORD
-              valueFrom: { secretKeyRef: { name: keelson-root, key: password } }
-            - name: KEELSONCTL_COMMAND_TIMEOUT
-              value: "30s"
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop:
-              - ALL
-            readOnlyRootFilesystem: true
-          resources:
-            limits:
-              memory: 512Mi
-            requests:
-              cpu: 50m
-              memory: 128Mi
-          volumeMounts:
-            - { name: tmp, mountPath: /tmp }
-            - { name: client-tls, mountPath: /tls/client, readOnly: true }
-            - {"mountPath":"/scripts","name":"scripts"}
-      volumes:
-        - name: tmp
-          emptyDir: {}
-        - name: client-tls
-          secret: { secretName: keelson-client-tls }
-        - {"configMap":{"name":"keelson-scripts"},"name":"scripts"}

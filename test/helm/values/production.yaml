@@ -9,7 +9,14 @@ tls:
   peer: { mode: certManager }
   client: { mode: certManager, requireCertificate: true }
 lifecycle: { existingSecret: keelson-lifecycle }
-auth: { enabled: true, existingSecret: keelson-root }
+auth:
+  enabled: true
+  existingSecret: keelson-root
+  roles: { readers: { permissions: [{ prefix: /catalog/, access: read }] } }
+  users:
+    shop: { roles: [readers], permissions: [{ prefix: /shop/, access: readwrite }] }
+    reports: { roles: [readers], existingSecret: reports, existingSecretKey: etcd }
+quotas: { /shop/: { bytes: 1Gi, keys: 1000000 } }
 backup: { enabled: true, schedule: '0 * * * *', storageClass: slow }
 defrag: { schedule: '0 3 * * 0' }
 quotaBackendBytes: 8589934592

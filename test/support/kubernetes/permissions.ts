@@ -10,15 +10,14 @@ export interface Rule {
 
 /** Each line has the group, resource and verb, and whether it is restricted by name. */
 export function grantedPermissions(rules: readonly Rule[]): readonly string[] {
-  return rules
-    .flatMap(({ apiGroups, resources, verbs, resourceNames }) =>
-      apiGroups.flatMap((group) =>
-        resources.flatMap((resource) =>
-          verbs.map((verb) => `${group}/${resource} ${verb}${resourceNames === undefined ? '' : ' named'}`),
-        ),
+  const lines = rules.flatMap(({ apiGroups, resources, verbs, resourceNames }) =>
+    apiGroups.flatMap((group) =>
+      resources.flatMap((resource) =>
+        verbs.map((verb) => `${group}/${resource} ${verb}${resourceNames === undefined ? '' : ' named'}`),
       ),
-    )
-    .sort()
+    ),
+  )
+  return [...new Set(lines)].sort()
 }
 
 /** Returns the permissions that a controller with these arguments needs. */

@@ -9,11 +9,23 @@ metadata:
 automountServiceAccountToken: false
 {{- end }}
 {{- if .Values.rbac.create }}
+{{- $name := include "keelson.fullname" . }}
 {{- $secrets := list }}
 {{- range $side := include "keelson.autoSides" . | fromYamlArray }}
-{{- $secrets = concat $secrets (list (printf "%s-ca" $side) (printf "%s-tls" $side)) }}
+{{- $secrets = concat $secrets (list (printf "%s-%s-ca" $name $side) (printf "%s-%s-tls" $name $side)) }}
 {{- end }}
-{{- if include "keelson.controllerCreatesSecret" . }}{{ $secrets = append $secrets "lifecycle" }}{{ end }}
+{{- if include "keelson.controllerCreatesSecret" . }}{{ $secrets = append $secrets (printf "%s-lifecycle" $name) }}{{ end }}
+{{- $access := include "keelson.access" . | fromJson }}
+{{- $readOnly := list }}
+{{- range $access.secrets }}
+{{- if .generate }}
+{{- $secrets = append $secrets .name }}
+{{- $readOnly = append $readOnly $access.connection.tlsSecret }}
+{{- else }}
+{{- $readOnly = append $readOnly .name }}
+{{- end }}
+{{- end }}
+{{- range $secrets }}{{ $readOnly = without $readOnly . }}{{ end }}
 ---
 # Exactly the calls in src/kubernetes/controller/kube-calls.ts. `create` cannot be restricted by resource name.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -56,9 +68,15 @@ rules:
     resources: [secrets]
     resourceNames:
       {{- range $secrets }}
-      - {{ include "keelson.fullname" $ }}-{{ . }}
+      - {{ . }}
       {{- end }}
     verbs: [get, patch]
+  {{- end }}
+  {{- with compact $readOnly | uniq }}
+  - apiGroups: ['']
+    resources: [secrets]
+    resourceNames: {{ toJson . }}
+    verbs: [get]
   {{- end }}
   - apiGroups: [coordination.k8s.io]
     resources: [leases]

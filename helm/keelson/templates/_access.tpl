@@ -1,0 +1,122 @@
+{{/* The Secret with the login of this release's own clients, as JSON with `name`, `key` and `generate`. It is {} if there is none. */}}
+{{- define "keelson.rootSecret" -}}
+{{- if .Values.auth.existingSecret -}}
+{{ dict "name" .Values.auth.existingSecret "key" "password" "generate" false | toJson }}
+{{- else if include "keelson.enablesAuth" . -}}
+{{ dict "name" (printf "%s-root" (include "keelson.fullname" .)) "key" "password" "generate" true | toJson }}
+{{- else -}}
+{}
+{{- end -}}
+{{- end }}
+
+{{/* Non-empty if the release turns authentication on. */}}
+{{- define "keelson.enablesAuth" -}}{{ if .Values.auth.enabled }}true{{ end }}{{- end }}
+
+{{/* The source of the volume `login`, whose files are `password`, and `username` unless the user is root. */}}
+{{- define "keelson.loginVolume" -}}
+{{- with include "keelson.rootSecret" . | fromJson -}}
+{{- $source := dict "secretName" .name -}}
+{{- if ne .key "password" }}{{ $_ := set $source "items" (list (dict "key" .key "path" "password")) }}{{ end -}}
+{{ toJson $source }}
+{{- else -}}
+{}
+{{- end -}}
+{{- end }}
+
+{{/* A map as JSON, without the entries that an upgrade has set to null. Helm drops only those that the chart's defaults have. */}}
+{{- define "keelson.withoutNulls" -}}
+{{- $kept := dict -}}
+{{- range $key, $value := . }}{{ if not (kindIs "invalid" $value) }}{{ $_ := set $kept $key $value }}{{ end }}{{ end -}}
+{{ toJson $kept }}
+{{- end }}
+
+{{/* The Secret of each user, as a JSON object by user name. */}}
+{{- define "keelson.userSecrets" -}}
+{{- $secrets := dict -}}
+{{- if include "keelson.enablesAuth" . }}{{ $_ := set $secrets "root" (include "keelson.rootSecret" . | fromJson) }}{{ end -}}
+{{- range $name, $user := include "keelson.withoutNulls" .Values.auth.users | fromJson -}}
+{{- if not $user.existingSecret -}}
+{{- $suffix := regexReplaceAll "[^a-z0-9]+" (lower $name) "-" | trimAll "-" -}}
+{{- $_ := set $secrets $name (dict "name" (printf "%s-user-%s" (include "keelson.fullname" $) $suffix) "key" "password" "generate" true) -}}
+{{- else if not $user.certificate -}}
+{{- $_ := set $secrets $name (dict "name" $user.existingSecret "key" (default "password" $user.existingSecretKey) "generate" false) -}}
+{{- end -}}
+{{- end -}}
+{{ toJson $secrets }}
+{{- end }}
+
+{{/* The users, roles and quotas in the format of `keelsonctl access`, as JSON. */}}
+{{- define "keelson.declaration" -}}
+{{- $auth := dict -}}
+{{- if include "keelson.enablesAuth" . }}{{ $_ := set $auth "enabled" true }}{{ end -}}
+{{- $users := dict -}}
+{{- range $name, $user := include "keelson.withoutNulls" .Values.auth.users | fromJson }}{{ $_ := set $users $name (pick $user "certificate" "roles" "permissions") }}{{ end -}}
+{{- with $users }}{{ $_ := set $auth "users" . }}{{ end -}}
+{{- with include "keelson.withoutNulls" .Values.auth.roles | fromJson }}{{ $_ := set $auth "roles" . }}{{ end -}}
+{{- $declaration := dict -}}
+{{- with $auth }}{{ $_ := set $declaration "auth" . }}{{ end -}}
+{{- with include "keelson.withoutNulls" .Values.quotas | fromJson }}{{ $_ := set $declaration "quotas" . }}{{ end -}}
+{{ toJson $declaration }}
+{{- end }}
+
+{{/* The declaration with its owner. The releases of a cluster with regions must not remove each other's users. */}}
+{{- define "keelson.ownedDeclaration" -}}
+{{- $owner := include "keelson.hasRegions" . | empty | ternary "kubernetes" (printf "%s/%s" .Release.Namespace (include "keelson.fullname" .)) -}}
+{{ set (include "keelson.declaration" . | fromJson) "owner" $owner | toJson }}
+{{- end }}
+
+{{- define "keelson.hasRegions" -}}{{ if eq (include "keelson.flagValue" (dict "root" . "flag" "enable-c-raft")) "true" }}true{{ end }}{{- end }}
+
+{{/* The controller's input, as JSON. See src/kubernetes/controller/access/release-access.ts. */}}
+{{- define "keelson.access" -}}
+{{- $access := dict "declaration" (include "keelson.ownedDeclaration" . | fromJson) -}}
+{{- with include "keelson.userSecrets" . | fromJson -}}
+{{- $client := $.Values.tls.client -}}
+{{- $connection := dict "endpoints" (include "keelson.serviceUrl" $) -}}
+{{- if ne $client.mode "off" }}{{ $_ := set $connection "tlsSecret" (include "keelson.tlsSecret" (dict "root" $ "side" "client")) }}{{ end -}}
+{{- if and (eq $client.mode "auto") $client.requireCertificate -}}
+{{- $_ := set $connection "issuerSecret" (printf "%s-client-ca" (include "keelson.fullname" $)) -}}
+{{- end -}}
+{{- $_ := set $access "secrets" . -}}
+{{- $_ := set $access "connection" $connection -}}
+{{- end -}}
+{{ toJson $access }}
+{{- end }}
+
+{{/* Non-empty if image.tag is a release that cannot apply a declaration. */}}
+{{- define "keelson.predatesAccess" -}}{{ if regexMatch "^v?0[.][0-4][.][0-9]" (toString .Values.image.tag) }}true{{ end }}{{- end }}
+
+{{- define "keelson.checkAccess" -}}
+{{- $values := .Values -}}
+{{- $client := $values.tls.client -}}
+{{- $hasObjects := or $values.auth.users $values.auth.roles $values.quotas -}}
+{{- if and $hasObjects ($values.follow).endpoints -}}
+{{- fail "a replica copies its users, roles and quotas from the source: set auth.users, auth.roles and quotas after the promotion, when you remove follow.endpoints" -}}
+{{- end -}}
+{{- range $name, $user := include "keelson.withoutNulls" $values.auth.users | fromJson -}}
+{{- if eq $name "root" }}{{ fail "auth.users.root is declared by auth.enabled: set auth.existingSecret to choose its password" }}{{ end -}}
+{{- if not (or $user.existingSecret (regexMatch "[A-Za-z0-9]" $name)) -}}
+{{- fail (printf "auth.users.%s gives no name for a Secret: set its existingSecret" $name) -}}
+{{- end -}}
+{{- if and $user.certificate (or (eq $client.mode "off") (not $client.requireCertificate)) -}}
+{{- fail (printf "auth.users.%s.certificate needs members that ask for one: set tls.client.mode and tls.client.requireCertificate=true" $name) -}}
+{{- end -}}
+{{- if and $user.certificate (ne $client.mode "auto") (not $user.existingSecret) -}}
+{{- fail (printf "auth.users.%s.certificate is issued only with tls.client.mode=auto: issue one with the common name %s yourself, and name it in existingSecret" $name $name) -}}
+{{- end -}}
+{{- end -}}
+{{- $owners := dict -}}
+{{- range $name, $secret := include "keelson.userSecrets" . | fromJson -}}
+{{- $value := eq $name "root" | ternary "auth.existingSecret" (printf "auth.users.%s.existingSecret" $name) -}}
+{{- if $secret.generate -}}
+{{- if not $values.controller.enabled }}{{ fail (printf "only the controller generates the Secret of %s: set %s, or controller.enabled=true" $name $value) }}{{ end -}}
+{{- if include "keelson.hasRegions" $ }}{{ fail (printf "each region would generate another Secret for %s: set %s to the same password in all regions" $name $value) }}{{ end -}}
+{{- if include "keelson.predatesAccess" $ }}{{ fail (printf "image.tag %s cannot generate the Secret of %s: use 0.5.0 or later" $values.image.tag $name) }}{{ end -}}
+{{- with get $owners $secret.name }}{{ fail (printf "the users %s and %s would share the Secret %s: set %s" . $name $secret.name $value) }}{{ end -}}
+{{- $_ := set $owners $secret.name $name -}}
+{{- end -}}
+{{- end -}}
+{{- if and (include "keelson.predatesAccess" .) (or $hasObjects (and (include "keelson.enablesAuth" .) .Release.IsInstall)) -}}
+{{- fail (printf "image.tag %s cannot apply auth and quotas with this chart: use 0.5.0 or later, or the chart of that release" $values.image.tag) -}}
+{{- end -}}
+{{- end }}

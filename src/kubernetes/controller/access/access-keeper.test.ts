@@ -1,0 +1,250 @@
+import assert from 'node:assert/strict'
+import { createHash, X509Certificate } from 'node:crypto'
+import { test } from 'node:test'
+import { AccessCluster } from '../../../../test/support/fakes/access-cluster.ts'
+import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
+import { SeededEntropy } from '../../../../test/support/simulated/entropy.ts'
+import { LifecycleAccessResponse } from '../../../generated/keelson/lifecycle.ts'
+import { silentLogger } from '../../../platform/telemetry/log.ts'
+import { CertificateKeeper } from '../certificate-keeper.ts'
+import type { KubeEvent, KubeSecret } from '../kube.ts'
+import { toKubeSet } from '../kube-objects.ts'
+import { AccessKeeper, type AccessKeeperOptions } from './access-keeper.ts'
+
+const dayMs = 86_400_000
+const hashOf = (password = ''): string => createHash('sha256').update(password).digest('hex')
+const shop = { permissions: [{ prefix: '/shop/', access: 'readwrite' }] }
+
+class Release {
+  readonly clock = new SimulatedClock()
+  readonly entropy = new SeededEntropy(7)
+  readonly secrets = new Map<string, KubeSecret>()
+  readonly annotations: Record<string, string> = {}
+  readonly events: KubeEvent[] = []
+  cluster = new AccessCluster()
+  isReplica = false
+  kubeWrites = 0
+  readonly kube: AccessKeeperOptions['kube'] = {
+    cached: () => ({ set: this.#set, pods: [], claims: [], synced: true }),
+    readSet: async () => this.#set,
+    annotateSet: async (annotations) => {
+      this.kubeWrites++
+      Object.assign(this.annotations, annotations)
+    },
+    readSecret: async (name) => this.secrets.get(name),
+    writeSecret: async (name, { data }) => {
+      this.kubeWrites++
+      this.setSecret(name, { ...this.secrets.get(name)?.data, ...data })
+      return true
+    },
+    postEvent: (event) => void this.events.push(event),
+  }
+  keeper = this.restart()
+
+  get #set() {
+    return toKubeSet({ metadata: { uid: 'u', annotations: { ...this.annotations } } })
+  }
+
+  restart(): AccessKeeper {
+    const { kube, clock, entropy } = this
+    const read = async () => {
+      const { auth, state } = this.cluster
+      const users = auth.userNames().flatMap((name) => auth.user(name) ?? [])
+      const roles = [...state.roles].map(([name, keyPermission]) => ({ name: Buffer.from(name), keyPermission }))
+      return LifecycleAccessResponse.create({ enabled: auth.enabled, users, roles, isReplica: this.isReplica })
+    }
+    this.keeper = new AccessKeeper({
+      ...{ kube, clock, entropy, logger: silentLogger, certificateMs: 90 * dayMs, onChange: () => undefined },
+      members: { read, change: async (_url, command) => this.cluster.apply(command) },
+      openPasswords: () => ({
+        waiting: 0,
+        hash: async (password) => hashOf(password),
+        matches: async (password, hash) => hashOf(password) === hash,
+        close: async () => undefined,
+      }),
+    })
+    return this.keeper
+  }
+
+  /** Users in `provided` have a Secret of their own name, and the others get a generated one. */
+  declare(users: object, provided: readonly string[] = [], connection: object = {}): void {
+    const secrets = ['root', ...Object.keys(users)].map((name) => {
+      const generate = !provided.includes(name)
+      return [name, { name: generate ? `k-${name}` : name, key: 'password', generate }]
+    })
+    const access = { declaration: { auth: { enabled: true, users } }, secrets: Object.fromEntries(secrets) }
+    this.annotations['keelson/access'] = JSON.stringify({
+      ...access,
+      connection: { endpoints: 'http://k:2379', ...connection },
+    })
+  }
+
+  /** The controller sees the StatefulSet before its cluster exists. */
+  async install(): Promise<void> {
+    await this.keeper.reconcile(undefined)
+    this.annotations['keelson/cluster-id'] = 'c1'
+    await this.pass()
+  }
+
+  /** Returns the condition as one line. */
+  async pass(): Promise<string> {
+    this.clock.advance(10_000)
+    await this.keeper.reconcile('leader')
+    const { status, reason, message } = this.keeper.condition ?? {}
+    return `${status} ${reason} ${message}`.trim()
+  }
+
+  setSecret(name: string, data: Record<string, string>): void {
+    this.secrets.set(name, { data, annotations: {}, version: '1' })
+  }
+
+  file(secret: string, key = 'password'): string | undefined {
+    return this.secrets.get(secret)?.data[key]
+  }
+}
+
+test('a new release gets its Secrets and users, and then nothing is written, also by the next controller', async () => {
+  const release = new Release()
+  release.declare({ shop })
+  await release.install()
+  const password = release.file('k-shop')
+  assert.deepEqual(release.secrets.get('k-shop')?.data, { endpoints: 'http://k:2379', username: 'shop', password })
+  assert.deepEqual([release.cluster.auth.enabled, release.cluster.hashOf('shop')], [true, hashOf(password)])
+  const writes = () => [release.cluster.log.length, release.kubeWrites, release.events.length]
+  const before = writes()
+  await release.pass()
+  release.restart()
+  assert.equal(await release.pass(), 'True Synced')
+  assert.deepEqual(writes(), before)
+  const published = JSON.stringify([release.events, release.annotations, release.cluster.log.map(String)])
+  for (const secret of ['k-shop', 'k-root']) assert.ok(!published.includes(release.file(secret) ?? ''))
+})
+
+test('a changed Secret is applied, and a change by hand is reverted with a warning', async () => {
+  const release = new Release()
+  release.declare({ shop })
+  await release.install()
+  release.setSecret('k-root', { password: 'second\n' })
+  await release.pass()
+  assert.equal(release.cluster.hashOf('root'), hashOf('second'))
+  release.cluster.apply({ case: 'authUserGrantRole', value: { user: 'shop', role: 'root' } })
+  await release.pass()
+  assert.deepEqual(
+    release.events.slice(-2).map(({ type, reason, message }) => `${type} ${reason} ${message}`),
+    [
+      'Normal AccessApplied change user root: set the password',
+      'Warning AccessReverted the cluster had departed from the declaration: change user shop: revoke role root',
+    ],
+  )
+})
+
+test('a missing, deleted or unusable Secret and an invalid declaration change nothing', async () => {
+  const release = new Release()
+  release.setSecret('own', { password: 'mine' })
+  release.declare({ shop, own: shop }, ['own'])
+  await release.install()
+  const [commands, password] = [release.cluster.log.length, release.file('k-shop')]
+  release.secrets.delete('k-shop')
+  release.secrets.delete('own')
+  assert.equal(await release.pass(), 'False NotApplied user own: the Secret own does not exist')
+  assert.equal(release.file('k-shop'), password)
+  release.secrets.delete('k-shop')
+  release.setSecret('own', { password: 'x'.repeat(73) })
+  release.restart()
+  assert.match(await release.pass(), /^False .*k-shop was deleted.*Secret own is longer than 72 bytes$/)
+  release.declare({ shop: { roles: 'root' } })
+  assert.match(await release.pass(), /^False InvalidDeclaration .*auth.users.shop.roles must be a list/)
+  delete release.annotations['keelson/access']
+  await release.pass()
+  assert.equal(release.cluster.log.length, commands)
+  assert.equal(release.events.filter(({ reason }) => reason === 'AccessFailed').length, 3)
+  release.declare({ shop })
+  release.setSecret('k-shop', {})
+  assert.equal(await release.pass(), 'True Synced')
+  assert.deepEqual(
+    [release.cluster.hashOf('shop'), release.cluster.hashOf('own')],
+    [hashOf(release.file('k-shop')), undefined],
+  )
+})
+
+test("an upgrade keeps root's password although the Secret differs, until the Secret changes", async () => {
+  const release = new Release()
+  release.cluster.addUser('root', hashOf('real'), 'root')
+  release.cluster.auth.enable()
+  release.annotations['keelson/cluster-id'] = 'c1'
+  release.setSecret('root', { username: 'root', password: 'outdated' })
+  release.declare({}, ['root'])
+  await release.keeper.reconcile(undefined)
+  assert.match(await release.pass(), /^False NotApplied user root: it had another password than the Secret root/)
+  release.cluster.apply({
+    case: 'authUserChangePassword',
+    value: { name: 'root', hashedPassword: btoa(hashOf('by hand')) },
+  })
+  release.restart()
+  await release.pass()
+  assert.equal(release.cluster.hashOf('root'), hashOf('by hand'))
+  release.setSecret('root', { password: 'new' })
+  release.restart()
+  assert.deepEqual([await release.pass(), release.cluster.hashOf('root')], ['True Synced', hashOf('new')])
+})
+
+test("a restore leads back to the declaration, but a promoted replica keeps its source's users", async () => {
+  const source = new Release()
+  source.declare({ shop, gone: shop })
+  await source.install()
+  const [restored, standby] = [new Release(), new Release()]
+  standby.cluster = source.cluster
+  standby.annotations['keelson/cluster-id'] = 'c2'
+  standby.setSecret('root', { password: source.file('k-root') ?? '' })
+  standby.declare({}, ['root'])
+  standby.isReplica = true
+  assert.match(await standby.pass(), /^Unknown Replica/)
+  standby.isReplica = false
+  await standby.pass()
+  await standby.pass()
+  assert.deepEqual(standby.cluster.auth.userNames(), ['gone', 'root', 'shop'])
+
+  const backup = new Release()
+  backup.declare({ shop, gone: shop })
+  await backup.install()
+  restored.cluster = backup.cluster
+  restored.setSecret('root', { password: 'after the restore' })
+  restored.declare({ shop }, ['root'])
+  await restored.install()
+  assert.deepEqual(
+    [restored.cluster.auth.userNames(), restored.cluster.hashOf('root')],
+    [['root', 'shop'], hashOf('after the restore')],
+  )
+})
+
+test('a certificate names only a user without a password, and is renewed after two thirds of its lifetime', async () => {
+  const release = new Release()
+  const lifetimes = { certificateMs: 90 * dayMs, authorityMs: 3650 * dayMs }
+  await new CertificateKeeper({
+    ...release,
+    logger: silentLogger,
+    statefulSet: 'k',
+    hosts: { client: ['k'] },
+    lifetimes,
+  }).reconcile()
+  release.declare({ shop, 'a,b': { certificate: true } }, [], {
+    tlsSecret: 'k-client-tls',
+    issuerSecret: 'k-client-ca',
+  })
+  await release.install()
+  const certificateOf = (user: string) => new X509Certificate(release.file(`k-${user}`, 'tls.crt') ?? '')
+  const first = certificateOf('a,b')
+  assert.deepEqual(
+    [first.toLegacyObject().subject.CN, certificateOf('shop').subject, release.file('k-a,b')],
+    ['a,b', 'O=shop', undefined],
+  )
+  assert.ok(first.verify(new X509Certificate(release.file('k-a,b', 'ca.crt') ?? '').publicKey))
+  for (const [days, isSame] of [
+    [59, true],
+    [2, false],
+  ] as const) {
+    release.clock.advance(days * dayMs)
+    await release.pass()
+    assert.equal(certificateOf('a,b').serialNumber === first.serialNumber, isSame)
+  }
+})

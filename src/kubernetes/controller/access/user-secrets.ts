@@ -1,0 +1,136 @@
+/**
+ * Reads the users' Secrets, and keeps the generated ones complete: the endpoints, the CA, and a password or a certificate.
+ *
+ * A password in a Secret is never overwritten. If a generated Secret is deleted, clients may still hold its password, so the
+ * controller restores the password that it last read. If it has restarted since, it waits for the operator.
+ */
+import { X509Certificate } from 'node:crypto'
+import type { Clock } from '../../../platform/io/clock.ts'
+import type { Entropy } from '../../../platform/io/entropy.ts'
+import { issueKeyPair, type KeyPair } from '../../../platform/io/x509.ts'
+import { withoutFinalLineBreak } from '../../../platform/kubernetes/member-pod.ts'
+import { readKeyPair, validity } from '../certificate-keeper.ts'
+import type { KubeSecret, KubeSecrets } from '../kube.ts'
+import { findUsableCertificate, isRenewalDue, certificatesIn } from '../renewal.ts'
+import type { Connection, UserSecret } from './release-access.ts'
+
+export interface UserSecretsOptions {
+  readonly kube: KubeSecrets
+  readonly clock: Clock
+  readonly entropy: Entropy
+  /** The lifetime of a client certificate. */
+  readonly certificateMs: number | undefined
+}
+
+/** The part that all generated Secrets share. */
+export interface SharedFiles {
+  readonly endpoints: string
+  readonly tls: KubeSecret | undefined
+  readonly issuer: KeyPair | undefined
+}
+
+export interface SecretOwner {
+  readonly name: string
+  readonly usesCertificate: boolean
+  readonly secret: UserSecret
+  /** True if an earlier pass has generated this Secret's password. */
+  readonly wasGenerated: boolean
+}
+
+const passwordBytes = 24
+
+export class UserSecrets {
+  readonly #options: UserSecretsOptions
+  readonly #lastPasswords = new Map<string, string>()
+
+  constructor(options: UserSecretsOptions) {
+    this.#options = options
+  }
+
+  /** @throws Error if a Secret is missing */
+  async readShared({ endpoints, tlsSecret, issuerSecret }: Connection): Promise<SharedFiles> {
+    const read = (name: string | undefined) => (name === undefined ? undefined : this.#require(name))
+    return { endpoints, tls: await read(tlsSecret), issuer: readKeyPair(await read(issuerSecret)) }
+  }
+
+  /**
+   * Returns the user's password, or undefined for a user with a certificate.
+   * @throws Error that says what is wrong with the Secret, without quoting it
+   */
+  async reconcile(owner: SecretOwner, shared: () => Promise<SharedFiles>): Promise<string | undefined> {
+    const { name, secret, usesCertificate } = owner
+    if (secret.generate) return this.#complete(owner, await shared())
+    if (usesCertificate) return undefined
+    const { data } = await this.#require(secret.name)
+    const username = withoutFinalLineBreak(data['username'] ?? name)
+    if (username !== name) throw new Error(`the key username of the Secret ${secret.name} is not ${name}`)
+    const password = withoutFinalLineBreak(data[secret.key] ?? '')
+    if (password === '') throw new Error(`the Secret ${secret.name} has no value for the key ${secret.key}`)
+    return password
+  }
+
+  async #require(name: string): Promise<KubeSecret> {
+    const found = await this.#options.kube.readSecret(name)
+    if (found === undefined) throw new Error(`the Secret ${name} does not exist`)
+    return found
+  }
+
+  async #complete(owner: SecretOwner, shared: SharedFiles): Promise<string | undefined> {
+    const { kube } = this.#options
+    const { name, key } = owner.secret
+    const found = await kube.readSecret(name)
+    const stored = owner.usesCertificate ? undefined : this.#choosePassword(owner, found)
+    const ca = shared.tls?.data['ca.crt']
+    const pair = await this.#renewCertificate(owner, readKeyPair(found), shared)
+    const data = {
+      endpoints: shared.endpoints,
+      username: owner.name,
+      ...(stored !== undefined && { [key]: stored }),
+      ...(ca && { 'ca.crt': ca }),
+      ...(pair && { 'tls.crt': pair.cert, 'tls.key': pair.key }),
+    }
+    const isComplete = Object.entries(data).every(([file, value]) => found?.data[file] === value)
+    if (!isComplete && !(await kube.writeSecret(name, { type: 'Opaque', data, annotations: {} }, found))) {
+      throw new Error(`the Secret ${name} changed while the controller wrote it`)
+    }
+    if (stored === undefined) return undefined
+    this.#lastPasswords.set(name, stored)
+    return withoutFinalLineBreak(stored)
+  }
+
+  #choosePassword({ secret: { name, key }, wasGenerated }: SecretOwner, found: KubeSecret | undefined): string {
+    const known = found === undefined ? this.#lastPasswords.get(name) : found.data[key]
+    if (known !== undefined && withoutFinalLineBreak(known) !== '') return known
+    if (found === undefined && wasGenerated) {
+      throw new Error(
+        `the Secret ${name} was deleted. Create it again: with the key ${key} to keep a password, or empty to get a new one`,
+      )
+    }
+    return this.#options.entropy.bytes(passwordBytes).toString('hex')
+  }
+
+  /** The certificate of a user with a password has no common name, so that it only admits the connection. */
+  async #renewCertificate(
+    owner: SecretOwner,
+    current: KeyPair | undefined,
+    { tls, issuer }: SharedFiles,
+  ): Promise<KeyPair | undefined> {
+    const { clock, certificateMs } = this.#options
+    if (issuer === undefined || certificateMs === undefined) return undefined
+    const nowMs = clock.wallMs()
+    const usable = findUsableCertificate(current, certificatesIn(tls?.data['ca.crt'] ?? ''), nowMs)
+    const commonName = owner.usesCertificate ? owner.name : undefined
+    const isValid = usable !== undefined && usable.toLegacyObject().subject.CN === commonName
+    // Members present a certificate of a new CA only once all of them trust it.
+    const isIssuerTrusted = new X509Certificate(tls?.data['tls.crt'] ?? '').verify(
+      new X509Certificate(issuer.cert).publicKey,
+    )
+    if (
+      isValid &&
+      (!isRenewalDue(usable, nowMs) || (!isIssuerTrusted && Date.parse(usable.validTo) - nowMs > certificateMs / 6))
+    )
+      return current
+    const subject = [commonName === undefined ? { O: [owner.name] } : { CN: [commonName] }]
+    return issueKeyPair({ subject, ...validity(nowMs, certificateMs), purposes: ['client'], issuer })
+  }
+}
