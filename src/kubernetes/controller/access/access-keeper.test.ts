@@ -188,6 +188,23 @@ test("an upgrade keeps root's password although the Secret differs, until the Se
   assert.deepEqual([await release.pass(), release.cluster.hashOf('root')], ['True Synced', hashOf('new')])
 })
 
+test("a parent chart's copy of root's password follows a rotation, unless an operator made it", async () => {
+  const release = new Release()
+  release.setSecret('root', { password: 'first\n' })
+  release.declare({}, ['root'])
+  const access = JSON.parse(release.annotations['keelson/access'] ?? '')
+  access.secrets.root.copyTo = { name: 'parent', key: 'copy' }
+  release.annotations['keelson/access'] = JSON.stringify(access)
+  await release.install()
+  assert.equal(release.file('parent', 'copy'), 'first')
+  release.setSecret('root', { password: 'second' })
+  await release.pass()
+  assert.equal(release.file('parent', 'copy'), 'second')
+  release.setSecret('parent', { copy: 'by hand' })
+  await release.pass()
+  assert.equal(release.file('parent', 'copy'), 'by hand')
+})
+
 test("a restore leads back to the declaration, but a promoted replica keeps its source's users", async () => {
   const source = new Release()
   source.declare({ shop, gone: shop })

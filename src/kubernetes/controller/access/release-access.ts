@@ -17,6 +17,8 @@ export interface UserSecret {
   readonly key: string
   /** False for a Secret that the user provides, which the controller only reads. */
   readonly generate: boolean
+  /** Where a parent chart's clients read the password of a provided Secret. The controller keeps a copy there. */
+  readonly copyTo?: { readonly name: string; readonly key: string }
 }
 
 /** What a generated Secret holds besides the login. */

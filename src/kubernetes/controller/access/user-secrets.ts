@@ -1,7 +1,7 @@
 /**
  * Reads the users' Secrets, and keeps the generated ones complete: the endpoints, the CA, and a password or a certificate.
  *
- * A password in a Secret is never overwritten. If a generated Secret is deleted, clients may still hold its password, so the
+ * Only a copy of a password is ever overwritten. If a generated Secret is deleted, clients may still hold its password, so the
  * controller restores the password that it last read. If it has restarted since, it waits for the operator.
  */
 import { X509Certificate } from 'node:crypto'
@@ -11,7 +11,7 @@ import { issueKeyPair, type KeyPair } from '../../../platform/io/x509.ts'
 import { withoutFinalLineBreak } from '../../../platform/kubernetes/member-pod.ts'
 import { readKeyPair, validity } from '../certificate-keeper.ts'
 import type { KubeSecret, KubeSecrets } from '../kube.ts'
-import { findUsableCertificate, isRenewalDue, certificatesIn } from '../renewal.ts'
+import { certificatesIn, findUsableCertificate, isRenewalDue } from '../renewal.ts'
 import type { Connection, UserSecret } from './release-access.ts'
 
 export interface UserSecretsOptions {
@@ -66,7 +66,20 @@ export class UserSecrets {
     if (username !== name) throw new Error(`the key username of the Secret ${secret.name} is not ${name}`)
     const password = withoutFinalLineBreak(data[secret.key] ?? '')
     if (password === '') throw new Error(`the Secret ${secret.name} has no value for the key ${secret.key}`)
+    if (secret.copyTo !== undefined) await this.#copy(password, secret.copyTo, await shared())
     return password
+  }
+
+  /** Leaves a password that an operator has put there. The controller's own Secrets are those with `endpoints`. */
+  async #copy(password: string, to: { name: string; key: string }, { endpoints }: SharedFiles): Promise<void> {
+    const { kube } = this.#options
+    const found = await kube.readSecret(to.name)
+    const stored = found?.data[to.key]
+    if (stored === password || (stored !== undefined && found?.data['endpoints'] === undefined)) return
+    const data = { endpoints, [to.key]: password }
+    if (!(await kube.writeSecret(to.name, { type: 'Opaque', data, annotations: {} }, found))) {
+      throw new Error(`the Secret ${to.name} changed while the controller wrote it`)
+    }
   }
 
   async #require(name: string): Promise<KubeSecret> {
