@@ -186,6 +186,7 @@ backup:
     takeOver: '' # the ID of the cluster that this one replaces, in quotes
     keep: 7d
     size: 20Gi
+    podAnnotations: {}
   serviceAccountName: ''
   resources:
     requests: { cpu: 50m, memory: 128Mi }
@@ -224,6 +225,7 @@ controller:
   affinity: {}
   tolerations: []
   nodeSelector: {}
+  podAnnotations: {}
   serviceAccount:
     create: true
     name: ''

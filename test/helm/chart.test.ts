@@ -197,6 +197,5 @@ test('the notes describe the release and its caveats', { skip }, async (t) => {
     'tls.peer.mode=certManager,tls.client.mode=certManager,tls.client.requireCertificate=true,backup.enabled=true,topologySpread.host=DoNotSchedule,autoCompaction.retention=1h',
   )
   assert.doesNotMatch(safe, /Warnings:/)
-  assert.match(safe, /localhost:2379 --cacert=ca.crt --cert=tls.crt --key=tls.key endpoint status\n/)
-  assert.match(safe, /jsonpath='\{\.data\.tls\\\.key\}' \| base64 -d > tls\.key\n/)
+  assert.match(safe, /exec keelson-0 -- keelsonctl doctor\n/)
 })

@@ -315,7 +315,12 @@ for (const [file, manifests] of rendered) {
     const controller = podsOf([findController(manifests) ?? []].flat())[0]
     assert.equal(role === undefined, controller === undefined)
     if (role === undefined || controller === undefined) return
-    assert.deepEqual(grantedPermissions(at(role, 'rules')), requiredPermissions(argsOf(controller)))
+    // A generated Secret of a user takes the same calls as the lifecycle Secret.
+    const access = at<Record<string, string>>(find(manifests, 'StatefulSet'), 'metadata', 'annotations')[
+      'keelson/access'
+    ]
+    const forUsers = access?.includes('"generate":true') ? ['--create-lifecycle-secret=true'] : []
+    assert.deepEqual(grantedPermissions(at(role, 'rules')), requiredPermissions([...argsOf(controller), ...forUsers]))
   })
 }
 

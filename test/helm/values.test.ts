@@ -59,7 +59,7 @@ test('every pod gets tolerations, a node selector and a priority class', { skip 
     'nodeSelector.pool=store,controller.nodeSelector.pool=system,jobNodeSelector.pool=batch',
   ]
   const inherited = findWith('containers', await render('production', ...settings))
-  assert.equal(inherited.length, 9)
+  assert.equal(inherited.length, 8)
   for (const pod of inherited) {
     assert.deepEqual([at(pod, 'tolerations'), at(pod, 'priorityClassName')], [[{ key: 'store' }], 'high'])
   }
@@ -111,7 +111,7 @@ test('custom relabelings come after the one that sets the job', { skip }, async 
 test("an environment variable from the values is a string and overrides the chart's", { skip }, async () => {
   const settings = ['env.NODE_OPTIONS=--trace-gc', 'extraEnv[0].name=UV_THREADPOOL_SIZE', 'extraEnv[0].value=16']
   const set = specOf(await render('default', ...settings), 'StatefulSet')
-  assert.deepEqual(at<unknown[]>(set, 'template', 'spec', 'containers', '0', 'env').slice(2), [
+  assert.deepEqual(at<unknown[]>(set, 'template', 'spec', 'containers', '0', 'env').slice(-2), [
     { name: 'NODE_OPTIONS', value: '--trace-gc' },
     { name: 'UV_THREADPOOL_SIZE', value: '16' },
   ])
@@ -172,4 +172,24 @@ test('an empty value that the chart needs is rejected by name', { skip }, async 
   await assert.rejects(render('manifests', 'replicaCount=null'), /replicaCount is empty/)
   await assert.rejects(render('manifests', 'persistence.size=null'), /persistence.size is empty/)
   await assert.rejects(render('manifests', 'auth=null'), /schema.*auth/s)
+})
+
+test('a request above its limit is rejected, whichever of them is the default', { skip }, async () => {
+  await assert.rejects(
+    render('default', 'resources.requests.memory=4Gi'),
+    /4Gi, which is above resources.limits.memory/,
+  )
+  await assert.rejects(render('default', 'controller.resources.limits.cpu=0.04'), /controller.resources.requests.cpu/)
+  await assert.rejects(render('default', 'backup.resources.requests.memory=1e9'), /above backup.resources.limits/)
+  await render('default', 'resources.requests.memory=2048Mi,resources.limits.cpu=0.25')
+})
+
+test('the controller and the archiver have pod annotations of their own', { skip }, async () => {
+  const settings = 'controller.podAnnotations.of=controller,backup.archive.podAnnotations.of=archive'
+  const manifests = await render('archive', settings)
+  for (const of of ['controller', 'archive']) {
+    assert.deepEqual(at(specOf(manifests, 'Deployment', `keelson-${of}`), 'template', 'metadata', 'annotations'), {
+      of,
+    })
+  }
 })

@@ -50,6 +50,7 @@ test("a release moves from Bitnami's layout with its keys, revisions and users",
   const sameLabels = ['--set=etcd.fullnameOverride=other', '--set=etcd.follow.endpoints={http://shop-etcd:2379}']
   await assert.rejects(plane.helm(...swap, ...sameLabels), /same labels .* set nameOverride=keelson/)
   await run(follow)
+  assert.equal(atob(at(await plane.json('secret', 'shop-keelson'), 'data', 'etcd-root-password')), password)
   await etcd.kv.put('/shop/during', 'yes')
   const { kvs } = await etcd.kv.get('/shop/', { prefix: true })
 

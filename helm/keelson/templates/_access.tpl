@@ -1,16 +1,29 @@
-{{/* The Secret with the login of this release's own clients, as JSON with `name`, `key` and `generate`. It is {} if there is none. */}}
+{{/*
+The Secret with the login of this release's own clients, as JSON with `name`, `key` and `generate`. It is {} if there is none.
+`copyTo` is the Secret in which the controller keeps a copy of the password for a parent's clients.
+*/}}
 {{- define "keelson.rootSecret" -}}
+{{- $rbac := default dict .Values.auth.rbac -}}
+{{- $parent := include "keelson.parentSecret" . | fromJson -}}
+{{- $enablesAuth := include "keelson.enablesAuth" . -}}
+{{- $secret := dict -}}
 {{- if .Values.auth.existingSecret -}}
-{{ dict "name" .Values.auth.existingSecret "key" "password" "generate" false | toJson }}
-{{- else if include "keelson.enablesAuth" . -}}
-{{ dict "name" (printf "%s-root" (include "keelson.fullname" .)) "key" "password" "generate" true | toJson }}
-{{- else -}}
-{}
+{{- $secret = dict "name" .Values.auth.existingSecret "key" "password" "generate" false -}}
+{{- else if and $enablesAuth $rbac.existingSecret -}}
+{{- $secret = dict "name" $rbac.existingSecret "key" (default $parent.key $rbac.existingSecretPasswordKey) "generate" false -}}
+{{- else if and $enablesAuth (or $rbac.rootPassword (include "keelson.bitnamiEnablesAuth" .)) -}}
+{{- $secret = dict "name" $parent.name "key" $parent.key "generate" (empty $rbac.rootPassword) -}}
+{{- else if $enablesAuth -}}
+{{- $secret = dict "name" (printf "%s-root" (include "keelson.fullname" .)) "key" "password" "generate" true -}}
 {{- end -}}
+{{- if and $enablesAuth $rbac.create .Values.controller.enabled (ne $secret.name $parent.name) }}{{ $_ := set $secret "copyTo" $parent }}{{ end -}}
+{{ toJson $secret }}
 {{- end }}
 
-{{/* Non-empty if the release turns authentication on. */}}
-{{- define "keelson.enablesAuth" -}}{{ if .Values.auth.enabled }}true{{ end }}{{- end }}
+{{/* Non-empty if the release turns authentication on. A replica takes that setting from its source. */}}
+{{- define "keelson.enablesAuth" -}}
+{{- if or .Values.auth.enabled (and (include "keelson.bitnamiEnablesAuth" .) (not (.Values.follow).endpoints)) }}true{{ end -}}
+{{- end }}
 
 {{/* The source of the volume `login`, whose files are `password`, and `username` unless the user is root. */}}
 {{- define "keelson.loginVolume" -}}

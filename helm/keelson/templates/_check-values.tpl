@@ -28,6 +28,7 @@
 {{- include "keelson.checkMetadata" . -}}
 {{- include "keelson.checkLabels" . -}}
 {{- include "keelson.checkImage" . -}}
+{{- if not .Chart.IsRoot }}{{ include "keelson.checkParent" . }}{{ end -}}
 {{- end }}
 
 {{/*
@@ -106,6 +107,13 @@ dependency, and a template cannot read the schema, so files/value-names.json is 
 {{- if and (eq $name "memory") (regexMatch "^[0-9]{1,6}m$" $text) -}}
 {{- fail (printf "%s, and m means thousandths of a byte: write %sMi" $is (trimSuffix "m" $text)) -}}
 {{- end -}}
+{{- end -}}
+{{- end -}}
+{{- /* Helm merges the values with the chart's defaults, so setting only a request or only a limit can cause this. */ -}}
+{{- range $name, $request := ($resources).requests -}}
+{{- $limit := get (default dict $resources.limits) $name -}}
+{{- if and $limit (gt (include "keelson.quantity" $request | float64) (include "keelson.quantity" $limit | float64)) -}}
+{{- fail (printf "%s.requests.%s is %v, which is above %s.limits.%s of %v: set both, because the chart has defaults" $path $name $request $path $name $limit) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

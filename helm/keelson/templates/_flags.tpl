@@ -13,6 +13,9 @@
   "listen-metrics-urls" "http://0.0.0.0:2381"
   "log-level" .Values.logLevel
 -}}
+{{- /* Bitnami's extraEnvVars override a default, and Bitnami's other values. */ -}}
+{{- $variables := include "keelson.bitnamiVariables" . | fromJson -}}
+{{- if and (eq .Values.logLevel "info") (or $variables.ETCD_LOG_LEVEL $variables.KEELSON_LOG_LEVEL) }}{{ $_ := unset $flags "log-level" }}{{ end -}}
 {{- if .Values.controller.enabled -}}
 {{- $_ := set $flags "membership" "managed" -}}
 {{- $_ := set $flags "controller-url" (printf "http://%s:8080" (include "keelson.controllerName" .)) -}}
@@ -56,6 +59,9 @@
 {{- /* A parent chart may pass Bitnami's names. The mode gives the retention its unit, so both come from the same pair. */ -}}
 {{- if and .Values.autoCompactionRetention (eq (toString $compaction.retention) "") -}}
 {{- $compaction = dict "mode" .Values.autoCompactionMode "retention" .Values.autoCompactionRetention -}}
+{{- range $part := list "mode" "retention" -}}
+{{- if hasKey $variables (print "ETCD_AUTO_COMPACTION_" (upper $part)) }}{{ $_ := unset $compaction $part }}{{ end -}}
+{{- end -}}
 {{- end -}}
 {{- with $compaction.mode }}{{ $_ := set $flags "auto-compaction-mode" . }}{{ end -}}
 {{- with $compaction.retention }}{{ $_ := set $flags "auto-compaction-retention" (include "keelson.text" .) }}{{ end -}}

@@ -36,7 +36,7 @@ labels:
   {{- include "keelson.labels" . | nindent 2 }}
 {{- with merge (dict) (default dict .annotations) (default dict .root.Values.commonAnnotations) }}
 annotations:
-  {{- toYaml . | nindent 2 }}
+  {{- include "keelson.rendered" (dict "root" $.root "value" .) | nindent 2 }}
 {{- end }}
 {{- end }}
 
@@ -132,12 +132,14 @@ Secret keeps using it after TLS is enabled, because the members that have not be
 {{ dict "value" $value | toJson }}
 {{- end }}
 
-{{/* Converts a size to bytes. The size is a number with an optional binary or decimal unit. */}}
-{{- define "keelson.bytes" -}}
-{{- $size := include "keelson.text" . -}}
-{{- $units := dict "m" 0.001 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "Pi" 1125899906842624 "k" 1000 "M" 1000000 "G" 1000000000 "T" 1000000000000 "P" 1000000000000000 -}}
-{{- mulf (regexFind "^[0-9.]+" $size | float64) (get $units (regexFind "[A-Za-z]+$" $size) | default 1) | int64 -}}
+{{/* Converts a quantity to a plain number. The quantity is a number with an optional exponent, or binary or decimal unit. */}}
+{{- define "keelson.quantity" -}}
+{{- $text := include "keelson.text" . -}}
+{{- $units := dict "n" 1e-9 "u" 1e-6 "m" 0.001 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "Pi" 1125899906842624 "Ei" 1152921504606846976 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 -}}
+{{- mulf (regexFind "^[+]?[0-9.]+([eE][-+]?[0-9]+)?" $text | float64) (get $units (regexFind "[A-Za-z]+$" $text) | default 1) -}}
 {{- end }}
+
+{{- define "keelson.bytes" -}}{{ include "keelson.quantity" . | float64 | int64 }}{{- end }}
 
 {{/* The sides ("peer", "client") whose certificates the controller issues. */}}
 {{- define "keelson.autoSides" -}}
@@ -181,16 +183,17 @@ Secret keeps using it after TLS is enabled, because the members that have not be
 {{/* The names and addresses that a certificate needs. The wildcard covers every pod, so scaling needs no new certificate. */}}
 {{- define "keelson.certificateHosts" -}}
 {{- $peers := include "keelson.peersName" .root -}}
-{{- $name := include "keelson.fullname" .root -}}
 {{- $namespace := default .root.Release.Namespace .namespace -}}
 {{- $domain := default "cluster.local" .root.Values.clusterDomain -}}
 - '*.{{ $peers }}.{{ $namespace }}.svc'
 - '*.{{ $peers }}.{{ $namespace }}.svc.{{ $domain }}'
 {{- if eq .side "client" }}
+{{- range $name := prepend (include "keelson.serviceAliases" .root | fromJsonArray) (include "keelson.fullname" .root) }}
 - {{ $name }}
 - {{ $name }}.{{ $namespace }}
 - {{ $name }}.{{ $namespace }}.svc
 - {{ $name }}.{{ $namespace }}.svc.{{ $domain }}
+{{- end }}
 {{- range .root.Values.tls.client.extraHosts }}
 - {{ quote . }}
 {{- end }}

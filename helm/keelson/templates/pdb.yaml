@@ -1,4 +1,4 @@
-{{- if .Values.pdb.enabled }}
+{{- if include "keelson.hasDisruptionBudget" . }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -11,7 +11,7 @@ metadata:
     {{- include "keelson.labels" (dict "root" . "component" "member") | nindent 4 }}
   annotations:
     {{- with $.Values.commonAnnotations }}
-    {{- toYaml . | nindent 4 }}
+    {{- include "keelson.rendered" (dict "root" $ "value" .) | nindent 4 }}
     {{- end }}
     # The last replicaCount. With followLive, an upgrade that does not change it keeps the live count.
     keelson/chart-replicas: {{ .Values.replicaCount | int | quote }}
@@ -58,7 +58,7 @@ spec:
       annotations:
         kubectl.kubernetes.io/default-container: keelson
         {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
+        {{- include "keelson.rendered" (dict "root" $ "value" .) | nindent 8 }}
         {{- end }}
     spec:
       automountServiceAccountToken: false
@@ -89,11 +89,11 @@ spec:
       {{- end }}
       {{- with .Values.hostAliases }}
       hostAliases:
-        {{- toYaml . | nindent 8 }}
+        {{- include "keelson.rendered" (dict "root" $ "value" .) | nindent 8 }}
       {{- end }}
       {{- with .Values.initContainers }}
       initContainers:
-        {{- toYaml . | nindent 8 }}
+        {{- include "keelson.rendered" (dict "root" $ "value" .) | nindent 8 }}
       {{- end }}
       containers:
         - name: keelson
@@ -206,7 +206,7 @@ spec:
             - { name: follow-tls, mountPath: /tls/follow, readOnly: true }
             {{- end }}
             {{- with .Values.extraVolumeMounts }}
-            {{- toYaml . | nindent 12 }}
+            {{- include "keelson.rendered" (dict "root" $ "value" .) | nindent 12 }}
             {{- end }}
         {{- with .Values.extraContainers }}
         {{- toYaml . | nindent 8 }}
@@ -257,7 +257,7 @@ spec:
               {{- end }}
         {{- end }}
         {{- with .Values.extraVolumes }}
-        {{- toYaml . | nindent 8 }}
+        {{- include "keelson.rendered" (dict "root" $ "value" .) | nindent 8 }}
         {{- end }}
   {{- if .Values.persistence.enabled }}
   volumeClaimTemplates:

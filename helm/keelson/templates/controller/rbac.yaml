@@ -18,6 +18,10 @@ automountServiceAccountToken: false
 {{- $access := include "keelson.access" . | fromJson }}
 {{- $readOnly := list }}
 {{- range $access.secrets }}
+{{- with .copyTo }}
+{{- $secrets = append $secrets .name }}
+{{- $readOnly = append $readOnly $access.connection.tlsSecret }}
+{{- end }}
 {{- if .generate }}
 {{- $secrets = append $secrets .name }}
 {{- $readOnly = append $readOnly $access.connection.tlsSecret }}
