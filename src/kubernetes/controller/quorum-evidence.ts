@@ -17,12 +17,13 @@ export function findSignOfQuorum(
   set: ObservedSet,
   voters: readonly ObservedMember[],
 ): string | undefined {
-  // Only a healthy voter campaigns, and so forgets a leader that has gone.
+  // Only a healthy voter campaigns, and so forgets a leader that has gone. One with a stalled disk is not ready.
   for (const voter of voters) {
     const { status, pod } = findReplica(observed, voter) ?? {}
     const name = `${set.name}-${voter.ordinal}`
-    if (status === undefined && pod?.ready === true) return `${name} is ready according to its kubelet`
-    if (status?.memberId === voter.id && status.phase === 'running' && status.damage === '' && status.hasLeader)
+    if (pod?.ready !== true) continue
+    if (status === undefined) return `${name} is ready according to its kubelet`
+    if (status.memberId === voter.id && status.phase === 'running' && status.damage === '' && status.hasLeader)
       return `${name} has a leader`
   }
   return undefined

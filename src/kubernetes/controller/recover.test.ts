@@ -82,13 +82,18 @@ test('QuorumLost gives a ready-to-run command that names the pod with the newest
 const silent = (silentForMs: number, ready: boolean): Pick<Drawing, 'more'> => ({
   more: { 1: { silentForMs, pod: podOf(1, { ready }) }, 2: { silentForMs, pod: podOf(2, { ready }) } },
 })
+const withLeader = (ready: boolean): Partial<Drawing> => ({
+  status: { 0: { hasLeader: true } },
+  more: { 0: { pod: podOf(0, { ready }) } },
+})
 const starting = { phase: 'starting' } as const
 
 /** The reasons of the notices, with `+` after one that suggests a recovery. */
 const evidenceCases: readonly (readonly [string, Partial<Drawing>, string])[] = [
   ['two pods stall briefly', silent(3_000, true), ''],
   ['only the controller cannot reach two pods', silent(expectedBackMs, true), 'PodUnreachable'],
-  ['the remaining member has a leader', { status: { 0: { hasLeader: true } } }, 'PodUnreachable'],
+  ['the remaining member has a leader', withLeader(true), 'PodUnreachable'],
+  ['a member with a stalled disk remembers a leader', { ...withLeader(false), slots: 'Vee' }, 'QuorumLost+'],
   ['two pods have just failed', silent(20_000, false), 'QuorumLost'],
   ['two pods are opening their data', { slots: 'Vee', status: { 1: starting, 2: starting } }, 'QuorumLost'],
   ['two pods have long been down', silent(expectedBackMs, false), 'QuorumLost+'],
