@@ -222,7 +222,8 @@ export class Peer {
     const learned = this.#address[kind]
     this.#address[kind] = learned === undefined ? this.#learned.candidateFor(this.urlFor(kind)) : undefined
     if (this.#address[kind] === undefined) this.#urlIndex[kind]++
-    if (kind === 'control') this.#countRefusedConnection(connectionRefused)
+    // Another process may hold a learned address by now.
+    if (kind === 'control' && learned === undefined) this.#countRefusedConnection(connectionRefused)
     if (learned !== undefined) {
       log.debug('failed to connect to a learned address', { ...this.#logFields(), address: learned, error: reason })
     } else if (reason !== this.#lastFailure) {
