@@ -69,10 +69,7 @@ for (const server of ['Keelson', 'etcd']) {
       endpoints: member.endpoint,
       credentials: { user: 'root', password: 'second' },
     })
-    assert.deepEqual(
-      [await root.auth.users(), await root.get('/shop/a')],
-      [['api', 'root'], 'kept'],
-    )
+    assert.deepEqual([await root.auth.users(), await root.get('/shop/a')], [['api', 'root'], 'kept'])
   })
 }
 

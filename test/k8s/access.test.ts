@@ -84,6 +84,19 @@ test('a change by hand is reverted', { skip: skipLong }, async () => {
   await eventWith('AccessReverted', 'add quota "/shop/"')
 })
 
+test('a reinstallation on the same volumes keeps the logins', { skip: skipLong }, async () => {
+  const before = await readSecret('keelson-root')
+  await release.plane.helm('uninstall', 'keelson', '--wait', '--cascade=foreground')
+  await release.install('--wait', `${single},auth.enabled=true`)
+  assert.deepEqual((await readSecret('keelson-root'))['password'], before['password'])
+  await using root = new Client({
+    endpoints: await release.endpoint(),
+    credentials: { user: 'root', password: String(before['password']) },
+    dialTimeoutMs: 60_000,
+  })
+  assert.equal(await root.get('/shop/a'), '1')
+})
+
 test('without the controller, a Job applies each version of the values', { skip: skipLong }, async () => {
   await release.purge()
   for (const user of ['root', 'shop'])

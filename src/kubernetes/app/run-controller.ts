@@ -112,6 +112,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
     clock: realClock,
     entropy: realEntropy,
     logger: logger.child('kubernetes/controller/access/access-keeper.ts'),
+    isLeading: () => controller.leading,
     onChange: () => controller.trigger(),
   })
   const controller: Controller = new Controller({

@@ -198,7 +198,8 @@ export class Controller {
     await this.#options.certificates?.reconcile()
     const observation = await this.#observer.observe()
     const { access, onFatal } = this.#options
-    if (this.#elector.leading) access?.reconcile(observation.leaderUrl).catch(onFatal)
+    const isBootstrapping = observation.observed.bootstrapRecord?.phase === 'permit'
+    if (this.#elector.leading) access?.reconcile(observation.leaderUrl, isBootstrapping).catch(onFatal)
     const planned = plan(observation.observed)
     this.#updateMetrics(planned)
     this.#trace?.onPlan(planned)

@@ -156,7 +156,11 @@ export class KubeClient implements Kube, KubeSecrets {
   }
 
   writeSecret: KubeSecrets['writeSecret'] = async (name, content, previous) => {
-    const { type = 'kubernetes.io/tls', data: stringData, annotations } = content
+    const { type = 'kubernetes.io/tls', isLogin, data: stringData, annotations } = content
+    if (previous === undefined && isLogin) {
+      const metadata = { name, labels: { [metadataKeys.loginOf]: this.#name } }
+      return succeedsUnlessConflict(this.#api.call('createSecret', { body: { metadata, stringData } }))
+    }
     if (previous === undefined) return this.#create('createSecret', { name, annotations }, { type, stringData })
     const body = { metadata: { resourceVersion: previous.version, annotations }, stringData }
     return succeedsUnlessConflict(this.#api.call('updateSecret', { name, body }))

@@ -149,6 +149,8 @@ export interface KubeSecrets {
       readonly annotations: Readonly<Record<string, string | null>>
       /** For a new Secret. The default is `kubernetes.io/tls`. */
       readonly type?: 'Opaque'
+      /** A login is opaque and has no owner: its user is in the volumes, which outlive an uninstall. */
+      readonly isLogin?: boolean
     },
     previous: KubeSecret | undefined,
   ): Promise<boolean>

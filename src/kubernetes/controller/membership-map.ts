@@ -20,6 +20,8 @@ export const metadataKeys = {
   role: 'keelson/role',
   access: 'keelson/access',
   accessRecord: 'keelson/access-record',
+  /** A label on each generated Secret with a login. Its value is the StatefulSet's name. */
+  loginOf: 'keelson/login-of',
 } as const
 
 /** Appended to the name of the StatefulSet. */

@@ -1,4 +1,4 @@
-/** Describes a cluster's users, roles and quotas as a declaration. Passwords cannot be exported. */
+/** Describes a cluster's users, roles and quotas as a declaration. The API reveals neither a password nor whether a user has one. */
 import { keyToBytes } from '../../base/bytes.ts'
 import { escapeKey } from '../../base/format-key.ts'
 import type { Permission } from '../../generated/authpb/auth.ts'
@@ -15,7 +15,6 @@ export function exportDeclaration({ enabled, users, roles, quotas }: AccessState
     const own = user.roles.includes(ownRole) ? (roles.get(ownRole) ?? []) : []
     const others = user.roles.filter((role) => role !== ownRole || own.length === 0)
     return {
-      ...(user.acceptsPassword === false && { certificate: true }),
       ...(others.length > 0 && { roles: others }),
       ...(own.length > 0 && exportPermissions(own)),
     }

@@ -62,6 +62,19 @@ test('a user without its password stays as it is, and keeps authentication off',
   assert.equal(cluster.auth.enabled, true)
 })
 
+test("enabling authentication replaces root's unchecked password only if the declaration has created root", async () => {
+  const plan = ({ state }: AccessCluster) =>
+    planAccess({
+      declaration: parseDeclaration(JSON.stringify(declare({})), 'json'),
+      ...{ state, passwords: new Map([['root', 'unchecked']]), leftovers: 'remove' },
+    })
+  const [byHand, declared] = [new AccessCluster(), new AccessCluster()]
+  byHand.addUser('root', 'real')
+  assert.deepEqual([plan(byHand).changes, plan(byHand).problems.length], [[], 1])
+  await apply(declared, { auth: { users: { root } } })
+  assert.equal(plan(declared).changes.at(-1)?.action, 'enable')
+})
+
 test('only what a declaration has created is removed, and only by that declaration', async () => {
   const cluster = new AccessCluster()
   cluster.addUser('old', 'o')
@@ -144,6 +157,7 @@ test('after any interrupted changes, one pass gives the state of a new cluster, 
       await apply(cluster, last)
       await apply(fresh, last)
       assert.deepEqual(sorted(cluster), sorted(fresh))
+      for (const name of fresh.auth.userNames()) assert.equal(cluster.hashOf(name), fresh.hashOf(name))
       for (const declared of [last, exportDeclaration(cluster.state)]) {
         const { setup, changes, problems } = prepare(cluster, declared).plan
         assert.deepEqual([...setup, ...changes, ...problems], [])

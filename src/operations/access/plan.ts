@@ -6,7 +6,7 @@
  *  2. Only declared objects are changed, and only those in the ledger are removed. No command touches a key.
  *  3. A user with a problem, such as a missing password, stays exactly as it is.
  *  4. Authentication is never disabled. It is enabled last, and only if every declared user can log in.
- *  5. The user root is never deleted, and never loses a role.
+ *  5. The user root is never deleted, never loses a role, and never loses a password that could not be checked.
  *  6. After any prefix of the commands, planning again leads to the same result.
  */
 import { formatKey } from '../../base/format-key.ts'
@@ -53,7 +53,7 @@ export function planAccess(input: PlanInput): AccessPlan {
   const { declaration, state } = input
   const ledger = new Ledger(state, declaration.owner)
   const problems = [...declaration.users].flatMap(([user, declared]) => {
-    const text = findProblem(user, declared, input)
+    const text = findProblem(user, declared, input, ledger)
     return text === undefined ? [] : [{ user, text }]
   })
   const users = [...declaration.users].filter(([name]) => !problems.some(({ user }) => user === name))
@@ -91,6 +91,7 @@ function findProblem(
   name: string,
   user: DeclaredUser,
   { declaration, state, passwords }: PlanInput,
+  ledger: Ledger,
 ): string | undefined {
   const check = passwords.get(name)
   if (typeof check === 'object') return check.problem
@@ -99,6 +100,10 @@ function findProblem(
     return 'it does not exist yet, and has no password'
   if (name === rootName && mustRecreate(name, user, state, check)) {
     return `it ${held?.acceptsPassword ? 'has a password' : 'accepts only a certificate'}, and root cannot be recreated to change that`
+  }
+  const replacesPassword = held !== undefined && check === 'unchecked' && declaration.enablesAuth
+  if (name === rootName && replacesPassword && !ledger.names('user').includes(rootName)) {
+    return 'it exists with a password that cannot be checked while authentication is off: run `auth enable` to keep that password, or `user delete root` to replace it'
   }
   const unknown = user.roles.find((role) => role !== rootName && !declaration.roles.has(role) && !state.roles.has(role))
   return unknown === undefined ? undefined : `its role ${unknown} is not declared, and does not exist`
@@ -144,7 +149,7 @@ function changeUser(
   const add: AccessCommand = { case: 'authUserAdd', value: { name, options: { noPassword } } }
   const exists = state.users.has(name)
   const recreates = mustRecreate(name, user, state, check)
-  if (!exists) edits.push({ text: '', commands: [...(name === rootName ? [] : ledger.add('user', name)), add] })
+  if (!exists) edits.push({ text: '', commands: [...ledger.add('user', name), add] })
   if (recreates) {
     const text = `switch to a ${noPassword ? 'certificate' : 'password'}`
     edits.push({ text, commands: [...ledger.add('user', name), { case: 'authUserDelete', value: { name } }, add] })

@@ -10,13 +10,13 @@ export const memberPod = {
   login: { volume: 'login', path: '/login' },
 } as const
 
-/** A file or a Secret that was written with an editor or `echo` ends with a line break, which is no part of its value. */
-export function withoutFinalLineBreak(text: string): string {
-  return text.replace(/\r?\n$/, '')
+/** An editor or `echo` may add a byte order mark and a final line break to a file or a Secret. Neither is part of its value. */
+export function trimSecret(text: string): string {
+  return text.replace(/^\ufeff|\r?\n$/g, '')
 }
 
 /** Returns the login that the files of the volume `login` describe, if any. */
 export function parseLogin(read: (file: string) => string | undefined): { user: string; password: string } | undefined {
-  const password = withoutFinalLineBreak(read('password') ?? '')
-  return password === '' ? undefined : { user: withoutFinalLineBreak(read('username') ?? 'root'), password }
+  const password = trimSecret(read('password') ?? '')
+  return password === '' ? undefined : { user: trimSecret(read('username') ?? 'root'), password }
 }

@@ -12,7 +12,7 @@ import { AuthUserAddRequest } from '../../generated/etcdserverpb/auth.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Passwords } from '../../platform/io/passwords.ts'
 import { readText } from '../../platform/io/text-file.ts'
-import { withoutFinalLineBreak } from '../../platform/kubernetes/member-pod.ts'
+import { trimSecret } from '../../platform/kubernetes/member-pod.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Recording } from '../../protocols/api/recorded.ts'
 import { memberItself } from '../../resources/clients.ts'
@@ -40,9 +40,9 @@ export function awaitsInitialAuth({ config, host }: Pick<InitialAuthOptions, 'co
   if (config.initialRootPasswordFile === '') return false
   const member = host.running
   if (member === undefined) return true
-  return (
-    !member.auth.enabled && member.acceptsWrites && (member.revision === firstRevision || config.restoreFrom !== '')
-  )
+  // A restore marks its revision as compacted.
+  const initialRevision = config.restoreFrom === '' ? firstRevision : member.machine.store.compactRevision
+  return !member.auth.enabled && member.acceptsWrites && member.revision <= Math.max(firstRevision, initialRevision)
 }
 
 /** Resolves when the member may serve clients, or when `signal` aborts. Call it once the member has caught up. */
@@ -68,7 +68,7 @@ export async function enableInitialAuth(options: InitialAuthOptions): Promise<vo
 }
 
 async function takeSteps(member: Member, { config, passwords, recording }: InitialAuthOptions): Promise<void> {
-  const password = withoutFinalLineBreak(readText(config.initialRootPasswordFile))
+  const password = trimSecret(readText(config.initialRootPasswordFile))
   if (password === '') throw new Error('the password file is empty')
   const { auth } = member.machine
   const requester = { client: memberItself, isWanted: () => true }

@@ -39,7 +39,12 @@ function applicationPod(name: string, other: string, image: string): object {
   }
   const securityContext = { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } }
   const volumes = [{ name: 'etcd', secret: { secretName } }]
-  return { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { securityContext, containers: [container], volumes } }
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name },
+    spec: { securityContext, containers: [container], volumes },
+  }
 }
 
 async function roundsOf(release: Release, name: string): Promise<string[]> {
@@ -56,49 +61,67 @@ async function assertBothWork(release: Release): Promise<void> {
   }
 }
 
-releaseTest('two applications keep their own keys through a rotation and an upgrade', 'declared', async (release, t) => {
-  const own = (name: string) => ({ permissions: [{ prefix: `/${name}/`, access: 'readwrite' }] })
-  const auth = { enabled: true, users: { shop: own('shop'), billing: { certificate: true, ...own('billing') } } }
-  await release.install(
-    `--set-json=auth=${JSON.stringify(auth)}`,
-    'tls.client.mode=auto,tls.client.requireCertificate=true,controller.replicas=1,backup.enabled=true',
-  )
-  const image = (await release.members())[0]?.spec?.containers[0]?.image ?? ''
-  const file = join(testDirectory(t), 'pods.json')
-  const items = Object.entries(applications).map(([name, other]) => applicationPod(name, other, image))
-  writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
-  await release.kubectl('create', `--filename=${file}`)
-  await assertBothWork(release)
+releaseTest(
+  'two applications keep their own keys through a rotation and an upgrade',
+  'declared',
+  async (release, t) => {
+    const own = (name: string) => ({ permissions: [{ prefix: `/${name}/`, access: 'readwrite' }] })
+    const auth = { enabled: true, users: { shop: own('shop'), billing: { certificate: true, ...own('billing') } } }
+    await release.install(
+      `--set-json=auth=${JSON.stringify(auth)}`,
+      'tls.client.mode=auto,tls.client.requireCertificate=true,controller.replicas=1,backup.enabled=true',
+    )
+    const image = (await release.members())[0]?.spec?.containers[0]?.image ?? ''
+    const file = join(testDirectory(t), 'pods.json')
+    const items = Object.entries(applications).map(([name, other]) => applicationPod(name, other, image))
+    writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
+    await release.kubectl('create', `--filename=${file}`)
+    await assertBothWork(release)
 
-  await t.test('the passwords of an application and of root are rotated, and backups go on', async () => {
-    for (const secret of ['keelson-user-shop', 'keelson-root']) {
-      await release.kubectl('patch', 'secret', secret, '--type=json', '--patch=[{"op":"remove","path":"/data/password"}]')
-    }
-    await untilPasses('both passwords are applied', async () => {
-      const events = await release.kubectl('events', '--for=statefulset/keelson')
-      for (const user of ['shop', 'root']) assert.match(events, RegExp(`change user ${user}: set the password`))
+    await t.test('the passwords of an application and of root are rotated, and backups go on', async () => {
+      for (const secret of ['keelson-user-shop', 'keelson-root']) {
+        await release.kubectl(
+          'patch',
+          'secret',
+          secret,
+          '--type=json',
+          '--patch=[{"op":"remove","path":"/data/password"}]',
+        )
+      }
+      await untilPasses('both passwords are applied', async () => {
+        const events = await release.kubectl('events', '--for=statefulset/keelson')
+        for (const user of ['shop', 'root']) assert.match(events, RegExp(`change user ${user}: set the password`))
+      })
+      await assertBothWork(release)
+      await release.kubectl('create', 'job', '--from=cronjob/keelson-backup', 'now')
+      await release.kubectl('wait', '--for=condition=Complete', 'job/now', '--timeout=4m')
     })
-    await assertBothWork(release)
-    await release.kubectl('create', 'job', '--from=cronjob/keelson-backup', 'now')
-    await release.kubectl('wait', '--for=condition=Complete', 'job/now', '--timeout=4m')
-  })
 
-  await t.test('an upgrade replaces every member, and changes no credential', async () => {
-    const secrets = () => release.kubectl('get', 'secrets', 'keelson-root', 'keelson-user-shop', 'keelson-user-billing', '--output=jsonpath={..data}')
-    const before = await secrets()
-    await release.upgrade('podAnnotations.revision=second')
-    await release.settled(3)
-    await assertBothWork(release)
-    assert.equal(await secrets(), before)
-  })
+    await t.test('an upgrade replaces every member, and changes no credential', async () => {
+      const secrets = () =>
+        release.kubectl(
+          'get',
+          'secrets',
+          'keelson-root',
+          'keelson-user-shop',
+          'keelson-user-billing',
+          '--output=jsonpath={..data}',
+        )
+      const before = await secrets()
+      await release.upgrade('podAnnotations.revision=second')
+      await release.settled(3)
+      await assertBothWork(release)
+      assert.equal(await secrets(), before)
+    })
 
-  for (const name of Object.keys(applications)) {
-    const rounds = await roundsOf(release, name)
-    const failed = rounds.filter((round) => round !== 'ok PermissionDenied')
-    t.diagnostic(`${name}: ${failed.length} of ${rounds.length} rounds failed: ${[...new Set(failed)].join(', ')}`)
-    // Only a password has a gap, between its change and the kubelet's update of the file.
-    const expected = name === 'shop' ? /^(ok|AuthFailed) (PermissionDenied|AuthFailed)$/ : /^$/
-    for (const round of failed) assert.match(round, expected)
-  }
-  await release.assertNoRestarts()
-})
+    for (const name of Object.keys(applications)) {
+      const rounds = await roundsOf(release, name)
+      const failed = rounds.filter((round) => round !== 'ok PermissionDenied')
+      t.diagnostic(`${name}: ${failed.length} of ${rounds.length} rounds failed: ${[...new Set(failed)].join(', ')}`)
+      // Only a password has a gap, between its change and the kubelet's update of the file.
+      const expected = name === 'shop' ? /^(ok|AuthFailed) (PermissionDenied|AuthFailed)$/ : /^$/
+      for (const round of failed) assert.match(round, expected)
+    }
+    await release.assertNoRestarts()
+  },
+)

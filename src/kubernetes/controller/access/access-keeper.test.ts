@@ -23,6 +23,7 @@ class Release {
   readonly events: KubeEvent[] = []
   cluster = new AccessCluster()
   isReplica = false
+  isLeading = true
   kubeWrites = 0
   readonly kube: AccessKeeperOptions['kube'] = {
     cached: () => ({ set: this.#set, pods: [], claims: [], synced: true }),
@@ -55,6 +56,7 @@ class Release {
     }
     this.keeper = new AccessKeeper({
       ...{ kube, clock, entropy, logger: silentLogger, certificateMs: 90 * dayMs, onChange: () => undefined },
+      isLeading: () => this.isLeading,
       members: { read, change: async (_url, command) => this.cluster.apply(command) },
       openPasswords: () => ({
         waiting: 0,
@@ -79,10 +81,9 @@ class Release {
     })
   }
 
-  /** The controller sees the StatefulSet before its cluster exists. */
+  /** The controller bootstraps the cluster. */
   async install(): Promise<void> {
-    await this.keeper.reconcile(undefined)
-    this.annotations['keelson/cluster-id'] = 'c1'
+    await this.keeper.reconcile(undefined, true)
     await this.pass()
   }
 
@@ -124,7 +125,7 @@ test('a changed Secret is applied, and a change by hand is reverted with a warni
   const release = new Release()
   release.declare({ shop })
   await release.install()
-  release.setSecret('k-root', { password: 'second\n' })
+  release.setSecret('k-root', { password: '\ufeffsecond\r\n' })
   await release.pass()
   assert.equal(release.cluster.hashOf('root'), hashOf('second'))
   release.cluster.apply({ case: 'authUserGrantRole', value: { user: 'shop', role: 'root' } })
@@ -152,12 +153,14 @@ test('a missing, deleted or unusable Secret and an invalid declaration change no
   release.setSecret('own', { password: 'x'.repeat(73) })
   release.restart()
   assert.match(await release.pass(), /^False .*k-shop was deleted.*Secret own is longer than 72 bytes$/)
+  release.setSecret('own', { password: Buffer.from('\ufeffmine', 'utf16le').toString() })
+  assert.match(await release.pass(), /Secret own is not UTF-8 text$/)
   release.declare({ shop: { roles: 'root' } })
   assert.match(await release.pass(), /^False InvalidDeclaration .*auth.users.shop.roles must be a list/)
   delete release.annotations['keelson/access']
   await release.pass()
   assert.equal(release.cluster.log.length, commands)
-  assert.equal(release.events.filter(({ reason }) => reason === 'AccessFailed').length, 3)
+  assert.equal(release.events.filter(({ reason }) => reason === 'AccessFailed').length, 4)
   release.declare({ shop })
   release.setSecret('k-shop', {})
   assert.equal(await release.pass(), 'True Synced')
@@ -171,7 +174,6 @@ test("an upgrade keeps root's password although the Secret differs, until the Se
   const release = new Release()
   release.cluster.addUser('root', hashOf('real'), 'root')
   release.cluster.auth.enable()
-  release.annotations['keelson/cluster-id'] = 'c1'
   release.setSecret('root', { username: 'root', password: 'outdated' })
   release.declare({}, ['root'])
   await release.keeper.reconcile(undefined)
@@ -186,6 +188,22 @@ test("an upgrade keeps root's password although the Secret differs, until the Se
   release.setSecret('root', { password: 'new' })
   release.restart()
   assert.deepEqual([await release.pass(), release.cluster.hashOf('root')], ['True Synced', hashOf('new')])
+})
+
+test('a cluster that was bootstrapped without a declaration is not new when one arrives', async () => {
+  const release = new Release()
+  await release.install()
+  release.cluster.addUser('root', hashOf('real'), 'root')
+  release.declare({})
+  assert.match(await release.pass(), /user root: it had another password/)
+})
+
+test('a controller without the lease changes nothing', async () => {
+  const release = new Release()
+  release.declare({ shop })
+  release.isLeading = false
+  await release.install()
+  assert.deepEqual(release.cluster.log, [])
 })
 
 test("a parent chart's copy of root's password follows a rotation, unless an operator made it", async () => {
@@ -211,7 +229,6 @@ test("a restore leads back to the declaration, but a promoted replica keeps its 
   await source.install()
   const [restored, standby] = [new Release(), new Release()]
   standby.cluster = source.cluster
-  standby.annotations['keelson/cluster-id'] = 'c2'
   standby.setSecret('root', { password: source.file('k-root') ?? '' })
   standby.declare({}, ['root'])
   standby.isReplica = true
@@ -220,6 +237,7 @@ test("a restore leads back to the declaration, but a promoted replica keeps its 
   await standby.pass()
   await standby.pass()
   assert.deepEqual(standby.cluster.auth.userNames(), ['gone', 'root', 'shop'])
+  assert.match(standby.events.at(-1)?.message ?? '', /^an earlier release declared user gone, user shop, role/)
 
   const backup = new Release()
   backup.declare({ shop, gone: shop })

@@ -28,6 +28,8 @@ export interface AccessKeeperOptions extends UserSecretsOptions {
   readonly members: Pick<AccessClient, 'read' | 'change'>
   readonly openPasswords: (cost: number) => Passwords
   readonly logger: Logger
+  /** False once this controller has lost the lease. Its pass must not undo what the next one applies. */
+  readonly isLeading: () => boolean
   /** Called when `condition` changes. */
   readonly onChange: () => void
 }
@@ -48,8 +50,8 @@ export class AccessKeeper {
   #running: Promise<void> | undefined
   /** When the last pass began, and what it saw. */
   #last: { readonly atMs: number; readonly inputs: string } | undefined
-  /** The StatefulSet that had no cluster yet when this controller saw it. */
-  #newSetUid: string | undefined
+  /** Set while the controller bootstraps a cluster, until a pass has recorded that. */
+  #isNewCluster = false
   /** A digest of the declaration and passwords that the cluster last agreed with. */
   #synced: string | undefined
   #unreachableSinceMs: number | undefined
@@ -65,14 +67,18 @@ export class AccessKeeper {
     return this.#condition
   }
 
-  /** Starts a pass if one is due, and returns the pass that is running. It rejects only on a bug. */
-  reconcile(leaderUrl: string | undefined): Promise<void> {
+  /**
+   * Starts a pass if one is due, and returns the pass that is running. It rejects only on a bug.
+   * @param isBootstrapping true if the controller has permitted a new cluster. A new StatefulSet may reuse old volumes.
+   */
+  reconcile(leaderUrl: string | undefined, isBootstrapping = false): Promise<void> {
     const { kube, clock } = this.#options
     const { set } = kube.cached()
     if (set === undefined || set.deleting || (set.annotations[metadataKeys.paused] ?? 'false') !== 'false')
       return Promise.resolve()
-    if (set.annotations[metadataKeys.clusterId] === undefined && leaderUrl === undefined) this.#newSetUid = set.uid
-    const now = { atMs: clock.monotonicMs(), inputs: `${leaderUrl} ${set.annotations[metadataKeys.access]}` }
+    this.#isNewCluster ||= isBootstrapping
+    const inputs = `${leaderUrl} ${this.#isNewCluster} ${set.annotations[metadataKeys.access]}`
+    const now = { atMs: clock.monotonicMs(), inputs }
     if (
       this.#running === undefined &&
       (this.#last?.inputs !== now.inputs || now.atMs - this.#last.atMs >= passIntervalMs)
@@ -91,11 +97,13 @@ export class AccessKeeper {
 
   async #pass(cached: KubeSet, leaderUrl: string | undefined): Promise<void> {
     const { kube, clock } = this.#options
+    const isNew = this.#isNewCluster
     try {
       // The cache may lack this controller's latest record.
       const set = this.#readDeclaration(cached) && (await kube.readSet())
       const release = set && this.#readDeclaration(set)
-      if (set !== undefined && release !== undefined) await this.#sync(set, release, leaderUrl)
+      if (set !== undefined && release !== undefined) await this.#sync(set, release, leaderUrl, isNew)
+      if (isNew) this.#isNewCluster = false
       this.#unreachableSinceMs = undefined
     } catch (error) {
       if (error instanceof BrokenInvariant) throw error
@@ -119,8 +127,8 @@ export class AccessKeeper {
     return undefined
   }
 
-  async #sync(set: KubeSet, release: ReleaseAccess, leaderUrl: string | undefined): Promise<void> {
-    const { kube, members } = this.#options
+  async #sync(set: KubeSet, release: ReleaseAccess, leaderUrl: string | undefined, isNew: boolean): Promise<void> {
+    const { kube, members, isLeading } = this.#options
     const { declaration } = release
     let record = readAccessRecord(set)
     const save = async (next: AccessRecord): Promise<AccessRecord> => {
@@ -128,7 +136,7 @@ export class AccessKeeper {
         await kube.annotateSet({ [metadataKeys.accessRecord]: JSON.stringify(next) })
       return next
     }
-    record = await save(record ?? (set.uid === this.#newSetUid ? { managesRoot: true, ownsLedger: true } : {}))
+    record = await save({ ...record, ...(isNew && { managesRoot: true, ownsLedger: true }) })
     const logins = await this.#readLogins(release, record)
     const generated = [...release.secrets].flatMap(([user, { name, generate }]) =>
       generate && (typeof logins.get(user) === 'string' || record?.generated?.includes(name)) ? [name] : [],
@@ -165,16 +173,28 @@ export class AccessKeeper {
       if (record.managesRoot !== true) passwords.set(rootName, { problem: describeMismatch(release) })
     }
 
-    const plan = planAccess({
-      declaration,
-      state: toState(cluster),
-      passwords,
-      leftovers: record.ownsLedger ? 'remove' : 'release',
-    })
-    const { applied, failures } = await applyPlan(plan, async (command) =>
-      members.change(leaderUrl, await withHash(command, logins, threads)),
-    )
-    if (failures.length === 0) await save({ ...record, ownsLedger: true })
+    const leftovers = record.ownsLedger ? 'remove' : 'release'
+    const plan = planAccess({ declaration, state: toState(cluster), passwords, leftovers })
+    const execute = async (command: AccessCommand): Promise<unknown> => {
+      const request = await withHash(command, logins, threads)
+      if (!isLeading()) throw new Error('the controller has lost its lease')
+      return members.change(leaderUrl, request)
+    }
+    // Another release's entries leave the ledger before this release adds any, so that the two are never confused.
+    const inherited = record.ownsLedger ? [] : plan.changes.filter(({ action }) => action === 'release')
+    if (inherited.length > 0) {
+      const { failures } = await applyPlan({ ...plan, setup: [], changes: inherited }, execute)
+      if (failures.length > 0) throw new Error(failures.join('; '))
+      const list = inherited.map(({ kind, name }) => `${kind} ${name}`).join(', ')
+      this.#postEvent(
+        'Warning',
+        'AccessApplied',
+        `an earlier release declared ${list}. They stay until you delete them`,
+      )
+    }
+    await save({ ...record, ownsLedger: true })
+    const changes = plan.changes.filter((change) => !inherited.includes(change))
+    const { applied, failures } = await applyPlan({ ...plan, changes }, execute)
     const inputs = createHash('sha256')
       .update(JSON.stringify([set.annotations[metadataKeys.access], [...logins]]))
       .digest('hex')
@@ -206,11 +226,7 @@ export class AccessKeeper {
       }
       try {
         const password = await this.#secrets.reconcile(owner, readShared)
-        if (password === undefined) continue
-        const tooLong = {
-          problem: `the password in the Secret ${secret.name} is longer than ${passwordBytesMax} bytes`,
-        }
-        logins.set(name, Buffer.byteLength(password) > passwordBytesMax ? tooLong : password)
+        if (password !== undefined) logins.set(name, checkPassword(password, secret.name))
       } catch (error) {
         if (error instanceof BrokenInvariant) throw error
         logins.set(name, { problem: errorMessage(error) })
@@ -248,6 +264,15 @@ export class AccessKeeper {
     this.#options.logger[type === 'Warning' ? 'warn' : 'info'](message, { reason })
     this.#options.kube.postEvent({ type, reason, message })
   }
+}
+
+function checkPassword(password: string, secret: string): Login {
+  const subject = `the password in the Secret ${secret}`
+  // Decoding replaces invalid bytes with U+FFFD, and UTF-16 text has NUL bytes.
+  if (password.includes('\ufffd') || password.includes('\0')) return { problem: `${subject} is not UTF-8 text` }
+  if (Buffer.byteLength(password) > passwordBytesMax)
+    return { problem: `${subject} is longer than ${passwordBytesMax} bytes` }
+  return password
 }
 
 function describeMismatch({ secrets }: ReleaseAccess): string {

@@ -8,7 +8,7 @@ import { X509Certificate } from 'node:crypto'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
 import { issueKeyPair, type KeyPair } from '../../../platform/io/x509.ts'
-import { withoutFinalLineBreak } from '../../../platform/kubernetes/member-pod.ts'
+import { trimSecret } from '../../../platform/kubernetes/member-pod.ts'
 import { readKeyPair, validity } from '../certificate-keeper.ts'
 import type { KubeSecret, KubeSecrets } from '../kube.ts'
 import { certificatesIn, findUsableCertificate, isRenewalDue } from '../renewal.ts'
@@ -62,9 +62,9 @@ export class UserSecrets {
     if (secret.generate) return this.#complete(owner, await shared())
     if (usesCertificate) return undefined
     const { data } = await this.#require(secret.name)
-    const username = withoutFinalLineBreak(data['username'] ?? name)
+    const username = trimSecret(data['username'] ?? name)
     if (username !== name) throw new Error(`the key username of the Secret ${secret.name} is not ${name}`)
-    const password = withoutFinalLineBreak(data[secret.key] ?? '')
+    const password = trimSecret(data[secret.key] ?? '')
     if (password === '') throw new Error(`the Secret ${secret.name} has no value for the key ${secret.key}`)
     if (secret.copyTo !== undefined) await this.#copy(password, secret.copyTo, await shared())
     return password
@@ -77,7 +77,7 @@ export class UserSecrets {
     const stored = found?.data[to.key]
     if (stored === password || (stored !== undefined && found?.data['endpoints'] === undefined)) return
     const data = { endpoints, [to.key]: password }
-    if (!(await kube.writeSecret(to.name, { type: 'Opaque', data, annotations: {} }, found))) {
+    if (!(await kube.writeSecret(to.name, { isLogin: true, data, annotations: {} }, found))) {
       throw new Error(`the Secret ${to.name} changed while the controller wrote it`)
     }
   }
@@ -103,17 +103,17 @@ export class UserSecrets {
       ...(pair && { 'tls.crt': pair.cert, 'tls.key': pair.key }),
     }
     const isComplete = Object.entries(data).every(([file, value]) => found?.data[file] === value)
-    if (!isComplete && !(await kube.writeSecret(name, { type: 'Opaque', data, annotations: {} }, found))) {
+    if (!isComplete && !(await kube.writeSecret(name, { isLogin: true, data, annotations: {} }, found))) {
       throw new Error(`the Secret ${name} changed while the controller wrote it`)
     }
     if (stored === undefined) return undefined
     this.#lastPasswords.set(name, stored)
-    return withoutFinalLineBreak(stored)
+    return trimSecret(stored)
   }
 
   #choosePassword({ secret: { name, key }, wasGenerated }: SecretOwner, found: KubeSecret | undefined): string {
     const known = found === undefined ? this.#lastPasswords.get(name) : found.data[key]
-    if (known !== undefined && withoutFinalLineBreak(known) !== '') return known
+    if (known !== undefined && trimSecret(known) !== '') return known
     if (found === undefined && wasGenerated) {
       throw new Error(
         `the Secret ${name} was deleted. Create it again: with the key ${key} to keep a password, or empty to get a new one`,

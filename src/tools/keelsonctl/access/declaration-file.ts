@@ -10,7 +10,7 @@ import { PositionError } from '../../../operations/key-files/syntax.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { passwordBytesMax } from '../../../platform/io/passwords.ts'
 import { readText } from '../../../platform/io/text-file.ts'
-import { withoutFinalLineBreak } from '../../../platform/kubernetes/member-pod.ts'
+import { trimSecret } from '../../../platform/kubernetes/member-pod.ts'
 import type { Session } from '../shared/session.ts'
 
 export interface DeclarationFile {
@@ -66,7 +66,7 @@ function readPassword(
 ): string {
   const place = 'file' in source ? `the file ${resolve(directory, source.file)}` : `the variable ${source.variable}`
   const password =
-    'file' in source ? withoutFinalLineBreak(readText(resolve(directory, source.file))) : environment[source.variable]
+    'file' in source ? trimSecret(readText(resolve(directory, source.file))) : environment[source.variable]
   if (!password) throw new Error(`${place} holds no password`)
   if (Buffer.byteLength(password) > passwordBytesMax)
     throw new Error(`the password in ${place} is longer than ${passwordBytesMax} bytes`)

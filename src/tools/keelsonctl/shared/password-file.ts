@@ -2,7 +2,7 @@ import { errorMessage } from '../../../base/error-message.ts'
 import type { ClientOptions } from '../../../client/index.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { readText } from '../../../platform/io/text-file.ts'
-import { withoutFinalLineBreak } from '../../../platform/kubernetes/member-pod.ts'
+import { trimSecret } from '../../../platform/kubernetes/member-pod.ts'
 
 /**
  * Returns a login whose password is read from the file on each use, so that a long-running command survives a rotation.
@@ -13,7 +13,7 @@ export function followPasswordFile(user: string, path: string): NonNullable<Clie
   const read = (): string => {
     let password: string
     try {
-      password = withoutFinalLineBreak(readText(path))
+      password = trimSecret(readText(path))
     } catch (error) {
       throw badArguments(`cannot read --password-file ${path}: ${errorMessage(error)}`)
     }

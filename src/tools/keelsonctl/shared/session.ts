@@ -156,10 +156,14 @@ export class Session implements AsyncDisposable {
     if (token !== '') return { ...options, token }
     // A certificate can identify the user too, and `--user ''` asks for no login.
     const hasOwnIdentity = this.#flags.given.has('user') || globals.cert !== ''
-    if (deployment !== undefined && !hasOwnIdentity) return { ...options, credentials: await deployment.login() }
-    if (globals['password-file'] !== '')
-      return { ...options, credentials: followPasswordFile(globals.user, globals['password-file']) }
-    return { ...options, credentials: await this.credentials(globals.user, globals.password) }
+    const usesDeployment = deployment !== undefined && !hasOwnIdentity
+    const { password, 'password-file': file } = globals
+    if (usesDeployment && password === '' && file === '') return { ...options, credentials: await deployment.login() }
+    const user = usesDeployment ? 'root' : globals.user
+    return {
+      ...options,
+      credentials: file === '' ? await this.credentials(user, password) : followPasswordFile(user, file),
+    }
   }
 
   /** How to connect to a member, also without a client. */
