@@ -78,6 +78,10 @@ test("root's password follows its Secret, and a removed user loses its login but
   assert.deepEqual([await root.auth.users(), await root.get('/shop/a')], [['api', 'root'], '1'])
 })
 
+test('an upgrade that would drop the generated login is rejected', { skip }, async () => {
+  await assert.rejects(release.upgrade('auth.enabled=false'), /set auth.existingSecret=keelson-root/)
+})
+
 test('a change by hand is reverted', { skip: skipLong }, async () => {
   await using root = await connect('keelson-root')
   await root.quotas.remove('/shop/')

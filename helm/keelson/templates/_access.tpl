@@ -118,6 +118,13 @@ The Secret with the login of this release's own clients, as JSON with `name`, `k
 {{- fail (printf "auth.users.%s.certificate is issued only with tls.client.mode=auto: issue one with the common name %s yourself, and name it in existingSecret" $name $name) -}}
 {{- end -}}
 {{- end -}}
+{{- if not (include "keelson.rootSecret" . | fromJson) -}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.fullname" .) | dig "metadata" "annotations" "keelson/access" "{}" | fromJson -}}
+{{- $root := dig "secrets" "root" dict $live -}}
+{{- if and $root.generate (eq $root.key "password") -}}
+{{- fail (printf "authentication stays on without auth.enabled, and backups would lose their login: set auth.existingSecret=%s until you have run `keelsonctl auth disable`" $root.name) -}}
+{{- end -}}
+{{- end -}}
 {{- $owners := dict -}}
 {{- range $name, $secret := include "keelson.userSecrets" . | fromJson -}}
 {{- $value := eq $name "root" | ternary "auth.existingSecret" (printf "auth.users.%s.existingSecret" $name) -}}

@@ -8,7 +8,7 @@ import { type Release, releaseTest } from '../kit/release.ts'
 
 const applications = { shop: 'billing', billing: 'shop' }
 
-/** Writes its own key and reads the other's once a second, and prints both results. It logs in anew for each round. */
+/** Writes its own key and reads the other's once a second, and prints both results. It logs in again for each round. */
 const program = `
 import { existsSync, readFileSync } from 'node:fs'
 import { Client } from '/opt/keelson/dist/client/index.js'
