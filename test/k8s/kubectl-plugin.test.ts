@@ -129,4 +129,5 @@ test('an endpoint outside the release is rejected, and a pod that is gone is nam
   await release.plane.kubectl('delete', 'pod', 'keelson-2', '--force', '--ignore-not-found')
   const { stdout, stderr } = await runPlugin(env, 'doctor', '--dial-timeout=5s')
   assert.match(`${stdout}${stderr}`, /cannot forward to pod keelson-2: .*"keelson-2" not found/)
+  assert.doesNotMatch(stdout, /member remove/)
 })

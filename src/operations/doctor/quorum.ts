@@ -71,8 +71,11 @@ function assessMember(view: MemberView, cluster: ClusterView, hasQuorum: boolean
 function adviseOn(view: MemberView, cluster: ClusterView, hasQuorum: boolean): string {
   const inspect = 'check its process, its log and the network to its peer URL'
   if (!hasQuorum || cluster.linearizableRead === 'failed' || !isCutOffFromLeader(view, cluster)) return inspect
+  const lost = `the leader cannot reach it: ${inspect}; if it is permanently lost`
+  // On Kubernetes, the controller removes and adds members.
+  if (view.member.peerUrls.some((url) => /\.svc[.:]/.test(url))) return `${lost}, see docs/runbooks.md#replace-a-member`
   // A new member joins the region of the member that it contacts, so no single URL is right for a multi-region cluster.
   const peer = cluster.regions === undefined ? cluster.members.find(({ status }) => status?.leader) : undefined
   const join = quoteShellWord(peer?.member.peerUrls[0] ?? 'PEER_URL')
-  return `the leader cannot reach it: ${inspect}; if it is permanently lost, run keelsonctl member remove ${view.member.id.toString(16)}, and start a new member with an empty data directory and --join ${join}`
+  return `${lost}, run keelsonctl member remove ${view.member.id.toString(16)}, and start a new member with an empty data directory and --join ${join}`
 }
