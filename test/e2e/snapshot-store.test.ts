@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import {
@@ -92,7 +92,7 @@ async function breakingProxy(
 test('--keep: deletes the oldest matching backups after the new one is verified', async () => {
   const names = ['k-20250101T000000Z.db', 'k-20250102T000000Z.db', 'k-of-somebody-else.db', 'other-20250101T000000Z.db']
   const backups = await temporaryDirectory()
-  for (const name of names) await writeFile(join(backups.path, name), '')
+  for (const name of names) await succeed(['save', join(backups.path, name)])
   const pattern = join(backups.path, 'k-{time}.db')
   const failed = await run(['save', pattern, '--keep=2'], {
     KEELSONCTL_ENDPOINTS: 'http://127.0.0.1:1',
@@ -119,9 +119,9 @@ test('S3: a multipart backup is saved, verified despite a broken connection and 
 }, async () => {
   const endpoint = service?.url ?? ''
   using client = new TestClient(keelson.endpoint)
+  await succeed(['save', 's3://backups/keelson/20250101T000000Z.db'])
   // Enough data for more than one part.
   for (let i = 0; i < 34; i++) await client.put(`k/${i}`, randomBytes(1 << 20))
-  await put('keelson/20250101T000000Z.db', 'old')
   await put('keelson/by-hand.db', 'kept')
   await using proxy = await breakingProxy(endpoint, 5 << 20)
   const told = await succeed(['save', 's3://backups/keelson/{time}.db', '--keep=1', `--s3-endpoint=${proxy.url}`])

@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import { digestBytes } from '../../client/snapshot.ts'
+import type { RetentionOptions } from '../../operations/backup/retention.ts'
 import {
   hashSnapshot,
   isS3,
@@ -41,7 +42,8 @@ ${directoryHelp}
 ${storeHelp} An S3 object is also written atomically, and is read back.
 
 ${timePlaceholder} in the name is replaced by the time in UTC, such as 20260131T235959Z. With --keep, the snapshot is first read back,
-and then the oldest snapshots whose names differ only in the time are deleted:
+and then the oldest snapshots whose names differ only in the time are deleted. Those of another history stay, such as
+the snapshots from before a reinstallation or a restore:
 
   keelsonctl snapshot save 's3://backups/keelson-${timePlaceholder}.db' --keep 28`,
   flags: {
@@ -84,8 +86,8 @@ and then the oldest snapshots whose names differ only in the time are deleted:
     const found = await runStep(`read ${name} back`, readBack(snapshot, store, name, signal))
     await session.out(`Read back: ${found}\n`)
     if (keep === 0) return
-    const deleted = await runStep('delete older snapshots', deleteOldest(store, before, after ?? '', keep))
-    await session.out(...deleted.map((old) => `Deleted ${old}\n`))
+    const retention = { newest: name, before, after: after ?? '', keep, signal }
+    await runStep('delete older snapshots', deleteSuperseded(store, retention, session))
   },
 })
 
@@ -147,13 +149,15 @@ async function readBack(snapshot: Snapshot, store: SnapshotStore, name: string, 
   }
 }
 
-/** Among the snapshots named `before` + timestamp + `after`, deletes all but the newest `keep`. */
-async function deleteOldest(store: SnapshotStore, before: string, after: string, keep: number): Promise<string[]> {
-  const isTime = /^\d{8}T\d{6}Z$/
-  const all = (await store.list(before)).filter(
-    (name) => name.endsWith(after) && isTime.test(name.slice(before.length, name.length - after.length)),
+async function deleteSuperseded(store: SnapshotStore, options: RetentionOptions, session: Session): Promise<void> {
+  const { applyRetention } = await import('../../operations/backup/retention.ts')
+  let kept = 0
+  for await (const { name, keptBecause } of applyRetention(store, options)) {
+    await session.out(keptBecause === undefined ? `Deleted ${name}\n` : `Kept ${name}, because ${keptBecause}\n`)
+    if (keptBecause !== undefined) kept++
+  }
+  if (kept === 0) return
+  session.printStderr(
+    'Warning: this cluster is not known to continue the snapshots that were kept. They may hold the only copy of other data, and stay until you delete them',
   )
-  const oldest = all.sort().slice(0, -keep)
-  for (const name of oldest) await store.remove(name)
-  return oldest
 }

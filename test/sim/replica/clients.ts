@@ -7,7 +7,7 @@
  */
 
 import { type WatchResponse, WatchService } from '../../../src/generated/etcdserverpb/watch.ts'
-import { defaultRevisionBump } from '../../../src/server/member/start/import-backup.ts'
+import { defaultRevisionBump } from '../../../src/state/mvcc/revision-bump.ts'
 import { acceptsWrites } from '../../../src/state/cluster/replica-state.ts'
 import { allKeys, CallFailed, Client, catchCallFailed, kv, lease } from '../cluster/clients/client.ts'
 import { checkSuccessor } from '../cluster/clients/leases.ts'

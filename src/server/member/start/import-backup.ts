@@ -8,14 +8,12 @@
 
 import { defined } from '../../../base/assert.ts'
 import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
+import { defaultRevisionBump } from '../../../state/mvcc/revision-bump.ts'
 import { scheduledCompactionKey } from '../../../state/mvcc/row-log.ts'
 import { appliedKey, encodeApplied, RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine, Row } from '../../../storage/engine/engine.ts'
 import { spaceOf } from '../../../storage/engine/keyspace.ts'
 import { SnapshotDamaged } from '../../../storage/etcd-files/snapshot-file.ts'
-
-/** More revisions than any cluster writes between two backups. */
-export const defaultRevisionBump = 1_000_000_000
 
 /**
  * Fills an empty engine. `counts` receives the row counts for the first applied record.

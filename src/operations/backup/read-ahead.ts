@@ -1,0 +1,21 @@
+import type { StoredSnapshot } from './snapshot-store.ts'
+
+const windowBytesMax = 8 << 20
+
+/** Turns consecutive small reads into ever larger ones, because each read from S3 is a request. */
+export function withReadAhead(stored: StoredSnapshot): StoredSnapshot {
+  let window = { at: 0, bytes: Buffer.alloc(0) }
+  let last = { at: 0, end: 0 }
+  const read = async (buffer: Buffer, at: number): Promise<number> => {
+    const end = Math.min(at + buffer.length, stored.bytes)
+    const isConsecutive = at > last.at && at <= last.end
+    last = { at, end }
+    if (at < window.at || end > window.at + window.bytes.length) {
+      if (!isConsecutive) return stored.read(buffer, at)
+      const bytes = Buffer.allocUnsafe(Math.max(buffer.length, Math.min(2 * window.bytes.length, windowBytesMax)))
+      window = { at, bytes: bytes.subarray(0, await stored.read(bytes, at)) }
+    }
+    return window.bytes.copy(buffer, 0, at - window.at)
+  }
+  return { bytes: stored.bytes, read, close: () => stored.close() }
+}
