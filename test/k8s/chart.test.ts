@@ -174,6 +174,17 @@ test('helm uninstall stops the pods immediately and keeps the data', { skip }, a
   assert.ok(items.some(({ metadata }) => metadata.name === 'data-keelson-0'))
 })
 
+test('the notes say that restore.from does not apply to kept volumes', { skip }, async () => {
+  const notes = await release.plane.helm(
+    'install',
+    'keelson',
+    chart,
+    '--dry-run=server',
+    '--set=restore.from=s3://a/b.db',
+  )
+  assert.match(notes, /restore.from is not applied to volumes that hold data/)
+})
+
 test('a backup is restored into a new cluster of pods', { skip: skipLong }, async () => {
   const { plane } = release
   assert.ok(backup !== undefined)

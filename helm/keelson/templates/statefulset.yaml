@@ -138,7 +138,7 @@ spec:
             {{- include "keelson.tracingEnv" (dict "workload" "statefulset" "name" (include "keelson.fullname" .) "container" "keelson") | nindent 12 }}
             {{- end }}
             {{- if $restoresS3 }}
-            {{- range $key, $value := dict "AWS_ENDPOINT_URL_S3" .Values.backup.s3.endpoint "AWS_REGION" .Values.backup.s3.region "NODE_EXTRA_CA_CERTS" (ternary "/tls/s3/ca.crt" "" (ne .Values.backup.s3.caSecret "")) }}
+            {{- range $key, $value := dict "AWS_ENDPOINT_URL_S3" .Values.backup.s3.endpoint "AWS_REGION" .Values.backup.s3.region "S3_ADDRESSING_STYLE" (trimPrefix "auto" (default "" .Values.backup.s3.addressingStyle)) "NODE_EXTRA_CA_CERTS" (ternary "/tls/s3/ca.crt" "" (ne .Values.backup.s3.caSecret "")) }}
             {{- if and $value (not (has $key $given)) }}
             - { name: {{ $key }}, value: {{ $value | quote }} }
             {{- end }}

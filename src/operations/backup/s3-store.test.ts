@@ -6,6 +6,7 @@ import { buffer } from 'node:stream/consumers'
 import { after, test } from 'node:test'
 import { crc32 } from 'node:zlib'
 import { S3Store } from './s3-store.ts'
+import { defaultStoreFlags } from './snapshot-store.ts'
 
 /** Accepts objects and parts as a bucket with Object Lock does: only with a correct checksum. */
 const objects = new Map<string, Buffer[]>()
@@ -35,6 +36,13 @@ function crcOf(body: Buffer): string {
   bytes.writeUInt32BE(crc32(body))
   return bytes.toString('base64')
 }
+
+test('an addressing style from the environment is checked, unless the flag overrides it', () => {
+  const open = (style: 'auto' | 'path') =>
+    S3Store.open('s3://a/b', { ...defaultStoreFlags, 's3-addressing-style': style }, { S3_ADDRESSING_STYLE: 'host' })
+  assert.throws(() => open('auto'), /S3_ADDRESSING_STYLE is host: want auto, path, virtual/)
+  assert.doesNotThrow(() => open('path'))
+})
 
 const rows = [
   { name: 'one piece', megabytes: 1, environment: {}, want: ['md5'] },

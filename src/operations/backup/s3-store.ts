@@ -18,7 +18,7 @@ import {
 import { Upload } from '@aws-sdk/lib-storage'
 import { completeUrl, localhost } from '../../base/address.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
-import type { SnapshotStore, StoredSnapshot, StoreFlags } from './snapshot-store.ts'
+import { addressingStyles, type SnapshotStore, type StoredSnapshot, type StoreFlags } from './snapshot-store.ts'
 
 /** S3 allows 10,000 parts, so a snapshot can have about 320 GB. Each part in flight is buffered in memory. */
 const partBytes = 32 << 20
@@ -49,7 +49,7 @@ export class S3Store implements SnapshotStore {
     const endpoint = /:\d+$/.test(given) ? completeUrl(given, localhost) : given
     if (endpoint !== '') checkEndpoint(endpoint)
     const region = flags['s3-region'] || environment['AWS_REGION'] || environment['AWS_DEFAULT_REGION']
-    const style = flags['s3-addressing-style']
+    const style = chooseAddressingStyle(flags, environment)
     // The SDK's Node.js version warning is meant for developers, not for operators running a backup.
     process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
     const client = new S3Client({
@@ -174,6 +174,15 @@ function parseObjectName(name: string): ObjectLocation {
     throw badArguments(`${name} is not an object name: expected s3://BUCKET/KEY`)
   }
   return location
+}
+
+/** AWS defines no variable for this setting, and a member that restores has no flag for it. */
+function chooseAddressingStyle(flags: StoreFlags, environment: NodeJS.ProcessEnv): StoreFlags['s3-addressing-style'] {
+  const flag = flags['s3-addressing-style']
+  const given = flag === 'auto' ? environment['S3_ADDRESSING_STYLE'] || flag : flag
+  const style = addressingStyles.find((each) => each === given)
+  if (style === undefined) throw badArguments(`S3_ADDRESSING_STYLE is ${given}: want ${addressingStyles.join(', ')}`)
+  return style
 }
 
 function checkEndpoint(endpoint: string): void {

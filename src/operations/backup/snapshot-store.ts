@@ -30,15 +30,19 @@ export interface SnapshotStore {
   remove(name: string): Promise<void>
 }
 
-const addressingStyles = ['auto', 'path', 'virtual'] as const
+export const addressingStyles = ['auto', 'path', 'virtual'] as const
 
 export const storeFlags = {
   's3-endpoint': text('URL of a non-AWS S3 service (or AWS_ENDPOINT_URL_S3)'),
   's3-region': text('Region of the bucket (or AWS_REGION)'),
   's3-addressing-style': {
-    ...text('Bucket addressing: path, virtual (in the host name), or auto (path with --s3-endpoint)', 'auto', {
-      choices: addressingStyles,
-    }),
+    ...text(
+      'Bucket addressing: path, virtual (in the host name), or auto (S3_ADDRESSING_STYLE, or else path with --s3-endpoint)',
+      'auto',
+      {
+        choices: addressingStyles,
+      },
+    ),
     parse: (given): (typeof addressingStyles)[number] => {
       const found = addressingStyles.find((style) => style === given)
       if (found === undefined) throw new Error(`want ${addressingStyles.join(', ')}`)
