@@ -80,4 +80,17 @@ test('doctor tells a member that it cannot reach from a member that is down', as
       '',
     )
   })
+
+  await t.test('a lost quorum is reported although it prevents the login', async () => {
+    await first.kill()
+    await expect(
+      second,
+      /^CRITICAL +quorum +the login as ann did not complete.*responds, and has no leader/ms,
+      destructive,
+      {
+        KEELSONCTL_USER: `${annLogin.user}:${annLogin.password}`,
+        KEELSONCTL_COMMAND_TIMEOUT: '3s',
+      },
+    )
+  })
 })

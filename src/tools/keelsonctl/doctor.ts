@@ -7,9 +7,11 @@ import { bool } from '../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { gatherCertificates, gatherHashes, gatherReplica } from './doctor/gather.ts'
 import { scrubMembers } from './doctor/scrub.ts'
+import { diagnoseStalledLogin } from './doctor/stalled-login.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'
 import { omitZeroValues } from './shared/json.ts'
+import type { Session } from './shared/session.ts'
 
 const exitCodes: { readonly [severity in Severity]: number } = { ok: 0, note: 0, warning: 1, critical: 2 }
 
@@ -43,7 +45,10 @@ the damage that a scrub finds.`,
     const timeoutMs = globals['command-timeout']
     const access = await session.access()
     const client = await session.client()
-    const observer = new ClusterObserver(client, await session.endpoints(), { access, timeoutMs, asksPeers: true })
+    const [{ credentials }, endpoints] = [await session.clientOptions(), await session.endpoints()]
+    const stalled = await diagnoseStalledLogin(client, { credentials, endpoints, access, timeoutMs })
+    if (stalled !== undefined) return report(session, stalled)
+    const observer = new ClusterObserver(client, endpoints, { access, timeoutMs, asksPeers: true })
     const onProgress = (line: string): void => session.printStderr(escapeForTerminal(line))
     const before = await observer.observe()
     const scrubs = flags.scrub ? await scrubMembers(client, before, { timeoutMs, onProgress }) : undefined
@@ -60,25 +65,32 @@ the damage that a scrub finds.`,
       replica: await gatherReplica(client, view, { verify: flags.hash, timeoutMs }),
       nowMs: Date.now(),
     }
-    const findings = checks.flatMap((check) => check(evidence))
-    const worst = findWorstSeverity(findings)
-    await session.print({
-      simple: () => findings.map(formatFinding),
-      json: () => ({ worst, findings: findings.map((each) => omitZeroValues({ ...each })) }),
-      table: () => ({
-        headers: ['Check', 'Severity', 'Member', 'Finding', 'What to do'],
-        rows: findings.map(({ check, severity, member = '', finding, advice = '' }) => [
-          check,
-          severity,
-          member,
-          finding,
-          advice,
-        ]),
-      }),
-    })
-    if (exitCodes[worst] !== 0) throw new Failure(exitCodes[worst], '')
+    await report(
+      session,
+      checks.flatMap((check) => check(evidence)),
+    )
   },
 })
+
+/** @throws Failure with the exit code of the worst finding, unless that code is 0 */
+async function report(session: Session, findings: readonly Finding[]): Promise<void> {
+  const worst = findWorstSeverity(findings)
+  await session.print({
+    simple: () => findings.map(formatFinding),
+    json: () => ({ worst, findings: findings.map((each) => omitZeroValues({ ...each })) }),
+    table: () => ({
+      headers: ['Check', 'Severity', 'Member', 'Finding', 'What to do'],
+      rows: findings.map(({ check, severity, member = '', finding, advice = '' }) => [
+        check,
+        severity,
+        member,
+        finding,
+        advice,
+      ]),
+    }),
+  })
+  if (exitCodes[worst] !== 0) throw new Failure(exitCodes[worst], '')
+}
 
 function formatFinding({ check, severity, member, finding, advice }: Finding): string {
   const line = `${shownSeverities[severity].padEnd(8)}  ${check.padEnd(12)}  ${escapeForTerminal(`${member === undefined ? '' : `${member} `}${finding}`)}`
