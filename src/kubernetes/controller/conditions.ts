@@ -32,12 +32,13 @@ export function computeConditions(
   add('Progressing', step !== undefined, step?.kind ?? 'Nothing')
   const degraded = pods.filter(({ state }) => state === 'away' || state === 'dataLost' || state === 'corrupt')
   const degradedList = degraded.map(({ ordinal, state }) => `pod ${ordinal}: ${state}`).join(', ')
+  const lost = findMessage('QuorumLost')
   if (degraded.length === 0 && podProblem !== undefined) add('Degraded', true, podProblem.reason, podProblem.message)
+  else if (degraded.length === 0 && lost !== undefined) add('Degraded', true, 'QuorumLost', lost)
   else if (degraded.length === 0) add('Degraded', false, 'AllThere')
   else add('Degraded', true, away > 0 ? 'MemberAway' : 'DataLost', degradedList)
   const counts = `${voters} voters and ${learners} learners, ${desired} wanted`
   add('MembershipSynced', synced, synced ? 'Synced' : hibernated ? 'Hibernated' : 'Changing', counts)
-  const lost = findMessage('QuorumLost')
   if (lost !== undefined) add('QuorumHealthy', false, 'QuorumLost', lost)
   else if (margin === undefined) conditions.push(unknownQuorum('NoAnswer'))
   // A confirmed leader has a quorum, but the quorum guard counts only voters that have been connected for a while.

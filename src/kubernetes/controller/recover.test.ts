@@ -77,6 +77,7 @@ test('QuorumLost gives a ready-to-run command that names the pod with the newest
   const lost = plan(draw({ slots: 'VVeee', replicas: 5, status: { 1: { lastIndex: 101 } } }))
   const message = lost.notices.find(({ reason }) => reason === 'QuorumLost')?.message ?? ''
   assert.match(message, /: kubectl annotate statefulset k keelson\/recover-quorum=k-1$/)
+  assert.equal(lost.conditions.find(({ type }) => type === 'Degraded')?.status, 'True')
 })
 
 const silent = (silentForMs: number, ready: boolean): Pick<Drawing, 'more'> => ({
