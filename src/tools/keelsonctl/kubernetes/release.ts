@@ -10,7 +10,7 @@ import { ApiError } from '../../../kubernetes/api/api-error.ts'
 import { PortForwarder } from '../../../kubernetes/api/port-forward.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { parseLogin } from '../../../platform/kubernetes/member-pod.ts'
-import type { Deployment } from '../shared/deployment.ts'
+import { type Deployment, followLogin } from '../shared/deployment.ts'
 import { type MemberPod, memberSelector, parsePodHost, selectCluster, toMemberPods } from './member-pods.ts'
 import { type KubeNamespace, unlessMissing } from './namespace.ts'
 
@@ -58,9 +58,12 @@ export async function findRelease(namespace: KubeNamespace, selection: ReleaseSe
     },
     async login() {
       if (login?.secretName === undefined) return undefined
-      const secret = await readSecret(namespace, login.secretName, 'pass --user')
-      const keyOf = (file: string) => (login.items ? login.items.find(({ path }) => path === file)?.key : file)
-      return parseLogin((file) => secret?.get(keyOf(file) ?? '')?.toString())
+      const { secretName, items } = login
+      const keyOf = (file: string) => (items ? items.find(({ path }) => path === file)?.key : file)
+      return followLogin(async () => {
+        const secret = await readSecret(namespace, secretName, 'pass --user')
+        return parseLogin((file) => secret?.get(keyOf(file) ?? '')?.toString())
+      })
     },
     [Symbol.dispose]: () => forwarder[Symbol.dispose](),
   }

@@ -16,6 +16,19 @@ export interface Deployment extends Disposable {
   login(): Promise<ClientOptions['credentials']>
 }
 
+const loginRefreshMs = 10_000
+
+/** Returns a login that follows a rotation of its password, for commands that keep running. */
+export async function followLogin(read: Deployment['login']): Promise<ClientOptions['credentials']> {
+  const first = await read()
+  if (first === undefined) return undefined
+  const login = { ...first }
+  // If a read fails, the last password is still the best guess, and a login reports it if it is wrong.
+  const refresh = async (): Promise<unknown> => Object.assign(login, await read().catch(() => login))
+  setInterval(refresh, loginRefreshMs).unref()
+  return login
+}
+
 /**
  * Returns the member of this pod, or undefined outside a member's pod. The member is dialed on loopback, because DNS may still
  * have the address of the pod's predecessor, and is verified by its name, because a certificate need not cover loopback.
@@ -36,7 +49,7 @@ export function findOwnMember(environment: NodeJS.ProcessEnv): Deployment | unde
       const [ca, cert, key] = ['ca.crt', 'tls.crt', 'tls.key'].map((name) => find(memberPod.clientTls.path, name))
       return cert === undefined ? undefined : readTlsFiles({ ca, cert, key })
     },
-    login: async () => parseLogin((name) => readIfExists(join(memberPod.login.path, name))),
+    login: () => followLogin(async () => parseLogin((name) => readIfExists(join(memberPod.login.path, name)))),
     [Symbol.dispose]: () => undefined,
   }
 }
