@@ -10,9 +10,9 @@ export const memberPod = {
   login: { volume: 'login', path: '/login' },
 } as const
 
-/** An editor or `echo` may add a byte order mark and a final line break to a file or a Secret. Neither is part of its value. */
+/** An editor or `echo` may add a byte order mark and final line breaks to a file or a Secret. Neither is part of its value. */
 export function trimSecret(text: string): string {
-  return text.replace(/^\ufeff|\r?\n$/g, '')
+  return text.replace(/^\ufeff|[\r\n]+$/g, '')
 }
 
 /** Returns the login that the files of the volume `login` describe, if any. */

@@ -203,7 +203,20 @@ test('a controller without the lease changes nothing', async () => {
   release.declare({ shop })
   release.isLeading = false
   await release.install()
-  assert.deepEqual(release.cluster.log, [])
+  assert.deepEqual([release.cluster.log, release.events], [[], []])
+})
+
+test('a failed change is reported only if it fails again', async () => {
+  const release = new Release()
+  release.declare({})
+  await release.install()
+  release.declare({}, ['root'])
+  release.setSecret('root', { password: 'second' })
+  release.cluster.apply = () => {
+    throw new Error('no leader')
+  }
+  assert.equal(await release.pass(), 'True Synced')
+  assert.equal(await release.pass(), 'False NotApplied cannot change user root: no leader')
 })
 
 test("a parent chart's copy of root's password follows a rotation, unless an operator made it", async () => {

@@ -55,6 +55,7 @@ export class AccessKeeper {
   /** A digest of the declaration and passwords that the cluster last agreed with. */
   #synced: string | undefined
   #unreachableSinceMs: number | undefined
+  #hasFailed = false
   #condition: Condition | undefined
 
   constructor(options: AccessKeeperOptions) {
@@ -199,6 +200,10 @@ export class AccessKeeper {
       .update(JSON.stringify([set.annotations[metadataKeys.access], [...logins]]))
       .digest('hex')
     this.#reportChanges(applied, inputs === this.#synced)
+    // A change can lose a race with a member that creates root, or with an election. The next pass plans again.
+    const isFirstFailure = failures.length > 0 && !this.#hasFailed
+    this.#hasFailed = failures.length > 0
+    if (isFirstFailure) return this.#options.logger.info('cannot apply a declared change; retrying', { failures })
     const problems = [...plan.problems.map(({ user, text }) => `user ${user}: ${text}`), ...failures]
     this.#synced = problems.length === 0 ? inputs : undefined
     if (problems.length > 0) this.#report('False', 'NotApplied', problems.join('; '))

@@ -1,4 +1,5 @@
 /** The `access` commands: `diff`, `apply` and `export`. They load the planner and the parsers only when they run. */
+import { RequestError } from '../../../base/errors.ts'
 import type { AccessPlan, Change } from '../../../operations/access/plan.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { bool, type FlagValues, text } from '../../../platform/command-line/flags.ts'
@@ -101,12 +102,11 @@ async function prepare(
     await import('./cluster.ts'),
   ]
   const client = await session.client()
-  const { state, checks } = await checkLogins(
-    client,
-    declaration,
-    await readAccessState(client, declaration.quotas.size > 0),
-    passwords,
-  )
+  const found = await readAccessState(client, declaration.quotas.size > 0).catch((error: unknown) => {
+    const needsLogin = error instanceof RequestError && error.reason === 'UserEmpty'
+    throw needsLogin ? badArguments('authentication is on: pass --user root and --password-file') : error
+  })
+  const { state, checks } = await checkLogins(client, declaration, found, passwords)
   const plan = planAccess({ declaration, state, passwords: checks, leftovers: values.prune ? 'remove' : 'keep' })
   const [problem] = plan.problems
   if (problem !== undefined) {

@@ -65,8 +65,9 @@ function readPassword(
   environment: NodeJS.ProcessEnv,
 ): string {
   const place = 'file' in source ? `the file ${resolve(directory, source.file)}` : `the variable ${source.variable}`
-  const password =
-    'file' in source ? trimSecret(readText(resolve(directory, source.file))) : environment[source.variable]
+  const password = trimSecret(
+    'file' in source ? readText(resolve(directory, source.file)) : (environment[source.variable] ?? ''),
+  )
   if (!password) throw new Error(`${place} holds no password`)
   if (Buffer.byteLength(password) > passwordBytesMax)
     throw new Error(`the password in ${place} is longer than ${passwordBytesMax} bytes`)
