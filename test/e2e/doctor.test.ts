@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { Client } from '../../src/client/index.ts'
 import { type ClusterMember, startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
+import { parseCallerId } from '../support/peer/caller.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { annLogin, enableTestAuth } from './auth-setup.ts'
 
@@ -63,6 +64,9 @@ test('doctor tells a member that it cannot reach from a member that is down', as
 
   await t.test('an isolated member does not speak for the majority', async () => {
     cluster.isolate(third)
+    // A request for a report does not name its sender.
+    for (const { proxy } of [first, second])
+      proxy?.hold('both', (head) => ['', third.idHex].includes(parseCallerId(head)))
     await expect(third, /^CRITICAL +quorum +1 of 3 .* read failed.*\n.*behind a partition/m, destructive, {
       KEELSONCTL_COMMAND_TIMEOUT: '5s',
     })

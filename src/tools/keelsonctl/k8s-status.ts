@@ -2,9 +2,11 @@ import type { V1Lease } from '@kubernetes/client-node'
 import { ApiError } from '../../kubernetes/api/api-error.ts'
 import type { MembershipStatus } from '../../kubernetes/controller/membership-map.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import { describeFlags } from '../../platform/command-line/flags.ts'
 import { formatSeconds } from '../../platform/command-line/progress.ts'
 import type { KubeNamespace } from './kubernetes/namespace.ts'
 import { command } from './shared/command.ts'
+import { kubernetesFlags } from './shared/global-flags.ts'
 import { formatColumns } from './shared/table.ts'
 
 interface StatefulSetReport extends MembershipStatus {
@@ -14,13 +16,17 @@ interface StatefulSetReport extends MembershipStatus {
   readonly controller: string
 }
 
+const { pod: _pod, ...selectionFlags } = kubernetesFlags
+
 export const k8sStatus = command({
   name: 'status',
   usage: 'k8s status [statefulset]',
   summary: 'Shows the members and conditions of a StatefulSet, as reported by keelson-controller',
   description: `Shows keelson-controller's status for a StatefulSet, or for all in the namespace: a summary, each pod, and the
 conditions. Like kubectl, it contacts only the API server. It needs permission to read ConfigMaps, and to read Leases
-in order to report whether a controller is running.`,
+in order to report whether a controller is running. Of the global options, these apply:
+
+${describeFlags(selectionFlags).trimEnd()}`,
   async run({ session, args }) {
     session.rejectFormats('fields', 'protobuf')
     if (args.length > 1) throw badArguments('k8s status takes one StatefulSet at most')
