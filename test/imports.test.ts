@@ -32,6 +32,7 @@ const doctor = 'operations/doctor'
 const keyFiles = 'operations/key-files'
 const access = 'operations/access'
 const backup = 'operations/backup'
+const retention = 'operations/retention'
 const follower = 'operations/follower'
 const archive = 'operations/archive'
 const api = 'protocols/api'
@@ -75,6 +76,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // A declaration is validated by the rules that the members apply.
   [access]: [keyFiles, 'state/auth', 'state/quota', commandLine],
   [backup]: [commandLine, io],
+  [retention]: ['client', backup, etcdDatabase, mvcc, engine],
   [follower]: ['client', backup, scraping, etcdDatabase, mvcc, io],
   // The archive reads and writes etcd's snapshot files, whose rows are MVCC's.
   [archive]: ['client', backup, follower, etcdDatabase, mvcc, etcdFiles, engine, commandLine, io, telemetry],
@@ -128,6 +130,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
       access,
       archive,
       backup,
+      retention,
       doctor,
       follower,
       keyFiles,

@@ -2,7 +2,6 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import { digestBytes } from '../../client/snapshot.ts'
-import type { RetentionOptions } from '../../operations/backup/retention.ts'
 import {
   hashSnapshot,
   isS3,
@@ -11,6 +10,7 @@ import {
   snapshotFileChunks,
   storeHelp,
 } from '../../operations/backup/snapshot-store.ts'
+import type { RetentionOptions } from '../../operations/retention/retention.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { integer, text } from '../../platform/command-line/flags.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
@@ -150,7 +150,7 @@ async function readBack(snapshot: Snapshot, store: SnapshotStore, name: string, 
 }
 
 async function deleteSuperseded(store: SnapshotStore, options: RetentionOptions, session: Session): Promise<void> {
-  const { applyRetention } = await import('../../operations/backup/retention.ts')
+  const { applyRetention } = await import('../../operations/retention/retention.ts')
   let kept = 0
   for await (const { name, keptBecause } of applyRetention(store, options)) {
     await session.out(keptBecause === undefined ? `Deleted ${name}\n` : `Kept ${name}, because ${keptBecause}\n`)

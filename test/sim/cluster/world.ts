@@ -1,10 +1,10 @@
 /** One simulated cluster with its clients and checks. A restore creates another one on the same network. */
 
 import type { Member } from '../../../src/server/member/member.ts'
-import { defaultRevisionBump } from '../../../src/state/mvcc/revision-bump.ts'
 import type { Replica, ReplicaOptions } from '../../../src/server/replica/replica.ts'
 import type { EtcdDatabase } from '../../../src/state/etcd-database/database.ts'
 import type { BackupState } from '../../../src/state/etcd-database/open-snapshot.ts'
+import { defaultRevisionBump } from '../../../src/state/mvcc/revision-bump.ts'
 import { Random } from '../../support/random.ts'
 import { Journal } from '../../support/workloads/journal.ts'
 import { History } from './checks/history.ts'

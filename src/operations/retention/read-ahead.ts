@@ -1,4 +1,4 @@
-import type { StoredSnapshot } from './snapshot-store.ts'
+import type { StoredSnapshot } from '../backup/snapshot-store.ts'
 
 const windowBytesMax = 8 << 20
 

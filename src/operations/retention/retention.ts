@@ -2,9 +2,9 @@
 import { errorMessage } from '../../base/error-message.ts'
 import { digestBytes } from '../../client/snapshot.ts'
 import { EtcdDatabase } from '../../state/etcd-database/database.ts'
+import type { SnapshotStore } from '../backup/snapshot-store.ts'
 import { findDiscontinuity } from './lineage.ts'
 import { withReadAhead } from './read-ahead.ts'
-import type { SnapshotStore } from './snapshot-store.ts'
 
 export interface RetentionOptions {
   /** The snapshot that has just been saved and verified. */
