@@ -274,7 +274,7 @@ test('a replica whose source was restored keeps its data and proxies its clients
     assert.equal(events[0]?.kv.value.toString(), 'proxied')
     break
   }
-  await assert.rejects(calls.promote(), /diverged: rebuild it/)
+  await assert.rejects(calls.promote(), /diverged: .*rebuild it/)
 })
 
 test('a replica that the source has compacted past becomes diverged', { skip }, async () => {
