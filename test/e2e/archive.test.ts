@@ -122,11 +122,11 @@ test('the commands of the backup guide undo a deletion in etcd, and etcd starts 
   assert.deepEqual(await fingerprintCluster(restoredClient), wanted)
   assert.equal((await restoredClient.auth.status()).enabled, true)
 
-  await using backup = await openBackup(join(cwd, 'archive'), before)
+  await using backup = await openBackup({ restoreFrom: join(cwd, 'archive'), restoreToTime: before })
   assert.equal(await backup.revision(), wanted.revision, '--restore-from reads the same point')
 
   assert.match(await runShell('keelsonctl archive prune file:archive --keep 1'), /^Deleted generation 1\./)
-  await assert.rejects(openBackup(join(cwd, 'archive'), before), /does not cover/)
+  await assert.rejects(openBackup({ restoreFrom: join(cwd, 'archive'), restoreToTime: before }), /does not cover/)
 })
 
 test('an encrypted archive in S3 has one archiver, restores, and contains no credentials', {

@@ -121,6 +121,11 @@ spec:
             # keelsonctl in this pod connects to this URL, with the files in /tls/client and /login.
             - name: KEELSONCTL_MEMBER_URL
               value: {{ include "keelson.memberUrl" . }}
+            {{- if .Values.controller.enabled }}
+            # Set by a restore in place, so that a member of the replaced cluster never starts again.
+            - name: KEELSON_REPLACED_IDS
+              valueFrom: { configMapKeyRef: { name: {{ include "keelson.fullname" . }}-membership, key: replaced-ids, optional: true } }
+            {{- end }}
             {{- if include "keelson.enablesAuth" . }}
             - { name: KEELSON_INITIAL_ROOT_PASSWORD_FILE, value: /login/password }
             {{- end }}

@@ -32,10 +32,18 @@ export function toPod({ metadata, spec, status }: V1Pod): KubePod {
     ip: status?.podIP ?? '',
     running: status?.phase === 'Running',
     ready: status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') ?? false,
+    isContainerStopped: !spec?.nodeName || isContainerStopped(status ?? {}),
     deletionMs: toEpochMs(metadata?.deletionTimestamp),
     problem: findPodProblem(status ?? {}),
     labels: metadata?.labels ?? {},
   }
+}
+
+function isContainerStopped({ phase, containerStatuses = [] }: V1PodStatus): boolean {
+  // A kubelet can start a container before it posts its first status.
+  if (containerStatuses.length === 0) return phase === 'Failed' || phase === 'Succeeded'
+  const member = containerStatuses.find(({ name }) => name === 'keelson')
+  return (member === undefined ? containerStatuses : [member]).every(({ state }) => state?.running === undefined)
 }
 
 export function toClaim(claim: V1PersistentVolumeClaim): KubeClaim {

@@ -46,6 +46,8 @@ export interface KubePod {
   readonly ip: string
   readonly running: boolean
   readonly ready: boolean
+  /** True if the pod's status shows that the member's container is not running. False if the status does not say. */
+  readonly isContainerStopped?: boolean
   /** The deletion timestamp in Unix milliseconds. Undefined unless the pod is terminating. */
   readonly deletionMs: number | undefined
   readonly problem?: PodProblem | undefined

@@ -12,17 +12,13 @@ import {
 } from '../../operations/backup/snapshot-store.ts'
 import { type Logger, silentLogger } from '../../platform/telemetry/log.ts'
 import { type BackupState, openSnapshotCopy } from '../../state/etcd-database/open-snapshot.ts'
+import type { Config } from '../config/config.ts'
 
-/**
- * @param name a file path or `s3://BUCKET/KEY`
- * @param toTime if not empty, `name` is an archive, and this is the time to restore or `latest`
- * @param identityFile the private key of an encrypted archive
- * @throws Error if the snapshot cannot be read or fails verification
- */
+type RestoreConfig = Pick<Config, 'restoreFrom'> & Partial<Pick<Config, 'restoreToTime' | 'restoreIdentityFile'>>
+
+/** @throws Error if the backup cannot be read or fails verification */
 export async function openBackup(
-  name: string,
-  toTime = '',
-  identityFile = '',
+  { restoreFrom: name, restoreToTime: toTime = '', restoreIdentityFile: identityFile = '' }: RestoreConfig,
   logger: Logger = silentLogger,
 ): Promise<BackupState> {
   const copy =

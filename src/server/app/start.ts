@@ -200,9 +200,9 @@ function rethrowUnlessDamaged(host: Host, error: unknown): void {
 }
 
 /** Imports the backup reader lazily, because few members need it. */
-async function loadBackup({ restoreFrom, restoreToTime, restoreIdentityFile }: Config, logger: Logger) {
+async function loadBackup(config: Config, logger: Logger) {
   const { openBackup } = await import('./open-backup.ts')
-  return openBackup(restoreFrom, restoreToTime, restoreIdentityFile, logger)
+  return openBackup(config, logger)
 }
 
 /** Implements `--bootstrap-defrag-threshold-megabytes`. */

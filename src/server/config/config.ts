@@ -127,6 +127,7 @@ export interface Config {
   /** If not empty, `restoreFrom` is an archive. */
   readonly restoreToTime: string
   readonly restoreIdentityFile: string
+  readonly replacedIds: readonly string[]
   readonly terminationGraceMs: number
   readonly leaveTimeoutMs: number
   /** All settings by flag name, for the log line `starting an etcd server`. */
@@ -241,6 +242,7 @@ function memberSettings(values: Values, warn: Warn) {
     restoreFrom: values['restore-from'],
     restoreIdentityFile: values['restore-identity-file'],
     restoreToTime: values['restore-to-time'],
+    replacedIds: values['replaced-ids'],
     terminationGraceMs: values['termination-grace-period'],
     leaveTimeoutMs: values['leave-timeout'],
     unsafeNoFsync: values['unsafe-no-fsync'],

@@ -248,6 +248,7 @@ export const flags = {
   'restore-from': keelson(text, '', 'Snapshot to restore if this member bootstraps a new cluster under --membership=managed: a file, or s3://BUCKET/KEY. Has no effect otherwise.'),
   'restore-to-time': keelson(restoreTime, '', 'The time to restore, such as 2026-12-17T14:05:00Z, or latest. If set, --restore-from must name an archive.'),
   'restore-identity-file': keelson(text, '', 'File with the age private key of the encrypted archive in --restore-from. Read only during the restore.'),
+  'replaced-ids': keelson(list, [], 'IDs of the clusters and volumes that a restore in place has replaced. A managed pod sets their data aside instead of starting it.'),
   'termination-grace-period': keelson(duration, 10 * minute, "The pod's terminationGracePeriodSeconds."),
   'leave-timeout': keelson(duration, minute, 'How long a member waits for permission to restart.'),
   'enable-c-raft': keelson(bool, false, 'Run as a member of a multi-region cluster, in which each region has one vote. Must be the same on all members from the first start.'),

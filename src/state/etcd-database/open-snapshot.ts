@@ -16,6 +16,8 @@ export function openSnapshotDatabase({ path, databaseBytes, onRead }: SnapshotFi
 /** The state of an old cluster, without its members. */
 export interface BackupState extends Pick<Engine, 'scan'>, AsyncDisposable {
   revision(): Promise<number>
+  /** The lowest revision at which the new cluster may start. Set if clients may have seen revisions far above the backup's. */
+  readonly minRevision?: number
   /** Set if the new cluster follows the old one. It then keeps the old cluster's revision. */
   readonly replica?: ReplicaState
 }

@@ -69,8 +69,8 @@ export interface StartSources {
   readonly bootstrapProblem: () => Promise<string | undefined>
   /** Discovers the initial members, overriding the configuration. Called only when bootstrapping a new cluster. */
   readonly discover?: (() => Promise<BootstrapMembership>) | undefined
-  /** The initial state if this member bootstraps a cluster. */
-  readonly backup?: (() => Promise<BackupState>) | undefined
+  /** The initial state if this member bootstraps a cluster. If it resolves to undefined, the cluster starts empty. */
+  readonly backup?: (() => Promise<BackupState | undefined>) | undefined
 }
 
 export interface PrepareOptions extends Omit<StartOptions, 'config'>, StartSources {
@@ -200,10 +200,10 @@ function initialize<T extends InitialLog>(options: PrepareOptions, fill: (engine
 /** Copies the backup, if any, into the engine and returns the row counts. */
 async function fillFromBackup({ backup, logger }: PrepareOptions, engine: Engine): Promise<RowCounter> {
   const counts = new RowCounter()
-  if (backup === undefined) return counts
-  await using state = await backup()
-  const { replica } = state
-  const bumpRevision = replica === undefined ? defaultRevisionBump : 0
+  await using state = await backup?.()
+  if (state === undefined) return counts
+  const { replica, minRevision = 0 } = state
+  const bumpRevision = replica === undefined ? Math.max(defaultRevisionBump, minRevision - (await state.revision())) : 0
   const imported = await importBackup(state, { engine, counts, bumpRevision })
   if (replica !== undefined) {
     const membership = new Membership(counts)
