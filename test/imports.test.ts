@@ -76,7 +76,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // A declaration is validated by the rules that the members apply.
   [access]: [keyFiles, 'state/auth', 'state/quota', commandLine],
   [backup]: [commandLine, io],
-  [retention]: ['client', backup, etcdDatabase, mvcc, engine],
+  [retention]: ['client', backup, etcdDatabase, mvcc, engine, commandLine],
   [follower]: ['client', backup, scraping, etcdDatabase, mvcc, io],
   // The archive reads and writes etcd's snapshot files, whose rows are MVCC's.
   [archive]: ['client', backup, follower, etcdDatabase, mvcc, etcdFiles, engine, commandLine, io, telemetry],

@@ -54,6 +54,7 @@ export const installations = {
   grpcurl: new Installation('grpcurl', ['conda']),
   kubeadm: new Installation('kubeadm', ['conda']),
   prometheus: new Installation('prometheus', ['conda']),
+  seaweedfs: new Installation('seaweedfs', ['conda']),
   tooz: new Installation('tooz', ['pip']),
   vault: new Installation('vault', ['conda']),
 }

@@ -21,6 +21,8 @@ import { errorMessage } from '../../base/error-message.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { errorCode } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
+import { IdentityNeeded } from '../backup/age-file.ts'
+import { readIdentities } from '../backup/age-keys.ts'
 import {
   findObjectFault,
   isS3,
@@ -29,7 +31,7 @@ import {
   type SnapshotStore,
   type StoreFlags,
 } from '../backup/snapshot-store.ts'
-import { decrypt, IdentityNeeded, readIdentities } from './encryption.ts'
+import { decrypt } from './encryption.ts'
 import { decodeSegment, type Segment, type SegmentHeader } from './segment.ts'
 
 export interface Generation {

@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto'
 import { digestBytes } from '../../client/snapshot.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
+import { decryptStream } from '../backup/age-file.ts'
 import { type LocalCopy, writeTemporaryCopy } from '../backup/snapshot-store.ts'
 import { type Archive, ArchiveDamaged } from './archive.ts'
 import { withLastRestorablePoint } from './chain.ts'
-import { decryptStream } from './encryption.ts'
 import { checksumMismatch, type SegmentHeader } from './segment.ts'
 
 /**

@@ -10,10 +10,10 @@ import { realClock } from '../../platform/io/clock.ts'
 import { EtcdDatabase } from '../../state/etcd-database/database.ts'
 import { openSnapshotDatabase } from '../../state/etcd-database/open-snapshot.ts'
 import { SnapshotFile } from '../../storage/etcd-files/snapshot-file.ts'
+import { createEnvelope, encryptStream } from '../backup/age-file.ts'
 import { snapshotFileChunks, writeTemporaryCopy } from '../backup/snapshot-store.ts'
 import { type Archive, newBaseName } from './archive.ts'
 import { ArchiveClock, type SystemClock } from './clock.ts'
-import { encryptStream } from './encryption.ts'
 import { digestRow } from './rows.ts'
 import type { SegmentHeader } from './segment.ts'
 import { readAuthVersion, readStatus } from './source.ts'
@@ -95,7 +95,7 @@ async function storeEncrypted(
   const content = await readContent(database)
   const hash = createHash('sha256')
   async function* encrypted(): AsyncGenerator<Buffer> {
-    for await (const chunk of encryptStream(recipients, createReadStream(copy.path))) {
+    for await (const chunk of encryptStream(await createEnvelope(recipients), createReadStream(copy.path))) {
       signal.throwIfAborted()
       hash.update(chunk)
       yield chunk

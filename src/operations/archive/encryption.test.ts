@@ -14,8 +14,9 @@ import {
 } from '../../../test/support/archive.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { TestServer } from '../../testing/index.ts'
+import { parseRecipients, readIdentities } from '../backup/age-keys.ts'
 import { segmentName } from './archive.ts'
-import { decrypt, encryptWithLabel, parseRecipients, readIdentities, readLabel } from './encryption.ts'
+import { decrypt, encryptWithLabel, readLabel } from './encryption.ts'
 import { verifyArchive } from './verify.ts'
 
 const server = await TestServer.start()

@@ -11,7 +11,8 @@ import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
 import { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
-import { encryptWithLabel, isEncrypted, readLabel } from './encryption.ts'
+import { isEncrypted } from '../backup/age-file.ts'
+import { encryptWithLabel, readLabel } from './encryption.ts'
 
 export const formatVersion = 1
 

@@ -1,6 +1,6 @@
 /** Snapshot storage: local files or S3 objects (`s3://BUCKET/KEY`). Names are as given on the command line. */
 import { createHash, randomBytes } from 'node:crypto'
-import { link, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { link, open, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname } from 'node:path'
 import { badArguments } from '../../platform/command-line/failure.ts'
@@ -8,6 +8,7 @@ import { type FlagSpecs, type FlagValues, text } from '../../platform/command-li
 import { type Progress, showProgress } from '../../platform/command-line/progress.ts'
 import { errorCode, type OpenFile } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
+import { DecryptedFile, readHead, unlock } from './age-file.ts'
 import { createTemporaryFile } from './temporary-file.ts'
 
 /** The size of one read. For S3, each read is a request. */
@@ -108,6 +109,17 @@ export function isOutOfSpace(error: unknown): boolean {
   )
 }
 
+/** True if the store forbids the request: a missing permission, Object Lock, or an immutable file. */
+export function isDenied(error: unknown): boolean {
+  if (!(error instanceof Error)) return false
+  const status = (error as { readonly $metadata?: { readonly httpStatusCode?: number } }).$metadata?.httpStatusCode
+  if (status === undefined) return /^(EACCES|EPERM)$/.test(errorCode(error) ?? '') || isDenied(error.cause)
+  // Services disagree about the status for a locked object.
+  return (
+    status === 403 || (status < 500 && /WORM|Object ?Lock|Retention|Immutable/i.test(`${error.name} ${error.message}`))
+  )
+}
+
 /** Yields a snapshot's bytes in chunks. Each chunk is valid until the next is requested. */
 export async function* readSnapshotChunks(snapshot: StoredSnapshot): AsyncGenerator<Buffer> {
   const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, snapshot.bytes))
@@ -145,28 +157,37 @@ export interface LocalCopy extends AsyncDisposable {
   readonly path: string
 }
 
-/** Returns the file itself, or downloads an S3 object to a temporary file that is deleted on disposal. */
+/**
+ * Returns a plain local file as it is. Downloads or decrypts any other snapshot into a temporary file that is deleted
+ * on disposal. The files of `flags.identity` are read only if the snapshot is encrypted.
+ * @throws IdentityNeeded; CiphertextDamaged
+ */
 export async function openLocalCopy(
   name: string,
-  flags: StoreFlags,
+  flags: StoreFlags & { readonly identity?: readonly string[] },
   environment: NodeJS.ProcessEnv,
   signal?: AbortSignal,
 ): Promise<LocalCopy> {
   const store = await openSnapshotStore(name, flags, environment)
-  if (!isS3(name)) return { path: name, [Symbol.asyncDispose]: async () => {} }
-  const snapshot = await store.open(name)
-  using progress = showProgress({ label: `fetching ${name}`, total: snapshot.bytes })
-  async function* chunks(): AsyncGenerator<Buffer> {
-    for await (const chunk of readSnapshotChunks(snapshot)) {
-      signal?.throwIfAborted()
-      yield chunk
-      progress.add(chunk.length)
-    }
-  }
+  const original = { path: name, [Symbol.asyncDispose]: async () => {} }
+  // A pipe has no size, and opening it could block.
+  if (!isS3(name) && (await stat(name)).size === 0) return original
+  const stored = await store.open(name)
   try {
+    const head = await readHead(stored)
+    if (head === undefined && !isS3(name)) return original
+    const snapshot = head === undefined ? stored : new DecryptedFile(stored, await unlock(head, flags.identity ?? []))
+    using progress = showProgress({ label: `${isS3(name) ? 'fetching' : 'decrypting'} ${name}`, total: snapshot.bytes })
+    async function* chunks(): AsyncGenerator<Buffer> {
+      for await (const chunk of readSnapshotChunks(snapshot)) {
+        signal?.throwIfAborted()
+        yield chunk
+        progress.add(chunk.length)
+      }
+    }
     return await writeTemporaryCopy(chunks())
   } finally {
-    await snapshot.close()
+    await stored.close()
   }
 }
 

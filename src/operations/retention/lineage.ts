@@ -5,71 +5,97 @@
  * decision therefore rests on the contents. The newer snapshot must contradict the older one nowhere, and must still hold one of its
  * rows or keys. What it lacks, it must have compacted.
  */
-import type { EtcdDatabase } from '../../state/etcd-database/database.ts'
 import { defaultRevisionBump } from '../../state/mvcc/revision-bump.ts'
-import { RowReader } from '../../state/mvcc/row.ts'
-import type { Row } from '../../storage/engine/engine.ts'
-import { parseRevisionKey, spaceRange } from '../../storage/engine/keyspace.ts'
+import type { Change, History, HistorySummary } from './history.ts'
 
-/** Bounds the memory of a comparison. Rows are compared also for further keys, but creation revisions are not. */
-const trackedKeysMax = 100_000
-
-/** A key that exists in the older snapshot. `isInBoth` is true if its last row is also in the newer one. */
+/** A key that exists in the older snapshot. `isInBoth` is true if its last change is also in the newer one. */
 interface LiveKey {
-  readonly createRevision: number
+  readonly last: Change
   readonly isInBoth: boolean
+}
+
+/** The size of the Bloom filter of the keys that are not tracked. A prime. */
+const filterSlots = 16_777_213
+
+/** True after a restore that raised the revision, which otherwise takes about one Raft entry per step. */
+export function hasRaisedRevision({
+  revision,
+  appliedIndex,
+}: Pick<HistorySummary, 'revision' | 'appliedIndex'>): boolean {
+  return revision - appliedIndex > defaultRevisionBump / 2
 }
 
 /**
  * Returns why `newer` is not known to continue `older`, as a clause about `older`, or undefined if it does.
  * @param rowsMax stops early, and then reports only a contradiction in these first rows
- * @throws BoltCorruptError, or the error of a read
+ * @throws the error of a read or of a damaged file
  */
 export async function findDiscontinuity(
-  newer: EtcdDatabase,
-  older: EtcdDatabase,
+  newer: History,
+  older: History,
   rowsMax = Number.POSITIVE_INFINITY,
 ): Promise<string | undefined> {
-  const end = await older.revision()
-  const [revisions, entries] = [(await newer.revision()) - end, newer.appliedIndex - older.appliedIndex]
-  if (revisions < 0) return `it has the higher revision ${end}`
-  // A restore starts a new Raft log. It may also raise the revision, which otherwise takes about one entry per step.
-  if (entries < 0 || revisions - entries > defaultRevisionBump / 2) return 'it precedes a restore or a reinstallation'
-
-  const reader = new RowReader()
-  const live = new Map<string, LiveKey>()
-  let [tracksAll, isShared, rows] = [true, false, 0]
-  const { compactRevision } = newer
-  const newRows = revisionRows(newer)
-  let next = (await newRows.next()).value
-  for await (const row of revisionRows(older)) {
-    const { main, tombstone } = parseRevisionKey(row.key)
-    const order = next?.key.compare(row.key) ?? 1
-    reader.read(row.value)
-    // A compaction keeps a key's last row, and none before it.
-    const isCompacted = order > 0 && main <= compactRevision && live.get(reader.key)?.isInBoth !== true
-    if (order === 0 ? !next?.value.equals(row.value) : !isCompacted) return `its history differs by revision ${main}`
-    if (++rows >= rowsMax) return undefined
-    if (tombstone) live.delete(reader.key)
-    else if (live.size >= trackedKeysMax && !live.has(reader.key)) tracksAll = false
-    else live.set(reader.key, { createRevision: reader.createRevision, isInBoth: order === 0 })
-    if (order !== 0) continue
-    isShared = true
-    next = (await newRows.next()).value
-  }
-  for (; next !== undefined; next = (await newRows.next()).value) {
-    const { main, tombstone } = parseRevisionKey(next.key)
-    if (main <= end) return `its history differs by revision ${main}`
-    if (++rows >= rowsMax) return undefined
-    reader.read(next.value)
-    if (tombstone || reader.createRevision > end) continue
-    const created = live.get(reader.key)?.createRevision
-    if (created === reader.createRevision) isShared = true
-    else if (created !== undefined || tracksAll) return `its history differs by revision ${reader.createRevision}`
-  }
-  return isShared || (tracksAll && live.size === 0) ? undefined : 'none of its keys is left in this cluster'
+  return compareSummaries(newer, older) ?? (await compareChanges(newer, older, rowsMax))
 }
 
-async function* revisionRows(database: EtcdDatabase): AsyncGenerator<Row, undefined> {
-  for await (const rows of database.scan(spaceRange('revisions'))) yield* rows
+function compareSummaries(newer: HistorySummary, older: HistorySummary): string | undefined {
+  const growth = { revision: newer.revision - older.revision, appliedIndex: newer.appliedIndex - older.appliedIndex }
+  if (growth.revision < 0) return `it has the higher revision ${older.revision}`
+  // A restore starts a new Raft log.
+  if (growth.appliedIndex < 0 || hasRaisedRevision(growth)) return 'it precedes a restore or a reinstallation'
+  // A cluster remembers its removed members. Equal IDs prove nothing, because a reinstallation can repeat them.
+  const members = new Set(newer.memberIds)
+  if (members.size > 0 && older.memberIds.length > 0 && !older.memberIds.some((id) => members.has(id)))
+    return 'none of its members ever belonged to this cluster'
+  return undefined
+}
+
+async function compareChanges(newer: History, older: History, rowsMax: number): Promise<string | undefined> {
+  const mask = newer.hashMask & older.hashMask
+  const isEqual = (a: Change, b: Change): boolean =>
+    a.createRevision === b.createRevision && (((a.keyHash ^ b.keyHash) | (a.rowHash ^ b.rowHash)) & mask) === 0
+  const identifyKey = (change: Change): string => `${change.createRevision} ${change.keyHash & mask}`
+  const filterSlot = (change: Change): number =>
+    ((change.createRevision % filterSlots) * 65_537 + ((change.keyHash & mask) >>> 0)) % filterSlots
+  const differsBy = (revision: number): string => `its history differs by revision ${revision}`
+
+  const live = new Map<number, LiveKey>()
+  let untracked: Uint8Array | undefined
+  let [isShared, rows] = [false, 0]
+  const newChanges = eachChange(newer)
+  let next = (await newChanges.next()).value
+  for await (const change of eachChange(older)) {
+    const { main, keyNumber } = change
+    const order = next === undefined ? 1 : next.main - main || next.sub - change.sub
+    const isInBoth = next !== undefined && order === 0 && isEqual(next, change)
+    // A compaction keeps a key's last row, and none before it.
+    const isCompacted = order > 0 && main <= newer.compactRevision && live.get(keyNumber)?.isInBoth !== true
+    if (!isInBoth && !isCompacted) return differsBy(main)
+    if (++rows >= rowsMax) return undefined
+    if (change.createRevision === 0) live.delete(keyNumber)
+    else if (keyNumber !== 0) live.set(keyNumber, { last: change, isInBoth })
+    else {
+      untracked ??= new Uint8Array(filterSlots)
+      untracked[filterSlot(change)] = 1
+    }
+    if (!isInBoth) continue
+    isShared = true
+    next = (await newChanges.next()).value
+  }
+  // A later change to a key that was created before the older snapshot needs that key in the older snapshot.
+  const liveKeys = new Set(Array.from(live.values(), ({ last }) => identifyKey(last)))
+  for (; next !== undefined; next = (await newChanges.next()).value) {
+    if (next.main <= older.revision) return differsBy(next.main)
+    if (++rows >= rowsMax) return undefined
+    if (next.createRevision === 0 || next.createRevision > older.revision) continue
+    if (liveKeys.has(identifyKey(next))) isShared = true
+    else if (untracked?.[filterSlot(next)] !== 1) return differsBy(next.createRevision)
+  }
+  return isShared || (untracked === undefined && live.size === 0)
+    ? undefined
+    : 'none of its keys is left in this cluster'
+}
+
+async function* eachChange(history: History): AsyncGenerator<Change, undefined> {
+  for await (const changes of history.changes()) yield* changes
 }

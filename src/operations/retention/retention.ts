@@ -1,67 +1,86 @@
 /** Implements `snapshot save --keep`. A snapshot is deleted only if the new one is shown to continue its history. */
 import { errorMessage } from '../../base/error-message.ts'
-import { digestBytes } from '../../client/snapshot.ts'
-import { EtcdDatabase } from '../../state/etcd-database/database.ts'
-import type { SnapshotStore } from '../backup/snapshot-store.ts'
+import { findObjectFault, isDenied, type SnapshotStore } from '../backup/snapshot-store.ts'
+import { listOrphanedFingerprints, listSnapshots, openHistory } from './catalog.ts'
+import type { History } from './history.ts'
 import { findDiscontinuity } from './lineage.ts'
-import { withReadAhead } from './read-ahead.ts'
 
 export interface RetentionOptions {
-  /** The snapshot that has just been saved and verified. */
+  /** The name of the series, with `{time}`. */
+  readonly pattern: string
+  /** The snapshot that has just been saved and verified, and its history. */
   readonly newest: string
-  /** The parts of a name around its time. */
-  readonly before: string
-  readonly after: string
+  readonly history: History
   /** How many snapshots of this history stay, including `newest`. */
   readonly keep: number
   readonly signal: AbortSignal
 }
 
-/** `keptBecause` is undefined for a deleted snapshot. */
-export interface RetentionStep {
-  readonly name: string
-  readonly keptBecause: string | undefined
-}
+/** `kept`: the new snapshot is not known to continue this one. `denied`: the store forbids the deletion. */
+export type RetentionStep =
+  | { readonly outcome: 'deleted'; readonly name: string }
+  | { readonly outcome: 'kept' | 'denied'; readonly name: string; readonly reason: string }
 
-const timePattern = /^\d{8}T\d{6}Z$/
 /** A snapshot that stays anyway is only counted, and its first rows suffice for that. */
 const countedRows = 100
+/**
+ * Each deletion is preceded by a full comparison. Without a limit, every backup into a store that forbids deletions
+ * would read all earlier ones.
+ */
+const denialsMax = 3
 
-/** Yields each snapshot that is deleted or that does not count towards `keep`, from the newest to the oldest. */
+/** Yields each snapshot that does not count towards `keep`. Also deletes the fingerprints whose snapshots are gone. */
 export async function* applyRetention(store: SnapshotStore, options: RetentionOptions): AsyncGenerator<RetentionStep> {
-  const { newest, before, after, keep, signal } = options
-  const names = (await store.list(before)).filter(
-    (name) =>
-      name !== newest &&
-      name.endsWith(after) &&
-      timePattern.test(name.slice(before.length, name.length - after.length)),
-  )
-  await using newer = await openDatabase(store, newest, signal)
-  let count = 1
-  for (const name of names.sort().reverse()) {
-    const isSurplus = count >= keep
-    let keptBecause: string | undefined
-    try {
-      await using older = await openDatabase(store, name, signal)
-      keptBecause = await findDiscontinuity(newer, older, isSurplus ? undefined : countedRows)
-    } catch (error) {
-      signal.throwIfAborted()
-      keptBecause = `it cannot be compared: ${errorMessage(error)}`
-    }
-    if (keptBecause === undefined) count++
-    if (keptBecause === undefined && isSurplus) await store.remove(name)
-    if (keptBecause !== undefined || isSurplus) yield { name, keptBecause }
+  const { pattern, newest, keep } = options
+  const names = (await listSnapshots(store, pattern)).map(({ name }) => name).filter((name) => name !== newest)
+  for (let count = 1; count < keep; ) {
+    const name = names.pop()
+    if (name === undefined) break
+    const kept = await compare(store, name, options, countedRows)
+    if (kept === undefined) count++
+    else yield kept
+  }
+  let denials = 0
+  // The oldest go first, because their locks expire first.
+  for (const name of names) {
+    const mayDelete = denials < denialsMax
+    const kept = await compare(store, name, options, mayDelete ? undefined : countedRows)
+    const step = kept ?? (mayDelete ? await remove(store, name) : undefined)
+    if (step === undefined) continue
+    if (step.outcome === 'denied' && ++denials === denialsMax)
+      yield { ...step, reason: `${step.reason} (no newer snapshot is tried)` }
+    else yield step
+  }
+  for (const name of await listOrphanedFingerprints(store, pattern)) {
+    const step = await remove(store, name)
+    if (step.outcome === 'denied') yield step
   }
 }
 
-async function openDatabase(store: SnapshotStore, name: string, signal: AbortSignal): Promise<EtcdDatabase> {
-  const stored = await store.open(name)
+/** Returns undefined if the new snapshot continues the named one. */
+async function compare(
+  store: SnapshotStore,
+  name: string,
+  { history, signal }: RetentionOptions,
+  rowsMax: number | undefined,
+): Promise<RetentionStep | undefined> {
   try {
-    return await EtcdDatabase.fromOpenFile(withReadAhead(stored), stored.bytes - digestBytes, () =>
-      signal.throwIfAborted(),
-    )
+    await using older = await openHistory(store, name, [], signal)
+    const reason = await findDiscontinuity(history, older, rowsMax)
+    return reason === undefined ? undefined : { outcome: 'kept', name, reason }
   } catch (error) {
-    await stored.close()
-    throw error
+    signal.throwIfAborted()
+    return { outcome: 'kept', name, reason: `it cannot be compared: ${errorMessage(error)}` }
   }
+}
+
+async function remove(store: SnapshotStore, name: string): Promise<RetentionStep> {
+  try {
+    await store.remove(name)
+  } catch (error) {
+    if (isDenied(error)) return { outcome: 'denied', name, reason: errorMessage(error) }
+    // A person or a concurrent save may have deleted the file.
+    if (findObjectFault(error) !== 'missing') throw error
+  }
+  return { outcome: 'deleted', name }
 }

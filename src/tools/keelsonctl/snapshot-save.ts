@@ -1,30 +1,26 @@
-import { createReadStream } from 'node:fs'
-import { stat } from 'node:fs/promises'
-import { buffer } from 'node:stream/consumers'
-import { digestBytes } from '../../client/snapshot.ts'
+import { writeFile } from 'node:fs/promises'
+import { setYoungCollector } from '../../base/buffer-garbage.ts'
 import {
-  hashSnapshot,
   isS3,
   openSnapshotStore,
-  type SnapshotStore,
   snapshotFileChunks,
+  storeFlags,
   storeHelp,
 } from '../../operations/backup/snapshot-store.ts'
-import type { RetentionOptions } from '../../operations/retention/retention.ts'
+import type { NewSnapshot } from '../../operations/retention/new-snapshot.ts'
+import { formatRetentionReport, type RetentionReport } from '../../operations/retention/report.ts'
+import type { RetentionStep } from '../../operations/retention/retention.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
-import { integer, text } from '../../platform/command-line/flags.ts'
+import { integer, list, text } from '../../platform/command-line/flags.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
+import { readRecipients } from './shared/encryption-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import type { Session } from './shared/session.ts'
-import { directoryHelp, rejectDirectoryFlags, snapshotDirectory, sourceFlags } from './shared/snapshot-source.ts'
+import { directoryFlags, directoryHelp, rejectDirectoryFlags, snapshotDirectory } from './shared/snapshot-source.ts'
 
-/** Yields a database without its digest. The other fields are complete once it has been read. */
-type Snapshot = Parameters<typeof snapshotFileChunks>[0] & { readonly version: string }
-
-/** The placeholder in a name for the time of the snapshot. */
-const timePlaceholder = '{time}'
+const reportVariable = 'KEELSONCTL_REPORT_FILE'
 
 export const snapshotSave = command({
   name: 'save',
@@ -36,58 +32,82 @@ export const snapshotSave = command({
 The file is written as <filename>.part, verified, synced and renamed, so <filename> is never incomplete. Its last 32
 bytes are the SHA-256 of the preceding bytes. --command-timeout applies only if it is set explicitly.
 
-With --data-dir, the snapshot is made from files, without a server.
+With --recipient, the file is encrypted in the age format before it is written, and is read back. A second file,
+<filename>.fingerprint, lets --keep compare it with later snapshots without the private key.
+
+With --data-dir, the snapshot is made from files, without a server. Its working copy in TMPDIR is never encrypted.
 ${directoryHelp}
 
 ${storeHelp} An S3 object is also written atomically, and is read back.
 
-${timePlaceholder} in the name is replaced by the time in UTC, such as 20260131T235959Z. With --keep, the snapshot is first read back,
+{time} in the name is replaced by the time in UTC, such as 20260131T235959Z. With --keep, the snapshot is first read back,
 and then the oldest snapshots whose names differ only in the time are deleted. Those of another history stay, such as
 the snapshots from before a reinstallation or a restore:
 
-  keelsonctl snapshot save 's3://backups/keelson-${timePlaceholder}.db' --keep 28`,
+  keelsonctl snapshot save 's3://backups/keelson-{time}.db' --keep 28`,
   flags: {
-    ...sourceFlags,
+    ...storeFlags,
+    ...directoryFlags,
     'data-dir': text('Read this data directory instead of calling a member'),
-    keep: integer(`Number of snapshots to keep among those that differ only in ${timePlaceholder}; 0 keeps all`),
+    keep: integer('Number of snapshots to keep among those that differ only in {time}; 0 keeps all'),
+    recipient: list('age public key (age1...) to encrypt the snapshot to; can be repeated', []),
+    'report-file': text(
+      `File for a JSON report on the snapshots of other histories that --keep found (or ${reportVariable})`,
+    ),
   },
   async run({ session, args, flags, given }) {
     const pattern = singleArgument(args, 'snapshot save expects one argument <filename>')
+    // Imported lazily, because no other command needs these modules.
+    const { isSeries, nameSnapshot } = await import('../../operations/retention/catalog.ts')
+    const { readBack, writeSnapshot } = await import('../../operations/retention/new-snapshot.ts')
+    const { applyRetention } = await import('../../operations/retention/retention.ts')
+    setYoungCollector((await import('../../platform/io/young-collector.ts')).collectYoungGeneration)
     const { keep } = flags
     if (keep < 0) throw badArguments(`--keep must not be negative, is ${keep}`)
-    const [before = '', after] = pattern.split(timePlaceholder)
-    if (keep > 0 && (after === undefined || after.includes('/'))) {
-      throw badArguments(`--keep needs ${timePlaceholder} in the last part of the name, to tell snapshots apart`)
+    if (keep > 0 && !isSeries(pattern)) {
+      throw badArguments('--keep needs {time} in the last part of the name, to tell snapshots apart')
     }
+    const recipients = await readRecipients(flags, given)
     const isOffline = given.has('data-dir')
     if (!isOffline) rejectDirectoryFlags(flags)
     const endpoint = isOffline ? undefined : await selectEndpoint(session)
     const store = await openSnapshotStore(pattern, flags, session.environment)
-    const name = pattern.replace(timePlaceholder, formatTimestamp(new Date()))
+    const name = nameSnapshot(pattern, Date.now())
     const timeoutMs = given.has('command-timeout') ? session.globals['command-timeout'] : undefined
-    await using copy = isOffline ? await snapshotDirectory(flags['data-dir'], flags, session) : undefined
-    using interrupt = new Interrupt()
+    using interrupt = new Interrupt({ once: isOffline })
     const { signal } = interrupt
-    const snapshot =
-      copy !== undefined
-        ? await readSnapshotFile(copy.path, signal)
-        : (await session.client()).maintenance.snapshot({ endpoint, timeoutMs, signal })
     /** Adds a description of the current step to any error. */
     const runStep = <T>(step: string, done: Promise<T>): Promise<T> =>
       done.catch((cause: Error) => {
         if (signal.aborted) throw new Failure(interrupt.exitCode, `could not ${step}: interrupted`)
         throw saveFailure(`could not ${step}: ${cause.message}`, { cause })
       })
+    const write = (chunks: AsyncIterable<Buffer>) =>
+      runStep(`save ${name}`, writeSnapshot(store, name, chunks, recipients))
 
-    await runStep(`save ${name}`, storeSnapshot(snapshot, store, name))
+    let saved: NewSnapshot
+    let version = ''
+    if (isOffline) saved = await snapshotDirectory(flags['data-dir'], flags, session, write)
+    else {
+      const snapshot = (await session.client()).maintenance.snapshot({ endpoint, timeoutMs, signal })
+      using progress = showProgress({ label: `saving ${name}` })
+      saved = await write(snapshotFileChunks(snapshot, progress))
+      version = snapshot.version
+    }
     await session.out(`Snapshot saved at ${name}\n`)
-    if (snapshot.version !== '') await session.out(`Server version ${snapshot.version}\n`)
-    if (!isS3(name) && keep === 0) return
-    const found = await runStep(`read ${name} back`, readBack(snapshot, store, name, signal))
-    await session.out(`Read back: ${found}\n`)
+    if (version !== '') await session.out(`Server version ${version}\n`)
+    if (!isS3(name) && keep === 0 && recipients.length === 0) return
+    await using history = await runStep(`read ${name} back`, readBack(store, saved, signal))
+    await session.out(`Read back: SHA-256 ${saved.digest}, revision ${history.revision}\n`)
     if (keep === 0) return
-    const retention = { newest: name, before, after: after ?? '', keep, signal }
-    await runStep('delete older snapshots', deleteSuperseded(store, retention, session))
+    const steps = applyRetention(store, { pattern, newest: name, history, keep, signal })
+    const report = await runStep('delete older snapshots', printRetention(steps, session))
+    const reportFile = flags['report-file'] || session.environment[reportVariable]
+    if (!reportFile) return
+    // Written in place, because a container's termination log is a mount point. The backup is good even without it.
+    await writeFile(reportFile, formatRetentionReport(report)).catch((error: Error) =>
+      session.printStderr(`Warning: could not write the report: ${error.message}`),
+    )
   },
 })
 
@@ -100,64 +120,24 @@ async function selectEndpoint(session: Session): Promise<string | undefined> {
   return undefined
 }
 
-async function readSnapshotFile(path: string, signal: AbortSignal): Promise<Snapshot> {
-  const { size } = await stat(path)
-  const end = size - digestBytes
-  return {
-    version: '',
-    bytes: size,
-    digest: await buffer(createReadStream(path, { start: end })),
-    [Symbol.asyncIterator]: () => createReadStream(path, { end: end - 1, signal })[Symbol.asyncIterator](),
-  }
-}
-
 function saveFailure(message: string, options?: ErrorOptions): Failure {
   return new Failure(ExitCode.Interrupted, message, options)
 }
 
-/** Formats a timestamp that sorts chronologically. */
-function formatTimestamp(date: Date): string {
-  return date.toISOString().replace(/[-:]|\.\d+/g, '')
-}
-
-async function storeSnapshot(snapshot: Snapshot, store: SnapshotStore, name: string): Promise<void> {
-  using progress = showProgress({ label: `saving ${name}` })
-  await store.write(name, snapshotFileChunks(snapshot, progress))
-}
-
-/**
- * Verifies the stored snapshot against the digest that was sent. A mismatching snapshot is deleted, so that it cannot
- * be mistaken for a backup.
- * @returns a description of the snapshot
- */
-async function readBack(snapshot: Snapshot, store: SnapshotStore, name: string, signal: AbortSignal): Promise<string> {
-  using progress = showProgress({ label: `reading back ${name}`, total: snapshot.bytes })
-  const stored = await store.open(name)
-  try {
-    const databaseBytes = stored.bytes - digestBytes
-    const { digest: found } = await hashSnapshot(stored, databaseBytes, signal, progress)
-    const sent = snapshot.digest?.toString('hex')
-    if (found !== sent) {
-      await store.remove(name)
-      throw new Error(`its SHA-256 is ${found}, not ${sent}; it was deleted`)
+async function printRetention(steps: AsyncIterable<RetentionStep>, session: Session): Promise<RetentionReport> {
+  let report: RetentionReport = { notContinued: 0, example: '', reason: '' }
+  for await (const step of steps) {
+    if (step.outcome === 'deleted') await session.out(`Deleted ${step.name}\n`)
+    else if (step.outcome === 'denied') session.printStderr(`Warning: could not delete ${step.name}: ${step.reason}`)
+    else {
+      await session.out(`Kept ${step.name}, because ${step.reason}\n`)
+      const newest = step.name > report.example ? { example: step.name, reason: step.reason } : report
+      report = { ...newest, notContinued: report.notContinued + 1 }
     }
-    const { EtcdDatabase } = await import('../../state/etcd-database/database.ts')
-    const database = await EtcdDatabase.fromOpenFile(stored, databaseBytes)
-    return `SHA-256 ${found}, revision ${await database.revision()}`
-  } finally {
-    await stored.close()
   }
-}
-
-async function deleteSuperseded(store: SnapshotStore, options: RetentionOptions, session: Session): Promise<void> {
-  const { applyRetention } = await import('../../operations/retention/retention.ts')
-  let kept = 0
-  for await (const { name, keptBecause } of applyRetention(store, options)) {
-    await session.out(keptBecause === undefined ? `Deleted ${name}\n` : `Kept ${name}, because ${keptBecause}\n`)
-    if (keptBecause !== undefined) kept++
-  }
-  if (kept === 0) return
-  session.printStderr(
-    'Warning: this cluster is not known to continue the snapshots that were kept. They may hold the only copy of other data, and stay until you delete them',
-  )
+  if (report.notContinued > 0)
+    session.printStderr(
+      'Warning: this cluster is not known to continue the snapshots that were kept. They may hold the only copy of other data, and stay until you delete them',
+    )
+  return report
 }

@@ -5,8 +5,9 @@ import type { RestorePoint } from '../../../operations/archive/choose-generation
 import type { Replay, ReplayOptions } from '../../../operations/archive/replay.ts'
 import { type StoreFlags, storeFlags } from '../../../operations/backup/snapshot-store.ts'
 import { badArguments, Failure } from '../../../platform/command-line/failure.ts'
-import { type FlagSpec, integer, text } from '../../../platform/command-line/flags.ts'
+import { integer, text } from '../../../platform/command-line/flags.ts'
 import { parseArgument } from '../shared/arguments.ts'
+import { identity } from '../shared/encryption-flags.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import type { Session } from '../shared/session.ts'
 
@@ -15,14 +16,6 @@ export const archiveHelp = `An archive is s3://BUCKET/PREFIX or file:DIRECTORY. 
 export const timeHelp = `A time is 2026-12-17T14:05:00Z, '2026-12-17 15:05 +01:00' or '10m ago'. It selects the last revision that had reached
 the archiver by then. If changes of the last seconds may be missing, the command prints the time until which the result
 is complete. It fails if the archive does not know the state at that time: see 'archive list'.`
-
-const identity: FlagSpec<readonly string[]> = {
-  typeName: 'strings',
-  fallback: [],
-  help: 'file with the age private key of an encrypted archive, or - for stdin; can be repeated',
-  isFile: true,
-  parse: (path, previous = []) => [...previous, path],
-}
 
 /** The flags of the commands that read keys and values. */
 export const readFlags = { ...storeFlags, identity }

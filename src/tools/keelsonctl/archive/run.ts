@@ -7,6 +7,7 @@ import { bulkWindowBytes } from '../../../operations/follower/connection.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { duration, list, text } from '../../../platform/command-line/flags.ts'
 import { command } from '../shared/command.ts'
+import { readRecipients } from '../shared/encryption-flags.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import { archiveHelp, openArchive, parseFlag } from './flags.ts'
 
@@ -40,12 +41,7 @@ ${archiveHelp}`,
     if (verifyIntervalMs < 0)
       throw badArguments(`--verify-every is ${verifyIntervalMs}ms: give a duration such as 24h, or 0`)
     const takeOver = given.has('take-over') ? parseFlag('take-over', flags['take-over'], parseClusterId) : undefined
-    // An unset variable in a script must not turn encryption off.
-    if (given.has('recipient') && flags.recipient.length === 0)
-      throw badArguments('--recipient is empty: give an age public key, which begins with age1')
-    const recipients = await (await import('../../../operations/archive/encryption.ts')).parseRecipients(
-      flags.recipient,
-    )
+    const recipients = await readRecipients(flags, given)
     const { parseRetention } = await import('../../../operations/archive/retention.ts')
     const retention = parseFlag('keep', flags.keep, parseRetention)
     const metricsAddress =

@@ -15,15 +15,18 @@ import { badArguments, ExitCode, Failure } from '../../../platform/command-line/
 import { bool, type FlagValues, text } from '../../../platform/command-line/flags.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import type { Salvaged } from '../../../server/salvage/salvage.ts'
+import { identity } from './encryption-flags.ts'
 import { Interrupt } from './interrupt.ts'
 import type { Session } from './session.ts'
 
-export const sourceFlags = {
-  ...storeFlags,
+export const directoryFlags = {
   'source-wal-dir': text('WAL directory of the data directory that is read, if its member ran with --wal-dir'),
   'skip-damaged': bool('If rows of the data directory are damaged, use the rest and list what is left out'),
 }
 
+export const sourceFlags = { ...storeFlags, ...directoryFlags, identity }
+
+type DirectoryFlags = FlagValues<typeof directoryFlags>
 export type SourceFlags = FlagValues<typeof sourceFlags>
 
 export const directoryHelp = `The source may be a member's data directory or its member/state, even if it is damaged, read-only or in use. The
@@ -34,18 +37,24 @@ const lossesShownMax = 40
 
 /** Returns a snapshot file for a file, an S3 object or a data directory. */
 export async function openSource(name: string, flags: SourceFlags, session: Session): Promise<LocalCopy> {
-  if (!isS3(name) && (await realFiles.stat(name))?.isDirectory) return snapshotDirectory(name, flags, session)
+  if (!isS3(name) && (await realFiles.stat(name))?.isDirectory)
+    return snapshotDirectory(name, flags, session, writeTemporaryCopy)
   rejectDirectoryFlags(flags)
   return openLocalCopy(name, flags, session.environment)
 }
 
-export function rejectDirectoryFlags(flags: SourceFlags): void {
+export function rejectDirectoryFlags(flags: DirectoryFlags): void {
   const flag = (['source-wal-dir', 'skip-damaged'] as const).find((name) => flags[name])
   if (flag !== undefined) throw badArguments(`--${flag} applies only if the source is a data directory`)
 }
 
-/** Writes a temporary snapshot file, and prints the revision reached and what may be missing. */
-export async function snapshotDirectory(path: string, flags: SourceFlags, session: Session): Promise<LocalCopy> {
+/** Prints the revision reached and what may be missing, and passes the bytes of a snapshot file to `write`. */
+export async function snapshotDirectory<T>(
+  path: string,
+  flags: DirectoryFlags,
+  session: Session,
+  write: (chunks: AsyncIterable<Buffer>) => Promise<T>,
+): Promise<T> {
   const { salvageDirectory } = await import('../../../server/salvage/salvage.ts')
   setYoungCollector((await import('../../../platform/io/young-collector.ts')).collectYoungGeneration)
   const walDir = flags['source-wal-dir']
@@ -59,9 +68,10 @@ export async function snapshotDirectory(path: string, flags: SourceFlags, sessio
   try {
     await using salvaged = await salvageDirectory({ path, walDir, scratch, signal })
     report(salvaged, path, flags, session)
-    return await writeTemporaryCopy(untilAborted(salvaged.fileChunks(), signal))
+    return await write(untilAborted(salvaged.fileChunks(), signal))
   } catch (cause) {
     if (signal.aborted) throw new Failure(interrupt.exitCode, `cannot read ${path}: interrupted`)
+    if (cause instanceof Failure) throw cause
     const message = errorMessage(cause)
     const remedy = /no space left/i.test(message) ? ` (set TMPDIR to a directory with more space than ${tmpdir()})` : ''
     throw new Failure(ExitCode.Error, `cannot read ${path}: ${message}${remedy}`, { cause })
@@ -77,7 +87,7 @@ async function* untilAborted(chunks: AsyncIterable<Buffer>, signal: AbortSignal)
   }
 }
 
-function report(salvaged: Salvaged, path: string, flags: SourceFlags, session: Session): void {
+function report(salvaged: Salvaged, path: string, flags: DirectoryFlags, session: Session): void {
   const { losses, revision, term, index, entriesReplayed } = salvaged
   for (const warning of salvaged.warnings) session.printStderr(`Warning: ${warning}`)
   if (losses.length > 0 && !flags['skip-damaged']) {

@@ -1,0 +1,98 @@
+/** Reads age keys, and wraps file keys with the `age-encryption` library, which is slow to load. */
+import { readFile } from 'node:fs/promises'
+import { buffer } from 'node:stream/consumers'
+import { Decrypter, Encrypter } from 'age-encryption'
+import { defined } from '../../base/assert.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { badArguments } from '../../platform/command-line/failure.ts'
+
+/** Standard input can be read only once, and a command may open several files. */
+let standardInput: Promise<Buffer> | undefined
+
+function readStandardInput(): Promise<Buffer> {
+  standardInput ??= buffer(process.stdin)
+  return standardInput
+}
+
+/**
+ * Checks public keys, and returns them sorted and without duplicates. Each value may be the text of a recipients file.
+ * @throws Failure for an invalid key. The message never contains a private key.
+ */
+export async function parseRecipients(given: readonly string[]): Promise<string[]> {
+  const remedy = "give a public key that begins with age1, as 'age-keygen -y KEY_FILE' prints it"
+  for (const text of given) {
+    if (/AGE-SECRET-KEY-/i.test(text)) throw badArguments(`--recipient is a private key: ${remedy}`)
+    if (listKeyLines(text).length === 0) throw badArguments(`--recipient ${JSON.stringify(text)} has no key: ${remedy}`)
+  }
+  const recipients = [...new Set(given.flatMap(listKeyLines).map(({ key }) => key))].sort()
+  for (const recipient of recipients) {
+    try {
+      await encryptWithNewKey([recipient], Buffer.alloc(0))
+    } catch {
+      throw badArguments(`--recipient ${JSON.stringify(recipient)} is not a supported age recipient: ${remedy}`)
+    }
+  }
+  return recipients
+}
+
+/**
+ * Reads the private keys from files as `age-keygen` writes them, or from stdin for `-`. Returns
+ * undefined if there are no files.
+ * @throws Failure for an unreadable or invalid file. The message never contains the file's content.
+ */
+export async function readIdentities(paths: readonly string[]): Promise<Decrypter | undefined> {
+  if (paths.length === 0) return undefined
+  const decrypter = new Decrypter()
+  for (const path of paths) {
+    const content = await (path === '-' ? readStandardInput() : readFile(path)).catch((error: unknown) => {
+      if (/AGE-SECRET-KEY-/i.test(path)) throw badArguments('the identity is a private key: give the path of its file')
+      throw badArguments(`cannot read the identity file ${JSON.stringify(path)}: ${errorMessage(error)}`)
+    })
+    // Windows PowerShell writes UTF-16 when output is redirected.
+    const isUtf16 = content[0] === 0xff && content[1] === 0xfe
+    const keys = listKeyLines(content.toString(isUtf16 ? 'utf16le' : 'utf8'))
+    const remedy = 'give an unencrypted file from age-keygen, whose keys begin with AGE-SECRET-KEY-'
+    if (keys.length === 0) throw badArguments(`the identity file ${path} has no key: ${remedy}`)
+    for (const { key, line } of keys) {
+      try {
+        decrypter.addIdentity(key)
+      } catch {
+        // The library's message may quote the key.
+        throw badArguments(`line ${line} of ${path} is not an age identity: ${remedy}`)
+      }
+    }
+  }
+  return decrypter
+}
+
+/** Returns the lines of a key file, without comments, blank lines, carriage returns and a byte order mark. */
+function listKeyLines(text: string): { key: string; line: number }[] {
+  const lines = text.split('\n').map((content, index) => ({ key: content.trim(), line: index + 1 }))
+  return lines.filter(({ key }) => key !== '' && !key.startsWith('#'))
+}
+
+/** Returns an age file, and the random key from which its header's MAC and its payload key are derived. */
+export async function encryptWithNewKey(
+  recipients: readonly string[],
+  content: Buffer,
+): Promise<{ file: Buffer; fileKey: Uint8Array }> {
+  let fileKey: Uint8Array | undefined
+  const encrypter = new Encrypter()
+  for (const recipient of recipients) encrypter.addRecipient(recipient)
+  encrypter.addRecipient({
+    wrapFileKey(key) {
+      fileKey = key
+      return []
+    },
+  })
+  const file = await encrypter.encrypt(content)
+  return {
+    file: Buffer.from(file.buffer, file.byteOffset, file.byteLength),
+    fileKey: defined(fileKey, 'the library wraps the key for each recipient'),
+  }
+}
+
+/** True for the library's error when none of the identities is a recipient of a file. */
+export function isWrongIdentity(error: unknown): boolean {
+  return errorMessage(error).startsWith('no identity matched')
+}
