@@ -123,7 +123,7 @@ test('the commands of the backup guide undo a deletion in etcd, and etcd starts 
   assert.equal((await restoredClient.auth.status()).enabled, true)
 
   await using backup = await openBackup({ restoreFrom: join(cwd, 'archive'), restoreToTime: before })
-  assert.equal(await backup.revision(), wanted.revision, '--restore-from reads the same point')
+  assert.equal(await backup?.revision(), wanted.revision, '--restore-from reads the same point')
 
   assert.match(await runShell('keelsonctl archive prune file:archive --keep 1'), /^Deleted generation 1\./)
   await assert.rejects(openBackup({ restoreFrom: join(cwd, 'archive'), restoreToTime: before }), /does not cover/)
@@ -196,6 +196,7 @@ test('bad input is rejected with the value and the remedy', async (t) => {
     [['run', '--to=gs://bucket'], /"gs:\/\/bucket" is not an archive: write s3:/],
     [['run', '--to=a', '--keep=forever'], /--keep is "forever": want a number of bases/],
     [['run', '--to=a', '--recipient='], /--recipient is empty/],
+    [['run', '--to=a', '--wait-for-cluster=-1s'], /--wait-for-cluster is -1000ms/],
     [['run', '--to=a', '--take-over=yes'], /--take-over is "yes": want a cluster ID/],
     [['log', 'a', '--since=9', '--until=3'], /--since "9" is after --until "3"/],
     [['log', 'a', '--since=1m ago', '--until=1h ago'], /--since "1m ago" is after --until "1h ago"/],

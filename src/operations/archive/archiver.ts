@@ -17,10 +17,10 @@ import { requestPollMsMax } from './base-request.ts'
 import type { GenerationExtent } from './chain.ts'
 import { ArchiveInUse, ChainWriter, type StoredSegment, storeSegment } from './chain-writer.ts'
 import { ChangeFollower, HistoryBroken, type SourceAccess } from './follower.ts'
-import { checkOwner, OtherCluster, readArchiveState } from './resume.ts'
+import { OtherCluster, otherClusterError, readArchiveState, requireSilence } from './resume.ts'
 import { deleteUncommittedBases } from './retention.ts'
 import { compressRecords, encodeSegment, type SegmentHeader } from './segment.ts'
-import { readStatus } from './source.ts'
+import { isRestoredCluster, readStatus } from './source.ts'
 import { checkStore } from './store-check.ts'
 import { Upkeep, type UpkeepOptions } from './upkeep.ts'
 
@@ -30,12 +30,19 @@ export interface ArchiverOptions extends SourceAccess, BaseOptions, UpkeepOption
   readonly baseIntervalMs: number
   /** The ID, in hex, of another cluster whose archive this archiver may continue. */
   readonly takeOver?: string | undefined
+  /** Continues another cluster's archive if this cluster was restored, and keeps the other cluster's last generation. */
+  readonly takeOverRestored?: boolean
+  /** How long to retry at the start if no connection to the cluster can be made. */
+  readonly waitForClusterMs?: number
+  /** How much later than `segmentIntervalMs` a running archiver is sure to have written a segment. Tests shorten it. */
+  readonly silenceMs?: number
   /** Stops the archiver, which first stores what it has received. */
   readonly signal: AbortSignal
 }
 
 /** An idle archiver writes an empty segment this often, so that recent times stay restorable. */
 const heartbeatMs = 60_000
+const defaultSilenceMs = heartbeatMs + 15_000
 const pollMs = 50
 const slowStoreMs = 10_000
 /** A generation that takes longer to verify is resumed meanwhile, because waiting risks a gap. */
@@ -64,11 +71,18 @@ export class Archiver {
   #current: OpenGeneration | undefined
   /** The cluster of the newest generation. */
   #owner: string | undefined
+  /** The restored cluster that may continue the archive of `#owner`. */
+  #successor: string | undefined
 
   constructor(options: ArchiverOptions) {
     this.options = options
     this.#stopUpkeep = new AbortScope(options.signal)
-    this.upkeep = new Upkeep(options, this.#stopUpkeep.signal)
+    const keepsReplaced = (clusterId: string): boolean =>
+      options.takeOverRestored === true && clusterId !== options.takeOver
+    this.upkeep = new Upkeep(
+      { ...options, retention: { ...options.retention, keepsReplaced } },
+      this.#stopUpkeep.signal,
+    )
   }
 
   /** The newest stored revision. */
@@ -116,7 +130,7 @@ export class Archiver {
       this.#upkeepTasks[index] = this.upkeep.deleteExpired(this.#nowMs())
       const ending = await this.#follow(current)
       const { writer } = current
-      if (ending === 'gap') await this.#recordGap(writer)
+      if (ending === 'gap') await this.#recordGap()
       writer.cutSegment({ sealed: true })
       await this.#flush(writer, signal)
       const id = writer.stored.generation + 1
@@ -128,18 +142,40 @@ export class Archiver {
 
   /** Opens a generation. Changes nothing in an archive that the archiver may not write to. */
   async #start(): Promise<{ readonly done: Promise<void> }> {
-    const { archive, client, recipients = [], takeOver, logger, signal } = this.options
+    const { archive, client, recipients = [], logger, signal } = this.options
     const { clusterId } = await this.#retryWhileSlow(() => readStatus(client, signal))
     await archive.createDirectory()
     const { nextId, owner, newest, damage } = await readArchiveState(archive, recipients)
     this.#owner = owner
-    checkOwner(archive, this.#owner, clusterId, takeOver)
+    await this.#retryWhileSlow(() => this.#checkOwner(clusterId, signal))
     await this.#retryAfterFreeingSpace(() => checkStore(archive, logger))
     this.upkeep.reportDamage(damage)
     if (newest !== undefined && damage.length === 0 && !newest.last.sealed) return this.#resume(newest)
     const base = await this.#retryAfterFreeingSpace(() => this.#retryWhileSlow(() => this.#saveBase(nextId, signal)))
     await this.#commit(base, newest?.last)
     return { done: Promise.resolve() }
+  }
+
+  /** @throws OtherCluster unless that cluster may write to the archive */
+  async #checkOwner(clusterId: string, signal: AbortSignal): Promise<void> {
+    const { archive, client, takeOver, takeOverRestored, segmentIntervalMs, logger } = this.options
+    const owner = this.#owner
+    if (owner === undefined || owner === clusterId || owner === takeOver || clusterId === this.#successor) return
+    if (!takeOverRestored || !(await isRestoredCluster(client, clusterId, signal)))
+      throw otherClusterError(archive, owner, clusterId)
+    // A starting archiver may belong to a second site, which was restored from the backups of a cluster that still runs.
+    if (this.#current === undefined) {
+      const waitMs = segmentIntervalMs + (this.options.silenceMs ?? defaultSilenceMs)
+      logger.info('the archive belongs to another cluster; waiting to see that its archiver has stopped', {
+        owner,
+        waitMs,
+      })
+      await requireSilence(archive, waitMs, signal)
+    }
+    this.#successor = clusterId
+    logger.warn("this restored cluster takes over the archive, and keeps the replaced cluster's last generation", {
+      advice: `once that generation may expire, add --take-over ${owner}`,
+    })
   }
 
   /** Returns the verification of the generation, which may still be running. */
@@ -210,12 +246,13 @@ export class Archiver {
   }
 
   /** If another cluster has appeared at the endpoints, the generation stays open for the return of its own. */
-  async #recordGap(writer: ChainWriter): Promise<void> {
-    const { archive, client, takeOver, signal } = this.options
+  async #recordGap(): Promise<void> {
+    const { client, signal } = this.options
     this.totals.gaps++
     this.lastGapMs = Date.now()
-    const { clusterId } = await this.#retry('reach the cluster', signal, () => readStatus(client, signal))
-    checkOwner(archive, writer.stored.clusterId, clusterId, takeOver)
+    await this.#retry('reach the cluster', signal, async () =>
+      this.#checkOwner((await readStatus(client, signal)).clusterId, signal),
+    )
   }
 
   async #awaitDamage({ stored: { generation } }: ChainWriter, signal: AbortSignal): Promise<'damage'> {
@@ -279,23 +316,23 @@ export class Archiver {
   }
 
   async #saveBase(generation: number, signal: AbortSignal): Promise<SegmentHeader> {
-    const { archive, takeOver } = this.options
+    const { archive } = this.options
     const base = await saveBase(this.options, generation, signal).catch(async (error: unknown) => {
       // An archiver that was killed may have left a base behind, which retention removes only after the next commit.
       if (isOutOfSpace(error)) await deleteUncommittedBases(archive)
       throw error
     })
-    checkOwner(archive, this.#owner, base.clusterId, takeOver)
+    await this.#checkOwner(base.clusterId, signal)
     return base
   }
 
   #retryWhileSlow<T>(attempt: () => Promise<T>): Promise<T> {
-    const { logger, signal } = this.options
+    const { waitForClusterMs: startupMs = 0, logger, signal } = this.options
     const onRetry = (error: unknown): void => {
       this.totals.failures++
       logger.warn('cannot reach the cluster; retrying', { error })
     }
-    return retryWhileSlow(attempt, { clock: realClock, onRetry, signal })
+    return retryWhileSlow(attempt, { clock: realClock, startupMs, onRetry, signal })
   }
 
   /** The first writes are not retried without limit, so that a wrong setting makes the archiver exit. */

@@ -91,7 +91,7 @@ async function findStart(archive: Archive, { generation, last }: GenerationExten
   return low
 }
 
-type Point = Required<RestorePoint>
+type Point = Required<Omit<RestorePoint, 'generation'>>
 
 function lastArrival({ revision, timeMs, receivedMs = timeMs }: SegmentHeader): Point {
   return { revision, timeMs: receivedMs }

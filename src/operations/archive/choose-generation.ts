@@ -10,6 +10,8 @@ import type { ArchiveRecord } from './segment.ts'
 export interface RestorePoint {
   readonly timeMs?: number
   readonly revision?: number
+  /** Without a time or a revision, selects the end of this generation instead of the newest one. */
+  readonly generation?: number
 }
 
 /**
@@ -21,7 +23,9 @@ export async function chooseGenerations(archive: Archive, point: RestorePoint): 
   const { extents, damage, listing } = await listExtents(archive)
   const { timeMs, revision } = point
   // If segment 0 of the newest generation is damaged, the newest archived state is unknown.
-  const newest = extents.filter(({ generation }) => generation === listing.generations.at(-1))
+  const newest = extents.filter(
+    ({ generation }) => generation.id === (point.generation ?? listing.generations.at(-1)?.id),
+  )
   const covering =
     revision !== undefined ? findRevision(extents, revision) : timeMs !== undefined ? findTime(extents, timeMs) : newest
   const [best] = covering

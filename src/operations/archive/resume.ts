@@ -1,5 +1,6 @@
 /** Decides whether a starting archiver may write to an archive, and where it continues. */
-import { type Archive, ArchiveDamaged, type Generation, StoreUnavailable } from './archive.ts'
+import { realClock, sleep } from '../../platform/io/clock.ts'
+import { type Archive, ArchiveDamaged, type Generation, StoreUnavailable, segmentName } from './archive.ts'
 import { type GenerationExtent, readExtents, readHeader } from './chain.ts'
 import { type SegmentHeader, UnknownFormat } from './segment.ts'
 
@@ -55,14 +56,29 @@ function hasUnknownFormat(error: unknown): boolean {
   return error instanceof UnknownFormat || (error instanceof Error && hasUnknownFormat(error.cause))
 }
 
-/**
- * The permission names the previous owner. It can therefore stay in a configuration, without allowing a later mistake.
- * @throws OtherCluster
- */
-export function checkOwner(archive: Archive, owner: string | undefined, clusterId: string, takeOver?: string): void {
-  if (owner === undefined || owner === clusterId || owner === takeOver) return
-  throw new OtherCluster(
+/** `--take-over` names the previous owner. It can therefore stay in a configuration, without allowing a later mistake. */
+export function otherClusterError(archive: Archive, owner: string, clusterId: string): OtherCluster {
+  return new OtherCluster(
     `${archive.location} is the archive of cluster ${owner}, but --endpoints is cluster ${clusterId}: correct --to or ` +
       `--endpoints. If this cluster replaces the other one, as after a restore, add --take-over ${owner}`,
+  )
+}
+
+/**
+ * Waits to see that no other archiver writes to the archive. The time of the last segment cannot show that, because it comes
+ * from another machine's clock.
+ * @throws OtherCluster
+ */
+export async function requireSilence(archive: Archive, silenceMs: number, signal: AbortSignal): Promise<void> {
+  const readLastName = async (): Promise<string | undefined> => {
+    const newest = (await archive.list()).generations.at(-1)
+    return newest && segmentName(newest.id, newest.segments.at(-1) ?? 0)
+  }
+  const before = await readLastName()
+  await sleep(realClock, silenceMs, signal)
+  signal.throwIfAborted()
+  if ((await readLastName()) === before) return
+  throw new OtherCluster(
+    `another cluster's archiver still writes to ${archive.location}: give this cluster a location of its own, or stop that archiver`,
   )
 }

@@ -10,6 +10,8 @@ import { verifyGeneration } from './verify.ts'
 export interface Retention {
   readonly generations?: number
   readonly ms?: number
+  /** True if the last state of that cluster must not expire after another cluster has taken over the archive. */
+  readonly keepsReplaced?: (clusterId: string) => boolean
 }
 
 /** Parses a count such as `7`, where 0 keeps everything, or a duration such as `7d`. */
@@ -40,7 +42,7 @@ interface ArchiveFile {
  */
 export async function planDeletion(
   archive: Archive,
-  { generations: count, ms }: Retention,
+  { generations: count, ms, keepsReplaced }: Retention,
   nowMs: number,
   signal?: AbortSignal,
 ): Promise<Deletion> {
@@ -48,13 +50,15 @@ export async function planDeletion(
   const byCount = count === undefined ? undefined : findOldestByCount(extents, count)
   const oldestKept = byCount ?? (ms === undefined ? undefined : findOldestByAge(extents, nowMs - ms, nowMs))
   const oldestKeptId = oldestKept?.generation.id ?? 0
-  if (listing.generations.some(({ id }) => id < oldestKeptId)) {
+  const held = findFinalGenerations(extents).filter(({ first }) => keepsReplaced?.(first.clusterId))
+  const hasExpired = (id: number): boolean => id < oldestKeptId && !held.some(({ generation }) => generation.id === id)
+  if (listing.generations.some(({ id }) => hasExpired(id))) {
     const kept = extents.filter(({ generation }) => generation.id >= oldestKeptId)
     await requireIntactGeneration(archive, kept, signal)
   }
   const files = listFiles(listing)
   const ids = [...new Set(files.map(({ generation }) => generation))]
-  const generations = ids.filter((id) => id < oldestKeptId || listing.names.includes(deletionMarkerName(id)))
+  const generations = ids.filter((id) => hasExpired(id) || listing.names.includes(deletionMarkerName(id)))
   // Once a generation is committed, no other base can be committed for it, and a request for it is fulfilled.
   const bases = new Map(extents.map(({ generation, first }) => [generation.id, first.base]))
   const isLeftOver = ({ name, generation }: ArchiveFile): boolean =>
@@ -118,7 +122,25 @@ function listFiles({ names }: Listing): ArchiveFile[] {
  */
 function findOldestByCount(extents: readonly GenerationExtent[], count: number): GenerationExtent | undefined {
   const own = extents.slice(extents.findLastIndex(({ last }, index) => isReplaced(last, extents[index + 1]?.first)) + 1)
-  return own.length < 2 && own.length < extents.length ? undefined : own.at(-count)
+  const [replaced, newest] = [extents.at(-own.length - 1), own.at(-1)]
+  // The IDs also count the current cluster's generations that have expired.
+  const isFirstOwn = replaced !== undefined && newest?.generation.id === replaced.generation.id + 1
+  return isFirstOwn ? undefined : own.at(-count)
+}
+
+/**
+ * Returns the last generation of each replaced cluster. The generation before it is included if the last one is damaged, or
+ * had not caught up with it.
+ */
+function findFinalGenerations(extents: readonly GenerationExtent[]): GenerationExtent[] {
+  return extents.flatMap((extent, index) => {
+    const [previous, next] = [extents[index - 1], extents[index + 1]]
+    const { clusterId, revision } = extent.last
+    if (next === undefined || next.first.clusterId === clusterId) return []
+    const needsPrevious =
+      previous?.last.clusterId === clusterId && (extent.damage !== undefined || previous.last.revision > revision)
+    return needsPrevious ? [previous, extent] : [extent]
+  })
 }
 
 /** A cluster that was wiped or restored can keep its ID, but starts another history at a lower revision. */

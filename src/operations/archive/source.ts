@@ -9,6 +9,7 @@ import { openSnapshotDatabase } from '../../state/etcd-database/open-snapshot.ts
 import { SnapshotFile } from '../../storage/etcd-files/snapshot-file.ts'
 import { snapshotFileChunks, writeTemporaryCopy } from '../backup/snapshot-store.ts'
 import { type AuthStatus, isOlderAuth } from '../follower/remote-member.ts'
+import { hasRaisedRevision } from '../retention/lineage.ts'
 import type { StateChange } from './segment.ts'
 
 const authBuckets = ['auth', 'authUsers', 'authRoles']
@@ -25,6 +26,13 @@ export interface SourceStatus {
 export async function readStatus(client: Client, signal: AbortSignal): Promise<SourceStatus> {
   const { header } = await client.kv.get(probeKey, { countOnly: true, requireLeader: true, signal })
   return { clusterId: hexId(header.clusterId), memberId: header.memberId, revision: header.revision }
+}
+
+/** True if the endpoints lead to that cluster, and a restore has raised its revision. */
+export async function isRestoredCluster(client: Client, clusterId: string, signal: AbortSignal): Promise<boolean> {
+  const { header, raftAppliedIndex: appliedIndex } = await client.maintenance.status({ signal })
+  if (header === undefined || hexId(header.clusterId) !== clusterId) return false
+  return hasRaisedRevision({ revision: header.revision, appliedIndex })
 }
 
 export async function readAuthVersion(client: Client, signal: AbortSignal): Promise<string> {

@@ -44,11 +44,17 @@ export async function verifyArchive(archive: Archive, signal?: AbortSignal): Pro
     }
     extents.push(...result.extents)
     damage.push(...result.damage)
-    if (next !== undefined && next.id !== generation.id + 1) {
+    if (next !== undefined && next.id !== generation.id + 1 && !(await isOtherCluster(archive, generation, next))) {
       damage.push(archive.damageError(segmentName(generation.id + 1, 0), 'is missing, with the rest of its generation'))
     }
   }
   return { extents, damage }
+}
+
+/** Retention can keep the last generation of a replaced cluster while later generations expire. */
+async function isOtherCluster(archive: Archive, one: Generation, other: Generation): Promise<boolean> {
+  const [a, b] = [await readHeader(archive, one, 0), await readHeader(archive, other, 0)]
+  return !(a instanceof ArchiveDamaged || b instanceof ArchiveDamaged) && a.clusterId !== b.clusterId
 }
 
 /** Names every damaged file of the generation, not only the first. */

@@ -15,6 +15,8 @@ const retryMsMax = 120_000
 
 export interface FirstContactOptions {
   readonly clock: Pick<Clock, 'monotonicMs' | 'setTimer'>
+  /** For this long, the cluster may not be listening yet, so a failure to connect is retried too. */
+  readonly startupMs?: number
   /** Called with each failure that is retried. */
   readonly onRetry: (error: unknown) => void
   readonly signal?: AbortSignal
@@ -23,16 +25,18 @@ export interface FirstContactOptions {
 /** @throws the error of the last attempt, or the signal's reason */
 export async function retryWhileSlow<T>(
   attempt: (failures: number) => Promise<T>,
-  { clock, onRetry, signal }: FirstContactOptions,
+  { clock, startupMs = 0, onRetry, signal }: FirstContactOptions,
 ): Promise<T> {
-  let deadlineMs: number | undefined
+  let firstFailureMs: number | undefined
   for (let failures = 0; ; failures++) {
     signal?.throwIfAborted()
     try {
       return await attempt(failures)
     } catch (error) {
-      deadlineMs ??= clock.monotonicMs() + retryMsMax
-      if (!mayBeSlow(error) || clock.monotonicMs() >= deadlineMs) throw error
+      firstFailureMs ??= clock.monotonicMs()
+      const cannotConnect = error instanceof Error && error.cause instanceof DialError
+      const limitMs = mayBeSlow(error) ? Math.max(retryMsMax, startupMs) : cannotConnect ? startupMs : 0
+      if (clock.monotonicMs() - firstFailureMs >= limitMs) throw error
       onRetry(error)
     }
     await sleep(clock, backOffMs(failures, 250, 5000), signal)

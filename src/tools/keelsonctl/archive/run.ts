@@ -5,11 +5,20 @@ import { Client } from '../../../client/index.ts'
 import { storeFlags } from '../../../operations/backup/snapshot-store.ts'
 import { bulkWindowBytes } from '../../../operations/follower/connection.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
-import { duration, list, text } from '../../../platform/command-line/flags.ts'
+import { bool, duration, type FlagValues, list, text } from '../../../platform/command-line/flags.ts'
 import { command } from '../shared/command.ts'
 import { readRecipients } from '../shared/encryption-flags.ts'
+import { applyEnvironmentFlags } from '../shared/global-flags.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import { archiveHelp, openArchive, parseFlag } from './flags.ts'
+
+/** The chart sets these flags through variables, which the images of earlier releases ignore. */
+const variableFlags = {
+  'take-over-restored': bool(
+    "take over if a restore has raised this cluster's revision (or KEELSONCTL_TAKE_OVER_RESTORED)",
+  ),
+  'wait-for-cluster': duration('how long to retry the first connection (or KEELSONCTL_WAIT_FOR_CLUSTER)', 0),
+}
 
 export const archiveRun = command({
   name: 'run',
@@ -18,6 +27,9 @@ export const archiveRun = command({
   description: `Saves a base snapshot, and then every later change in compressed segments. It resumes where it stopped, and saves a new
 base once a day, after a gap, and if the newest files are damaged. It works with Keelson and with etcd. With
 authentication, the user needs the root role. It exits if the archive belongs to another cluster.
+
+With --take-over-restored, a starting archiver first waits 75s plus --every, and exits if another archiver writes
+meanwhile. The last generation of a replaced cluster then expires only once --take-over names that cluster.
 
 ${archiveHelp}`,
   flags: {
@@ -28,10 +40,11 @@ ${archiveHelp}`,
     keep: text('how many bases to keep with their segments, or how long, such as 7d; 0 keeps all', '0'),
     recipient: list('age public key (age1...) to encrypt the archive to; can be repeated', []),
     'take-over': text('ID of the cluster that wrote the archive so far, if this cluster replaces it'),
+    ...variableFlags,
     'verify-every': duration('how often the whole archive is read and verified; 0 disables this', 0),
     'listen-metrics': text('address on which to serve /metrics, such as :2381'),
   },
-  async run({ session, flags, args, given }) {
+  async run({ session, flags, args, dashAt, given }) {
     if (flags.to === '' || args.length > 0)
       throw badArguments('archive run takes no arguments, and needs --to s3://BUCKET/PREFIX or --to file:DIRECTORY')
     for (const name of ['every', 'base-every'] as const) {
@@ -40,6 +53,12 @@ ${archiveHelp}`,
     const verifyIntervalMs = flags['verify-every']
     if (verifyIntervalMs < 0)
       throw badArguments(`--verify-every is ${verifyIntervalMs}ms: give a duration such as 24h, or 0`)
+    const { values } = applyEnvironmentFlags({ values: flags, args, dashAt, given }, variableFlags, session.environment)
+    const { 'take-over-restored': takeOverRestored, 'wait-for-cluster': waitForClusterMs } = values as FlagValues<
+      typeof variableFlags
+    >
+    if (waitForClusterMs < 0)
+      throw badArguments(`--wait-for-cluster is ${waitForClusterMs}ms: give a duration such as 10m, or 0`)
     const takeOver = given.has('take-over') ? parseFlag('take-over', flags['take-over'], parseClusterId) : undefined
     const recipients = await readRecipients(flags, given)
     const { parseRetention } = await import('../../../operations/archive/retention.ts')
@@ -66,6 +85,8 @@ ${archiveHelp}`,
       retention,
       recipients,
       takeOver,
+      takeOverRestored,
+      waitForClusterMs,
       logger,
       signal: interrupt.signal,
     })
