@@ -35,6 +35,7 @@ const backup = 'operations/backup'
 const retention = 'operations/retention'
 const follower = 'operations/follower'
 const archive = 'operations/archive'
+const latest = 'operations/latest'
 const api = 'protocols/api'
 const rpc = 'protocols/rpc'
 const http = 'protocols/http'
@@ -78,8 +79,9 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   [backup]: [commandLine, io],
   [retention]: ['client', backup, etcdDatabase, mvcc, engine, commandLine],
   [follower]: ['client', backup, scraping, etcdDatabase, mvcc, io],
-  // The archive reads and writes etcd's snapshot files, whose rows are MVCC's.
-  [archive]: ['client', backup, follower, etcdDatabase, mvcc, etcdFiles, engine, commandLine, io, telemetry],
+  // The archive reads and writes etcd's snapshot files, whose rows are MVCC's. Retention recognizes a restored cluster.
+  [archive]: ['client', backup, retention, follower, etcdDatabase, mvcc, etcdFiles, engine, commandLine, io, telemetry],
+  [latest]: [archive, backup, retention, mvcc, io, telemetry],
   // The interface to the member uses the state's result and event types.
   [api]: [mvcc, 'state/quota', telemetry],
   // `GODEBUG=http2debug=2` prints header fields in Go's format.
@@ -113,12 +115,12 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'server/app': [
     ...[config, member, 'server/regions', 'server/replica', 'server/managed', 'server/tls-policy'],
     ...[api, rpc, http, 'protocols/activity', 'protocols/console', 'protocols/stores'],
-    ...['client', archive, backup, follower, peer, 'state/auth', cluster, etcdDatabase],
+    ...['client', archive, backup, latest, follower, peer, 'state/auth', cluster, etcdDatabase],
     ...[commandLine, io, podConventions, telemetry, processSetup],
   ],
   'kubernetes/api': [io],
-  // The controller calls members on their peer port.
-  'kubernetes/controller': ['kubernetes/api', access, raft, peer, io, podConventions, telemetry],
+  // The controller calls members on their peer port, and reads the retention reports of backup Jobs.
+  'kubernetes/controller': ['kubernetes/api', access, retention, raft, peer, io, podConventions, telemetry],
   'kubernetes/app': ['kubernetes/controller', config, peer, io, tls, telemetry, processSetup],
   // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.
   'tools/proxy': [api, http, 'client', io],

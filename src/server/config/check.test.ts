@@ -31,6 +31,16 @@ const refused: [argv: string[], want: string, msg?: string][] = [
     ['--memory-limit-bytes=512'],
     '--memory-limit-bytes=512 is too small: no member can run in less than 64 MiB; use a value such as 512MiB',
   ],
+  [['--restore-identity-file=key'], '--restore-identity-file needs --restore-from, the encrypted backup'],
+  [['--restore-from=a.db', '--restore-archive=a'], '--restore-archive needs --restore-from=latest'],
+  [
+    ['--restore-from=latest', '--restore-snapshots=a.db'],
+    "--restore-snapshots is a.db: the file name must contain {time}, as for 'snapshot save'",
+  ],
+  [
+    ['--restore-from=latest', '--restore-snapshots={time}', '--restore-to-time=2026-12-17T14:05:00Z'],
+    '--restore-to-time with --restore-from=latest needs --restore-archive',
+  ],
   [['--discovery-token=x'], 'both --discovery-token and --discovery-endpoints must be set'],
   [
     ['--discovery-token=x', '--discovery-endpoints=http://a:1,'],

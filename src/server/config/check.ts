@@ -216,13 +216,24 @@ function checkTls(values: Values, warn: Warn): void {
   }
 }
 
+function checkRestore(values: Values): void {
+  const { 'restore-from': from, 'restore-to-time': toTime, 'restore-snapshots': snapshots } = values
+  if (toTime !== '' && from === '') throw invalidConfigError('--restore-to-time needs --restore-from, the archive')
+  if (values['restore-identity-file'] !== '' && from === '')
+    throw invalidConfigError('--restore-identity-file needs --restore-from, the encrypted backup')
+  for (const flag of ['restore-snapshots', 'restore-archive'] as const)
+    if (values[flag] !== '' && from !== 'latest') throw invalidConfigError(`--${flag} needs --restore-from=latest`)
+  if (snapshots === '') return
+  if (!/\{time\}[^/]*$/.test(snapshots))
+    throw invalidConfigError(
+      `--restore-snapshots is ${snapshots}: the file name must contain {time}, as for 'snapshot save'`,
+    )
+  if (toTime !== '' && toTime !== 'latest' && values['restore-archive'] === '')
+    throw invalidConfigError('--restore-to-time with --restore-from=latest needs --restore-archive')
+}
+
 function checkManaged(values: Values, warn: Warn): void {
-  if (values['restore-identity-file'] !== '' && values['restore-to-time'] === '') {
-    throw invalidConfigError('--restore-identity-file is for an archive: set --restore-to-time to a time or latest')
-  }
-  if (values['restore-to-time'] !== '' && values['restore-from'] === '') {
-    throw invalidConfigError('--restore-to-time needs --restore-from, the archive')
-  }
+  checkRestore(values)
   if (values.membership !== 'managed') {
     if (values['controller-url'].length > 0) throw invalidConfigError('--controller-url needs --membership=managed')
     if (values['restore-from'] !== '') {

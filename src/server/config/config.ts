@@ -124,7 +124,10 @@ export interface Config {
   readonly lifecycleSecretFile: string
   readonly initialRootPasswordFile: string
   readonly restoreFrom: string
-  /** If not empty, `restoreFrom` is an archive. */
+  /** Where to search if `restoreFrom` is `latest`. If both are empty, `restoreFrom` is a name. */
+  readonly restoreSnapshots: string
+  readonly restoreArchive: string
+  /** If not empty, `restoreFrom` is an archive or `latest`. */
   readonly restoreToTime: string
   readonly restoreIdentityFile: string
   readonly replacedIds: readonly string[]
@@ -240,6 +243,8 @@ function memberSettings(values: Values, warn: Warn) {
     lifecycleSecretFile: values['lifecycle-secret-file'],
     initialRootPasswordFile: values['initial-root-password-file'],
     restoreFrom: values['restore-from'],
+    restoreSnapshots: values['restore-snapshots'],
+    restoreArchive: values['restore-archive'],
     restoreIdentityFile: values['restore-identity-file'],
     restoreToTime: values['restore-to-time'],
     replacedIds: values['replaced-ids'],

@@ -90,6 +90,21 @@ test('a first start from a backup, retried with a newer one, has the rows of exa
   })
 })
 
+test("a first start honors a backup's minimum revision, and is empty if no backup is found", async () => {
+  const open = await backupOf('a')
+  for (const [minRevision, expected] of [
+    [5, ['a=v@2', 'k=v@1000000003']],
+    [3e9, ['a=v@2', 'k=v@3000000001']],
+    [undefined, ['k=v@2']],
+  ] as const) {
+    const backup = async () => minRevision && Object.assign(await open(), { minRevision })
+    await withDrainedMember(new SimulatedDisk(1).start(), { backup }, async (host) => {
+      await put(host, 'k', 'v')
+      assert.deepEqual(await keysOf(host), expected)
+    })
+  }
+})
+
 async function putDown(disk: SimulatedDisk, left: ReadonlyMap<string, Buffer>): Promise<void> {
   const files = disk.start()
   for (const folder of ['snap', 'wal']) await files.makeDirectory(`${dataDir}/member/${folder}`)
