@@ -221,3 +221,17 @@ tests:
       - { series: 'etcd_server_leader_changes_seen_total{job="keelson",instance="new-0"}', values: _ _ _ _ _ _ _ 1x10 }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 14m, exp_samples: [] }
+
+  - name: only the leading controller reports backups that the cluster does not continue
+    interval: 1m
+    input_series:
+      - { series: 'keelson_controller_lease_held{job="keelson-controller",instance="a"}', values: 1x10 }
+      - { series: 'keelson_controller_backups_not_continued{job="keelson-controller",instance="a"}', values: 28x5 0x4 }
+      - { series: 'keelson_controller_lease_held{job="keelson-controller",instance="b"}', values: 0x10 }
+      - { series: 'keelson_controller_backups_not_continued{job="keelson-controller",instance="b"}', values: 28x10 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - { labels: '{alertname="KeelsonBackupsNotContinued", severity="warning"}', value: 1 }
+      - { expr: ALERTS, eval_time: 9m, exp_samples: [] }

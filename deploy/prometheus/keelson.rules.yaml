@@ -422,6 +422,15 @@ groups:
           summary: A declared user, password, role or quota cannot be applied.
           description: '{{ $labels.job }}: the condition AccessSynced and the StatefulSet events give the reason.'
           runbook_url: docs/runbooks.md#declared-access-not-applied
+      - alert: KeelsonBackupsNotContinued
+        expr: >-
+          keelson_controller_backups_not_continued{job=~".*keelson.*"} > 0 and keelson_controller_lease_held{job=~".*keelson.*"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: This cluster does not continue the backups in its target.
+          description: '{{ $labels.job }}: {{ $value }} snapshots are from another history. Unless the cluster was restored, it may have lost its data.'
+          runbook_url: docs/runbooks.md#backups-not-continued
       - alert: KeelsonScaleHeld
         expr: >-
           max without (instance, pod) (keelson_controller_held_seconds{job=~".*keelson.*"}

@@ -16,6 +16,7 @@ import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { startTracing } from '../../platform/telemetry/tracing.ts'
 import type { ControllerConfig } from '../../server/config/controller-config.ts'
 import { AccessKeeper } from '../controller/access/access-keeper.ts'
+import { BackupMonitor } from '../controller/backup-monitor.ts'
 import { CertificateKeeper } from '../controller/certificate-keeper.ts'
 import { Controller } from '../controller/controller.ts'
 import { HttpService } from '../controller/http-service.ts'
@@ -144,10 +145,22 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
   logger.info('now serving requests from members', { address: `${config.listenHost}:${port}` })
   kube.start()
   controller.start()
+  const stopping = new AbortController()
+  const monitoring = new BackupMonitor({
+    kube,
+    clock: realClock,
+    logger: logger.child('kubernetes/controller/backup-monitor.ts'),
+    isLeading: () => controller.leading,
+    onCount: (count) => {
+      metrics.backupsNotContinued.value = count
+    },
+  }).run(stopping.signal)
   return async (): Promise<void> => {
+    stopping.abort()
     await controller.stop()
     await access.close()
     await kube.stop()
+    await monitoring
     await http.close()
     client.close()
     await tracing?.close()

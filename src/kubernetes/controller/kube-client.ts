@@ -6,6 +6,7 @@ import type {
   V1OwnerReference,
   V1PersistentVolumeClaim,
   V1Pod,
+  V1PodList,
   V1Secret,
   V1StatefulSet,
 } from '@kubernetes/client-node'
@@ -19,6 +20,8 @@ import { EventQueue } from './event-queue.ts'
 import { Informer } from './informer.ts'
 import type {
   Kube,
+  KubeBackupPod,
+  KubeBackups,
   KubeClaim,
   KubeEvent,
   KubePod,
@@ -30,7 +33,7 @@ import type {
   VolumeSpec,
 } from './kube.ts'
 import { kubeLease } from './kube-lease.ts'
-import { toClaim, toKubeSet, toPod } from './kube-objects.ts'
+import { toBackupPod, toClaim, toKubeSet, toPod } from './kube-objects.ts'
 import type { LeaseClient } from './lease.ts'
 import { getSavedSet, leaseSuffix, membershipLabels, membershipSuffix, metadataKeys } from './membership-map.ts'
 import { copySet, recreateSet } from './recreate-set.ts'
@@ -52,7 +55,7 @@ const alreadyDeletedStatuses = [404, 409]
 /** Kubernetes sets this label on every pod of a StatefulSet. */
 const podNameLabel = 'statefulset.kubernetes.io/pod-name'
 
-export class KubeClient implements Kube, KubeSecrets {
+export class KubeClient implements Kube, KubeBackups, KubeSecrets {
   readonly lease: LeaseClient
   readonly #name: string
   readonly #api: ApiConnection
@@ -144,6 +147,14 @@ export class KubeClient implements Kube, KubeSecrets {
     // A ConfigMap that holds the copy of the StatefulSet must survive the original's deletion, so it has no owner.
     const metadata = getSavedSet(data) === undefined ? before.metadata : { ...before.metadata, ownerReferences: [] }
     return succeedsUnlessConflict(this.#api.call('updateMembership', { name, body: { ...before, metadata, data } }))
+  }
+
+  async listBackupPods(signal: AbortSignal): Promise<readonly KubeBackupPod[]> {
+    const selectors = {
+      labelSelector: `${metadataKeys.backupOf}=${this.#name}`,
+      fieldSelector: 'status.phase=Succeeded',
+    }
+    return (await this.#api.call<V1PodList>('listPods', { ...selectors, signal })).items.map(toBackupPod)
   }
 
   async readSecret(name: string): Promise<KubeSecret | undefined> {

@@ -1,7 +1,7 @@
 /** Converts API server objects to the reduced forms that the controller uses. */
 
 import type { V1PersistentVolumeClaim, V1Pod, V1PodStatus, V1StatefulSet } from '@kubernetes/client-node'
-import type { KubeClaim, KubePod, KubeSet, PodProblem, StalledExpansion, VolumeSpec } from './kube.ts'
+import type { KubeBackupPod, KubeClaim, KubePod, KubeSet, PodProblem, StalledExpansion, VolumeSpec } from './kube.ts'
 import { metadataKeys } from './membership-map.ts'
 
 /** Only the library's typed clients convert timestamps. In watch events and StatefulSets they are strings. */
@@ -44,6 +44,12 @@ function isContainerStopped({ phase, containerStatuses = [] }: V1PodStatus): boo
   if (containerStatuses.length === 0) return phase === 'Failed' || phase === 'Succeeded'
   const member = containerStatuses.find(({ name }) => name === 'keelson')
   return (member === undefined ? containerStatuses : [member]).every(({ state }) => state?.running === undefined)
+}
+
+export function toBackupPod({ metadata, status }: V1Pod): KubeBackupPod {
+  const { finishedAt, message = '' } =
+    status?.containerStatuses?.find(({ name }) => name === 'backup')?.state?.terminated ?? {}
+  return { name: metadata?.name ?? '', finishedMs: toEpochMs(finishedAt) ?? 0, message }
 }
 
 export function toClaim(claim: V1PersistentVolumeClaim): KubeClaim {

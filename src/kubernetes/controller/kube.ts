@@ -137,6 +137,18 @@ export interface Kube {
   readonly lease: LeaseClient
 }
 
+/** The pod of a backup Job that has succeeded. */
+export interface KubeBackupPod {
+  readonly name: string
+  readonly finishedMs: number
+  /** The termination message of the container `backup`. */
+  readonly message: string
+}
+
+export interface KubeBackups {
+  listBackupPods(signal: AbortSignal): Promise<readonly KubeBackupPod[]>
+}
+
 /** The Secrets that the controller maintains: certificates, CAs and the lifecycle secret. */
 export interface KubeSecrets {
   readSecret(name: string): Promise<KubeSecret | undefined>

@@ -18,6 +18,7 @@ export const metadataKeys = {
   volumeClass: 'keelson/volume-class',
   volumeAccessModes: 'keelson/volume-access-modes',
   role: 'keelson/role',
+  backupOf: 'keelson/backup-of',
   access: 'keelson/access',
   accessRecord: 'keelson/access-record',
   /** A label on each generated Secret with a login. Its value is the StatefulSet's name. */

@@ -58,6 +58,10 @@ export const controllerMetricTable = {
     'keelson_controller_access_failing',
     'Whether a declared user, role or quota cannot be applied: 1 or 0.',
   ),
+  backupsNotContinued: gauge(
+    'keelson_controller_backups_not_continued',
+    'Snapshots in the backup target that this cluster does not continue, according to the latest backup Job.',
+  ),
   splitBrain: gauge('keelson_controller_split_brain', 'Whether more than one cluster ID is observed: 1 or 0.'),
   quorumMargin: gauge('keelson_controller_quorum_margin', 'Active voters beyond a quorum; -1 if there is no quorum.'),
   intentRequests: counter(
