@@ -163,6 +163,7 @@ backup:
   enabled: false
   schedule: 0 */6 * * *
   retention: 28
+  recipients: [] # age public keys; without any, snapshots are not encrypted
   timeoutSeconds: 3600
   target: pvc # or s3
   size: 20Gi
@@ -182,8 +183,8 @@ backup:
     every: 10s
     baseEvery: 24h
     verifyEvery: 24h # reads the whole archive; 0s disables it
-    recipients: [] # age public keys; without any, the archive is not encrypted
-    takeOver: '' # the ID of the cluster that this one replaces, in quotes
+    recipients: [] # defaults to backup.recipients
+    takeOver: '' # the ID of the cluster that this one replaces, in quotes; not needed after a restore
     keep: 7d
     size: 20Gi
     podAnnotations: {}
@@ -194,9 +195,9 @@ backup:
 
 # Initializes a new cluster from a backup. Existing data is never overwritten.
 restore:
-  from: '' # s3://BUCKET/KEY (see backup.s3), or /backup/FILE
-  identitySecret: '' # key `identity`: the age private key, if `from` is an encrypted archive
-  toTime: '' # 2026-12-17T14:05:00Z or latest, if `from` is an archive
+  from: '' # latest (the newest backup in backup.target), s3://BUCKET/KEY (see backup.s3), or /backup/FILE
+  identitySecret: '' # key `identity`: the age private key, if the backup is encrypted
+  toTime: '' # 2026-12-17T14:05:00Z or latest, if `from` is an archive or latest
   existingClaim: '' # holds that file and is readable from all nodes; defaults to the backup claim
 
 # Starts a new cluster as a replica of a running etcd or Keelson cluster. `keelsonctl replica feed` uses the same Secrets for its target.

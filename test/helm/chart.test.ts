@@ -84,6 +84,14 @@ test('invalid values and typos are rejected with their path', { skip }, async ()
     ['namespaceOverride=other', 'namespaceOverride'],
     ['terminationGracePeriodSeconds=30', '/terminationGracePeriodSeconds'],
     ['backup.schedule=daily', '/backup/schedule'],
+    ['restore.from=latest', 'has no target to search'],
+    ['restore.from=latest,backup.enabled=true', 'claim keelson-backup in every member'],
+    ['restore.from=latest,backup.existingClaim=shared,backup.archive.enabled=true', 'claim keelson-archive in every'],
+    [
+      'restore.from=latest,backup.existingClaim=shared,restore.toTime=2026-12-17T14:05:00Z',
+      'set backup.archive.enabled',
+    ],
+    ['backup.recipients={AGE-SECRET-KEY-1}', '/backup/recipients'],
     ['restore.from=backup.db', '/restore/from'],
     ['restore.from=/backup/a.db,controller.enabled=false,tls.peer.mode=off', 'restore.from needs the controller'],
     ['follow.endpoints={etcd:2379}', 'follow.endpoints[0] is "etcd:2379": write one client URL'],
@@ -181,6 +189,10 @@ test('the notes describe the release and its caveats', { skip }, async (t) => {
   for (const quota of ['quotaBackendBytes', 'extraFlags.quota-backend-bytes', 'env.ETCD_QUOTA_BACKEND_BYTES']) {
     assert.match(await notesOf(`persistence.size=18Gi,${quota}=8589934592`), /is 18Gi, and needs 18944Mi/)
   }
+  assert.match(
+    await notesOf('replicaCount=1,backup.enabled=true,backup.archive.recipients={age1a},restore.from=latest'),
+    /- snapshots are not encrypted.*\n- .* without the private key.*\n- .* attaches the claim keelson-backup/,
+  )
   assert.match(await notesOf('replicaPolicy=external'), /scales a new StatefulSet to 3 pods once/)
   assert.match(await notesOf('controller.enabled=false,tls.peer.mode=off'), /Do not use `kubectl scale`/)
   assert.match(await notesOf('console.enabled=true'), /kubectl keelson .* console\n/)

@@ -108,22 +108,6 @@ function argsOf(pod: Pod): readonly string[] {
   return args.map((word) => word.replaceAll('$(POD_NAME)', 'keelson-0').replaceAll('$(POD_NAMESPACE)', 'keelson'))
 }
 
-test("the restore manifest has a valid keelsonctl command for the first pod's volume", () => {
-  const restore = parseManifests(readFileSync(join(root, 'deploy/manifests/restore.yaml'), 'utf8'))
-  const [pod] = podsOf(restore)
-  const [, ...words] = pod?.spec.containers[0]?.command ?? []
-  const asked = findCommand(program, words)
-  assert.ok(asked.kind === 'command')
-  const { values } = parseFlags(asked.words, asked.command.flags)
-  const set = find(rendered.get('test/helm/golden/default.yaml') ?? [], 'StatefulSet')
-  const member = podOf(set ?? assert.fail())
-  assert.ok(argsOf(member ?? assert.fail()).includes(`--data-dir=${values['data-dir']}`))
-  assert.equal(find(restore, 'PersistentVolumeClaim')?.metadata.name, `${member?.claims[0]}-keelson-0`)
-  assert.ok(
-    argsOf(member ?? assert.fail()).includes(`--initial-advertise-peer-urls=${values['initial-advertise-peer-urls']}`),
-  )
-})
-
 for (const [file, manifests] of rendered) {
   test(`${file}: names and labels are valid, and names are unique per kind`, () => {
     const seen = new Set<string>()
@@ -274,7 +258,7 @@ for (const [file, manifests] of rendered) {
         continue
       }
       assert.equal(values['keep'], 28)
-      assert.match(args.join(' '), /^(\/backup|s3:\/\/backups\/berlin\/keelson)\/keelson-\{time\}\.db$/)
+      assert.match(args.join(' '), /^(\/backup|s3:\/\/backups\/berlin\/keelson)\/keelson-\{time\}\.db(\.age)?$/)
     }
   })
 

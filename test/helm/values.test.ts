@@ -193,3 +193,53 @@ test('the controller and the archiver have pod annotations of their own', { skip
     })
   }
 })
+
+/** Returns the pods that use the backup target, as JSON. */
+async function renderBackupPods(...settings: readonly string[]) {
+  const manifests = await render('default', 'backup.enabled=true,backup.archive.enabled=true', ...settings)
+  return {
+    member: JSON.stringify(specOf(manifests, 'StatefulSet')),
+    backup: JSON.stringify(specOf(manifests, 'CronJob', 'keelson-backup')),
+    archive: JSON.stringify(specOf(manifests, 'Deployment', 'keelson-archive')),
+  }
+}
+
+test('backup.recipients encrypts snapshots, and the archive unless that has its own', { skip }, async () => {
+  for (const [settings, expected] of [
+    ['backup.recipients={age1a,age1b}', ['.db.age age1a age1b', 'age1a age1b']],
+    ['backup.recipients={age1a},backup.archive.recipients={age1b}', ['.db.age age1a', 'age1b']],
+    ['backup.recipients=null,backup.archive.recipients={age1b}', ['.db', 'age1b']],
+  ] as const) {
+    const { backup, archive } = await renderBackupPods(settings)
+    const found = [backup, archive].map((pod) => pod.match(/(?<=\{time\}|--recipient=)[^"]+/g)?.join(' '))
+    assert.deepEqual(found, expected)
+  }
+})
+
+test('members search for the latest backup where, and with the settings with which, it is saved', {
+  skip,
+}, async () => {
+  const s3 = {
+    endpoint: 'https://s3.example',
+    region: 'north',
+    addressingStyle: 'virtual',
+    existingSecret: 'keys',
+    caSecret: 'own-ca',
+  }
+  const settings = Object.entries({ ...s3, bucket: 'b', prefix: 'p/' }).map(
+    ([key, value]) => `backup.s3.${key}=${value}`,
+  )
+  const { member, backup, archive } = await renderBackupPods('restore.from=latest,backup.target=s3', ...settings)
+  for (const pod of [member, backup, archive])
+    for (const text of [...Object.values(s3), 'NODE_EXTRA_CA_CERTS']) assert.ok(pod.includes(`${text}"`), text)
+  for (const pod of [member, backup]) assert.ok(pod.includes('s3://b/p/keelson/keelson-{time}.db"'))
+  for (const pod of [member, archive]) assert.ok(pod.includes('s3://b/p/keelson/keelson-archive"'))
+  const onVolumes = await renderBackupPods('restore.from=latest,backup.accessModes={ReadWriteMany}')
+  assert.match(onVolumes.member, /"claimName":"keelson-archive".*"claimName":"keelson-backup"/)
+})
+
+test('restore.identitySecret alone provides the key for a restore in place, and sets no flag', { skip }, async () => {
+  const { member } = await renderBackupPods('restore.identitySecret=key')
+  assert.match(member, /"name":"restore-identity","secret":\{"optional":true,"secretName":"key"/)
+  assert.doesNotMatch(member, /--restore/)
+})

@@ -1,16 +1,10 @@
 /** Runs the chart on a real control plane: install, helm test, kubectl scale, upgrade and uninstall. */
 import assert from 'node:assert/strict'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'node:test'
-import { fileURLToPath } from 'node:url'
 import { eventually } from '../support/eventually.ts'
 import { chartFolder as chart, manifestsFile } from '../support/kubernetes/chart.ts'
 import { skip, skipLong } from '../support/kubernetes/control-plane.ts'
 import { ChartRelease } from './chart-release.ts'
-
-const restoreFile = fileURLToPath(new URL('../../deploy/manifests/restore.yaml', import.meta.url))
 
 const release = new ChartRelease(skip)
 
@@ -182,39 +176,20 @@ test('the notes say that restore.from does not apply to kept volumes', { skip },
     '--dry-run=server',
     '--set=restore.from=s3://a/b.db',
   )
-  assert.match(notes, /restore.from is not applied to volumes that hold data/)
+  assert.match(
+    notes,
+    /restore.from is not applied to volumes that hold data.*kubectl keelson -n default.* restore s3:\/\/a\/b.db/,
+  )
 })
 
 test('a backup is restored into a new cluster of pods', { skip: skipLong }, async () => {
   const { plane } = release
   assert.ok(backup !== undefined)
   await plane.kubectl('delete', 'persistentvolumeclaims', '-l', 'app.kubernetes.io/component=member')
-  const folder = await mkdtemp(join(tmpdir(), 'keelson-restore-'))
-  const manifest = join(folder, 'restore.yaml')
-  const text = await readFile(restoreFile, 'utf8')
-  await writeFile(
-    manifest,
-    text
-      .replace(/\/backup\/keelson-\w+\.db/, backup.path)
-      .replaceAll('.keelson-peers.keelson.svc', '.keelson-peers.default.svc'),
-  )
-  await plane.kubectl('apply', '-f', manifest)
-  await rm(folder, { recursive: true })
-  await plane.kubectl('wait', '--for=condition=complete', 'job/keelson-restore', '--timeout=60s')
-  await plane.kubectl('delete', 'job', 'keelson-restore')
-  const backups = 'backup.enabled=true,backup.existingClaim=keelson-backup'
-  await plane.helm('install', 'keelson', chart, `--set=${backups}`)
+  // All nodes of this control plane can read the backup volume.
+  await release.install('backup.enabled=true,backup.existingClaim=keelson-backup', `restore.from=${backup.path}`)
   await plane.settled(3)
-  const second = await backUp('backup-of-restored')
-  assert.ok(second.revision >= backup.revision + 1_000_000_000)
-  await plane.helm('uninstall', 'keelson')
-  await eventually('no pod is left', async () => ((await release.members()).length === 0 ? true : undefined))
-
-  // Restore again without a Job. All nodes of this control plane can read the backup volume.
-  await plane.kubectl('delete', 'persistentvolumeclaims', '-l', 'app.kubernetes.io/component=member')
-  await plane.helm('install', 'keelson', chart, `--set=${backups},restore.from=${second.path}`)
-  await plane.settled(3)
-  assert.ok((await backUp('backup-of-second')).revision >= second.revision + 1_000_000_000)
+  assert.ok((await backUp('backup-of-restored')).revision >= backup.revision + 1_000_000_000)
   await plane.helm('uninstall', 'keelson')
   await eventually('no pod is left', async () => ((await release.members()).length === 0 ? true : undefined))
 })

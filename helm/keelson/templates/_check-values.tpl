@@ -8,9 +8,7 @@
 {{- if and .Values.restore.from (not .Values.controller.enabled) -}}
 {{- fail "restore.from needs the controller, which bootstraps the cluster: set controller.enabled=true" -}}
 {{- end -}}
-{{- if and .Values.restore.identitySecret (not .Values.restore.toTime) -}}
-{{- fail "restore.identitySecret is for an archive: set restore.toTime to a time or latest" -}}
-{{- end -}}
+{{- include "keelson.checkLatest" . -}}
 {{- if and .Values.restore.toTime (not .Values.restore.from) -}}
 {{- fail "restore.toTime needs restore.from, the archive" -}}
 {{- end -}}

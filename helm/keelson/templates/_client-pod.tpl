@@ -32,8 +32,8 @@
 {{/* Labels and annotations of a Job's pod. */}}
 {{- define "keelson.jobPodMetadata" -}}
 labels:
-  {{- include "keelson.labels" (dict "root" . "component" "script") | nindent 2 }}
-{{- with .Values.jobPodAnnotations }}
+  {{- include "keelson.labels" (dict "root" .root "component" "script" "labels" .labels) | nindent 2 }}
+{{- with .root.Values.jobPodAnnotations }}
 annotations:
   {{- toYaml . | nindent 2 }}
 {{- end }}
@@ -105,28 +105,4 @@ volumes:
   {{- range .volumes }}
   - {{ merge (dict "name" .mount.name) .source | toJson }}
   {{- end }}
-{{- end }}
-
-{{/* A client pod with access to backup.target: the bucket's flags and credentials, or `claim` mounted at /backup. */}}
-{{- define "keelson.backupPod" -}}
-{{- $backup := .root.Values.backup }}
-{{- $pod := set (omit . "claim") "serviceAccountName" $backup.serviceAccountName }}
-{{- $command := .command }}
-{{- if eq $backup.target "s3" }}
-{{- with $backup.s3 }}
-{{- $command = append $command (printf "--s3-addressing-style=%s" .addressingStyle) }}
-{{- with .endpoint }}{{ $command = append $command (printf "--s3-endpoint=%s" .) }}{{ end }}
-{{- with .region }}{{ $command = append $command (printf "--s3-region=%s" .) }}{{ end }}
-{{- $_ := set $pod "envFrom" .existingSecret }}
-{{- with .caSecret }}
-{{- $_ := set $pod "env" (dict "NODE_EXTRA_CA_CERTS" "/tls/s3/ca.crt") }}
-{{- $mount := dict "name" "s3-tls" "mountPath" "/tls/s3" "readOnly" true }}
-{{- $_ := set $pod "volumes" (list (dict "mount" $mount "source" (dict "secret" (dict "secretName" .)))) }}
-{{- end }}
-{{- end }}
-{{- else }}
-{{- $mount := dict "name" "backup" "mountPath" "/backup" }}
-{{- $_ := set $pod "volumes" (list (dict "mount" $mount "source" (dict "persistentVolumeClaim" (dict "claimName" .claim)))) }}
-{{- end }}
-{{- include "keelson.clientPod" (set $pod "command" $command) }}
 {{- end }}

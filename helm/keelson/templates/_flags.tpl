@@ -30,9 +30,7 @@
 {{- $_ := set $flags "initial-cluster" (join "," $list) -}}
 {{- $_ := set $flags "initial-cluster-token" (printf "%s.%s" .Release.Namespace $name) -}}
 {{- end -}}
-{{- with .Values.restore.from }}{{ $_ := set $flags "restore-from" . }}{{ end -}}
-{{- if .Values.restore.identitySecret }}{{ $_ := set $flags "restore-identity-file" "/restore/identity" }}{{ end -}}
-{{- with .Values.restore.toTime }}{{ $_ := set $flags "restore-to-time" . }}{{ end -}}
+{{- $flags = merge $flags (include "keelson.restoreAccess" . | fromJson).flags -}}
 {{- with (.Values.follow).endpoints }}{{ $_ := set $flags "follow" (join "," .) }}{{ end -}}
 {{- range $flag, $file := include "keelson.followFiles" . | fromJson }}{{ $_ := set $flags $flag (printf "/tls/follow/%s" $file) }}{{ end -}}
 {{- if ne .Values.tls.peer.mode "off" -}}

@@ -230,16 +230,6 @@ imagePullSecrets:
 {{- end }}
 {{- end }}
 
-{{/* The backup destination in keelsonctl's syntax. */}}
-{{- define "keelson.backupTarget" -}}
-{{- $name := include "keelson.fullname" . -}}
-{{- if eq .Values.backup.target "s3" -}}
-s3://{{ .Values.backup.s3.bucket }}/{{ .Values.backup.s3.prefix }}{{ .Release.Namespace }}/{{ $name }}-{time}.db
-{{- else -}}
-/backup/{{ $name }}-{time}.db
-{{- end -}}
-{{- end }}
-
 {{/* A container's OpenTelemetry resource attributes. `workload` is `statefulset` or `deployment`. */}}
 {{- define "keelson.tracingEnv" -}}
 - name: POD_UID

@@ -92,8 +92,7 @@ Members need three zones (topologySpread.zone). With fewer, each zone gets one p
 {{- if not .Values.persistence.enabled }}{{ $warnings = append $warnings "persistence is disabled: the data is lost if all pods stop" }}{{ end }}
 {{- $warnings = concat $warnings (include "keelson.storageWarnings" . | splitList "\n" | compact) }}
 {{- if contains "http://" (join "," (.Values.follow).endpoints) }}{{ $warnings = append $warnings "traffic to the source is not encrypted (follow.endpoints)" }}{{ end }}
-{{- if include "keelson.ignoresRestore" . }}{{ $warnings = append $warnings (printf "restore.from is not applied to volumes that hold data, and this release's volumes exist already. To restore %s, install it under another name and move the clients" .Values.restore.from) }}{{ end }}
-{{- if not .Values.backup.enabled }}{{ $warnings = append $warnings "backups are disabled (backup.enabled)" }}{{ end }}
+{{- $warnings = concat $warnings (include "keelson.backupWarnings" (dict "root" . "plugin" $plugin) | splitList "\n" | compact) }}
 {{- if ne .Values.topologySpread.host "DoNotSchedule" }}{{ $warnings = append $warnings "members may share a node (topologySpread.host)" }}{{ end }}
 {{- with concat $warnings (include "keelson.accessWarnings" . | splitList "\n" | compact) }}
 

@@ -1,5 +1,5 @@
 {{- $replicas := include "keelson.replicas" . }}
-{{- $restoresS3 := hasPrefix "s3://" .Values.restore.from }}
+{{- $restore := include "keelson.restoreAccess" . | fromJson }}
 {{- include "keelson.checkValues" . }}
 {{- include "keelson.checkUpgrade" . }}
 apiVersion: apps/v1
@@ -106,8 +106,8 @@ spec:
             - {{ printf "--%s=%s" $flag $value | quote }}
             {{- end }}
           {{- $envFrom := default list .Values.envFrom }}
-          {{- if and $restoresS3 .Values.backup.s3.existingSecret }}
-          {{- $envFrom = prepend $envFrom (dict "secretRef" (dict "name" .Values.backup.s3.existingSecret)) }}
+          {{- with $restore.envFrom }}
+          {{- $envFrom = prepend $envFrom (dict "secretRef" (dict "name" .)) }}
           {{- end }}
           {{- with $envFrom }}
           envFrom:
@@ -142,11 +142,9 @@ spec:
             {{- if and .Values.tracing.enabled (not (has "OTEL_RESOURCE_ATTRIBUTES" $given)) }}
             {{- include "keelson.tracingEnv" (dict "workload" "statefulset" "name" (include "keelson.fullname" .) "container" "keelson") | nindent 12 }}
             {{- end }}
-            {{- if $restoresS3 }}
-            {{- range $key, $value := dict "AWS_ENDPOINT_URL_S3" .Values.backup.s3.endpoint "AWS_REGION" .Values.backup.s3.region "S3_ADDRESSING_STYLE" (trimPrefix "auto" (default "" .Values.backup.s3.addressingStyle)) "NODE_EXTRA_CA_CERTS" (ternary "/tls/s3/ca.crt" "" (ne .Values.backup.s3.caSecret "")) }}
-            {{- if and $value (not (has $key $given)) }}
+            {{- range $key, $value := $restore.env }}
+            {{- if not (has $key $given) }}
             - { name: {{ $key }}, value: {{ $value | quote }} }
-            {{- end }}
             {{- end }}
             {{- end }}
             {{- with (.Values.follow).authSecret }}
@@ -198,14 +196,8 @@ spec:
             {{- if include "keelson.loginVolume" . | fromJson }}
             - { name: login, mountPath: /login, readOnly: true }
             {{- end }}
-            {{- if hasPrefix "/" .Values.restore.from }}
-            - { name: backup, mountPath: /backup, readOnly: true }
-            {{- end }}
-            {{- if .Values.restore.identitySecret }}
-            - { name: restore-identity, mountPath: /restore, readOnly: true }
-            {{- end }}
-            {{- if and $restoresS3 .Values.backup.s3.caSecret }}
-            - { name: s3-tls, mountPath: /tls/s3, readOnly: true }
+            {{- range $restore.volumes }}
+            - {{ toJson .mount }}
             {{- end }}
             {{- if (.Values.follow).tlsSecret }}
             - { name: follow-tls, mountPath: /tls/follow, readOnly: true }
@@ -238,18 +230,8 @@ spec:
         - name: login
           secret: {{ set . "optional" true | toJson }}
         {{- end }}
-        {{- if hasPrefix "/" .Values.restore.from }}
-        - name: backup
-          persistentVolumeClaim: { claimName: {{ default (printf "%s-backup" (include "keelson.fullname" .)) (default .Values.backup.existingClaim .Values.restore.existingClaim) }}, readOnly: true }
-        {{- end }}
-        {{- with .Values.restore.identitySecret }}
-        # Optional, so that the private key can be deleted once the cluster has been restored.
-        - name: restore-identity
-          secret: { secretName: {{ . }}, optional: true }
-        {{- end }}
-        {{- if and $restoresS3 .Values.backup.s3.caSecret }}
-        - name: s3-tls
-          secret: { secretName: {{ .Values.backup.s3.caSecret }} }
+        {{- range $restore.volumes }}
+        - {{ merge (dict "name" .mount.name) .source | toJson }}
         {{- end }}
         {{- with include "keelson.followFiles" . | fromJson }}
         - name: follow-tls

@@ -378,6 +378,10 @@ spec:
               value: http://keelson.keelson.svc:2379
             - name: KEELSONCTL_DIAL_TIMEOUT
               value: 10s
+            - name: KEELSONCTL_TAKE_OVER_RESTORED
+              value: "true"
+            - name: KEELSONCTL_WAIT_FOR_CLUSTER
+              value: "10m"
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -618,6 +622,9 @@ spec:
             # keelsonctl in this pod connects to this URL, with the files in /tls/client and /login.
             - name: KEELSONCTL_MEMBER_URL
               value: http://$(POD_NAME).keelson-peers.$(POD_NAMESPACE).svc:2379
+            # Set by a restore in place, so that a member of the replaced cluster never starts again.
+            - name: KEELSON_REPLACED_IDS
+              valueFrom: { configMapKeyRef: { name: keelson-membership, key: replaced-ids, optional: true } }
             - name: NODE_OPTIONS
               value: "--max-semi-space-size=8"
             - name: UV_THREADPOOL_SIZE
@@ -659,15 +666,13 @@ spec:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
             - { name: peer-tls, mountPath: /tls/peer, readOnly: true }
-            - { name: restore-identity, mountPath: /restore, readOnly: true }
+            - {"mountPath":"/restore","name":"restore-identity","readOnly":true}
       volumes:
         - name: tmp
           emptyDir: {}
         - name: peer-tls
           secret: { secretName: keelson-peer-tls }
-        # Optional, so that the private key can be deleted once the cluster has been restored.
-        - name: restore-identity
-          secret: { secretName: archive-key, optional: true }
+        - {"name":"restore-identity","secret":{"optional":true,"secretName":"archive-key"}}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

@@ -543,6 +543,9 @@ spec:
             # keelsonctl in this pod connects to this URL, with the files in /tls/client and /login.
             - name: KEELSONCTL_MEMBER_URL
               value: https://$(POD_NAME).store-peers.$(POD_NAMESPACE).svc:2379
+            # Set by a restore in place, so that a member of the replaced cluster never starts again.
+            - name: KEELSON_REPLACED_IDS
+              valueFrom: { configMapKeyRef: { name: store-membership, key: replaced-ids, optional: true } }
             - name: NODE_OPTIONS
               value: "--max-semi-space-size=8"
             - name: UV_THREADPOOL_SIZE
@@ -591,7 +594,7 @@ spec:
             - { name: lifecycle, mountPath: /secret, readOnly: true }
             - { name: peer-tls, mountPath: /tls/peer, readOnly: true }
             - { name: client-tls, mountPath: /tls/client, readOnly: true }
-            - { name: backup, mountPath: /backup, readOnly: true }
+            - {"mountPath":"/backup","name":"backup","readOnly":true}
       volumes:
         - name: tmp
           emptyDir: {}
@@ -601,8 +604,7 @@ spec:
           secret: { secretName: store-peer-tls }
         - name: client-tls
           secret: { secretName: store-client-tls }
-        - name: backup
-          persistentVolumeClaim: { claimName: old-backups, readOnly: true }
+        - {"name":"backup","persistentVolumeClaim":{"claimName":"old-backups","readOnly":true}}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

@@ -517,6 +517,9 @@ spec:
             # keelsonctl in this pod connects to this URL, with the files in /tls/client and /login.
             - name: KEELSONCTL_MEMBER_URL
               value: http://$(POD_NAME).keelson-peers.$(POD_NAMESPACE).svc:2379
+            # Set by a restore in place, so that a member of the replaced cluster never starts again.
+            - name: KEELSON_REPLACED_IDS
+              valueFrom: { configMapKeyRef: { name: keelson-membership, key: replaced-ids, optional: true } }
             - name: NODE_OPTIONS
               value: "--max-semi-space-size=8"
             - name: UV_THREADPOOL_SIZE

@@ -521,6 +521,9 @@ spec:
             # keelsonctl in this pod connects to this URL, with the files in /tls/client and /login.
             - name: KEELSONCTL_MEMBER_URL
               value: http://$(POD_NAME).keelson-peers.$(POD_NAMESPACE).svc:2379
+            # Set by a restore in place, so that a member of the replaced cluster never starts again.
+            - name: KEELSON_REPLACED_IDS
+              valueFrom: { configMapKeyRef: { name: keelson-membership, key: replaced-ids, optional: true } }
             - name: NODE_OPTIONS
               value: "--max-semi-space-size=8"
             - name: UV_THREADPOOL_SIZE
@@ -564,7 +567,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
             - { name: lifecycle, mountPath: /secret, readOnly: true }
             - { name: peer-tls, mountPath: /tls/peer, readOnly: true }
-            - { name: s3-tls, mountPath: /tls/s3, readOnly: true }
+            - {"mountPath":"/tls/s3","name":"s3-tls","readOnly":true}
       volumes:
         - name: tmp
           emptyDir: {}
@@ -572,8 +575,7 @@ spec:
           secret: { secretName: keelson-lifecycle }
         - name: peer-tls
           secret: { secretName: peer-certificates }
-        - name: s3-tls
-          secret: { secretName: minio-ca }
+        - {"name":"s3-tls","secret":{"secretName":"minio-ca"}}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
@@ -619,6 +621,7 @@ spec:
             app.kubernetes.io/component: script
             app.kubernetes.io/version: "0.5.0"
             app.kubernetes.io/managed-by: Helm
+            keelson/backup-of: keelson
         spec:
           restartPolicy: Never
           automountServiceAccountToken: false
@@ -644,6 +647,8 @@ spec:
                   value: http://keelson.keelson.svc:2379
                 - name: KEELSONCTL_DIAL_TIMEOUT
                   value: 10s
+                - name: KEELSONCTL_REPORT_FILE
+                  value: "/dev/termination-log"
                 - name: NODE_EXTRA_CA_CERTS
                   value: "/tls/s3/ca.crt"
               securityContext:

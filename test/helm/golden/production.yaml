@@ -580,6 +580,9 @@ spec:
             # keelsonctl in this pod connects to this URL, with the files in /tls/client and /login.
             - name: KEELSONCTL_MEMBER_URL
               value: https://$(POD_NAME).keelson-peers.$(POD_NAMESPACE).svc:2379
+            # Set by a restore in place, so that a member of the replaced cluster never starts again.
+            - name: KEELSON_REPLACED_IDS
+              valueFrom: { configMapKeyRef: { name: keelson-membership, key: replaced-ids, optional: true } }
             - { name: KEELSON_INITIAL_ROOT_PASSWORD_FILE, value: /login/password }
             - name: NODE_OPTIONS
               value: "--max-semi-space-size=8"
@@ -772,6 +775,7 @@ spec:
             app.kubernetes.io/component: script
             app.kubernetes.io/version: "0.5.0"
             app.kubernetes.io/managed-by: Helm
+            keelson/backup-of: keelson
         spec:
           restartPolicy: Never
           automountServiceAccountToken: false
@@ -809,6 +813,8 @@ spec:
                   value: /login/password
                 - name: KEELSONCTL_PASSWORD
                   valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
+                - name: KEELSONCTL_REPORT_FILE
+                  value: "/dev/termination-log"
               securityContext:
                 allowPrivilegeEscalation: false
                 capabilities:

@@ -11,7 +11,7 @@ for a client that cannot log in yet. A Job's pod template is immutable, so the n
 {{- $command := list "keelsonctl" "access" "apply" "--prune" "/access/access.json" -}}
 {{- if gt (len $sources) 1 }}{{ $command = append $command "--password-dir=/access/passwords" }}{{ end -}}
 metadata:
-  {{- include "keelson.jobPodMetadata" . | nindent 2 }}
+  {{- include "keelson.jobPodMetadata" (dict "root" .) | nindent 2 }}
 spec:
   {{- include "keelson.clientPod" (dict "root" . "name" "access" "command" $command "volumes" (list $volume) "env" (dict "KEELSONCTL_COMMAND_TIMEOUT" "30s")) | nindent 2 }}
 {{- end }}

@@ -1,10 +1,8 @@
 {{- if (.Values.backup.archive).enabled }}
 {{- $archive := merge (deepCopy .Values.backup.archive) (dict "every" "10s" "baseEvery" "24h" "verifyEvery" "24h" "size" "20Gi") }}
 {{- $name := printf "%s-archive" (include "keelson.fullname" .) }}
-{{- $location := printf "file:/backup/%s" $name }}
-{{- if eq .Values.backup.target "s3" }}
-{{- $location = printf "s3://%s/%s%s/%s" .Values.backup.s3.bucket .Values.backup.s3.prefix .Release.Namespace $name }}
-{{- else }}
+{{- $location := printf "%s-archive" (include "keelson.backupPrefix" (dict "root" . "directory" "file:/backup")) }}
+{{- if ne .Values.backup.target "s3" }}
 # The archiver mounts its volume permanently, so it cannot share a ReadWriteOnce volume with the backup Jobs.
 {{ include "keelson.backupClaim" (dict "root" . "name" $name "component" "archive" "size" $archive.size) }}
 {{- end }}
@@ -37,9 +35,11 @@ spec:
       {{- $keep := ternary (toString $archive.keep) "7d" (hasKey $archive "keep") }}
       {{- $command := list "keelsonctl" "archive" "run" (printf "--to=%s" $location) (printf "--every=%s" $archive.every) (printf "--keep=%s" $keep) "--listen-metrics=:2381" }}
       {{- $command = concat $command (list (printf "--base-every=%s" $archive.baseEvery) (printf "--verify-every=%s" $archive.verifyEvery)) }}
-      {{- range $archive.recipients }}{{ $command = append $command (printf "--recipient=%s" .) }}{{ end }}
+      {{- range default .Values.backup.recipients $archive.recipients }}{{ $command = append $command (printf "--recipient=%s" .) }}{{ end }}
       {{- with $archive.takeOver }}{{ $command = append $command (printf "--take-over=%s" .) }}{{ end }}
-      {{- include "keelson.backupPod" (dict "root" . "name" "archive" "command" $command "claim" $name "restartPolicy" "Always" "ports" (list (dict "name" "metrics" "containerPort" 2381))) | nindent 6 }}
+      {{- /* Variables, because images before 0.5 would reject the flags. */}}
+      {{- $env := dict "KEELSONCTL_TAKE_OVER_RESTORED" "true" "KEELSONCTL_WAIT_FOR_CLUSTER" "10m" }}
+      {{- include "keelson.backupPod" (dict "root" . "name" "archive" "command" $command "env" $env "claim" $name "restartPolicy" "Always" "ports" (list (dict "name" "metrics" "containerPort" 2381))) | nindent 6 }}
 ---
 apiVersion: v1
 kind: Service

@@ -24,8 +24,12 @@ spec:
       activeDeadlineSeconds: {{ default 3600 .Values.backup.timeoutSeconds | int }}
       template:
         metadata:
-          {{- include "keelson.jobPodMetadata" . | nindent 10 }}
+          {{- /* The controller finds the pods by this label, and reads the report from their termination message. */}}
+          {{- include "keelson.jobPodMetadata" (dict "root" . "labels" (dict "keelson/backup-of" (include "keelson.fullname" .))) | nindent 10 }}
         spec:
           {{- $command := list "keelsonctl" "snapshot" "save" (include "keelson.backupTarget" .) (printf "--keep=%d" (.Values.backup.retention | int)) }}
-          {{- include "keelson.backupPod" (dict "root" . "name" "backup" "command" $command "claim" (default $name .Values.backup.existingClaim)) | nindent 10 }}
+          {{- range .Values.backup.recipients }}{{ $command = append $command (printf "--recipient=%s" .) }}{{ end }}
+          {{- /* A variable, because images before 0.5 would reject the flag. */}}
+          {{- $env := dict "KEELSONCTL_REPORT_FILE" "/dev/termination-log" }}
+          {{- include "keelson.backupPod" (dict "root" . "name" "backup" "command" $command "env" $env "claim" (default $name .Values.backup.existingClaim)) | nindent 10 }}
 {{- end }}

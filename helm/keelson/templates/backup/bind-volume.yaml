@@ -10,7 +10,7 @@ A Job's pod template is immutable, so the name includes a hash of the template a
 {{- $volume := dict "mount" (dict "name" "backup" "mountPath" "/backup") "source" $claim -}}
 {{- $command := list "node" "--eval" "fs.accessSync('/backup', fs.constants.W_OK)" -}}
 metadata:
-  {{- include "keelson.jobPodMetadata" . | nindent 2 }}
+  {{- include "keelson.jobPodMetadata" (dict "root" .) | nindent 2 }}
 spec:
   {{- include "keelson.clientPod" (dict "root" . "name" "bind" "command" $command "volumes" (list $volume) "serviceAccountName" .Values.backup.serviceAccountName) | nindent 2 }}
 {{- end }}

@@ -19,7 +19,7 @@ spec:
       activeDeadlineSeconds: 7200
       template:
         metadata:
-          {{- include "keelson.jobPodMetadata" . | nindent 10 }}
+          {{- include "keelson.jobPodMetadata" (dict "root" .) | nindent 10 }}
         spec:
           {{- include "keelson.clientPod" (dict "root" . "name" "defrag" "env" (dict "KEELSONCTL_COMMAND_TIMEOUT" "10m")
             "command" (list "keelsonctl" "defrag" "--rolling")) | nindent 10 }}

@@ -1,0 +1,162 @@
+{{/* The name of a snapshot, in keelsonctl's syntax. */}}
+{{- define "keelson.backupTarget" -}}
+{{ include "keelson.snapshotPattern" . }}{{ if .Values.backup.recipients }}.age{{ end }}
+{{- end }}
+
+{{/* Omits the suffix of encrypted snapshots, so that a change of backup.recipients does not restart the members. */}}
+{{- define "keelson.snapshotPattern" -}}
+{{ include "keelson.backupPrefix" (dict "root" . "directory" "/backup") }}-{time}.db
+{{- end }}
+
+{{/* The start of the names of this release's backups: in the bucket, or else in `directory`. */}}
+{{- define "keelson.backupPrefix" -}}
+{{- $backup := .root.Values.backup -}}
+{{- if eq $backup.target "s3" }}s3://{{ $backup.s3.bucket }}/{{ $backup.s3.prefix }}{{ .root.Release.Namespace }}{{ else }}{{ .directory }}{{ end -}}
+/{{ include "keelson.fullname" .root }}
+{{- end }}
+
+{{/*
+What a pod needs to reach S3, as a JSON object with `env`, `envFrom` and `volumes`. keelsonctl also takes `flags`. A member has no
+such flags, and takes the same settings as `variables`.
+*/}}
+{{- define "keelson.s3Access" -}}
+{{- $s3 := .Values.backup.s3 -}}
+{{- $access := dict "flags" list "variables" dict "env" dict "envFrom" $s3.existingSecret "volumes" list -}}
+{{- range list
+  (dict "flag" "addressing-style" "variable" "S3_ADDRESSING_STYLE" "value" $s3.addressingStyle "default" "auto")
+  (dict "flag" "endpoint" "variable" "AWS_ENDPOINT_URL_S3" "value" $s3.endpoint "default" "")
+  (dict "flag" "region" "variable" "AWS_REGION" "value" $s3.region "default" "")
+-}}
+{{- if .value -}}
+{{- $_ := set $access "flags" (append $access.flags (printf "--s3-%s=%s" .flag .value)) -}}
+{{- if ne .value .default }}{{ $_ := set $access.variables .variable .value }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- with $s3.caSecret -}}
+{{- $_ := set $access.env "NODE_EXTRA_CA_CERTS" "/tls/s3/ca.crt" -}}
+{{- $mount := dict "name" "s3-tls" "mountPath" "/tls/s3" "readOnly" true -}}
+{{- $_ := set $access "volumes" (list (dict "mount" $mount "source" (dict "secret" (dict "secretName" .)))) -}}
+{{- end -}}
+{{ toJson $access }}
+{{- end }}
+
+{{/* A client pod with access to backup.target: the bucket's flags and credentials, or `claim` mounted at /backup. */}}
+{{- define "keelson.backupPod" -}}
+{{- $backup := .root.Values.backup }}
+{{- $pod := set (omit . "claim") "serviceAccountName" $backup.serviceAccountName }}
+{{- if eq $backup.target "s3" }}
+{{- $s3 := include "keelson.s3Access" .root | fromJson }}
+{{- $_ := set $pod "command" (concat .command $s3.flags) }}
+{{- $_ := set $pod "env" (merge $s3.env .env) }}
+{{- $_ := set $pod "envFrom" $s3.envFrom }}
+{{- $_ := set $pod "volumes" $s3.volumes }}
+{{- else }}
+{{- $mount := dict "name" "backup" "mountPath" "/backup" }}
+{{- $_ := set $pod "volumes" (list (dict "mount" $mount "source" (dict "persistentVolumeClaim" (dict "claimName" .claim)))) }}
+{{- end }}
+{{- include "keelson.clientPod" $pod }}
+{{- end }}
+
+{{/*
+The claims that `restore.from: latest` searches, as a JSON object with the optional keys `backup` and `archive`. A claim outlives the
+value that created it, and may then still hold the newest data. `isExclusive` is set if the claim is known to attach to only one node.
+*/}}
+{{- define "keelson.latestClaims" -}}
+{{- $claims := dict -}}
+{{- $backup := .Values.backup -}}
+{{- if and (eq (toString .Values.restore.from) "latest") (ne $backup.target "s3") -}}
+{{- range $kind, $isEnabled := dict "backup" $backup.enabled "archive" ($backup.archive).enabled -}}
+{{- $given := ternary (default $backup.existingClaim $.Values.restore.existingClaim) "" (eq $kind "backup") -}}
+{{- $name := default (printf "%s-%s" (include "keelson.fullname" $) $kind) $given -}}
+{{- $live := lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $name -}}
+{{- if or $given $isEnabled $live -}}
+{{- $isShared := or $given (has "ReadWriteMany" (dig "spec" "accessModes" $backup.accessModes $live)) -}}
+{{- $_ := set $claims $kind (dict "name" $name "isExclusive" (not $isShared)) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{ toJson $claims }}
+{{- end }}
+
+{{/* What a member needs for restore.from, as a JSON object with `flags`, `env`, `envFrom` and `volumes`. */}}
+{{- define "keelson.restoreAccess" -}}
+{{- $restore := .Values.restore -}}
+{{- $from := default "" $restore.from -}}
+{{- $searchesS3 := and (eq $from "latest") (eq .Values.backup.target "s3") -}}
+{{- $claims := include "keelson.latestClaims" . | fromJson -}}
+{{- $flags := dict -}}
+{{- $volumes := list -}}
+{{- with $from }}{{ $_ := set $flags "restore-from" . }}{{ end -}}
+{{- with $restore.toTime }}{{ $_ := set $flags "restore-to-time" . }}{{ end -}}
+{{- if or $searchesS3 $claims.backup }}{{ $_ := set $flags "restore-snapshots" (include "keelson.snapshotPattern" .) }}{{ end -}}
+{{- if or $searchesS3 $claims.archive -}}
+{{- $_ := set $flags "restore-archive" (printf "%s-archive" (include "keelson.backupPrefix" (dict "root" . "directory" "/archive"))) -}}
+{{- end -}}
+{{- range $kind, $claim := $claims -}}
+{{- /* Only the mount is read-only, because a new volume that is attached read-only cannot be formatted. */ -}}
+{{- $mount := dict "name" $kind "mountPath" (printf "/%s" $kind) "readOnly" true -}}
+{{- $volumes = append $volumes (dict "mount" $mount "source" (dict "persistentVolumeClaim" (dict "claimName" $claim.name))) -}}
+{{- end -}}
+{{- if hasPrefix "/" $from -}}
+{{- $claim := coalesce $restore.existingClaim .Values.backup.existingClaim (printf "%s-backup" (include "keelson.fullname" .)) -}}
+{{- $mount := dict "name" "backup" "mountPath" "/backup" "readOnly" true -}}
+{{- $volumes = append $volumes (dict "mount" $mount "source" (dict "persistentVolumeClaim" (dict "claimName" $claim "readOnly" true))) -}}
+{{- end -}}
+{{- if $restore.identitySecret -}}
+{{- /* `kubectl keelson restore` finds the Secret by this volume, also without restore.from. */ -}}
+{{- if $from }}{{ $_ := set $flags "restore-identity-file" "/restore/identity" }}{{ end -}}
+{{- $mount := dict "name" "restore-identity" "mountPath" "/restore" "readOnly" true -}}
+{{- /* Optional, so that the private key can be deleted once the cluster has been restored. */ -}}
+{{- $volumes = append $volumes (dict "mount" $mount "source" (dict "secret" (dict "secretName" $restore.identitySecret "optional" true))) -}}
+{{- end -}}
+{{- if or $searchesS3 (hasPrefix "s3://" $from) -}}
+{{- $s3 := include "keelson.s3Access" . | fromJson -}}
+{{ toJson (dict "flags" $flags "env" (merge $s3.env $s3.variables) "envFrom" $s3.envFrom "volumes" (concat $volumes $s3.volumes)) }}
+{{- else -}}
+{{ toJson (dict "flags" $flags "volumes" $volumes) }}
+{{- end -}}
+{{- end }}
+
+{{- define "keelson.checkLatest" -}}
+{{- if eq (toString .Values.restore.from) "latest" -}}
+{{- $flags := (include "keelson.restoreAccess" . | fromJson).flags -}}
+{{- if not (hasKey $flags "restore-archive") -}}
+{{- if not (hasKey $flags "restore-snapshots") -}}
+{{- fail "restore.from=latest has no target to search: set backup.enabled, backup.archive.enabled or backup.target=s3" -}}
+{{- else if ne (default "latest" .Values.restore.toTime) "latest" -}}
+{{- fail "restore.toTime with restore.from=latest needs this release's archive: set backup.archive.enabled" -}}
+{{- end -}}
+{{- end -}}
+{{- range include "keelson.latestClaims" . | fromJson -}}
+{{- if and .isExclusive (gt (int $.Values.replicaCount) 1) -}}
+{{- fail (printf "restore.from=latest mounts the claim %s in every member, but that claim attaches to only one node: use backup.target=s3 or a new claim with backup.accessModes={ReadWriteMany}, or unset restore.from and restore with `kubectl keelson -n %s restore`" .name $.Release.Namespace) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
+{{/* The notes' warnings about backups and restores, one per line. */}}
+{{- define "keelson.backupWarnings" -}}
+{{- $backup := .root.Values.backup -}}
+{{- $restore := .root.Values.restore -}}
+{{- $isLatest := eq (toString $restore.from) "latest" -}}
+{{- if include "keelson.ignoresRestore" .root }}
+restore.from is not applied to volumes that hold data, and this release's volumes exist already.
+{{- if or $isLatest (eq (toString $restore.toTime) "latest") }} To replace their data, choose a backup with `{{ .plugin }} backups`, and run `{{ .plugin }} restore`
+{{- else }} To replace their data, run `{{ .plugin }} restore {{ with $restore.toTime }}--to-time {{ squote . }}{{ else }}{{ $restore.from }}{{ end }}`
+{{- end }}
+{{- end }}
+{{- if not $backup.enabled }}
+backups are disabled (backup.enabled)
+{{- else if and ($backup.archive).recipients (not $backup.recipients) }}
+snapshots are not encrypted, because backup.archive.recipients applies only to the archive (backup.recipients)
+{{- end }}
+{{- if and $isLatest (or $backup.recipients ($backup.archive).recipients) (not $restore.identitySecret) }}
+restore.from=latest cannot read encrypted backups without the private key (restore.identitySecret)
+{{- end }}
+{{- range include "keelson.latestClaims" .root | fromJson }}
+{{- if .isExclusive }}
+restore.from=latest attaches the claim {{ .name }} to the member's node, so backups and further members cannot run on other nodes (backup.accessModes)
+{{- end }}
+{{- end }}
+{{- end }}
