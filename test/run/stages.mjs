@@ -23,6 +23,7 @@ export const stages = {
     summary: 'real processes, faults, memory limits, packaging, and unit tests that need other programs',
     tests: [
       'src/operations/archive/encryption.test.ts',
+      'src/operations/backup/age-file.test.ts',
       'src/platform/io/systemd-notify.test.ts',
       'src/server/member/repair/running-target.test.ts',
       'src/server/member/repair/stateless-target.test.ts',
@@ -35,7 +36,7 @@ export const stages = {
       'test/e2e/',
       'test/rpc/',
     ],
-    tools: ['etcd', 'consumers moto'],
+    tools: ['etcd', 'consumers moto seaweedfs'],
     packages: {
       age: 'age',
       cc: 'build-essential',
