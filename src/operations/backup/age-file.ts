@@ -149,15 +149,15 @@ async function* convertChunks(
   let [filled, index] = [0, 0]
   for await (const bytes of source) {
     for (let at = 0; at < bytes.length; ) {
-      // A full chunk waits for the next byte, because it may be the final one.
-      if (filled === chunkBytes) {
-        batch.push(...convert(chunk, index++, false))
-        filled = 0
-        if (index % chunksPerBatch === 0) yield Buffer.concat(batch.splice(0))
-      }
-      const copied = bytes.copy(chunk, filled, at)
-      filled += copied
-      at += copied
+      const part = bytes.subarray(at, at + chunkBytes - filled)
+      at += part.length
+      // Even a full chunk waits for the next byte, because it may be the final one.
+      const mustWait = at === bytes.length
+      if (mustWait || filled > 0) filled += part.copy(chunk, filled)
+      if (mustWait) break
+      batch.push(...convert(filled > 0 ? chunk : part, index++, false))
+      filled = 0
+      if (index % chunksPerBatch === 0) yield Buffer.concat(batch.splice(0))
     }
   }
   yield Buffer.concat([...batch, ...convert(chunk.subarray(0, filled), index, true)])

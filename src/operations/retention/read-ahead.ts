@@ -12,7 +12,10 @@ export function withReadAhead(stored: StoredSnapshot): StoredSnapshot {
     last = { at, end }
     if (at < window.at || end > window.at + window.bytes.length) {
       if (!isConsecutive) return stored.read(buffer, at)
-      const bytes = Buffer.allocUnsafe(Math.max(buffer.length, Math.min(2 * window.bytes.length, windowBytesMax)))
+      const wanted = Math.max(buffer.length, Math.min(2 * window.bytes.length, windowBytesMax))
+      const bytes = wanted === window.bytes.length ? window.bytes : Buffer.allocUnsafe(wanted)
+      // The read overwrites the old window, even if it fails.
+      window = { at: 0, bytes: Buffer.alloc(0) }
       window = { at, bytes: bytes.subarray(0, await stored.read(bytes, at)) }
     }
     return window.bytes.copy(buffer, 0, at - window.at)
