@@ -45,7 +45,7 @@ const groups: Readonly<Record<string, Group>> = {
       'rpc-suites': ['test/rpc/suites-cli.ts', "build h2spec and grpc-go's interoperability client (needs Go)"],
       consumers: [
         'test/consumers/consumers-cli.ts',
-        'install compose, grpcurl, kubeadm, moto, patroni, prometheus, tooz and vault, or the named ones (needs conda)',
+        'install compose, grpcurl, kubeadm, moto, patroni, prometheus, seaweedfs, tooz and vault, or the named ones (needs conda)',
       ],
     },
   },
@@ -115,6 +115,7 @@ const groups: Readonly<Record<string, Group>> = {
       pipeline: ['test/bench/pipeline.ts', 'the write path in one process, without gRPC'],
       'test-server': ['test/bench/test-server.ts', 'the time to start, reset and stop a TestServer'],
       archive: ['test/bench/archive.ts', 'the memory and lag of the archiver, and the speed of a restore'],
+      snapshot: ['test/bench/snapshot.ts', 'the time and memory to save and restore 1 GB, with and without encryption'],
       replica: ['test/bench/replica.ts', 'the write pause, lag and cost of a live move from etcd and back'],
       raft: ['test/bench/raft.ts', 'the Raft core alone'],
     },
