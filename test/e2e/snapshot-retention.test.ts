@@ -1,13 +1,15 @@
 /** `snapshot save --keep` with the snapshots of several histories under one name. All clusters have the same IDs. */
 import assert from 'node:assert/strict'
-import { copyFileSync, existsSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { Client } from '../../src/client/index.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 
+const recipient = `--recipient=${await identityToRecipient(await generateX25519Identity())}`
 const folder = testDirectory({ after })
 const [early, late] = [join(folder, 'early.db'), join(folder, 'late.db')]
 
@@ -34,20 +36,28 @@ async function withCluster<T>(dataDir: string, use: (run: (steps: string) => Pro
   })
 }
 
-/** Saves next to a copy of `late`. Returns why that copy was kept, or `deleted`. */
+/** Saves next to a plain and an encrypted copy of `late`. Returns why both were kept, or `deleted`. */
 async function saveNextToLate(target: string, endpoint: string): Promise<string | undefined> {
   const old = `${target}-20250101T000000Z.db`
-  copyFileSync(late, old)
-  const told = await snapshot('save', `${target}-{time}.db`, '--keep=1', endpoint)
-  return existsSync(old) ? /Kept .+, because (.*)/.exec(told)?.[1] : 'deleted'
+  for (const suffix of ['', '.age', '.age.fingerprint']) copyFileSync(late + suffix, old + suffix)
+  const told = await snapshot('save', `${target}-{time}.db.age`, '--keep=1', recipient, endpoint)
+  const [plain, encrypted] = [old, `${old}.age`].map((name) =>
+    existsSync(name) ? told.split(`Kept ${name}, because `)[1]?.split('\n')[0] : 'deleted',
+  )
+  assert.equal(encrypted, plain)
+  return plain
 }
 
-before(() =>
-  withCluster(join(folder, 'original'), async (run) => {
-    await snapshot('save', early, await run('seed=1 counter=1'))
-    await snapshot('save', late, await run('counter=2 order=precious'))
-  }),
-)
+before(async () => {
+  const original = join(folder, 'original')
+  await withCluster(original, async (run) => snapshot('save', early, await run('seed=1 counter=1')))
+  cpSync(original, join(folder, 'rolled back'), { recursive: true })
+  await withCluster(original, async (run) => {
+    const endpoint = await run('counter=2 order=precious')
+    await snapshot('save', late, endpoint)
+    await snapshot('save', `${late}.age`, recipient, endpoint)
+  })
+})
 
 test('a cluster supersedes its own snapshots for as long as one of their keys is left', async () => {
   await withCluster(join(folder, 'original'), async (run) => {
@@ -67,6 +77,18 @@ test('a reinstalled cluster supersedes nothing, also once it has caught up and c
     assert.deepEqual(outcomes, ['it has the higher revision 5', differs, differs])
   })
 })
+
+for (const [name, steps, revision] of [
+  ['refilled with the same keys and another value', 'seed=1 counter=1 counter=2 order=ordinary idle compact', 5],
+  ['rolled back', 'a=1 -a b=1 idle compact', 4],
+] as const) {
+  test(`a cluster that was ${name} supersedes nothing`, async () => {
+    const dataDir = join(folder, name)
+    await withCluster(dataDir, async (run) =>
+      assert.equal(await saveNextToLate(dataDir, await run(steps)), `its history differs by revision ${revision}`),
+    )
+  })
+}
 
 for (const [name, flags, steps, expected] of [
   [

@@ -14,6 +14,8 @@ const refusals = [
   { words: ['x.db', '--s3-region=eu-west-1'], why: '--s3-region is for names that begin with s3://, not for x.db' },
   { words: [name, '--keep=3'], why: '--keep needs {time} in the last part of the name' },
   { words: ['s3://backups/{time}/x.db', '--keep=3'], why: '--keep needs {time} in the last part of the name' },
+  { words: ['x.db', '--recipient='], why: '--recipient is empty' },
+  { words: ['x.db', '--recipient=AGE-SECRET-KEY-1hidden'], why: '--recipient is a private key' },
   { words: ['{time}.db', '--keep=-1'], why: '--keep must not be negative, is -1' },
 ]
 
