@@ -40,7 +40,7 @@ let written = 0
 async function fill(): Promise<void> {
   while (written < keys) await client.put(`/bench/${written++}`, randomBytes(valueBytes))
 }
-await Promise.all(Array.from({ length: 32 }, fill))
+await Promise.all(Array.from({ length: Math.min(32, Math.ceil(2e6 / valueBytes)) }, fill))
 const identity = await generateX25519Identity()
 const identityFile = join(directory.path, 'key')
 await writeFile(identityFile, identity)
