@@ -108,7 +108,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...['client', follower, tls],
   ],
   // The errors of the log and the engine decide whether a pod's member is replaced.
-  'server/managed': [member, api, peer, wal, cluster, io, telemetry],
+  // A restore in place bootstraps from a snapshot file on the volume.
+  'server/managed': [member, api, peer, wal, engine, cluster, etcdDatabase, io, podConventions, telemetry],
   // The member names the directory of the self-signed certificates.
   'server/tls-policy': [config, member, peer, rpc, io, tls, telemetry],
   // The server's composition root.

@@ -97,6 +97,7 @@ function withNames(members: Lifecycle, addresses: readonly string[]): Lifecycle 
     permit: (url, ...about) => members.permit(addressOf(url), ...about),
     moveLeader: (url, to) => members.moveLeader(addressOf(url), to),
     leave: (url, id) => members.leave(addressOf(url), id),
+    retire: () => assert.fail('no restore was requested'),
     recover: (url, ...about) => members.recover(addressOf(url), ...about),
   }
 }

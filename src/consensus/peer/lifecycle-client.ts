@@ -10,8 +10,10 @@ import {
   LifecycleMoveLeaderRequest,
   LifecyclePermitRequest,
   LifecycleRecoverRequest,
+  LifecycleRetireRequest,
   LifecycleStatusRequest,
   LifecycleStatusResponse,
+  type PermittedRestore,
 } from '../../generated/keelson/lifecycle.ts'
 import type { PeerClient } from './peer-client.ts'
 import { type Signing, signCall } from './signed-call.ts'
@@ -52,8 +54,8 @@ export class LifecycleClient {
     return LifecycleLeaveResponse.decode(await this.#query(url, 'lifecycleLeave', body))
   }
 
-  async permit(url: string, volumeId: string, token: string): Promise<void> {
-    await this.#command(url, 'lifecyclePermit', LifecyclePermitRequest.encode({ volumeId, token }))
+  async permit(url: string, volumeId: string, token: string, restore?: PermittedRestore): Promise<void> {
+    await this.#command(url, 'lifecyclePermit', LifecyclePermitRequest.encode({ volumeId, token, restore }))
   }
 
   async change(url: string, request: LifecycleChangeRequestInit): Promise<LifecycleChangeResponse> {
@@ -67,6 +69,10 @@ export class LifecycleClient {
 
   async recover(url: string, memberId: bigint, code: string): Promise<void> {
     await this.#command(url, 'lifecycleRecover', LifecycleRecoverRequest.encode({ memberId, code }))
+  }
+
+  async retire(url: string, volumeId: string): Promise<void> {
+    await this.#command(url, 'lifecycleRetire', LifecycleRetireRequest.encode({ volumeId }))
   }
 
   #query(url: string, name: string, body: Buffer): Promise<Buffer> {

@@ -366,6 +366,10 @@ export interface LifecycleStatusResponse {
   readonly mayHoldOnlyCopy: boolean
   /** The member votes, but its leader's release cannot supply its repair. */
   readonly needsNewerLeader: boolean
+  /** The IDs of the restores whose snapshots are on the volume. */
+  readonly stagedRestores: readonly string[]
+  /** The pod's `--restore-from`. */
+  readonly restoreFrom: string
 }
 
 /** To be encoded: what is missing has its default. */
@@ -390,6 +394,8 @@ export interface LifecycleStatusResponseInit {
   readonly repairedDamage?: string | undefined
   readonly mayHoldOnlyCopy?: boolean | undefined
   readonly needsNewerLeader?: boolean | undefined
+  readonly stagedRestores?: readonly string[] | undefined
+  readonly restoreFrom?: string | undefined
 }
 
 export const LifecycleStatusResponse: Codec<LifecycleStatusResponse, LifecycleStatusResponseInit> = {
@@ -491,6 +497,14 @@ export function sizeLifecycleStatusResponse(m: LifecycleStatusResponseInit): num
   if (m.needsNewerLeader !== undefined && m.needsNewerLeader) {
     bytes += 2 + 1
   }
+  if (m.stagedRestores !== undefined) {
+    for (const item of m.stagedRestores) {
+      bytes += 2 + sizeUtf8(item)
+    }
+  }
+  if (m.restoreFrom !== undefined && m.restoreFrom !== '') {
+    bytes += 2 + sizeUtf8(m.restoreFrom)
+  }
   return bytes
 }
 
@@ -588,6 +602,18 @@ export function writeLifecycleStatusResponse(m: LifecycleStatusResponseInit, buf
     buffer[at++] = 1
     at = writeBool(buffer, at, m.needsNewerLeader)
   }
+  if (m.stagedRestores !== undefined) {
+    for (const item of m.stagedRestores) {
+      buffer[at++] = 170
+      buffer[at++] = 1
+      at = writeUtf8(buffer, at, item)
+    }
+  }
+  if (m.restoreFrom !== undefined && m.restoreFrom !== '') {
+    buffer[at++] = 178
+    buffer[at++] = 1
+    at = writeUtf8(buffer, at, m.restoreFrom)
+  }
   return at
 }
 
@@ -612,6 +638,8 @@ const fieldsOfLifecycleStatusResponse: FieldNames = {
   18: 'repaired_damage',
   19: 'may_hold_only_copy',
   20: 'needs_newer_leader',
+  21: 'staged_restores',
+  22: 'restore_from',
 }
 
 export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse {
@@ -635,6 +663,8 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
   let repairedDamage: string = ''
   let mayHoldOnlyCopy: boolean = false
   let needsNewerLeader: boolean = false
+  const stagedRestores: string[] = []
+  let restoreFrom: string = ''
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -711,6 +741,12 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
       case 160:
         needsNewerLeader = r.bool()
         break
+      case 170:
+        stagedRestores.push(r.utf8())
+        break
+      case 178:
+        restoreFrom = r.utf8()
+        break
       default:
         r.skip(tag, 'keelson.lifecycle.LifecycleStatusResponse', fieldsOfLifecycleStatusResponse)
     }
@@ -736,6 +772,8 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
     repairedDamage,
     mayHoldOnlyCopy,
     needsNewerLeader,
+    stagedRestores,
+    restoreFrom,
   }
 }
 
@@ -761,6 +799,8 @@ export function createLifecycleStatusResponse(init?: LifecycleStatusResponseInit
     repairedDamage: init?.repairedDamage ?? '',
     mayHoldOnlyCopy: init?.mayHoldOnlyCopy ?? false,
     needsNewerLeader: init?.needsNewerLeader ?? false,
+    stagedRestores: [...(init?.stagedRestores ?? [])],
+    restoreFrom: init?.restoreFrom ?? '',
   }
 }
 
@@ -791,6 +831,9 @@ export function toJsonLifecycleStatusResponse(
   if (m.repairedDamage !== undefined && m.repairedDamage !== '') json['repaired_damage'] = m.repairedDamage
   if (m.mayHoldOnlyCopy !== undefined && m.mayHoldOnlyCopy) json['may_hold_only_copy'] = m.mayHoldOnlyCopy
   if (m.needsNewerLeader !== undefined && m.needsNewerLeader) json['needs_newer_leader'] = m.needsNewerLeader
+  if (m.stagedRestores !== undefined && m.stagedRestores.length > 0)
+    json['staged_restores'] = m.stagedRestores.map((item) => item)
+  if (m.restoreFrom !== undefined && m.restoreFrom !== '') json['restore_from'] = m.restoreFrom
   return json
 }
 
@@ -849,6 +892,15 @@ export function fromJsonLifecycleStatusResponse(json: unknown, depth = 0): Lifec
     needsNewerLeader: fromBool(
       pick(from, 'needs_newer_leader', 'needsNewerLeader'),
       'keelson.lifecycle.LifecycleStatusResponse.needs_newer_leader',
+    ),
+    stagedRestores: fromList(
+      pick(from, 'staged_restores', 'stagedRestores'),
+      'keelson.lifecycle.LifecycleStatusResponse.staged_restores',
+      fromText,
+    ),
+    restoreFrom: fromText(
+      pick(from, 'restore_from', 'restoreFrom'),
+      'keelson.lifecycle.LifecycleStatusResponse.restore_from',
     ),
   }
 }
@@ -1290,12 +1342,15 @@ export interface LifecyclePermitRequest {
   readonly volumeId: string
   /** The cluster token, from which the cluster and member IDs are derived. */
   readonly token: string
+  /** Set for a restore in place. */
+  readonly restore: PermittedRestore | undefined
 }
 
 /** To be encoded: what is missing has its default. */
 export interface LifecyclePermitRequestInit {
   readonly volumeId?: string | undefined
   readonly token?: string | undefined
+  readonly restore?: PermittedRestoreInit | undefined
 }
 
 export const LifecyclePermitRequest: Codec<LifecyclePermitRequest, LifecyclePermitRequestInit> = {
@@ -1336,6 +1391,9 @@ export function sizeLifecyclePermitRequest(m: LifecyclePermitRequestInit): numbe
   if (m.token !== undefined && m.token !== '') {
     bytes += 1 + sizeUtf8(m.token)
   }
+  if (m.restore !== undefined) {
+    bytes += 1 + keep(reserve(), sizePermittedRestore(m.restore))
+  }
   return bytes
 }
 
@@ -1349,14 +1407,20 @@ export function writeLifecyclePermitRequest(m: LifecyclePermitRequestInit, buffe
     buffer[at++] = 18
     at = writeUtf8(buffer, at, m.token)
   }
+  if (m.restore !== undefined) {
+    buffer[at++] = 26
+    at = writeKept(buffer, at)
+    at = writePermittedRestore(m.restore, buffer, at)
+  }
   return at
 }
 
-const fieldsOfLifecyclePermitRequest: FieldNames = { 1: 'volume_id', 2: 'token' }
+const fieldsOfLifecyclePermitRequest: FieldNames = { 1: 'volume_id', 2: 'token', 3: 'restore' }
 
 export function readLifecyclePermitRequest(r: Reader): LifecyclePermitRequest {
   let volumeId: string = ''
   let token: string = ''
+  let restore: PermittedRestore | undefined
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1367,24 +1431,35 @@ export function readLifecyclePermitRequest(r: Reader): LifecyclePermitRequest {
       case 18:
         token = r.utf8()
         break
+      case 26: {
+        const outer = r.enter()
+        restore = readPermittedRestore(r, restore)
+        r.leave(outer)
+        break
+      }
       default:
         r.skip(tag, 'keelson.lifecycle.LifecyclePermitRequest', fieldsOfLifecyclePermitRequest)
     }
   }
-  return { volumeId, token }
+  return { volumeId, token, restore }
 }
 
 export function createLifecyclePermitRequest(init?: LifecyclePermitRequestInit): LifecyclePermitRequest {
   return {
     volumeId: init?.volumeId ?? '',
     token: init?.token ?? '',
+    restore: init?.restore === undefined ? undefined : createPermittedRestore(init.restore),
   }
 }
 
-export function toJsonLifecyclePermitRequest(m: LifecyclePermitRequestInit, _lists?: ListsToJson): JsonObject {
+export function toJsonLifecyclePermitRequest(
+  m: LifecyclePermitRequestInit,
+  lists: ListsToJson = eagerLists,
+): JsonObject {
   const json: JsonObject = {}
   if (m.volumeId !== undefined && m.volumeId !== '') json['volume_id'] = m.volumeId
   if (m.token !== undefined && m.token !== '') json['token'] = m.token
+  if (m.restore !== undefined) json['restore'] = toJsonPermittedRestore(m.restore, lists)
   return json
 }
 
@@ -1394,6 +1469,126 @@ export function fromJsonLifecyclePermitRequest(json: unknown, depth = 0): Lifecy
   return {
     volumeId: fromText(pick(from, 'volume_id', 'volumeId'), 'keelson.lifecycle.LifecyclePermitRequest.volume_id'),
     token: fromText(pick(from, 'token', 'token'), 'keelson.lifecycle.LifecyclePermitRequest.token'),
+    restore: optional(pick(from, 'restore', 'restore'), (value) => fromJsonPermittedRestore(value, depth + 1)),
+  }
+}
+
+export interface PermittedRestore {
+  /** Names the snapshot on the volume. */
+  readonly id: string
+  /** The lowest revision at which the new cluster may start. */
+  readonly minRevision: number
+}
+
+/** To be encoded: what is missing has its default. */
+export interface PermittedRestoreInit {
+  readonly id?: string | undefined
+  readonly minRevision?: number | undefined
+}
+
+export const PermittedRestore: Codec<PermittedRestore, PermittedRestoreInit> = {
+  typeName: 'keelson.lifecycle.PermittedRestore',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizePermittedRestore(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writePermittedRestore(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizePermittedRestore(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizePermittedRestore(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writePermittedRestore(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readPermittedRestore(new Reader(buffer, start, end))
+  },
+  create: createPermittedRestore,
+  toJson: toJsonPermittedRestore,
+  fromJson: (json) => fromJsonPermittedRestore(json),
+}
+
+export function sizePermittedRestore(m: PermittedRestoreInit): number {
+  let bytes = 0
+  if (m.id !== undefined && m.id !== '') {
+    bytes += 1 + sizeUtf8(m.id)
+  }
+  if (m.minRevision !== undefined && m.minRevision !== 0) {
+    bytes += 1 + sizeNumber(m.minRevision)
+  }
+  return bytes
+}
+
+export function writePermittedRestore(m: PermittedRestoreInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.id !== undefined && m.id !== '') {
+    buffer[at++] = 10
+    at = writeUtf8(buffer, at, m.id)
+  }
+  if (m.minRevision !== undefined && m.minRevision !== 0) {
+    buffer[at++] = 16
+    at = writeNumber(buffer, at, m.minRevision)
+  }
+  return at
+}
+
+const fieldsOfPermittedRestore: FieldNames = { 1: 'id', 2: 'min_revision' }
+
+/** A field that comes twice continues the message that came first: `earlier`. */
+export function readPermittedRestore(r: Reader, earlier?: PermittedRestore): PermittedRestore {
+  let id: string = ''
+  let minRevision: number = 0
+  if (earlier !== undefined) {
+    id = earlier.id
+    minRevision = earlier.minRevision
+  }
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 10:
+        id = r.utf8()
+        break
+      case 16:
+        minRevision = r.uint64Number()
+        break
+      default:
+        r.skip(tag, 'keelson.lifecycle.PermittedRestore', fieldsOfPermittedRestore)
+    }
+  }
+  return { id, minRevision }
+}
+
+export function createPermittedRestore(init?: PermittedRestoreInit): PermittedRestore {
+  return {
+    id: init?.id ?? '',
+    minRevision: init?.minRevision ?? 0,
+  }
+}
+
+export function toJsonPermittedRestore(m: PermittedRestoreInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.id !== undefined && m.id !== '') json['id'] = m.id
+  if (m.minRevision !== undefined && m.minRevision !== 0) json['min_revision'] = String(m.minRevision)
+  return json
+}
+
+export function fromJsonPermittedRestore(json: unknown, depth = 0): PermittedRestore {
+  const from = fromObject(json, 'keelson.lifecycle.PermittedRestore', depth)
+
+  return {
+    id: fromText(pick(from, 'id', 'id'), 'keelson.lifecycle.PermittedRestore.id'),
+    minRevision: fromUint64Number(
+      pick(from, 'min_revision', 'minRevision'),
+      'keelson.lifecycle.PermittedRestore.min_revision',
+    ),
   }
 }
 
@@ -2337,6 +2532,160 @@ export function toJsonLifecycleRecoverResponse(_: LifecycleRecoverResponseInit, 
 
 export function fromJsonLifecycleRecoverResponse(json: unknown, depth = 0): LifecycleRecoverResponse {
   fromObject(json, 'keelson.lifecycle.LifecycleRecoverResponse', depth)
+  return {}
+}
+
+/** Makes the process with this volume exit, because a restore has replaced its data. The next start sets the data aside. */
+export interface LifecycleRetireRequest {
+  readonly volumeId: string
+}
+
+/** To be encoded: what is missing has its default. */
+export interface LifecycleRetireRequestInit {
+  readonly volumeId?: string | undefined
+}
+
+export const LifecycleRetireRequest: Codec<LifecycleRetireRequest, LifecycleRetireRequestInit> = {
+  typeName: 'keelson.lifecycle.LifecycleRetireRequest',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeLifecycleRetireRequest(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeLifecycleRetireRequest(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeLifecycleRetireRequest(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeLifecycleRetireRequest(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeLifecycleRetireRequest(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readLifecycleRetireRequest(new Reader(buffer, start, end))
+  },
+  create: createLifecycleRetireRequest,
+  toJson: toJsonLifecycleRetireRequest,
+  fromJson: (json) => fromJsonLifecycleRetireRequest(json),
+}
+
+export function sizeLifecycleRetireRequest(m: LifecycleRetireRequestInit): number {
+  let bytes = 0
+  if (m.volumeId !== undefined && m.volumeId !== '') {
+    bytes += 1 + sizeUtf8(m.volumeId)
+  }
+  return bytes
+}
+
+export function writeLifecycleRetireRequest(m: LifecycleRetireRequestInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.volumeId !== undefined && m.volumeId !== '') {
+    buffer[at++] = 10
+    at = writeUtf8(buffer, at, m.volumeId)
+  }
+  return at
+}
+
+const fieldsOfLifecycleRetireRequest: FieldNames = { 1: 'volume_id' }
+
+export function readLifecycleRetireRequest(r: Reader): LifecycleRetireRequest {
+  let volumeId: string = ''
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 10:
+        volumeId = r.utf8()
+        break
+      default:
+        r.skip(tag, 'keelson.lifecycle.LifecycleRetireRequest', fieldsOfLifecycleRetireRequest)
+    }
+  }
+  return { volumeId }
+}
+
+export function createLifecycleRetireRequest(init?: LifecycleRetireRequestInit): LifecycleRetireRequest {
+  return {
+    volumeId: init?.volumeId ?? '',
+  }
+}
+
+export function toJsonLifecycleRetireRequest(m: LifecycleRetireRequestInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.volumeId !== undefined && m.volumeId !== '') json['volume_id'] = m.volumeId
+  return json
+}
+
+export function fromJsonLifecycleRetireRequest(json: unknown, depth = 0): LifecycleRetireRequest {
+  const from = fromObject(json, 'keelson.lifecycle.LifecycleRetireRequest', depth)
+
+  return {
+    volumeId: fromText(pick(from, 'volume_id', 'volumeId'), 'keelson.lifecycle.LifecycleRetireRequest.volume_id'),
+  }
+}
+
+export type LifecycleRetireResponse = Readonly<Record<string, never>>
+export type LifecycleRetireResponseInit = LifecycleRetireResponse
+
+export const LifecycleRetireResponse: Codec<LifecycleRetireResponse, LifecycleRetireResponseInit> = {
+  typeName: 'keelson.lifecycle.LifecycleRetireResponse',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeLifecycleRetireResponse(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeLifecycleRetireResponse(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeLifecycleRetireResponse(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeLifecycleRetireResponse(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeLifecycleRetireResponse(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readLifecycleRetireResponse(new Reader(buffer, start, end))
+  },
+  create: createLifecycleRetireResponse,
+  toJson: toJsonLifecycleRetireResponse,
+  fromJson: (json) => fromJsonLifecycleRetireResponse(json),
+}
+
+export function sizeLifecycleRetireResponse(_: LifecycleRetireResponseInit): number {
+  return 0
+}
+
+export function writeLifecycleRetireResponse(_: LifecycleRetireResponseInit, _buffer: Buffer, at: number): number {
+  return at
+}
+
+export function readLifecycleRetireResponse(r: Reader, _earlier?: LifecycleRetireResponse): LifecycleRetireResponse {
+  while (r.position < r.end) r.skip(r.tag(), 'keelson.lifecycle.LifecycleRetireResponse', {})
+  return {}
+}
+
+export function createLifecycleRetireResponse(_?: LifecycleRetireResponseInit): LifecycleRetireResponse {
+  return {}
+}
+
+export function toJsonLifecycleRetireResponse(_: LifecycleRetireResponseInit, _lists?: ListsToJson): JsonObject {
+  return {}
+}
+
+export function fromJsonLifecycleRetireResponse(json: unknown, depth = 0): LifecycleRetireResponse {
+  fromObject(json, 'keelson.lifecycle.LifecycleRetireResponse', depth)
   return {}
 }
 

@@ -9,7 +9,7 @@ import type { Lifecycle } from '../../consensus/peer/lifecycle-client.ts'
 import { MemberChangeKind as Kind, type LifecycleChangeRequestInit } from '../../generated/keelson/lifecycle.ts'
 import type { Step } from './actions.ts'
 import type { Kube } from './kube.ts'
-import { getSavedSet, metadataKeys, withBootstrapRecord, withSavedSet } from './membership-map.ts'
+import { getSavedSet, metadataKeys, withBootstrapRecord, withRestore, withSavedSet } from './membership-map.ts'
 import { type Observation, toObservedSet } from './observe.ts'
 import type { ObservedSet } from './observed.ts'
 
@@ -36,6 +36,7 @@ const irreversibleSteps: ReadonlySet<Step['kind']> = new Set([
   'permit',
   'forget',
   'recover',
+  'restore',
   'restart',
   'deleteClaim',
   'copySet',
@@ -94,7 +95,12 @@ async function executeStep(step: Step, observation: Observation, options: ActOpt
       return outcome
     }
     case 'permit':
-      await lifecycle.permit(getPodUrl(step.slot), step.volumeId, step.token)
+      await lifecycle.permit(getPodUrl(step.slot), step.volumeId, step.token, step.restore)
+      return done
+    case 'restore':
+      return writeMembership(withRestore(membership, step.record, step.replacedIds))
+    case 'retire':
+      await lifecycle.retire(getPodUrl(step.slot), step.volumeId)
       return done
     case 'scale':
       return (await kube.scaleSet(step)) ? done : { kind: 'stale', why: 'another client has changed the replica count' }

@@ -6,6 +6,7 @@
  * record is written only if it is unchanged since it was read.
  */
 import type { VoterActivity } from '../../consensus/raft/quorum-guard.ts'
+import type { PermittedRestore } from '../../generated/keelson/lifecycle.ts'
 import type { KubeClaim, VolumeSpec } from './kube.ts'
 import type { BootstrapRecord, ObservedCluster, ObservedSet, ObservedState } from './observed.ts'
 import type { PodView } from './pod-state.ts'
@@ -30,7 +31,22 @@ export type Step =
   /** Clears the bootstrap record at the operator's request, so that a new cluster can be bootstrapped. */
   | { readonly kind: 'forget'; readonly from: BootstrapRecord }
   /** Sends the bootstrap permit to the pod that has this volume. */
-  | { readonly kind: 'permit'; readonly slot: number; readonly volumeId: string; readonly token: string }
+  | {
+      readonly kind: 'permit'
+      readonly slot: number
+      readonly volumeId: string
+      readonly token: string
+      readonly restore?: PermittedRestore
+    }
+  /** Writes the bootstrap record of a restore in place together with the list of what it replaces. */
+  | {
+      readonly kind: 'restore'
+      readonly record: BootstrapRecord
+      readonly from: BootstrapRecord | undefined
+      readonly replacedIds: readonly string[]
+    }
+  /** Makes the process with this replaced volume exit. */
+  | { readonly kind: 'retire'; readonly slot: number; readonly volumeId: string }
   | {
       readonly kind: 'addLearner'
       readonly slot: number
@@ -122,6 +138,11 @@ export const noticeReasons = [
   'RecoverQuorumCode',
   'RecoverQuorumRefused',
   'QuorumRecovered',
+  'RestoreRequested',
+  'Restoring',
+  'RestoreHeld',
+  'RestoreFailed',
+  'RestoreNotApplied',
   'PermitGranted',
   'ClusterForgotten',
   'ReplicasSet',
@@ -156,6 +177,7 @@ export const conditionTypes = [
   'SplitBrain',
   'VolumesSynced',
   'AccessSynced',
+  'Restoring',
 ] as const
 export type ConditionType = (typeof conditionTypes)[number]
 

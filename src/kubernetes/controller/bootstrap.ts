@@ -13,6 +13,7 @@
  * initial replica count is set only while there is no record.
  */
 
+import { isReplaced } from '../../platform/kubernetes/replaced-ids.ts'
 import { type Decision, warning } from './actions.ts'
 import { metadataKeys } from './membership-map.ts'
 import {
@@ -23,7 +24,7 @@ import {
   type ObservedState,
 } from './observed.ts'
 
-/** Maps each observed cluster ID to a description of where it was seen, such as `pod 2`. */
+/** Maps each observed cluster ID to a description of where it was seen, such as `pod 2`. Omits replaced clusters. */
 export function observedClusterIds(observed: ObservedState): ReadonlyMap<bigint, string> {
   const { bootstrapRecord, cluster, byOrdinal } = observed
   const ids = new Map<bigint, string>()
@@ -35,7 +36,7 @@ export function observedClusterIds(observed: ObservedState): ReadonlyMap<bigint,
     const id = status?.clusterId ?? 0n
     if (id !== 0n && !ids.has(id)) ids.set(id, `pod ${ordinal}`)
   }
-  return ids
+  return new Map([...ids].filter(([clusterId]) => !isReplaced(observed.replacedIds, { clusterId })))
 }
 
 /** Plans the next bootstrap step. Returns undefined if there is nothing to do or to report. */
@@ -58,7 +59,7 @@ export function bootstrap(observed: ObservedState, set: ObservedSet): Decision |
   }
   if (!isEmpty(observed)) return undefined
   if ([...observed.byOrdinal.values()].some((replica) => replica.status === undefined)) return undefined
-  const message = `a cluster was bootstrapped here (${bootstrapRecordName(record)}) and no volume holds its data. Restore a volume, or abandon the cluster: kubectl annotate statefulset ${set.name} ${metadataKeys.forgetCluster}=${bootstrapRecordName(record)}`
+  const message = `a cluster was bootstrapped here (${bootstrapRecordName(record)}) and no volume holds its data. Restore a volume, restore a backup with kubectl keelson restore, or abandon the cluster: kubectl annotate statefulset ${set.name} ${metadataKeys.forgetCluster}=${bootstrapRecordName(record)}`
   return { notices: [warning('DataLost', bootstrapRecordName(record), message)] }
 }
 
@@ -105,8 +106,15 @@ function recordPermit(
     return replica.status === undefined && (replica.claim === undefined || replica.claim.createdMs >= set.createdMs)
   })
   if (!allEmpty) return undefined
-  const { volumeId } = firstPod.status
-  const record: BootstrapRecord = { phase: 'permit', nonce, slot: set.start, volumeId, clusterId: 0n }
+  const { volumeId, restoreFrom } = firstPod.status
+  const record: BootstrapRecord = {
+    phase: 'permit',
+    nonce,
+    slot: set.start,
+    volumeId,
+    clusterId: 0n,
+    ...(restoreFrom ? { restoreFrom } : {}),
+  }
   return { step: { kind: 'latch', record, from: undefined } }
 }
 

@@ -4,9 +4,11 @@
  * `NoAnswer` that no leader responded, and `Nothing` that no step is running or blocked.
  */
 
-import type { Condition, ConditionType, Plan } from './actions.ts'
+import type { Condition, ConditionType, NoticeReason, Plan } from './actions.ts'
 import type { ObservedState } from './observed.ts'
 import { volumeCondition } from './volumes.ts'
+
+const restoreReasons: readonly NoticeReason[] = ['RestoreRequested', 'Restoring', 'RestoreHeld', 'RestoreFailed']
 
 export function computeConditions(
   observed: ObservedState,
@@ -23,6 +25,7 @@ export function computeConditions(
   }
   if (cluster !== undefined) add('Available', true, 'LeaderKnown')
   else if (hibernated) add('Available', false, 'Hibernated')
+  else if (bootstrapRecord?.phase === 'restore') add('Available', false, 'Restoring')
   else if (bootstrapRecord?.phase !== 'cluster') add('Available', false, 'NotBootstrapped', podProblem?.message)
   else {
     const why = (['WakeBlocked', 'DataLost', 'QuorumLost'] as const).find((reason) => findMessage(reason) !== undefined)
@@ -48,6 +51,8 @@ export function computeConditions(
   add('Hibernated', hibernated, hibernated ? 'ReplicasZero' : 'Awake')
   add('Paused', set?.paused === true, set?.paused === true ? 'Annotation' : 'NotPaused')
   add('SplitBrain', splitBrain, splitBrain ? 'SeveralClusterIds' : 'OneClusterId', findMessage('SplitBrain'))
+  const restore = notices.findLast(({ reason }) => restoreReasons.includes(reason))
+  if (restore !== undefined) add('Restoring', restore.reason !== 'RestoreRequested', restore.reason, restore.message)
   return [...conditions, volumeCondition(observed, pods)]
 }
 

@@ -156,6 +156,7 @@ class World {
         this.#step('moveLeader')
       },
       leave: () => Promise.reject(new RequestError('Stopped')),
+      retire: () => assert.fail('no restore was requested'),
       recover: () => Promise.reject(new RequestError('Stopped')),
     }
   }

@@ -18,10 +18,11 @@ export function planClaimMark(
 ): Step | undefined {
   const { pvcReclaim, replaceVolumes, replaceUnreachableMs } = observed.policy
   const deletesVolumes = pvcReclaim === 'Delete' || replaceVolumes || replaceUnreachableMs > 0
+  const isRestoring = next?.kind === 'restore' || observed.bootstrapRecord?.phase === 'restore'
   for (const view of pods) {
     const { claim, status } = view.seen
     if (claim === undefined || claim.deleting) continue
-    const isForcedOut = next?.kind === 'recover' && next.slot !== view.ordinal
+    const isForcedOut = isRestoring || (next?.kind === 'recover' && next.slot !== view.ordinal)
     const isKept =
       isForcedOut || status?.mayHoldOnlyCopy === true || status?.phase === 'diverged' || hasCorruptAlarm(observed, view)
     const shouldChange = claim.isKept

@@ -2,7 +2,7 @@
 import { parse, stringify } from 'yaml'
 import type { Condition, Plan } from './actions.ts'
 import type { KubeSet, MembershipConfigMap } from './kube.ts'
-import type { BootstrapRecord, ObservedMember } from './observed.ts'
+import type { BootstrapRecord, ObservedMember, RestoreRequest } from './observed.ts'
 
 /** Annotations and labels that the controller reads and writes. */
 export const metadataKeys = {
@@ -33,6 +33,9 @@ export const membershipLabels = { 'app.kubernetes.io/managed-by': 'keelson-contr
 
 const bootstrapRecordKey = 'latch.json'
 const savedSetKey = 'statefulset.json'
+export const restoreRequestKey = 'restore.json'
+/** The chart passes this key to the members. */
+const replacedIdsKey = 'replaced-ids'
 const statusKey = 'status.yaml'
 
 /**
@@ -46,7 +49,7 @@ export function readBootstrapRecord(
   const text = map?.data[bootstrapRecordKey]
   if (text !== undefined && text !== '') {
     const { clusterId, ...rest } = JSON.parse(text) as Omit<BootstrapRecord, 'clusterId'> & { clusterId: string }
-    if (rest.phase !== 'permit' && rest.phase !== 'cluster') throw new Error(`invalid bootstrap record: ${text}`)
+    if (!['permit', 'restore', 'cluster'].includes(rest.phase)) throw new Error(`invalid bootstrap record: ${text}`)
     return { ...rest, clusterId: parseId(clusterId) }
   }
   const annotated = set.annotations[metadataKeys.clusterId]
@@ -61,6 +64,35 @@ export function withBootstrapRecord(
 ): Record<string, string> {
   const text = record === undefined ? '' : JSON.stringify({ ...record, clusterId: record.clusterId.toString(16) })
   return { ...map?.data, [bootstrapRecordKey]: text }
+}
+
+/** @throws Error if the request exists but is invalid */
+export function readRestoreRequest(map: MembershipConfigMap | undefined): RestoreRequest | undefined {
+  const text = map?.data[restoreRequestKey]
+  if (!text) return undefined
+  const { id, backup, code, minRevision } = JSON.parse(text) as RestoreRequest
+  if (!/^[\da-f]+$/.test(id) || !Number.isSafeInteger(minRevision))
+    throw new Error(`invalid restore request ${text}: remove the key ${restoreRequestKey} from the ConfigMap`)
+  return { id, backup, code, minRevision }
+}
+
+export function readReplacedIds(map: MembershipConfigMap | undefined): readonly string[] {
+  return map?.data[replacedIdsKey]?.match(/[^\s,]+/g) ?? []
+}
+
+/** Returns the ConfigMap's data with a restore's record and list, and without the request that the record fulfills. */
+export function withRestore(
+  map: MembershipConfigMap | undefined,
+  record: BootstrapRecord,
+  replacedIds: readonly string[],
+): Record<string, string> {
+  const data: Record<string, string> = { ...withBootstrapRecord(map, record), [replacedIdsKey]: replacedIds.join() }
+  if (readRestoreRequest(map)?.id === record.nonce) {
+    delete data[restoreRequestKey]
+    // The status may report the failure of an earlier restore. The next pass writes a new one.
+    delete data[statusKey]
+  }
+  return data
 }
 
 /** Returns the saved copy of the StatefulSet while it is being recreated (`recreate-set.ts`). */

@@ -12,7 +12,13 @@ import { parsePodName, podFromPeerUrl } from '../../platform/kubernetes/stateful
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { rejectionKey, type Step } from './actions.ts'
 import type { Kube, KubeClaim, KubePod, KubeSet, MembershipConfigMap, VolumeSpec } from './kube.ts'
-import { getSavedSet, metadataKeys, readBootstrapRecord } from './membership-map.ts'
+import {
+  getSavedSet,
+  metadataKeys,
+  readBootstrapRecord,
+  readReplacedIds,
+  readRestoreRequest,
+} from './membership-map.ts'
 import {
   desiredOrdinals,
   isDesiredOrdinal,
@@ -84,11 +90,13 @@ export class Observer {
     const byOrdinal =
       set === undefined
         ? new Map<number, ObservedReplica>()
-        : this.#observeReplicas(set, pods, claims, responses, leaderView?.cluster)
+        : this.#observeReplicas(set, pods, claims, responses, leaderView?.cluster, bootstrapRecord?.nonce ?? '')
     return {
       observed: {
         set: set && toObservedSet(this.#options.statefulSet, set),
         bootstrapRecord,
+        restoreRequest: readRestoreRequest(membership),
+        replacedIds: readReplacedIds(membership),
         byOrdinal,
         cluster: leaderView?.cluster,
         nonce: entropy.bytes(8).toString('hex'),
@@ -157,6 +165,7 @@ export class Observer {
     claims: readonly KubeClaim[],
     responses: ReadonlyMap<number, PodResponse>,
     cluster: ObservedCluster | undefined,
+    recordNonce: string,
   ): Map<number, ObservedReplica> {
     const { clock, statefulSet, peerUrl } = this.#options
     const podsByOrdinal = new Map(pods.map((pod) => [parsePodName(pod.name)?.ordinal ?? -1, pod]))
@@ -184,6 +193,8 @@ export class Observer {
       const member = cluster?.members.find((each) => each.ordinal === ordinal)
       const lost = member?.started === true && status?.phase === 'awaitingAdmission'
       const match = member?.isLearner === true ? cluster?.standing.get(member.id)?.match : undefined
+      const isStopped = pod === undefined || pod.isContainerStopped === true
+      const stoppedForMs = this.#unchangedForMs(`stopped/${ordinal}`, isStopped ? recordNonce : undefined)
       replicas.set(ordinal, {
         pod: pod && toObservedPod(pod, clock.wallMs()),
         podGoneForMs: this.#unchangedForMs(`gone/${ordinal}`, pod === undefined ? 'gone' : undefined),
@@ -205,6 +216,7 @@ export class Observer {
           `silent/${ordinal}`,
           status === undefined ? `${claimsByOrdinal.get(ordinal)?.uid}` : undefined,
         ),
+        stoppedForMs: isStopped ? stoppedForMs : undefined,
         peerUrl: peerUrl(ordinal, set),
       })
     }
@@ -225,7 +237,7 @@ export class Observer {
     const { reason, damage, repairedDamage, volumeId, clusterId, memberId, lastTerm, lastIndex, members } = response
     const phase = phases[response.phase] ?? 'starting'
     const list = members.map((row) => this.#toMember(row))
-    const { mayHoldOnlyCopy, needsNewerLeader } = response
+    const { mayHoldOnlyCopy, needsNewerLeader, stagedRestores, restoreFrom } = response
     return {
       phase,
       reason,
@@ -233,6 +245,8 @@ export class Observer {
       repairedDamage,
       mayHoldOnlyCopy,
       needsNewerLeader,
+      stagedRestores,
+      restoreFrom,
       hasLeader: response.leader !== 0n,
       volumeId,
       clusterId,

@@ -12,6 +12,10 @@ export interface ObservedState {
   /** Undefined if the StatefulSet does not exist. */
   readonly set: ObservedSet | undefined
   readonly bootstrapRecord: BootstrapRecord | undefined
+  /** A restore that is confirmed, but not committed yet. */
+  readonly restoreRequest?: RestoreRequest | undefined
+  /** The clusters and volumes that restores have replaced. */
+  readonly replacedIds: readonly string[]
   /** Contains every pod ordinal that is desired or has a pod, a claim or a member. */
   readonly byOrdinal: ReadonlyMap<number, ObservedReplica>
   /** Undefined if no quorum responded. */
@@ -68,14 +72,33 @@ export interface ObservedSet {
 
 /** Records which cluster was bootstrapped for this StatefulSet. It is stored in a ConfigMap, outside the volumes. */
 export interface BootstrapRecord {
-  /** `permit`: only the volume `volumeId` may bootstrap a cluster. `cluster`: the cluster has been bootstrapped. */
-  readonly phase: 'permit' | 'cluster'
+  /**
+   * `permit`: only the volume `volumeId` may bootstrap a cluster. `restore`: the same, but from the snapshot that `nonce` names, and
+   * `volumeId` is '' until the old members have stopped. `cluster`: the cluster has been bootstrapped.
+   */
+  readonly phase: 'permit' | 'restore' | 'cluster'
   readonly nonce: string
   /** The ordinal of the pod that gets the permit. */
   readonly slot: number
   readonly volumeId: string
-  /** 0n while the phase is `permit`. */
+  /** 0n until the phase is `cluster`. */
   readonly clusterId: bigint
+  /** The `--restore-from` of the pod that got the permit. */
+  readonly restoreFrom?: string
+  /** Set if a restore in place has created this record. */
+  readonly restore?: Omit<RestoreRequest, 'id'>
+}
+
+/** What `kubectl keelson restore` asks for. */
+export interface RestoreRequest {
+  /** Random, in hex. It names the snapshot on a pod's volume. */
+  readonly id: string
+  /** Describes the backup. */
+  readonly backup: string
+  /** The confirmation code, by which a repeated command recognizes its restore. */
+  readonly code: string
+  /** The lowest revision at which the new cluster may start. */
+  readonly minRevision: number
 }
 
 export interface ObservedReplica {
@@ -93,6 +116,8 @@ export interface ObservedReplica {
   readonly stuckForMs: number
   /** How long the pod has been unresponsive with this volume. 0 while it responds. */
   readonly silentForMs: number
+  /** How long Kubernetes has reported no running member here, under the current bootstrap record. Undefined if one may run. */
+  readonly stoppedForMs?: number | undefined
   /** The peer URL that the member at this ordinal should have. */
   readonly peerUrl: string
 }
@@ -136,6 +161,10 @@ export interface ObservedStatus {
   readonly needsNewerLeader?: boolean
   /** True if the member leads or follows a leader. */
   readonly hasLeader?: boolean
+  /** The IDs of the restores whose snapshots are on the volume. */
+  readonly stagedRestores?: readonly string[]
+  /** The pod's `--restore-from`. */
+  readonly restoreFrom?: string
   readonly volumeId: string
   /** 0n if the pod has none. */
   readonly clusterId: bigint

@@ -49,6 +49,7 @@ import {
   volumeLostAfterMs,
 } from './pod-state.ts'
 import { recover } from './recover.ts'
+import { planRestore, restoreNotices } from './restore.ts'
 import { planBrokenPodRestart, planRollingUpdate } from './rolling-update.ts'
 import { checkVoterStillNeeded, planVolumeExpansion, replaceVolume, volumeNotices } from './volumes.ts'
 
@@ -72,6 +73,7 @@ export function plan(observed: ObservedState): Plan {
       ...damageNotices(set, pods),
       ...volumeNotices(observed, pods),
       ...keptDataNotices(observed, pods),
+      ...restoreNotices(observed, set),
     )
   if (splitBrain) notices.push(splitBrainNotice(ids))
   const result = { step: decision.step, held: decision.held, pods, notices, summary }
@@ -103,19 +105,28 @@ function decide(observed: ObservedState, pods: readonly PodView[], splitBrain: b
   // Finish recreating the StatefulSet first, because Kubernetes replaces no pod while the StatefulSet is missing.
   if (observed.recreating && observed.policy.replaceVolumes) return { step: { kind: 'recreateSet' } }
   // In these states the controller only reports and changes nothing.
-  if (set === undefined || set.deleting || set.paused || splitBrain) return {}
+  if (set === undefined || set.deleting || set.paused) return {}
   if (set.replicas === 0) return { notices: [hibernatedNotice(observed)] }
-  const decision = chooseStep(observed, set, pods)
+  const restoring = planRestore(observed, set)
+  if (restoring === undefined && splitBrain) return {}
+  const decision = restoring?.step === undefined ? chooseStep(observed, set, pods, restoring) : restoring
   const mark = planClaimMark(observed, pods, decision.step)
   return mark === undefined ? decision : { ...decision, step: mark }
 }
 
-function chooseStep(observed: ObservedState, set: ObservedSet, pods: readonly PodView[]): Decision {
+function chooseStep(
+  observed: ObservedState,
+  set: ObservedSet,
+  pods: readonly PodView[],
+  restoring: Decision | undefined,
+): Decision {
   const { cluster } = observed
   const growth = planVolumeExpansion(observed, pods)
   if (growth !== undefined) return { step: growth }
   const broken = observed.policy.managedUpdates ? planBrokenPodRestart(set, pods) : undefined
   if (broken !== undefined) return { step: broken }
+  // A restore that waits may need a larger volume or a corrected pod, but no change of membership.
+  if (restoring !== undefined) return restoring
   const bootstrapping = bootstrap(observed, set)
   if (cluster === undefined) return bootstrapping ?? recover(observed, set) ?? {}
   if (bootstrapping?.step !== undefined) return bootstrapping
@@ -306,14 +317,17 @@ function wantedVoters(pods: readonly PodView[]): number {
 const settledStates: ReadonlySet<PodState> = new Set(['voter', 'away', 'released', 'absent'])
 
 function summarize(
-  { set, cluster }: ObservedState,
+  { set, cluster, bootstrapRecord }: ObservedState,
   pods: readonly PodView[],
   voters: VoterActivity | undefined,
   splitBrain: boolean,
 ): Summary {
   const desired = set?.replicas ?? 0
   const synced =
-    cluster !== undefined && pods.every(({ state }) => settledStates.has(state)) && wantedVoters(pods) === desired
+    cluster !== undefined &&
+    bootstrapRecord?.phase !== 'restore' &&
+    pods.every(({ state }) => settledStates.has(state)) &&
+    wantedVoters(pods) === desired
   const learner = cluster?.members.find(({ isLearner }) => isLearner)
   const match = learner === undefined ? undefined : (cluster?.standing.get(learner.id)?.match ?? 0)
   return {
@@ -331,8 +345,12 @@ function summarize(
 
 // --- events for operators ---
 
-function statusNotices({ set, cluster }: ObservedState, pods: readonly PodView[], summary: Summary): Notice[] {
-  if (set === undefined || set.replicas === 0) return []
+function statusNotices(
+  { set, cluster, bootstrapRecord }: ObservedState,
+  pods: readonly PodView[],
+  summary: Summary,
+): Notice[] {
+  if (set === undefined || set.replicas === 0 || bootstrapRecord?.phase === 'restore') return []
   const notices: Notice[] = []
   const warn = (reason: Notice['reason'], key: string, message: string): void => {
     notices.push(warning(reason, key, message))

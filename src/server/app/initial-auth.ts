@@ -17,13 +17,14 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Recording } from '../../protocols/api/recorded.ts'
 import { memberItself } from '../../resources/clients.ts'
 import { rootName } from '../../state/auth/auth-store.ts'
+import { defaultRevisionBump } from '../../state/mvcc/revision-bump.ts'
 import type { Config } from '../config/config.ts'
 import type { Host } from '../member/host.ts'
 import type { Member } from '../member/member.ts'
 import { type AccessRequest, changeAccess } from './access-calls.ts'
 
 export interface InitialAuthOptions {
-  readonly config: Pick<Config, 'initialRootPasswordFile' | 'restoreFrom'>
+  readonly config: Pick<Config, 'initialRootPasswordFile' | 'managed'>
   readonly host: Pick<Host, 'running'>
   readonly passwords: Passwords
   readonly recording: Recording
@@ -40,9 +41,10 @@ export function awaitsInitialAuth({ config, host }: Pick<InitialAuthOptions, 'co
   if (config.initialRootPasswordFile === '') return false
   const member = host.running
   if (member === undefined) return true
-  // A restore marks its revision as compacted.
-  const initialRevision = config.restoreFrom === '' ? firstRevision : member.machine.store.compactRevision
-  return !member.auth.enabled && member.acceptsWrites && member.revision <= Math.max(firstRevision, initialRevision)
+  // A restore under the controller raises the revision, and marks it as compacted.
+  const { compactRevision } = member.machine.store
+  const initialRevision = config.managed && compactRevision >= defaultRevisionBump ? compactRevision : firstRevision
+  return !member.auth.enabled && member.acceptsWrites && member.revision <= initialRevision
 }
 
 /** Resolves when the member may serve clients, or when `signal` aborts. Call it once the member has caught up. */

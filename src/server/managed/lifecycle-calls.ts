@@ -16,11 +16,16 @@ import {
   LifecyclePermitResponse,
   LifecycleRecoverRequest,
   LifecycleRecoverResponse,
+  LifecycleRetireRequest,
+  LifecycleRetireResponse,
   LifecycleStatusResponse,
   type SlotPhase,
 } from '../../generated/keelson/lifecycle.ts'
 import { AlarmType } from '../../protocols/api/member-port.ts'
 import type { Member } from '../member/member.ts'
+
+/** Lets a response reach the controller before the peer port closes. */
+export const responseDelayMs = 50
 
 /** The status fields that a pod can report even while no member is running in it. */
 export interface LocalPodStatus {
@@ -38,8 +43,16 @@ export interface LocalPodStatus {
   readonly needsNewerLeader?: boolean
 }
 
+/** A pod's part in a restore, which is the same with and without a member. */
+export interface RestoreHooks {
+  readonly status: () => { readonly stagedRestores: readonly string[]; readonly restoreFrom: string }
+  /** Makes the process exit after the response has been sent. */
+  readonly retire: () => void
+}
+
 export interface LifecycleOptions {
   readonly signing: Signing
+  readonly restore?: RestoreHooks | undefined
   readonly self: () => LocalPodStatus
   /** Returns undefined while no member is running. */
   readonly member: () => Member | undefined
@@ -47,7 +60,7 @@ export interface LifecycleOptions {
    * Bootstraps a cluster on this volume.
    * @throws RequestError if this volume may not bootstrap now
    */
-  readonly permit: (volumeId: string, token: string) => Promise<void>
+  readonly permit: (request: LifecyclePermitRequest) => Promise<void>
   /**
    * Forces a new single-member cluster.
    * @throws RequestError if the request is for another member
@@ -66,13 +79,14 @@ export function lifecycleHandlers(options: LifecycleOptions): Readonly<Record<st
     handle: async (_from, bytes) => handle(verifyCall(name, bytes, options.signing)),
   })
   return {
-    lifecycleStatus: rpc('lifecycleStatus', async () => LifecycleStatusResponse.encode(status(options))),
+    lifecycleStatus: rpc('lifecycleStatus', async () =>
+      LifecycleStatusResponse.encode({ ...status(options), ...options.restore?.status() }),
+    ),
     lifecycleMembers: rpc('lifecycleMembers', async (body) =>
       members(requireMember(), LifecycleMembersRequest.decode(body)),
     ),
     lifecyclePermit: rpc('lifecyclePermit', async (body) => {
-      const { volumeId, token } = LifecyclePermitRequest.decode(body)
-      await options.permit(volumeId, token)
+      await options.permit(LifecyclePermitRequest.decode(body))
       return LifecyclePermitResponse.encode({})
     }),
     lifecycleChange: rpc('lifecycleChange', async (body) => requireMember().cluster.changes.handlePeerRequest(body)),
@@ -86,6 +100,12 @@ export function lifecycleHandlers(options: LifecycleOptions): Readonly<Record<st
       const { memberId } = LifecycleLeaveRequest.decode(body)
       const reason = requireMember().leavePermits.requestRestart(memberId, view.voters)
       return LifecycleLeaveResponse.encode({ granted: reason === undefined, reason: reason ?? '' })
+    }),
+    lifecycleRetire: rpc('lifecycleRetire', async (body) => {
+      if (LifecycleRetireRequest.decode(body).volumeId !== options.self().volumeId)
+        throw new RequestError('MembersChanged')
+      options.restore?.retire()
+      return LifecycleRetireResponse.encode({})
     }),
     lifecycleRecover: rpc('lifecycleRecover', async (body) => {
       const { memberId, code } = LifecycleRecoverRequest.decode(body)

@@ -3,6 +3,7 @@
  * process waits in quarantine, outside the cluster. On termination it delays exit until stopping is safe.
  *
  *   volume                    action
+ *   replaced by a restore     move the data aside and keep it, continue as if empty
  *   has a member's WAL        start at once: after a power loss on all nodes, no leader exists to grant permission
  *   marked as removed         wait for a quorum to confirm the removal, move the data aside, continue as if empty
  *   damaged state             let `Host.open` repair it; if it cannot, `replacement.ts` decides
@@ -19,6 +20,7 @@ import { PeerClient } from '../../consensus/peer/peer-client.ts'
 import type { Signing } from '../../consensus/peer/signed-call.ts'
 import { MemberChangeKind, SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { sleep } from '../../platform/io/clock.ts'
+import { isReplaced } from '../../platform/kubernetes/replaced-ids.ts'
 import { Wal } from '../../storage/wal/wal.ts'
 import { mayDiffer } from '../member/condition/transitions.ts'
 import { Host, type HostOptions } from '../member/host.ts'
@@ -27,10 +29,11 @@ import { type DataDirectory, lockDataDirectory } from '../member/start/data-dire
 import { findPeers } from './find-peers.ts'
 import { FormerMembers } from './former-members.ts'
 import { fetchIntent, type IntentResponse } from './intent.ts'
-import { type LocalPodStatus, lifecycleHandlers } from './lifecycle-calls.ts'
+import { type LocalPodStatus, lifecycleHandlers, type RestoreHooks, responseDelayMs } from './lifecycle-calls.ts'
 import { type Admission, pollForAdmission, type QuarantineOptions, waitInQuarantine } from './quarantine.ts'
 import { isBadSector, phaseAfterFailedOpen, phaseWhileRunning } from './replacement.ts'
 import { waitUntilSafeToStop } from './safe-stop.ts'
+import { StagedRestores } from './staged-restores.ts'
 import {
   newVolumeRecord,
   readVolumeRecord,
@@ -53,6 +56,10 @@ export interface ManagedOptions {
   readonly peers: readonly string[]
   /** The backup to restore if this volume bootstraps the cluster. Without one, the cluster starts empty. */
   readonly backup?: HostOptions['backup']
+  /** The name of that backup, for the controller's events. */
+  readonly restoreFrom: string
+  /** See `isReplaced`. */
+  readonly replacedIds: readonly string[]
   readonly host: HostOptions
   /** Aborted on process shutdown, which also interrupts quarantine. */
   readonly signal: AbortSignal
@@ -84,6 +91,8 @@ export class ManagedPod {
   readonly #client: PeerClient
   readonly #lifecycle: LifecycleClient
   readonly #formerMembers: FormerMembers
+  readonly #staged: StagedRestores
+  readonly #restoreHooks: RestoreHooks
   readonly #closed = new AbortController()
   /** Cached, so that a stalled disk does not delay the status. */
   #mayHoldOnlyCopy = false
@@ -98,6 +107,11 @@ export class ManagedPod {
   constructor(options: ManagedOptions) {
     const { clock, tls, files, config, logger } = options.host
     this.#formerMembers = new FormerMembers(files, config.dataDir, logger)
+    this.#staged = new StagedRestores(config.dataDir, options.host)
+    this.#restoreHooks = {
+      status: () => ({ stagedRestores: this.#staged.ids(), restoreFrom: options.restoreFrom }),
+      retire: () => clock.setTimer(responseDelayMs, () => options.onRestart('a restore has replaced the cluster')),
+    }
     this.#options = options
     this.#signing = { secret: options.secret, wallMs: () => clock.wallMs() }
     this.#client = new PeerClient({
@@ -121,6 +135,11 @@ export class ManagedPod {
       const isNewMember = admission?.kind === 'permit' || admission?.kind === 'admitted'
       try {
         const host = await this.#open(admission, recover)
+        // If the volume record was lost, only the log names the cluster.
+        if (isReplaced(this.#options.replacedIds, host)) {
+          await host.stop()
+          continue
+        }
         const reason = await this.#checkLogRegression(host)
         if (reason === undefined) {
           this.#tendVolume().catch(this.#options.host.onFatal)
@@ -133,8 +152,19 @@ export class ManagedPod {
         if (isNewMember || phase === undefined) throw error
         quarantine = { phase, reason: errorMessage(error) }
         this.#options.host.logger.error('member data is unusable; staying outside the cluster', { error })
+      } finally {
+        await this.#removeStaged(admission)
       }
     }
+  }
+
+  /**
+   * A snapshot that has failed to load is removed too. Loading it again would keep the pod in a crash loop, where no other backup
+   * can be copied to it.
+   */
+  async #removeStaged(admission: Admission | undefined): Promise<void> {
+    if (admission?.kind === 'permit' && admission.restore !== undefined && !this.#options.signal.aborted)
+      await this.#staged.remove(admission.restore.id)
   }
 
   /** Inspects the volume and waits in quarantine for as long as necessary. */
@@ -147,6 +177,14 @@ export class ManagedPod {
       for (let quarantine = initialQuarantine; ; ) {
         const volume = await this.#readVolumeRecord(directory)
         this.#volume = volume
+        if (isReplaced(this.#options.replacedIds, volume)) {
+          if (volume.beginning) await this.#formerMembers.discardFirstStart()
+          // The cluster's ID gives the kept data the same name in every pod.
+          await this.#setAside(volume.clusterId, false)
+          quarantine = undefined
+          continue
+        }
+        await this.#staged.refresh()
         quarantine ??= await this.#checkQuarantine(directory, volume)
         this.#mayHoldOnlyCopy = await this.#formerMembers.mayHoldOnlyCopy()
         if (quarantine === undefined) return { admission: undefined, recover: volume.recover !== '' }
@@ -154,7 +192,7 @@ export class ManagedPod {
         // Data without a log and a volume record has an unknown origin.
         if (admission.kind === 'admitted') await this.#formerMembers.setAside(0n, false)
         if (admission.kind === 'permit' || admission.kind === 'admitted') return { admission, recover: false }
-        if (admission.kind === 'removed') await this.#setAside(volume, admission.isByQuorum)
+        if (admission.kind === 'removed') await this.#setAside(volume.memberId, admission.isByQuorum)
         else await this.#saveVolume({ ...volume, removed: false })
         quarantine = undefined
       }
@@ -221,6 +259,7 @@ export class ManagedPod {
       reason,
       volume,
       mayHoldOnlyCopy: this.#mayHoldOnlyCopy,
+      restore: this.#restoreHooks,
       version: config.serverVersion,
       advertisePeerUrls: config.advertisePeerUrls,
       listenPeerUrls: config.listenPeerUrls,
@@ -235,8 +274,8 @@ export class ManagedPod {
   }
 
   /** Moves the member's data aside, and gives the volume a new ID. */
-  async #setAside({ memberId }: VolumeRecord, isRemovedByQuorum: boolean): Promise<void> {
-    await this.#formerMembers.setAside(memberId, isRemovedByQuorum)
+  async #setAside(id: bigint, isRemovedByQuorum: boolean): Promise<void> {
+    await this.#formerMembers.setAside(id, isRemovedByQuorum)
     await this.#saveVolume(newVolumeRecord(this.#options.host.entropy, this.#options.slot))
   }
 
@@ -247,7 +286,9 @@ export class ManagedPod {
   }
 
   async #open(admission: Admission | undefined, recover: boolean): Promise<Host> {
-    const { host: options, slot, backup } = this.#options
+    const { host: options, slot } = this.#options
+    const restore = admission?.kind === 'permit' ? admission.restore : undefined
+    const backup = restore ? () => this.#staged.open(restore.id, restore.minRevision) : this.#options.backup
     const config = {
       ...options.config,
       initialCluster: [{ name: slot, peerUrls: options.config.advertisePeerUrls }],
@@ -299,6 +340,7 @@ export class ManagedPod {
   #handlers() {
     return lifecycleHandlers({
       signing: this.#signing,
+      restore: this.#restoreHooks,
       self: () => this.#localStatus(),
       member: () => this.#host?.running,
       permit: () => Promise.reject(new RequestError('MembersChanged')),
@@ -390,8 +432,10 @@ export class ManagedPod {
     const { host, signal } = this.#options
     const tend = async (): Promise<void> => {
       const member = this.#host?.running
-      if (member?.condition.is('healthy') && !member.isLearner && member.hasLeader())
+      if (member?.condition.is('healthy') && !member.isLearner && member.hasLeader()) {
         await this.#formerMembers.deleteObsolete((id) => member.machine.membership.isRemovedByQuorum(id))
+        await this.#staged.deleteAbandoned()
+      }
       this.#mayHoldOnlyCopy = await this.#formerMembers.mayHoldOnlyCopy()
     }
     const stopped = AbortSignal.any([signal, this.#closed.signal])

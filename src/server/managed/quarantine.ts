@@ -16,12 +16,12 @@ import { PeerCallError, PeerClient } from '../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../consensus/peer/peer-tls.ts'
 import type { Signing } from '../../consensus/peer/signed-call.ts'
 import { PeerTransport } from '../../consensus/peer/transport.ts'
-import { type LifecycleMembersResponse, SlotPhase } from '../../generated/keelson/lifecycle.ts'
+import { type LifecycleMembersResponse, type PermittedRestore, SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { MemberRow } from '../../state/cluster/membership.ts'
-import { lifecycleHandlers } from './lifecycle-calls.ts'
+import { lifecycleHandlers, type RestoreHooks, responseDelayMs } from './lifecycle-calls.ts'
 import type { VolumeRecord } from './volume-record.ts'
 
 export interface QuarantineOptions {
@@ -29,6 +29,7 @@ export interface QuarantineOptions {
   readonly reason: string
   readonly volume: VolumeRecord
   readonly mayHoldOnlyCopy?: boolean
+  readonly restore?: RestoreHooks
   readonly version: string
   readonly advertisePeerUrls: readonly string[]
   readonly listenPeerUrls: readonly string[]
@@ -44,7 +45,7 @@ export interface QuarantineOptions {
 
 /** The decision that ends quarantine. */
 export type Admission =
-  | { readonly kind: 'permit'; readonly token: string }
+  | { readonly kind: 'permit'; readonly token: string; readonly restore: PermittedRestore | undefined }
   | {
       readonly kind: 'admitted'
       readonly clusterId: bigint
@@ -58,17 +59,15 @@ export type Admission =
 
 const pollIntervalMs = 1_000
 const rpcTimeoutMs = 2_000
-/** Lets the response to a bootstrap permit reach the controller before the port closes. */
-const permitResponseDelayMs = 50
 
 /** Resolves with the admission decision. Rejects on shutdown or if the peer port cannot be bound. */
 export async function waitInQuarantine(options: QuarantineOptions): Promise<Admission> {
   const { phase, reason, volume, signal, logger, clock, entropy, tls, version, signing } = options
   const { slot, volumeId, clusterId, memberId } = volume
   logger.info('outside the cluster', { slot, 'volume-id': volumeId, phase: phaseNames[phase], reason })
-  let onPermit: (token: string) => void = () => undefined
+  let onPermit: (permit: Admission) => void = () => undefined
   const permitted = new Promise<Admission>((resolve) => {
-    onPermit = (token) => clock.setTimer(permitResponseDelayMs, () => resolve({ kind: 'permit', token }))
+    onPermit = (permit) => clock.setTimer(responseDelayMs, () => resolve(permit))
   })
   const transport = new PeerTransport<never>({
     // Handshakes from members are rejected, because the member that they expect is not running here yet.
@@ -95,6 +94,7 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
         repairStatus: { from: 'members', handle: () => Promise.reject(new RequestError('Stopped')) },
         ...lifecycleHandlers({
           signing,
+          restore: options.restore,
           self: () => ({
             slot,
             volumeId,
@@ -106,10 +106,12 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
             mayHoldOnlyCopy: options.mayHoldOnlyCopy ?? false,
           }),
           member: () => undefined,
-          permit: async (forVolume, token) => {
-            if (phase !== SlotPhase.AWAITING_ADMISSION || forVolume !== volumeId)
+          permit: async ({ volumeId: forVolume, token, restore }) => {
+            const lacksSnapshot =
+              restore !== undefined && !options.restore?.status().stagedRestores.includes(restore.id)
+            if (phase !== SlotPhase.AWAITING_ADMISSION || forVolume !== volumeId || lacksSnapshot)
               throw new RequestError('MembersChanged')
-            onPermit(token)
+            onPermit({ kind: 'permit', token, restore })
           },
           recover: () => Promise.reject(new RequestError('Stopped')),
         }),

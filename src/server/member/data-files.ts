@@ -13,6 +13,8 @@ export const dataNames = {
   certificates: 'fixtures',
   /** On Kubernetes, the identity of the volume. */
   volumeRecord: 'volume.json',
+  /** On Kubernetes, followed by an ID: the snapshot for a restore in place. */
+  stagedRestorePrefix: 'restore-',
   /** On Kubernetes, followed by `ID.N`: a former `member` that may hold the only copy of some writes. */
   keptMemberPrefix: 'kept-',
   /** Followed by an ID: a former `member` that release 0.4 or earlier set aside. Nothing is known about it, so it is kept. */
@@ -59,6 +61,10 @@ export interface StateDirectories {
 
 export function memberDirectory(dataDir: string): string {
   return join(dataDir, dataNames.member)
+}
+
+export function stagedRestorePath(dataDir: string, id: string): string {
+  return join(dataDir, dataNames.stagedRestorePrefix + id)
 }
 
 /** @param walDir the value of `--wal-dir` */
