@@ -43,6 +43,13 @@ export async function parseRecipients(given: readonly string[]): Promise<string[
 export async function readIdentities(paths: readonly string[]): Promise<Decrypter | undefined> {
   if (paths.length === 0) return undefined
   const decrypter = new Decrypter()
+  for (const key of await readIdentityKeys(paths)) decrypter.addIdentity(key)
+  return decrypter
+}
+
+/** Like `readIdentities`, but returns the checked keys as text. */
+export async function readIdentityKeys(paths: readonly string[]): Promise<string[]> {
+  const checked: string[] = []
   for (const path of paths) {
     const content = await (path === '-' ? readStandardInput() : readFile(path)).catch((error: unknown) => {
       if (/AGE-SECRET-KEY-/i.test(path)) throw badArguments('the identity is a private key: give the path of its file')
@@ -55,14 +62,15 @@ export async function readIdentities(paths: readonly string[]): Promise<Decrypte
     if (keys.length === 0) throw badArguments(`the identity file ${path} has no key: ${remedy}`)
     for (const { key, line } of keys) {
       try {
-        decrypter.addIdentity(key)
+        new Decrypter().addIdentity(key)
+        checked.push(key)
       } catch {
         // The library's message may quote the key.
         throw badArguments(`line ${line} of ${path} is not an age identity: ${remedy}`)
       }
     }
   }
-  return decrypter
+  return checked
 }
 
 /** Returns the lines of a key file, without comments, blank lines, carriage returns and a byte order mark. */

@@ -8,6 +8,8 @@ export const memberPod = {
   clientTls: { volume: 'client-tls', path: '/tls/client' },
   /** The files are `password`, and `username` unless the user is root. */
   login: { volume: 'login', path: '/login' },
+  /** The age private key for restores. */
+  restoreIdentity: { volume: 'restore-identity', file: 'identity' },
 } as const
 
 /** An editor or `echo` may add a byte order mark and final line breaks to a file or a Secret. Neither is part of its value. */

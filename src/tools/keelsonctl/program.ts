@@ -40,6 +40,7 @@ import { put } from './put.ts'
 import { quota } from './quota.ts'
 import { regionCommands } from './region.ts'
 import { replica } from './replica/commands.ts'
+import { backups, k8sAgent, restore } from './restore/commands.ts'
 import { revert } from './revert.ts'
 import { role } from './role.ts'
 import { search } from './search.ts'
@@ -81,6 +82,7 @@ export const program: Program = {
             archiveVerify,
           ],
         },
+        backups,
         clients,
         webConsole,
         defrag,
@@ -91,7 +93,7 @@ export const program: Program = {
           summary: 'Endpoint related commands',
           commands: [endpointHashKv, endpointHealth, endpointStatus],
         },
-        { name: 'k8s', summary: 'Kubernetes related commands', commands: [k8sStatus] },
+        { name: 'k8s', summary: 'Kubernetes related commands', commands: [k8sAgent, k8sStatus] },
         kept,
         member,
         moveLeader,
@@ -102,6 +104,7 @@ export const program: Program = {
           commands: regionCommands,
         },
         replica,
+        restore,
         {
           name: 'snapshot',
           summary: 'Manages member snapshots',

@@ -105,7 +105,7 @@ function addressOf(endpoint: string): HostPort {
 }
 
 /** Returns the keys that are not empty, or undefined if the Secret does not exist. */
-async function readSecret(
+export async function readSecret(
   namespace: KubeNamespace,
   name: string,
   otherwise: string,

@@ -245,6 +245,19 @@ export class Session implements AsyncDisposable {
     this.#streams.stderr.write(`${line}\n`)
   }
 
+  get stdin(): AsyncIterable<Buffer> {
+    return this.#streams.stdin
+  }
+
+  /** Prompts on stderr and reads one line. Returns '' unless stdin is a terminal, and once `signal` aborts. */
+  async prompt(prompt: string, signal: AbortSignal): Promise<string> {
+    const { stdin, stderr } = this.#streams
+    if (stdin.isTTY !== true) return ''
+    stderr.write(prompt)
+    for await (const line of createInterface({ input: stdin, terminal: false, signal })) return line
+    return ''
+  }
+
   async readStdin(): Promise<Buffer> {
     const chunks: Buffer[] = []
     for await (const chunk of this.#streams.stdin) chunks.push(Buffer.from(chunk))

@@ -1,0 +1,137 @@
+/**
+ * The steps of `backups` and `restore` that run where the data is. The plugin and the pods can be of different releases, so a
+ * step's arguments and its JSON result may only gain fields.
+ */
+import { createHash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { statfs } from 'node:fs/promises'
+import { join } from 'node:path'
+import { errorMessage } from '../../../base/error-message.ts'
+import { defaultStoreFlags, openSnapshotStore } from '../../../operations/backup/snapshot-store.ts'
+import { MetricsText } from '../../../operations/metrics/metrics-text.ts'
+import { scrapeMetrics } from '../../../operations/metrics/scrape.ts'
+import { describeSnapshot, listSnapshots } from '../../../operations/retention/catalog.ts'
+import { badArguments } from '../../../platform/command-line/failure.ts'
+import { realFiles } from '../../../platform/io/real-files.ts'
+import { dataNames, stagedRestorePath } from '../../../server/member/data-files.ts'
+import { type KeptData, listKeptData } from '../../../server/member/kept-data.ts'
+import { describeDatabase } from '../../../state/etcd-database/describe.ts'
+import { openSnapshotDatabase } from '../../../state/etcd-database/open-snapshot.ts'
+import type { Session } from '../shared/session.ts'
+import { withSnapshotFile } from '../shared/snapshot-file.ts'
+import type { SourceFlags } from '../shared/snapshot-source.ts'
+
+export interface VolumeReport {
+  readonly freeBytes: number
+  readonly kept: readonly KeptData[]
+  /** Absent if the pod runs no member. */
+  readonly revision?: number | undefined
+}
+
+export interface ListedSnapshot {
+  readonly name: string
+  readonly timeMs: number
+  readonly revision?: number
+  readonly bytes?: number
+  readonly isEncrypted?: boolean
+  /** Why the other fields are absent. */
+  readonly problem?: string
+}
+
+export interface VerifiedSnapshot {
+  readonly revision: number
+  readonly keys: number
+  readonly bytes: number
+  /** Of the whole unencrypted file, in hex. */
+  readonly sha256: string
+}
+
+export async function runAgentStep(session: Session, args: readonly string[], flags: SourceFlags): Promise<void> {
+  const [step, path = '', ...rest] = args
+  const print = (result: unknown): Promise<void> => session.out(`${JSON.stringify(result)}\n`)
+  switch (step) {
+    case 'volume':
+      return print(await inspectVolume(session, path, rest))
+    case 'list':
+      return print(await list(session, path, flags))
+    case 'verify':
+      return print(await verify(session, path, flags))
+    case 'send':
+      return withSnapshotFile(path, flags, session, async (file) => {
+        for await (const chunk of createReadStream(file.path)) await session.out(chunk)
+      })
+    case 'stage':
+      return stage(session, path, rest)
+    default:
+      throw badArguments(`unknown step ${step}: use the plugin of the release that the pods run`)
+  }
+}
+
+async function inspectVolume(
+  session: Session,
+  dataDir: string,
+  [metricsUrl = '']: readonly string[],
+): Promise<VolumeReport> {
+  const { bavail, bsize } = await statfs(dataDir)
+  let freeBytes = bavail * bsize
+  for (const path of await listStaged(dataDir)) freeBytes += (await realFiles.stat(path))?.bytes ?? 0
+  const page = await scrapeMetrics(metricsUrl, undefined).catch((error: unknown) => {
+    session.printStderr(`the member's revision is not known: ${errorMessage(error)}`)
+    return ''
+  })
+  const revision = new MetricsText(page).sum('etcd_debugging_mvcc_current_revision') || undefined
+  return { freeBytes, kept: await listKeptData(realFiles, dataDir), revision }
+}
+
+async function list(session: Session, pattern: string, flags: SourceFlags): Promise<ListedSnapshot[]> {
+  const store = await openSnapshotStore(pattern, flags, session.environment)
+  const listed: ListedSnapshot[] = []
+  for (const entry of await listSnapshots(store, pattern)) {
+    const details = await describeSnapshot(store, entry.name).then(
+      ({ revision, bytes, isEncrypted }) => ({ revision, bytes, isEncrypted }),
+      (error: unknown) => ({ problem: errorMessage(error) }),
+    )
+    listed.push({ ...entry, ...details })
+  }
+  return listed
+}
+
+function verify(session: Session, name: string, flags: SourceFlags): Promise<VerifiedSnapshot> {
+  return withSnapshotFile(name, flags, session, async (file) => {
+    await file.verify()
+    await using database = await openSnapshotDatabase(file)
+    const { keys } = await describeDatabase(database)
+    const hash = createHash('sha256')
+    for await (const chunk of createReadStream(file.path)) hash.update(chunk)
+    return { revision: await database.revision(), keys, bytes: file.bytes, sha256: hash.digest('hex') }
+  })
+}
+
+/**
+ * Stores stdin on the volume, if it is the snapshot that was verified. It first removes what interrupted commands have left, except
+ * for the snapshot of a restore that is in progress.
+ */
+async function stage(
+  session: Session,
+  dataDir: string,
+  [id = '', sha256, inProgressId = '']: readonly string[],
+): Promise<void> {
+  if (!/^[\da-f]+$/.test(id)) throw badArguments(`the ID of a restore is in hex, but ${JSON.stringify(id)} is not`)
+  for (const path of await listStaged(dataDir))
+    if (path !== stagedRestorePath(dataDir, inProgressId)) await realFiles.remove(path)
+  async function* checked(): AsyncGenerator<Buffer> {
+    const hash = createHash('sha256')
+    for await (const chunk of session.stdin) {
+      hash.update(chunk)
+      yield chunk
+    }
+    if (hash.digest('hex') !== sha256) throw new Error('the copy of the backup is incomplete: repeat the command')
+  }
+  const path = stagedRestorePath(dataDir, id)
+  await (await openSnapshotStore(path, defaultStoreFlags, session.environment)).write(path, checked())
+}
+
+async function listStaged(dataDir: string): Promise<string[]> {
+  const names = await realFiles.list(dataDir)
+  return names.filter((name) => name.startsWith(dataNames.stagedRestorePrefix)).map((name) => join(dataDir, name))
+}

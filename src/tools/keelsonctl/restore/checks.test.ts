@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { chooseRevision, chooseVolume } from './checks.ts'
+
+const volumes = (...gigabytes: number[]) => gigabytes.map((free, i) => ({ name: `k-${i}`, freeBytes: free * 1e9 }))
+
+test('every volume needs room for the restored data, and one also for the file', () => {
+  assert.equal(chooseVolume(volumes(2, 3, 9), 1e9).name, 'k-1')
+  assert.throws(() => chooseVolume(volumes(2, 2, 2), 1e9), /not enough free space.*Raise persistence.size/)
+  assert.throws(() => chooseVolume(volumes(9, 9, 1), 1e9), /k-2 has 1.0 GB/)
+})
+
+test('the new revision exceeds that of the members, of other backups and of an earlier restore', () => {
+  const restore = { backup: '', code: '', minRevision: 3e9 }
+  assert.equal(chooseRevision({ highestRevision: 5 }, [{ revision: 1e9 + 7 }, {}], undefined), 2e9 + 7)
+  assert.equal(chooseRevision({ highestRevision: 2e9 }, [{ revision: 1 }], undefined), 3e9)
+  assert.equal(chooseRevision({ highestRevision: 5 }, [{}], { restore }), 4e9)
+})

@@ -1,0 +1,165 @@
+/**
+ * A temporary pod that reads backups or kept data. It copies the credentials and volumes of the workload that wrote them.
+ *
+ * While it runs, it ties a ReadWriteOnce volume to its node. It therefore exits by itself once the command stops sending heartbeats.
+ */
+import { CoreV1Api, type V1Pod, type V1PodSpec, type V1PodTemplateSpec } from '@kubernetes/client-node'
+import { defined } from '../../../base/assert.ts'
+import { errorMessage } from '../../../base/error-message.ts'
+import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { realClock, sleep } from '../../../platform/io/clock.ts'
+import { unlessMissing } from '../kubernetes/namespace.ts'
+import { Runner } from './runner.ts'
+import { listPods, type Site, type SiteMember } from './site.ts'
+
+export interface ReaderPod extends AsyncDisposable {
+  readonly runner: Runner
+}
+
+const readerLabel = 'keelson/reader-of'
+const container = 'reader'
+const heartbeatFile = '/tmp/heartbeat'
+const heartbeatMs = 30_000
+const startTimeoutMs = 300_000
+const pollMs = 500
+
+export async function startReaderPod(site: Site, template: V1PodTemplateSpec): Promise<ReaderPod> {
+  const { session, signal, namespace, statefulSet } = site
+  const pods = await listPods(namespace)
+  for (const pod of pods)
+    if (pod.metadata?.labels?.[readerLabel] === statefulSet && hasExited(pod)) await deletePod(site, pod)
+  const body = describeReaderPod(site, template, pods)
+  const pod = await namespace.call(CoreV1Api, { verb: 'create', resource: 'pods' }, (core, namespace) =>
+    core.createNamespacedPod({ namespace, body }),
+  )
+  const place = { namespace: namespace.name, pod: pod.metadata?.name ?? '', container }
+  await waitUntilRunning(site, place.pod).catch(async (error: unknown) => {
+    await deletePod(site, pod)
+    throw error
+  })
+  const disposed = new AbortController()
+  const touch = Runner.inPod(session, disposed.signal, { ...place, program: 'touch' })
+  const heartbeat = realClock.every(heartbeatMs, () => {
+    touch.run([heartbeatFile], { timeoutMs: 2 * heartbeatMs }).catch((error: unknown) => {
+      if (!disposed.signal.aborted)
+        session.printStderr(`Warning: cannot reach pod ${place.pod}: ${errorMessage(error)}`)
+    })
+  })
+  return {
+    runner: Runner.inPod(session, signal, place),
+    async [Symbol.asyncDispose]() {
+      heartbeat.cancel()
+      disposed.abort()
+      await deletePod(site, pod)
+    },
+  }
+}
+
+/** A template for reading a member's volume. Reading it in the member's own container could exceed the member's memory limit. */
+export function volumeTemplate({ name, pod, container, dataDir }: SiteMember): V1PodTemplateSpec {
+  const mount = container.volumeMounts?.find(({ mountPath }) => `${dataDir}/`.startsWith(`${mountPath}/`))
+  const volume = pod.spec?.volumes?.find((each) => each.name === mount?.name)
+  if (pod.spec === undefined || mount === undefined || volume?.persistentVolumeClaim === undefined) {
+    throw new Failure(
+      ExitCode.Error,
+      `${name} has no persistent volume: save its kept data with 'keelsonctl snapshot save --data-dir' in the pod, and restore a copy of that file`,
+    )
+  }
+  const resources = { limits: { ...container.resources?.limits }, requests: { cpu: '10m', memory: '64Mi' } }
+  const volumeMounts = [mount, { name: 'tmp', mountPath: '/tmp' }]
+  return {
+    spec: {
+      ...pick(pod.spec, 'securityContext', 'serviceAccountName', 'imagePullSecrets', 'tolerations'),
+      containers: [
+        { ...pick(container, 'name', 'image', 'imagePullPolicy', 'securityContext'), resources, volumeMounts },
+      ],
+      volumes: [volume, { name: 'tmp', emptyDir: {} }],
+    },
+  }
+}
+
+function describeReaderPod(
+  { statefulSet, members }: Site,
+  template: V1PodTemplateSpec,
+  others: readonly V1Pod[],
+): V1Pod {
+  const spec = defined(template.spec, 'a workload has a pod spec')
+  const { ports: _, ...original } = defined(spec.containers[0], 'a pod has a container')
+  const claims = listClaims(spec)
+  const user = others.find(
+    (pod) => pod.spec?.nodeName && !hasExited(pod) && listClaims(pod.spec).some((claim) => claims.includes(claim)),
+  )
+  const matchFields = [{ key: 'metadata.name', operator: 'In', values: [user?.spec?.nodeName ?? ''] }]
+  const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchFields }] } }
+  // The pod must not count as an archiver, or as a backup.
+  const labels = Object.entries(template.metadata?.labels ?? {}).filter(([key]) => !key.startsWith('keelson/'))
+  const owners = members[0]?.pod.metadata?.ownerReferences ?? []
+  return {
+    metadata: {
+      generateName: `${statefulSet}-reader-`,
+      labels: { ...Object.fromEntries(labels), 'app.kubernetes.io/component': 'script', [readerLabel]: statefulSet },
+      annotations: { ...template.metadata?.annotations },
+      ownerReferences: owners.map((owner) => pick(owner, 'apiVersion', 'kind', 'name', 'uid')),
+    },
+    spec: {
+      ...spec,
+      ...(user && { affinity: { nodeAffinity } }),
+      restartPolicy: 'Never',
+      automountServiceAccountToken: false,
+      enableServiceLinks: false,
+      terminationGracePeriodSeconds: 1,
+      containers: [
+        {
+          ...original,
+          name: container,
+          command: ['sh', '-c', `while sleep ${(5 * heartbeatMs) / 1000} && rm ${heartbeatFile}; do :; done`],
+          volumeMounts: (original.volumeMounts ?? []).map((mount) => ({
+            ...mount,
+            readOnly: mount.mountPath !== '/tmp',
+          })),
+        },
+      ],
+    },
+  }
+}
+
+async function waitUntilRunning({ namespace, statefulSet, signal }: Site, name: string): Promise<void> {
+  for (const startMs = realClock.monotonicMs(); ; await sleep(realClock, pollMs, signal)) {
+    signal.throwIfAborted()
+    const pod = (await listPods(namespace, `${readerLabel}=${statefulSet}`)).find(
+      ({ metadata }) => metadata?.name === name,
+    )
+    const state = pod?.status?.containerStatuses?.find((each) => each.name === container)?.state
+    if (state?.running !== undefined) return
+    const isHopeless = pod === undefined || hasExited(pod) || /BackOff|ConfigError/.test(state?.waiting?.reason ?? '')
+    if (!isHopeless && realClock.monotonicMs() - startMs < startTimeoutMs) continue
+    const why =
+      state?.waiting?.message ?? pod?.status?.conditions?.find(({ message }) => message)?.message ?? 'it was stopped'
+    throw new Failure(
+      ExitCode.Error,
+      `the temporary pod did not start: ${why}. See kubectl -n ${namespace.name} events --for pod/${name}`,
+    )
+  }
+}
+
+/** A failure is only a warning, because the pod exits by itself. */
+async function deletePod({ session, namespace }: Site, { metadata }: V1Pod): Promise<void> {
+  const name = metadata?.name ?? ''
+  await unlessMissing(
+    namespace.call(CoreV1Api, { verb: 'delete', resource: 'pods' }, (core, namespace) =>
+      core.deleteNamespacedPod({ namespace, name }),
+    ),
+  ).catch((error: unknown) => session.printStderr(`Warning: cannot delete pod ${name}: ${errorMessage(error)}`))
+}
+
+function hasExited({ status }: V1Pod): boolean {
+  return status?.phase === 'Succeeded' || status?.phase === 'Failed'
+}
+
+function listClaims({ volumes = [] }: V1PodSpec): string[] {
+  return volumes.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [])
+}
+
+function pick<T extends object, K extends keyof T>(object: T, ...keys: readonly K[]): Pick<T, K> {
+  return Object.fromEntries(keys.map((key) => [key, object[key]])) as Pick<T, K>
+}

@@ -1,0 +1,143 @@
+/** Turns what the user has selected into a verified snapshot, at the place that can read it. */
+import { posix, resolve } from 'node:path'
+import { errorMessage } from '../../../base/error-message.ts'
+import { formatTime } from '../../../base/human-time.ts'
+import type { RestorePoint } from '../../../operations/archive/choose-generation.ts'
+import { isS3 } from '../../../operations/backup/snapshot-store.ts'
+import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { realFiles } from '../../../platform/io/real-files.ts'
+import type { VerifiedSnapshot } from './agent.ts'
+import { listTargetArchive, listTargetSnapshots } from './listings.ts'
+import { type ReaderPod, startReaderPod, volumeTemplate } from './reader-pod.ts'
+import { Runner } from './runner.ts'
+import { findArchiveTarget, findSnapshotTarget, type MemberVolume, type Site } from './site.ts'
+
+type ArchiveSelection = { readonly point: RestorePoint; readonly allowsStaleUsers: boolean }
+export type Selection = { readonly name: string } | ArchiveSelection
+
+export interface Source extends VerifiedSnapshot {
+  readonly description: string
+  /** The highest revision of the backups next to this one. Clients may have seen it, even if no member is left that has it. */
+  readonly highestRevision: number
+  /** Yields the unencrypted file. */
+  read(): AsyncIterable<Buffer>
+}
+
+/** In a reader pod. */
+const scratchFile = '/tmp/restore.db'
+
+/** Owns the pods that its sources are read from. */
+export class SourceOpener implements AsyncDisposable {
+  readonly #site: Site
+  readonly #identities: Buffer | undefined
+  readonly #readers: ReaderPod[] = []
+
+  /** @param identities the content of an identity file, which reaches a pod only through stdin */
+  constructor(site: Site, identities: Buffer | undefined) {
+    this.#site = site
+    this.#identities = identities
+  }
+
+  async open(selection: Selection, volumes: readonly MemberVolume[]): Promise<Source> {
+    if ('point' in selection) return this.#openArchive(selection)
+    const { name } = selection
+    if ((await realFiles.stat(name))?.isDirectory === false) {
+      const { session, signal } = this.#site
+      return this.#verify(Runner.local(session, signal), [resolve(name)], `the local file ${name}`)
+    }
+    const keepers = volumes.filter(({ kept }) => kept.some((each) => each.name === name))
+    return keepers.length > 0 ? this.#openKept(name, keepers) : this.#openSnapshot(name)
+  }
+
+  async #openSnapshot(given: string): Promise<Source> {
+    const target = await findSnapshotTarget(this.#site)
+    if (target === undefined)
+      throw badArguments(
+        `${given} is not a local file, and the release has no snapshots, because backup.enabled is not set`,
+      )
+    const runner = await this.#startReader(target.template)
+    const listed = await listTargetSnapshots(runner, target)
+    const isFullName = isS3(given) || given.startsWith(`${posix.dirname(target.location)}/`)
+    const name = isFullName ? given : listed.find((each) => posix.basename(each.name) === given)?.name
+    if (name === undefined)
+      throw badArguments(`${given} is neither a local file nor a backup of this release: see 'kubectl keelson backups'`)
+    const revisions = listed.map(({ revision }) => revision)
+    return this.#verify(runner, [name, ...target.storeFlags], `the snapshot ${name}`, revisions)
+  }
+
+  async #openArchive({ point: { timeMs, revision }, allowsStaleUsers }: ArchiveSelection): Promise<Source> {
+    const target = await findArchiveTarget(this.#site)
+    if (target === undefined)
+      throw badArguments(
+        "the release has no archive, because backup.archive.enabled is not set: name a snapshot from 'kubectl keelson backups'",
+      )
+    const runner = await this.#startReader(target.template)
+    const flags = [
+      '--write-out=json',
+      `--allow-stale-users=${allowsStaleUsers}`,
+      ...target.storeFlags,
+      ...this.#identityFlags,
+    ]
+    if (timeMs !== undefined) flags.push(`--to-time=${formatTime(timeMs)}`)
+    if (revision !== undefined) flags.push(`--to-revision=${revision}`)
+    const reached = await runner.json<{ time: string; complete_until?: string }>(
+      ['archive', 'restore', target.location, scratchFile, ...flags],
+      { input: this.#identities },
+    )
+    const revisions = (await listTargetArchive(runner, target)).generations.flatMap((each) => [
+      each.from_revision,
+      each.to_revision,
+    ])
+    return this.#verify(runner, [scratchFile], `the archive at ${reached.complete_until ?? reached.time}`, revisions)
+  }
+
+  /** The members stopped one after another, so their copies can end at different revisions. */
+  async #openKept(name: string, keepers: readonly MemberVolume[]): Promise<Source> {
+    const { session, signal, members } = this.#site
+    const sources: Source[] = []
+    for (const member of keepers) {
+      try {
+        const runner = await this.#startReader(volumeTemplate(member))
+        await runner.run(['snapshot', 'save', `--data-dir=${posix.join(member.dataDir, name)}`, scratchFile])
+        sources.push(await this.#verify(runner, [scratchFile], `${name} of ${member.name}`))
+      } catch (error) {
+        signal.throwIfAborted()
+        session.printStderr(`Warning: cannot read ${name} of ${member.name}: ${errorMessage(error)}`)
+      }
+    }
+    const [newest] = sources.sort((a, b) => b.revision - a.revision)
+    if (newest === undefined) throw new Failure(ExitCode.Error, `no copy of ${name} can be read`)
+    if (sources.length < members.length)
+      session.printStderr(
+        `Warning: ${name} was read in ${sources.length} of ${members.length} pods. Another volume may have later writes.`,
+      )
+    return newest
+  }
+
+  async #verify(
+    runner: Runner,
+    file: readonly string[],
+    description: string,
+    revisions: readonly unknown[] = [],
+  ): Promise<Source> {
+    const step = (name: string): string[] => ['k8s', 'agent', name, ...file, ...this.#identityFlags]
+    const options = { input: this.#identities }
+    const verified = await runner.json<VerifiedSnapshot>(step('verify'), options)
+    const highestRevision = Math.max(verified.revision, ...revisions.filter((each) => typeof each === 'number'))
+    return { ...verified, description, highestRevision, read: () => runner.stream(step('send'), options) }
+  }
+
+  get #identityFlags(): string[] {
+    return this.#identities === undefined ? [] : ['--identity=-']
+  }
+
+  async #startReader(template: Parameters<typeof startReaderPod>[1]): Promise<Runner> {
+    const reader = await startReaderPod(this.#site, template)
+    this.#readers.push(reader)
+    return reader.runner
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#readers.map((reader) => reader[Symbol.asyncDispose]()))
+  }
+}
