@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createCondaEnvironment } from '../../support/conda.ts'
+import { installations } from '../../support/external-programs.ts'
 import { cacheDirectory, installOnce, step } from '../../support/install.ts'
 import { projectRoot } from '../../support/installation.ts'
 
@@ -9,10 +10,16 @@ const condaList = join(projectRoot, 'test/containers/packages.conda.txt')
 const debianList = join(projectRoot, 'test/containers/packages.debian.txt')
 const conda = cacheDirectory('node-kubernetes', condaList)
 const debian = cacheDirectory('node-runtime', debianList)
+const { seaweedfs } = installations
 
 export const condaPrograms = join(conda, 'bin')
 export const cniPlugins = join(debian, 'usr/lib/cni')
-export const programDirectories = [condaPrograms, join(debian, 'usr/sbin'), join(debian, 'usr/bin')]
+export const programDirectories = [
+  condaPrograms,
+  join(debian, 'usr/sbin'),
+  join(debian, 'usr/bin'),
+  join(seaweedfs.directory, 'bin'),
+]
 
 /** Installing these packages would start their services, and enable them for the next boot. Unpacking runs no package script. */
 function unpackDebianPackages(): boolean {
@@ -29,6 +36,10 @@ function unpackDebianPackages(): boolean {
 export function installPrograms(): void {
   if (!installOnce(debian, unpackDebianPackages))
     throw new Error('cannot unpack the container runtime: it needs Debian 12')
+  if (
+    !installOnce(seaweedfs.directory, () => createCondaEnvironment(seaweedfs.directory, seaweedfs.condaPackages ?? ''))
+  )
+    throw new Error(`cannot install SeaweedFS: it needs ${seaweedfs.prerequisite}`)
   if (!installOnce(conda, () => createCondaEnvironment(conda, condaList)))
     throw new Error('cannot install Kubernetes: it needs micromamba or conda on the PATH')
 }

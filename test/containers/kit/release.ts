@@ -80,6 +80,11 @@ export class Release {
     )
   }
 
+  async createNamespace(): Promise<void> {
+    await run('kubectl', 'create', 'namespace', this.namespace)
+    await run('kubectl', 'label', 'namespace', this.namespace, 'pod-security.kubernetes.io/enforce=restricted')
+  }
+
   /** Deletes the pods first: if Kubernetes finds a pod in the namespace, it looks again only after half of the pod's grace period. */
   async deleteNamespace(): Promise<void> {
     await this.helm('uninstall', 'keelson', '--ignore-not-found', '--no-hooks')
@@ -116,9 +121,8 @@ export function releaseTest(
 ): void {
   test(name, async (t) => {
     const release = new Release(namespace)
-    await run('kubectl', 'create', 'namespace', namespace)
+    await release.createNamespace()
     t.after(() => release.deleteNamespace())
-    await run('kubectl', 'label', 'namespace', namespace, 'pod-security.kubernetes.io/enforce=restricted')
     try {
       await body(release, t)
     } catch (error) {
