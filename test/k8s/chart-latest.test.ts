@@ -1,9 +1,12 @@
 /** A release that is lost and installed again from the same values, with `restore.from: latest`. */
 import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { test } from 'node:test'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { eventually } from '../support/eventually.ts'
-import { skipLong as skip } from '../support/kubernetes/control-plane.ts'
+import { programsFolder, skipLong as skip } from '../support/kubernetes/control-plane.ts'
+import { runCommand } from '../support/run-command.ts'
 import { ChartRelease } from './chart-release.ts'
 
 const release = new ChartRelease(skip)
@@ -45,7 +48,11 @@ test('the same values start empty at first, and later bring back the data and it
   await putAndArchive('in-snapshot')
   await backUp('before')
   await putAndArchive('only-in-archive')
+  const archiver = '--selector=app.kubernetes.io/component=archive'
+  assert.equal(await plane.kubectl('get', 'pods', archiver, '--output=jsonpath={..restartCount}'), '0')
   await release.purge()
+  // A lost namespace also loses the generated root password.
+  await plane.kubectl('delete', 'secrets', '--selector=keelson/login-of')
 
   await plane.kubectl('create', 'secret', 'generic', 'backup-key', `--from-literal=identity=${identity}`)
   await release.install(...values)
@@ -63,6 +70,18 @@ test('the same values start empty at first, and later bring back the data and it
     /continue 1 of .* kept \/backup\/keelson-\w+\.db\.age/,
   )
   await putAndArchive('after-the-restore')
-  const archiver = '--selector=app.kubernetes.io/component=archive'
-  assert.equal(await plane.kubectl('get', 'pods', archiver, '--output=jsonpath={..restartCount}'), '0')
+})
+
+test("the runbook's command moves the older backups out of the target", { skip }, async () => {
+  const { plane } = release
+  const [, kept = ''] = /Kept \/backup\/(\S+?)\.db/.exec(await plane.kubectl('logs', 'job/after')) ?? assert.fail()
+  const runbooks = await readFile(new URL('../../docs/runbooks.md', import.meta.url), 'utf8')
+  const [, written = ''] = /# On the backup volume\n([^`]+)/.exec(runbooks) ?? assert.fail()
+  const script = written.replaceAll('NAMESPACE', 'default').replace('NAME-20261217T', kept).replace('NAME', 'keelson')
+  const env = { KUBECONFIG: plane.kubeconfig, PATH: `${programsFolder()}:${process.env['PATH']}`, HOME: dirname(plane.kubeconfig) }
+  const { status, stderr } = await runCommand('sh', ['-c', script], { env })
+  assert.equal(status, 0, stderr)
+  await plane.kubectl('wait', '--for=condition=complete', 'job/move-backups', '--timeout=3m')
+  await backUp('moved')
+  assert.doesNotMatch(await plane.kubectl('logs', 'job/moved'), /Kept/)
 })
