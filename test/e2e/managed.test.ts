@@ -508,3 +508,32 @@ test('a volume with a bootstrap permit restores the backup named by --restore-fr
   assert.ok(Number(header?.revision) > 2_000_000_000)
   assert.notEqual((await lifecycle.status(peerUrl(2))).clusterId, (await lifecycle.status(peerUrl(0))).clusterId)
 })
+
+test('with --restore-from=latest and a root password, a pod starts empty at first, and later from its backup', async () => {
+  const pattern = join(directory, 'latest-{time}.db')
+  const run = async (...words: string[]): Promise<string> => {
+    const flags = [
+      `--endpoints=127.0.0.1:${clientPort(2)}`,
+      `--user=root:${secret}`,
+      '--dial-timeout=60s',
+      '--command-timeout=60s',
+    ]
+    return (await promisify(execFile)(process.execPath, [keelsonctl, ...flags, ...words])).stdout
+  }
+  const passwordFile = join(directory, 'root-password')
+  await writeFile(passwordFile, secret)
+  for (const [token, expected] of [
+    ['first', ''],
+    ['second', 'first\n'],
+  ] as const) {
+    await processes[2]?.kill()
+    await rm(dataDir(2), { recursive: true, force: true })
+    start(2, '--restore-from=latest', `--restore-snapshots=${pattern}`, `--initial-root-password-file=${passwordFile}`)
+    await lifecycle.permit(peerUrl(2), (await inPhase(2, SlotPhase.AWAITING_ADMISSION)).volumeId, token)
+    await running(2).waitForLine(({ msg }) => msg === 'ready to serve client requests')
+    assert.match(await run('auth', 'status'), /Status: true/)
+    assert.equal(await run('get', 'installation', '--print-value-only'), expected)
+    await run('put', 'installation', token)
+    await run('snapshot', 'save', pattern)
+  }
+})

@@ -78,7 +78,11 @@ test("the runbook's command moves the older backups out of the target", { skip }
   const runbooks = await readFile(new URL('../../docs/runbooks.md', import.meta.url), 'utf8')
   const [, written = ''] = /# On the backup volume\n([^`]+)/.exec(runbooks) ?? assert.fail()
   const script = written.replaceAll('NAMESPACE', 'default').replace('NAME-20261217T', kept).replace('NAME', 'keelson')
-  const env = { KUBECONFIG: plane.kubeconfig, PATH: `${programsFolder()}:${process.env['PATH']}`, HOME: dirname(plane.kubeconfig) }
+  const env = {
+    KUBECONFIG: plane.kubeconfig,
+    PATH: `${programsFolder()}:${process.env['PATH']}`,
+    HOME: dirname(plane.kubeconfig),
+  }
   const { status, stderr } = await runCommand('sh', ['-c', script], { env })
   assert.equal(status, 0, stderr)
   await plane.kubectl('wait', '--for=condition=complete', 'job/move-backups', '--timeout=3m')
