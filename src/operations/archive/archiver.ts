@@ -30,7 +30,7 @@ export interface ArchiverOptions extends SourceAccess, BaseOptions, UpkeepOption
   readonly baseIntervalMs: number
   /** The ID, in hex, of another cluster whose archive this archiver may continue. */
   readonly takeOver?: string | undefined
-  /** Continues another cluster's archive if this cluster was restored, and keeps the other cluster's last generation. */
+  /** Continues another cluster's archive if this cluster was restored, and keeps the other cluster's generations. */
   readonly takeOverRestored?: boolean
   /** How long to retry at the start if no connection to the cluster can be made. */
   readonly waitForClusterMs?: number
@@ -77,10 +77,11 @@ export class Archiver {
   constructor(options: ArchiverOptions) {
     this.options = options
     this.#stopUpkeep = new AbortScope(options.signal)
-    const keepsReplaced = (clusterId: string): boolean =>
-      options.takeOverRestored === true && clusterId !== options.takeOver
+    const expiringClusters = options.takeOverRestored
+      ? () => [this.#successor ?? this.#owner, options.takeOver]
+      : undefined
     this.upkeep = new Upkeep(
-      { ...options, retention: { ...options.retention, keepsReplaced } },
+      { ...options, retention: { ...options.retention, expiringClusters } },
       this.#stopUpkeep.signal,
     )
   }
@@ -173,8 +174,8 @@ export class Archiver {
       await requireSilence(archive, waitMs, signal)
     }
     this.#successor = clusterId
-    logger.warn("this restored cluster takes over the archive, and keeps the replaced cluster's last generation", {
-      advice: `once that generation may expire, add --take-over ${owner}`,
+    logger.warn("this restored cluster takes over the archive, and keeps the replaced cluster's generations", {
+      advice: `once they may expire, add --take-over ${owner}`,
     })
   }
 

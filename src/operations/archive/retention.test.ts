@@ -46,6 +46,19 @@ test('retention keeps the data of a cluster that was just wiped, although its ID
   assert.deepEqual(await keepOne(), [1, 2])
 })
 
+test("a failed read does not let a replaced cluster's generations expire", async (t) => {
+  const archive = await openArchive(testDirectory(t))
+  for (const [index, clusterId] of ['old', 'old', 'new'].entries())
+    await addGeneration(archive, index + 1, { clusterId })
+  const { open } = archive.store
+  alterStore(archive, {
+    open: (name) => (name.includes('/00000002-') ? Promise.reject(new Error('SlowDown')) : open(name)),
+  })
+  assert.deepEqual(await applyRetention(archive, { generations: 1 }, Date.now()), [])
+  await addGeneration(archive, 4, { clusterId: 'new' })
+  assert.deepEqual(await applyRetention(archive, { generations: 1, expiringClusters: () => ['new'] }, Date.now()), [3])
+})
+
 test('a base from a slow or fast clock neither expires recent generations nor keeps old ones', async (t) => {
   const archive = await openArchive(testDirectory(t))
   for (const [index, timeMs] of [100, 9999, 200, 950, 5, 990].entries())

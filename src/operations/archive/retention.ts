@@ -10,8 +10,8 @@ import { verifyGeneration } from './verify.ts'
 export interface Retention {
   readonly generations?: number
   readonly ms?: number
-  /** True if the last state of that cluster must not expire after another cluster has taken over the archive. */
-  readonly keepsReplaced?: (clusterId: string) => boolean
+  /** If set, only generations that are known to belong to one of these clusters expire. */
+  readonly expiringClusters?: (() => readonly (string | undefined)[]) | undefined
 }
 
 /** Parses a count such as `7`, where 0 keeps everything, or a duration such as `7d`. */
@@ -42,16 +42,19 @@ interface ArchiveFile {
  */
 export async function planDeletion(
   archive: Archive,
-  { generations: count, ms, keepsReplaced }: Retention,
+  { generations: count, ms, expiringClusters }: Retention,
   nowMs: number,
   signal?: AbortSignal,
 ): Promise<Deletion> {
   const { extents, listing } = await readExtents(archive)
-  const byCount = count === undefined ? undefined : findOldestByCount(extents, count)
+  const byCount = count === undefined ? undefined : findOldestByCount(extents, listing, count)
   const oldestKept = byCount ?? (ms === undefined ? undefined : findOldestByAge(extents, nowMs - ms, nowMs))
   const oldestKeptId = oldestKept?.generation.id ?? 0
-  const held = findFinalGenerations(extents).filter(({ first }) => keepsReplaced?.(first.clusterId))
-  const hasExpired = (id: number): boolean => id < oldestKeptId && !held.some(({ generation }) => generation.id === id)
+  const clusters = expiringClusters?.()
+  const mayExpire = (id: number): boolean =>
+    clusters === undefined ||
+    extents.some(({ generation, first }) => generation.id === id && clusters.includes(first.clusterId))
+  const hasExpired = (id: number): boolean => id < oldestKeptId && mayExpire(id)
   if (listing.generations.some(({ id }) => hasExpired(id))) {
     const kept = extents.filter(({ generation }) => generation.id >= oldestKeptId)
     await requireIntactGeneration(archive, kept, signal)
@@ -120,27 +123,16 @@ function listFiles({ names }: Listing): ArchiveFile[] {
  * The generations of a replaced cluster are kept until the current cluster has enough of its own, and at least two. An
  * archiver that takes over the wrong archive, or whose cluster was wiped, therefore deletes nothing at first.
  */
-function findOldestByCount(extents: readonly GenerationExtent[], count: number): GenerationExtent | undefined {
+function findOldestByCount(
+  extents: readonly GenerationExtent[],
+  listing: Listing,
+  count: number,
+): GenerationExtent | undefined {
   const own = extents.slice(extents.findLastIndex(({ last }, index) => isReplaced(last, extents[index + 1]?.first)) + 1)
-  const [replaced, newest] = [extents.at(-own.length - 1), own.at(-1)]
-  // The IDs also count the current cluster's generations that have expired.
-  const isFirstOwn = replaced !== undefined && newest?.generation.id === replaced.generation.id + 1
+  // A gap in the IDs shows that the current cluster had earlier generations, which have expired.
+  const followsDirectly = listing.generations.some(({ id }) => id + 1 === own[0]?.generation.id)
+  const isFirstOwn = own.length < 2 && own.length < extents.length && followsDirectly
   return isFirstOwn ? undefined : own.at(-count)
-}
-
-/**
- * Returns the last generation of each replaced cluster. The generation before it is included if the last one is damaged, or
- * had not caught up with it.
- */
-function findFinalGenerations(extents: readonly GenerationExtent[]): GenerationExtent[] {
-  return extents.flatMap((extent, index) => {
-    const [previous, next] = [extents[index - 1], extents[index + 1]]
-    const { clusterId, revision } = extent.last
-    if (next === undefined || next.first.clusterId === clusterId) return []
-    const needsPrevious =
-      previous?.last.clusterId === clusterId && (extent.damage !== undefined || previous.last.revision > revision)
-    return needsPrevious ? [previous, extent] : [extent]
-  })
 }
 
 /** A cluster that was wiped or restored can keep its ID, but starts another history at a lower revision. */

@@ -51,7 +51,7 @@ export async function verifyArchive(archive: Archive, signal?: AbortSignal): Pro
   return { extents, damage }
 }
 
-/** Retention can keep the last generation of a replaced cluster while later generations expire. */
+/** Retention can keep the generations of a replaced cluster while later generations expire. */
 async function isOtherCluster(archive: Archive, one: Generation, other: Generation): Promise<boolean> {
   const [a, b] = [await readHeader(archive, one, 0), await readHeader(archive, other, 0)]
   return !(a instanceof ArchiveDamaged || b instanceof ArchiveDamaged) && a.clusterId !== b.clusterId

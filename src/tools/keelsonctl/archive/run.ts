@@ -29,7 +29,7 @@ base once a day, after a gap, and if the newest files are damaged. It works with
 authentication, the user needs the root role. It exits if the archive belongs to another cluster.
 
 With --take-over-restored, a starting archiver first waits 75s plus --every, and exits if another archiver writes
-meanwhile. The last generation of a replaced cluster then expires only once --take-over names that cluster.
+meanwhile. The generations of a replaced cluster then expire only once --take-over names that cluster.
 
 ${archiveHelp}`,
   flags: {
