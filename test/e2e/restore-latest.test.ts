@@ -105,7 +105,7 @@ async function checkLatest(target: string, createTarget: () => Promise<unknown>)
   await archiving.catchUp()
   await archiving.stop()
   assert.deepEqual(await openLatest(target), [4, bump + 4])
-  assert.equal((await openLatest(target, { restoreToTime }))?.[0], 3)
+  assert.deepEqual(await openLatest(target, { restoreToTime }), [3, bump + 4])
   await assert.rejects(openLatest(target, withoutKey), /generation 1 .* is encrypted.*restore.identitySecret/)
 
   await using reinstalled = await install()

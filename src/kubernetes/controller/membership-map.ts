@@ -66,14 +66,17 @@ export function withBootstrapRecord(
   return { ...map?.data, [bootstrapRecordKey]: text }
 }
 
-/** @throws Error if the request exists but is invalid */
-export function readRestoreRequest(map: MembershipConfigMap | undefined): RestoreRequest | undefined {
+/**
+ * @param nowMs if given, an expired request counts as absent
+ * @throws Error if the request exists but is invalid
+ */
+export function readRestoreRequest(map: MembershipConfigMap | undefined, nowMs = 0): RestoreRequest | undefined {
   const text = map?.data[restoreRequestKey]
   if (!text) return undefined
-  const { id, backup, code, minRevision } = JSON.parse(text) as RestoreRequest
+  const { id, backup, code, expiresMs, minRevision } = JSON.parse(text) as RestoreRequest
   if (!/^[\da-f]+$/.test(id) || !Number.isSafeInteger(minRevision))
     throw new Error(`invalid restore request ${text}: remove the key ${restoreRequestKey} from the ConfigMap`)
-  return { id, backup, code, minRevision }
+  return nowMs < expiresMs ? { id, backup, code, expiresMs, minRevision } : undefined
 }
 
 export function readReplacedIds(map: MembershipConfigMap | undefined): readonly string[] {

@@ -95,7 +95,7 @@ export class Observer {
       observed: {
         set: set && toObservedSet(this.#options.statefulSet, set),
         bootstrapRecord,
-        restoreRequest: readRestoreRequest(membership),
+        restoreRequest: readRestoreRequest(membership, clock.wallMs()),
         replacedIds: readReplacedIds(membership),
         byOrdinal,
         cluster: leaderView?.cluster,

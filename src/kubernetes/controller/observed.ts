@@ -95,8 +95,10 @@ export interface RestoreRequest {
   readonly id: string
   /** Describes the backup. */
   readonly backup: string
-  /** The confirmation code, by which a repeated command recognizes its restore. */
+  /** The confirmation code and the arguments, by which a repeated command recognizes its restore. */
   readonly code: string
+  /** Unix time, by a pod's clock. A killed command must not leave a request that takes effect days later. */
+  readonly expiresMs: number
   /** The lowest revision at which the new cluster may start. */
   readonly minRevision: number
 }

@@ -4,7 +4,7 @@ import { type Drawing, draw } from '../../../test/support/fixtures/controller.ts
 import { readReplacedIds, readRestoreRequest, restoreRequestKey, withRestore } from './membership-map.ts'
 import { plan } from './plan.ts'
 
-const request = { id: 'ab', backup: 'a snapshot', code: '1234', minRevision: 7 }
+const request = { id: 'ab', backup: 'a snapshot', code: '1234', expiresMs: 1000, minRevision: 7 }
 const status = { 0: { stagedRestores: [request.id] } }
 const record = { phase: 'restore', nonce: request.id, slot: 0, volumeId: '', clusterId: 0n, restore: request } as const
 
@@ -38,6 +38,16 @@ test('no member is stopped once the snapshot is lost', () => {
     notices.map(({ reason }) => reason),
     ['RestoreFailed'],
   )
+})
+
+test('a pod that has the snapshot and stays silent is reported', () => {
+  const more = { 0: { silentForMs: 3_600_000 } }
+  assert.equal(plan(draw({ slots: '.ww', replicas: 3, record, more })).notices[0]?.reason, 'RestoreHeld')
+})
+
+test('a request expires', () => {
+  const map = { version: '1', data: { [restoreRequestKey]: JSON.stringify(request) } }
+  assert.deepEqual([readRestoreRequest(map, 999), readRestoreRequest(map, 1000)], [request, undefined])
 })
 
 test('writing the record consumes only its own request', () => {

@@ -15,6 +15,7 @@
 import { hexId } from '../../base/bytes.ts'
 import { isReplaced } from '../../platform/kubernetes/replaced-ids.ts'
 import { type Decision, type Notice, warning } from './actions.ts'
+import { awayAfterMs } from './pod-state.ts'
 import { permitToken } from './bootstrap.ts'
 import {
   type BootstrapRecord,
@@ -26,7 +27,9 @@ import {
 } from './observed.ts'
 
 /** A container that started just before the commit lacks the list. The kubelet reports it as running within this time. */
-export const stoppedAfterMs = 15_000
+const stoppedAfterMs = 15_000
+/** A pod does not respond while it loads the backup. */
+const slowLoadMs = 5 * 60_000
 
 interface RespondingPod extends ObservedStatus {
   readonly ordinal: number
@@ -67,7 +70,7 @@ function continueRestore(observed: ObservedState, set: ObservedSet, record: Boot
   if (retirement !== undefined) return retirement
   const unfenced = findUnfenced(observed, stoppedAfterMs)
   if (unfenced !== undefined) {
-    const isOverdue = (observed.byOrdinal.get(unfenced)?.silentForMs ?? 0) >= 4 * stoppedAfterMs
+    const isOverdue = (observed.byOrdinal.get(unfenced)?.silentForMs ?? 0) >= awayAfterMs
     const notice = isOverdue
       ? warning('RestoreHeld', `${record.nonce}/${unfenced}`, describeUnfenced(set, unfenced))
       : progress(`waiting for ${set.name}-${unfenced} to restart`)
@@ -110,8 +113,12 @@ function missingHolderNotice({ byOrdinal }: ObservedState, set: ObservedSet, rec
     const message = `${set.name}-${slot} could not load the backup (see kubectl logs --previous), or its volume is gone. ${remedy}`
     return warning('RestoreFailed', nonce, message)
   }
-  if ((seen?.stoppedForMs ?? 0) >= 4 * stoppedAfterMs)
+  if ((seen?.stoppedForMs ?? 0) >= awayAfterMs)
     return warning('RestoreHeld', nonce, `${set.name}-${slot} has the backup, but does not start. ${remedy}`)
+  if ((seen?.silentForMs ?? 0) >= slowLoadMs) {
+    const message = `${set.name}-${slot} has the backup, and has been silent for minutes. Unless its log shows that it is still loading, delete the pod (with --force only if its node is shut down), and restore again`
+    return warning('RestoreHeld', `${nonce}/silent`, message)
+  }
   return progress(volumeId === '' ? `waiting for ${set.name}-${slot} to restart` : describeLoading(set, slot))
 }
 
@@ -121,14 +128,11 @@ export function restoreNotices(observed: ObservedState, set: ObservedSet): Notic
   const obstacle = request && findObstacle(observed, set, request)
   const notices = obstacle === undefined ? [] : [{ ...progress(obstacle), reason: 'RestoreRequested' as const }]
   const from = listResponding(observed).find(({ restoreFrom }) => restoreFrom)?.restoreFrom
-  if (from === undefined || record?.phase !== 'cluster' || record.restore !== undefined || record.restoreFrom === from)
-    return notices
-  const message = `restore.from=${from} is not applied, because the volumes hold a cluster. To replace its data with a backup, run kubectl keelson restore`
-  // `latest` is meant to be set ahead of a disaster.
-  return [
-    ...notices,
-    { ...warning('RestoreNotApplied', from, message), type: from === 'latest' ? 'Normal' : 'Warning' },
-  ]
+  if (from === undefined || record?.phase !== 'cluster' || record.restoreFrom === from) return notices
+  const message = `restore.from=${from} is not applied to volumes that already hold a cluster. Only if you meant to replace its data, run kubectl keelson restore`
+  // `latest` is meant to be set ahead of a disaster, and release 0.4 did not record which backup a cluster began from.
+  const isUnexpected = from !== 'latest' && (record.volumeId === '' || record.restoreFrom !== undefined)
+  return [...notices, { ...warning('RestoreNotApplied', from, message), type: isUnexpected ? 'Warning' : 'Normal' }]
 }
 
 function findObstacle(observed: ObservedState, set: ObservedSet, { id }: RestoreRequest): string | undefined {

@@ -54,7 +54,16 @@ export async function findLatestBackup(options: SearchOptions): Promise<LatestBa
   for (const backup of choice.passedOver)
     logger.warn('passing over a newer backup, because its cluster was reinstalled without a restore', toFields(backup))
   logger.info('restoring the latest backup', toFields(choice.chosen))
-  return { ...choice.chosen, minRevision: Math.max(...found.map(({ revision }) => revision)) + defaultRevisionBump }
+  return { ...choice.chosen, minRevision: exceedAll(found) }
+}
+
+/** Returns `LatestBackup.minRevision` for a restore that names its own point. */
+export async function findMinRevision(options: SearchOptions): Promise<number> {
+  return exceedAll(await searchTarget(options))
+}
+
+function exceedAll(found: readonly Found[]): number {
+  return Math.max(0, ...found.map(({ revision }) => revision)) + defaultRevisionBump
 }
 
 async function searchTarget(options: SearchOptions): Promise<Found[]> {

@@ -12,7 +12,7 @@ import {
   openLocalCopy,
   writeTemporaryCopy,
 } from '../../operations/backup/snapshot-store.ts'
-import { findLatestBackup } from '../../operations/latest/find-backup.ts'
+import { findLatestBackup, findMinRevision } from '../../operations/latest/find-backup.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { type Logger, silentLogger } from '../../platform/telemetry/log.ts'
 import { type BackupState, openSnapshotCopy } from '../../state/etcd-database/open-snapshot.ts'
@@ -56,10 +56,13 @@ async function openConfigured(config: RestoreConfig, options: ReadOptions): Prom
     restoreSnapshots: snapshots = '',
     restoreArchive: archive = '',
   } = config
-  if (toTime !== '' && toTime !== 'latest')
-    return open(archive || restoreFrom, { timeMs: parseTime(toTime, Date.now()) }, options)
+  const search = { snapshots, archive, environment: process.env, ...options }
+  if (toTime !== '' && toTime !== 'latest') {
+    const minRevision = await findMinRevision(search)
+    return { ...(await open(archive || restoreFrom, { timeMs: parseTime(toTime, Date.now()) }, options)), minRevision }
+  }
   if (snapshots === '' && archive === '') return open(restoreFrom, toTime === '' ? undefined : {}, options)
-  const latest = await findLatestBackup({ snapshots, archive, environment: process.env, ...options })
+  const latest = await findLatestBackup(search)
   if (latest === undefined) return undefined
   const { name, generation, minRevision } = latest
   try {

@@ -34,7 +34,9 @@ export async function rejectEtcdVolume(files: Files, config: VolumeConfig): Prom
   // The log is either this member's, or etcd's, which the start imports.
   const segments = await orIfInaccessible(listSegments(files, walDirectory(memberDirectory(own))), [])
   if (segments.length > 0) return
-  const startsFromCopy = config.restoreFrom !== '' || config.follow !== undefined || Boolean(config.replacedIds?.length)
+  // `latest` starts empty if there is no backup.
+  const startsFromCopy =
+    !['', 'latest'].includes(config.restoreFrom) || config.follow !== undefined || Boolean(config.replacedIds?.length)
   for (const path of startsFromCopy ? [own] : await listCandidates(files, own)) {
     const finding = await describeEtcdData(files, path, own)
     if (finding === undefined) continue

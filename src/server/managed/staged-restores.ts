@@ -60,7 +60,7 @@ export class StagedRestores {
     await this.refresh()
   }
 
-  /** Call this periodically, but only while the pod has a healthy member. An abandoned request then cannot take effect days later. */
+  /** Call this periodically, but only while the pod has a healthy member. */
   async deleteAbandoned(): Promise<void> {
     const nowMs = this.#clock.monotonicMs()
     const seen = new Map<string, number>()

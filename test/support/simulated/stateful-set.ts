@@ -161,7 +161,7 @@ export class World {
     const volume = this.volumes.get(slot)
     if (volume === undefined || !this.isUp(slot)) return undefined
     volume.staged = `restore-${this.#id()}`
-    this.request = { id: volume.staged, backup: 'a snapshot', code: '', minRevision: 1 }
+    this.request = { id: volume.staged, backup: 'a snapshot', code: '', expiresMs: 0, minRevision: 1 }
     return volume.staged
   }
 

@@ -61,7 +61,8 @@ export async function runAgentStep(session: Session, args: readonly string[], fl
         for await (const chunk of createReadStream(file.path)) await session.out(chunk)
       })
     case 'stage':
-      return stage(session, path, rest)
+      await stage(session, path, rest)
+      return print({ timeMs: Date.now() })
     default:
       throw badArguments(`unknown step ${step}: use the plugin of the release that the pods run`)
   }
@@ -109,16 +110,16 @@ function verify(session: Session, name: string, flags: SourceFlags): Promise<Ver
 
 /**
  * Stores stdin on the volume, if it is the snapshot that was verified. It first removes what interrupted commands have left, except
- * for the snapshot of a restore that is in progress.
+ * for the snapshots of restores that are requested or in progress.
  */
 async function stage(
   session: Session,
   dataDir: string,
-  [id = '', sha256, inProgressId = '']: readonly string[],
+  [id = '', sha256, ...inProgress]: readonly string[],
 ): Promise<void> {
   if (!/^[\da-f]+$/.test(id)) throw badArguments(`the ID of a restore is in hex, but ${JSON.stringify(id)} is not`)
   for (const path of await listStaged(dataDir))
-    if (path !== stagedRestorePath(dataDir, inProgressId)) await realFiles.remove(path)
+    if (!inProgress.some((other) => path === stagedRestorePath(dataDir, other))) await realFiles.remove(path)
   async function* checked(): AsyncGenerator<Buffer> {
     const hash = createHash('sha256')
     for await (const chunk of session.stdin) {

@@ -1,8 +1,26 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { chooseRevision, chooseVolume } from './checks.ts'
+import { checkMembers, chooseRevision, chooseVolume } from './checks.ts'
 
 const volumes = (...gigabytes: number[]) => gigabytes.map((free, i) => ({ name: `k-${i}`, freeBytes: free * 1e9 }))
+
+test('a restore is rejected while a pod could ignore it', () => {
+  const container = {
+    name: 'keelson',
+    image: 'keelson:0.5.0',
+    args: ['--membership=managed'],
+    env: [{ name: 'KEELSON_REPLACED_IDS' }],
+  }
+  const check = (changes: object) => () =>
+    checkMembers([
+      { name: 'k-0', container },
+      { name: 'k-1', container: { ...container, ...changes } },
+    ])
+  assert.doesNotThrow(check({}))
+  assert.throws(check({ image: 'keelson:0.4.0' }), /different images/)
+  assert.throws(check({ env: [] }), /k-1 is from a chart before 0.5/)
+  assert.throws(check({ args: [] }), /no controller/)
+})
 
 test('every volume needs room for the restored data, and one also for the file', () => {
   assert.equal(chooseVolume(volumes(2, 3, 9), 1e9).name, 'k-1')
@@ -11,7 +29,7 @@ test('every volume needs room for the restored data, and one also for the file',
 })
 
 test('the new revision exceeds that of the members, of other backups and of an earlier restore', () => {
-  const restore = { backup: '', code: '', minRevision: 3e9 }
+  const restore = { backup: '', code: '', expiresMs: 0, minRevision: 3e9 }
   assert.equal(chooseRevision({ highestRevision: 5 }, [{ revision: 1e9 + 7 }, {}], undefined), 2e9 + 7)
   assert.equal(chooseRevision({ highestRevision: 2e9 }, [{ revision: 1 }], undefined), 3e9)
   assert.equal(chooseRevision({ highestRevision: 5 }, [{}], { restore }), 4e9)

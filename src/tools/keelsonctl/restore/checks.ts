@@ -13,11 +13,22 @@ const spacePerByte = 1.5
 /** For the new member's log, and for the old member's writes until it stops. */
 const spareBytes = 256 * 2 ** 20
 
-/** @throws Failure if the controller could not replace this member's cluster */
-export function checkMember({ name, container: { args, env } }: SiteMember): void {
-  const reject = (why: string): never => {
-    throw new Failure(ExitCode.Error, `cannot restore in place: ${why}`)
-  }
+type MemberSpec = Pick<SiteMember, 'name' | 'container'>
+
+/** @throws Failure if the controller could not replace the cluster of these members */
+export function checkMembers(members: readonly MemberSpec[]): void {
+  members.forEach(checkMember)
+  // An image before 0.5 would keep serving the old data. With one image, any pod that takes the backup vouches for all.
+  const images = [...new Set(members.map(({ container }) => container.image))]
+  if (images.length > 1)
+    reject(`the pods run different images (${images.join(', ')}). Finish or undo the rollout first`)
+}
+
+function reject(why: string): never {
+  throw new Failure(ExitCode.Error, `cannot restore in place: ${why}`)
+}
+
+function checkMember({ name, container: { args, env } }: MemberSpec): void {
   if (readFlag(args, 'membership') !== 'managed')
     reject('the release has no controller. Install a new one with restore.from')
   if (readFlag(args, 'enable-c-raft') === 'true')

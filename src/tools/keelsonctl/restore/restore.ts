@@ -10,7 +10,7 @@ import { memberPod } from '../../../platform/kubernetes/member-pod.ts'
 import { readSecret } from '../kubernetes/release.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import type { Session } from '../shared/session.ts'
-import { checkMember, chooseRevision, chooseVolume, confirmationCode, describeRestore } from './checks.ts'
+import { checkMembers, chooseRevision, chooseVolume, confirmationCode, describeRestore } from './checks.ts'
 import { followRestore, readControllerState, writeRequest } from './request.ts'
 import { findSite, inspectVolumes, type MemberVolume, type Site } from './site.ts'
 import { type Selection, type Source, SourceOpener } from './source.ts'
@@ -19,6 +19,8 @@ interface RestoreFlags {
   readonly identity: readonly string[]
   readonly confirm: string
 }
+
+const requestLifetimeMs = 5 * 60_000
 
 /** @param selection undefined to wait for the latest restore */
 export async function restoreInPlace(
@@ -29,12 +31,13 @@ export async function restoreInPlace(
   if (session.globals.pod !== '') throw badArguments('a restore replaces all members: remove --pod')
   using interrupt = new Interrupt({ once: true })
   const site = await findSite(session, interrupt.signal)
-  site.members.forEach(checkMember)
-  const { record, request: pending, status } = await readControllerState(site)
+  checkMembers(site.members)
+  const { record, request: requested, status } = await readControllerState(site)
+  const pending = requested !== undefined && Date.now() < requested.expiresMs ? requested : undefined
   const latest = pending ?? (record?.restore && { ...record.restore, id: record.nonce })
   const isStuck = status?.conditions.some(({ reason }) => /^Restore(Failed|Held|Requested)$/.test(reason)) === true
   let request: RestoreRequest
-  if (selection === undefined || (latest?.code === flags.confirm && !isStuck)) {
+  if (selection === undefined || (latest?.code === identifyCommand(flags.confirm, selection) && !isStuck)) {
     if (latest === undefined)
       throw badArguments("give a name from 'kubectl keelson backups', a local file, or --to-time")
     request = latest
@@ -96,8 +99,21 @@ async function prepare(
   }
   const id = randomBytes(8).toString('hex')
   session.printStderr(`Copying the backup to ${volume.name}`)
-  await stage(source, volume, id, record?.phase === 'restore' ? [record.nonce] : [])
-  return { id, code, backup: source.description, minRevision: chooseRevision(source, volumes, record) }
+  // Another restore may have been requested or committed while the prompt was waiting.
+  const now = await readControllerState(site)
+  const inProgress = [now.record?.nonce, now.request?.id].flatMap((other) => other || [])
+  const { timeMs } = await stage(source, volume, id, inProgress)
+  return {
+    id,
+    code: identifyCommand(code, selection),
+    expiresMs: timeMs + requestLifetimeMs,
+    backup: source.description,
+    minRevision: chooseRevision(source, volumes, record),
+  }
+}
+
+function identifyCommand(code: string, selection: Selection): string {
+  return `${code} ${JSON.stringify(selection)}`
 }
 
 async function stage(
@@ -105,7 +121,7 @@ async function stage(
   { runner, dataDir }: MemberVolume,
   id: string,
   inProgress: readonly string[],
-): Promise<void> {
+): Promise<{ readonly timeMs: number }> {
   using progress = showProgress({ label: 'copying', total: source.bytes })
   async function* input(): AsyncGenerator<Buffer> {
     for await (const chunk of source.read()) {
@@ -113,7 +129,7 @@ async function stage(
       yield chunk
     }
   }
-  await runner.run(['k8s', 'agent', 'stage', dataDir, id, source.sha256, ...inProgress], { input: input() })
+  return await runner.json(['k8s', 'agent', 'stage', dataDir, id, source.sha256, ...inProgress], { input: input() })
 }
 
 /** Returns the content of an identity file with the keys of `--identity`, or else of the chart's `restore.identitySecret`. */
