@@ -16,12 +16,12 @@
 {{- end }}
 
 {{/*
-What a pod needs to reach S3, as a JSON object with `env`, `envFrom` and `volumes`. keelsonctl also takes `flags`. A member has no
-such flags, and takes the same settings as `variables`.
+What a pod needs to reach S3, as a JSON object with `env`, `envFrom` and `volumes`. The variables also serve commands that are run with
+`kubectl exec`. `flags` repeats them, because images before 0.5 have no variable for the addressing style.
 */}}
 {{- define "keelson.s3Access" -}}
 {{- $s3 := .Values.backup.s3 -}}
-{{- $access := dict "flags" list "variables" dict "env" dict "envFrom" $s3.existingSecret "volumes" list -}}
+{{- $access := dict "flags" list "env" dict "envFrom" $s3.existingSecret "volumes" list -}}
 {{- range list
   (dict "flag" "addressing-style" "variable" "S3_ADDRESSING_STYLE" "value" $s3.addressingStyle "default" "auto")
   (dict "flag" "endpoint" "variable" "AWS_ENDPOINT_URL_S3" "value" $s3.endpoint "default" "")
@@ -29,7 +29,7 @@ such flags, and takes the same settings as `variables`.
 -}}
 {{- if .value -}}
 {{- $_ := set $access "flags" (append $access.flags (printf "--s3-%s=%s" .flag .value)) -}}
-{{- if ne .value .default }}{{ $_ := set $access.variables .variable .value }}{{ end -}}
+{{- if ne .value .default }}{{ $_ := set $access.env .variable .value }}{{ end -}}
 {{- end -}}
 {{- end -}}
 {{- with $s3.caSecret -}}
@@ -111,7 +111,7 @@ value that created it, and may then still hold the newest data. `isExclusive` is
 {{- end -}}
 {{- if or $searchesS3 (hasPrefix "s3://" $from) -}}
 {{- $s3 := include "keelson.s3Access" . | fromJson -}}
-{{ toJson (dict "flags" $flags "env" (merge $s3.env $s3.variables) "envFrom" $s3.envFrom "volumes" (concat $volumes $s3.volumes)) }}
+{{ toJson (dict "flags" $flags "env" $s3.env "envFrom" $s3.envFrom "volumes" (concat $volumes $s3.volumes)) }}
 {{- else -}}
 {{ toJson (dict "flags" $flags "volumes" $volumes) }}
 {{- end -}}

@@ -80,7 +80,10 @@ releaseTest('the data survives a deleted namespace and a deleted prefix', 'drill
   writeFileSync(join(directory, 'values.json'), JSON.stringify(values))
   const installFromGit = async (): Promise<void> => {
     const { AWS_ENDPOINT_URL_S3: _, ...credentials } = s3.environment
-    const literals = Object.entries(credentials).map((pair) => `--from-literal=${pair.join('=')}`)
+    // A pod that lacks the chart's endpoint fails on this one, instead of calling AWS.
+    const literals = Object.entries({ ...credentials, AWS_ENDPOINT_URL: 'http://127.0.0.1:1' }).map(
+      (pair) => `--from-literal=${pair.join('=')}`,
+    )
     await release.kubectl('create', 'secret', 'generic', 'keelson-s3', ...literals)
     await release.kubectl('create', 'secret', 'generic', 'keelson-backup-key', `--from-literal=identity=${identity}`)
     await release.install(`--values=${join(directory, 'values.json')}`)

@@ -378,6 +378,8 @@ spec:
               value: http://keelson.keelson.svc:2379
             - name: KEELSONCTL_DIAL_TIMEOUT
               value: 10s
+            - name: AWS_ENDPOINT_URL_S3
+              value: "https://minio.example:9000"
             - name: KEELSONCTL_TAKE_OVER_RESTORED
               value: "true"
             - name: KEELSONCTL_WAIT_FOR_CLUSTER

@@ -647,6 +647,8 @@ spec:
                   value: http://keelson.keelson.svc:2379
                 - name: KEELSONCTL_DIAL_TIMEOUT
                   value: 10s
+                - name: AWS_ENDPOINT_URL_S3
+                  value: "https://minio.example:9000"
                 - name: KEELSONCTL_REPORT_FILE
                   value: "/dev/termination-log"
                 - name: NODE_EXTRA_CA_CERTS
