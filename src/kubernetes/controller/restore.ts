@@ -15,7 +15,6 @@
 import { hexId } from '../../base/bytes.ts'
 import { isReplaced } from '../../platform/kubernetes/replaced-ids.ts'
 import { type Decision, type Notice, warning } from './actions.ts'
-import { awayAfterMs } from './pod-state.ts'
 import { permitToken } from './bootstrap.ts'
 import {
   type BootstrapRecord,
@@ -25,6 +24,7 @@ import {
   type ObservedStatus,
   type RestoreRequest,
 } from './observed.ts'
+import { awayAfterMs } from './pod-state.ts'
 
 /** A container that started just before the commit lacks the list. The kubelet reports it as running within this time. */
 const stoppedAfterMs = 15_000
