@@ -178,7 +178,7 @@ test('the notes say that restore.from does not apply to kept volumes', { skip },
   )
   assert.match(
     notes,
-    /restore.from is not applied to volumes that hold data.*kubectl keelson -n default.* restore s3:\/\/a\/b.db/,
+    /restore.from is not applied to volumes that hold data.*kubectl keelson -n default.* restore s3:\/\/a\/b.db.*first set backup.enabled/,
   )
 })
 

@@ -145,6 +145,7 @@ restore.from is not applied to volumes that hold data, and this release's volume
 {{- if or $isLatest (eq (toString $restore.toTime) "latest") }} To replace their data, choose a backup with `{{ .plugin }} backups`, and run `{{ .plugin }} restore`
 {{- else }} To replace their data, run `{{ .plugin }} restore {{ with $restore.toTime }}--to-time {{ squote . }}{{ else }}{{ $restore.from }}{{ end }}`
 {{- end }}
+{{- if not (ternary $backup.enabled ($backup.archive).enabled (empty $restore.toTime)) }}. That command reads the release's own backups, so first set backup{{ if $restore.toTime }}.archive{{ end }}.enabled, with the same bucket or volume{{ end }}
 {{- end }}
 {{- if not $backup.enabled }}
 backups are disabled (backup.enabled)

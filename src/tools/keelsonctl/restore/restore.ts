@@ -63,7 +63,7 @@ export async function restoreInPlace(
   await followRestore(site, request.id)
   await session.out(
     `Restored ${request.backup}. Revisions continue from ${request.minRevision}.\n` +
-      "The old data is kept until you remove it. To go back, restore the kept data that 'kubectl keelson backups' lists.\n",
+      "Any old data is kept until you remove it. To go back, restore the kept data that 'kubectl keelson backups' lists.\n",
   )
 }
 

@@ -53,7 +53,7 @@ export class SourceOpener implements AsyncDisposable {
     const target = await findSnapshotTarget(this.#site)
     if (target === undefined)
       throw badArguments(
-        `${given} is not a local file, and the release has no snapshots, because backup.enabled is not set`,
+        `${given} is not a local file, and the release has no backup target: set backup.enabled, with the bucket or volume that holds the snapshot`,
       )
     const runner = await this.#startReader(target.template)
     const listed = await listTargetSnapshots(runner, target)
