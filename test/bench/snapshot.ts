@@ -50,7 +50,7 @@ const work = join(directory.path, 'work')
 async function measure(...words: string[]) {
   const env = { ...process.env, ...s3?.environment, KEELSONCTL_ENDPOINTS: member.endpoint }
   const startMs = performance.now()
-  const { status, stdout, stderr } = await runCommand(
+  const { status, stderr } = await runCommand(
     process.execPath,
     ['--import', printUsage, keelsonctlProgram, 'snapshot', ...words],
     { cwd: work, env, limitMs: 3_600_000 },
@@ -58,21 +58,20 @@ async function measure(...words: string[]) {
   const seconds = (performance.now() - startMs) / 1000
   if (status !== 0) throw new Error(stderr)
   const usage: NodeJS.ResourceUsage = JSON.parse(stderr.slice(stderr.lastIndexOf('{')))
-  return { stdout, seconds, cpuSeconds: (usage.userCPUTime + usage.systemCPUTime) / 1e6, peakMiB: usage.maxRSS / 1024 }
+  return { seconds, cpuSeconds: (usage.userCPUTime + usage.systemCPUTime) / 1e6, peakMiB: usage.maxRSS / 1024 }
 }
 
-/** The second save is a scheduled backup: it is read back, and compared with the first, which it then deletes. */
+/** With `--keep`, a snapshot is also read back, as in a scheduled backup. */
 async function runRound(pair: number, isEncrypted: boolean) {
   await mkdir(work)
   const prefix = s3 === undefined ? '' : `s3://bench/${pair}-${isEncrypted}/`
   const flags = isEncrypted ? [`--recipient=${recipient}`] : []
-  const first = `${prefix}20250101T000000Z.db`
+  const first = `${prefix}once.db`
   const round = {
     save: await measure('save', first, ...flags),
     restore: await measure('restore', first, `--identity=${identityFile}`),
     'save --keep': await measure('save', `${prefix}{time}.db`, '--keep=1', ...flags),
   }
-  if (!round['save --keep'].stdout.includes(`Deleted ${first}`)) throw new Error(round['save --keep'].stdout)
   await rm(work, { recursive: true })
   return round
 }

@@ -15,7 +15,7 @@ import {
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { after, before, test } from 'node:test'
-import { generateX25519Identity, identityToRecipient } from 'age-encryption'
+import { Encrypter, generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { defaultStoreFlags, openSnapshotStore } from '../../src/operations/backup/snapshot-store.ts'
 import { describeSnapshot, openHistory } from '../../src/operations/retention/catalog.ts'
 import { readBack, writeSnapshot } from '../../src/operations/retention/new-snapshot.ts'
@@ -60,15 +60,16 @@ before(async () => {
   await client.put('large', randomBytes(500_000))
   await succeed('save plain')
   // The save must not need a temporary file.
-  await succeed(`save sealed ${recipient}`, { TMPDIR: path('absent') })
+  await succeed(`save 20250101T000000Z ${recipient}`, { TMPDIR: path('absent') })
+  for (const suffix of ['', '.fingerprint']) copyFileSync(path(`20250101T000000Z${suffix}`), path(`sealed${suffix}`))
 })
 
 test('an encrypted snapshot of a member or a data directory hides its keys, and an identity reads it', async () => {
   await succeed(`save offline --data-dir=data ${recipient}`)
-  for (const name of ['plain', 'sealed', 'sealed.fingerprint', 'offline', 'offline.fingerprint'])
+  for (const name of ['plain', 'sealed', 'sealed.fingerprint', 'offline'])
     assert.equal(readFileSync(path(name)).includes('confidential'), name === 'plain', name)
   const expected = await succeed('hashkv plain --identity=absent')
-  assert.equal(await succeed('hashkv offline --identity=other --identity=key'), expected)
+  assert.equal(await succeed('hashkv offline --identity=other --identity=key', { TMPDIR: path('absent') }), expected)
   const args = [keelsonctlProgram, 'snapshot', 'hashkv', 'sealed', '--identity=-']
   assert.equal(await commandOutput(process.execPath, args, { cwd, stdin: identity }), expected)
 })
@@ -82,12 +83,22 @@ test('the age program decrypts a snapshot into one that etcdutl restores', {
   await commandOutput(etcdutlProgram(), ['snapshot', 'restore', 'opened', '--data-dir=etcd'], { cwd })
 })
 
+test('a name that promises encryption gets a warning without a recipient', async () => {
+  assert.match((await run('save forgotten.age')).stderr, /Warning: forgotten.age is not encrypted/)
+})
+
 test('a missing key, a wrong key and damage have different errors, and restore nothing', async () => {
   copyFileSync(path('sealed'), path('damaged'))
   await flipBit(path('damaged'))
+  const encrypter = new Encrypter()
+  encrypter.addRecipient(publicKey)
+  writeFileSync(path('damaged-first'), await encrypter.encrypt(readFileSync(path('plain')).fill(0, 300_000, 300_100)))
+  writeFileSync(path('armored'), `-----BEGIN AGE ENCRYPTED FILE-----\n${readFileSync(path('sealed'), 'base64')}`)
   for (const [words, expected] of [
     ['sealed', /is encrypted: give .*--identity/],
     ['sealed --identity=other', /encrypted to another key/],
+    ['armored --identity=key', /ASCII-armored.*age -d/],
+    ['damaged-first --identity=key', /expected sha256/],
     ['damaged --identity=key', /damaged or truncated: the chunk at byte \d+/],
   ] as const) {
     const { status, stderr } = await run(`restore ${words} --data-dir=never`)

@@ -11,7 +11,7 @@ import { testDirectory } from '../support/temporary-directory.ts'
 
 const recipient = `--recipient=${await identityToRecipient(await generateX25519Identity())}`
 const folder = testDirectory({ after })
-const [early, late] = [join(folder, 'early.db'), join(folder, 'late.db')]
+const [early, late] = [join(folder, 'early.db'), join(folder, 'late-20250101T000000Z.db')]
 
 async function snapshot(...words: string[]): Promise<string> {
   const { status, stdout, stderr } = await runKeelsonctl(['snapshot', ...words])

@@ -14,7 +14,7 @@ import type { Decrypter } from 'age-encryption'
 import { defined } from '../../base/assert.ts'
 import { noteBufferGarbage } from '../../base/buffer-garbage.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import type { OpenFile } from '../../platform/io/files.ts'
+import type { SizedFile } from '../../platform/io/files.ts'
 
 /** The reader lacks the private key for a file. The file itself is intact. */
 export class IdentityNeeded extends Error {
@@ -36,11 +36,11 @@ export interface Envelope {
   readonly payloadKey: KeyObject
 }
 
-type SizedFile = Pick<OpenFile, 'read' | 'close'> & { readonly bytes: number }
-
 const intro = 'age-encryption.org/v1\n'
 /** Begins the last line of the header. */
 export const macStart = '\n--- '
+/** age ignores a stanza of an unknown type, but authenticates it. */
+const verifiedStanza = 'keelson-verified'
 const algorithm = 'chacha20-poly1305'
 const nonceBytes = 16
 const tagBytes = 16
@@ -70,6 +70,8 @@ export async function readHead(file: SizedFile): Promise<Buffer | undefined> {
   for (const bytes of [4096, headBytesMax]) {
     const buffer = Buffer.alloc(bytes)
     const start = buffer.subarray(0, await file.read(buffer, 0))
+    if (start.toString('latin1').startsWith('-----BEGIN AGE'))
+      throw new Error("the file is ASCII-armored, which is not supported: decrypt it with 'age -d' first")
     if (!isEncrypted(start)) return undefined
     const head = findHead(start)
     if (head !== undefined) return head
@@ -82,13 +84,21 @@ function deriveEnvelope(head: Buffer, fileKey: Uint8Array): Envelope {
   return { head, payloadKey: createSecretKey(Buffer.from(key)) }
 }
 
-/** Draws the key of a new file. An envelope must encrypt only one stream. */
-export async function createEnvelope(recipients: readonly string[]): Promise<Envelope> {
+/**
+ * Draws the key of a new file. An envelope must encrypt only one stream.
+ * @param isVerified promises that the stream fails before its end unless the snapshot matches its SHA-256
+ */
+export async function createEnvelope(recipients: readonly string[], { isVerified = false } = {}): Promise<Envelope> {
   const { encryptWithNewKey } = await import('./age-keys.ts')
-  const { file, fileKey } = await encryptWithNewKey(recipients, Buffer.alloc(0))
+  const { file, fileKey } = await encryptWithNewKey(recipients, Buffer.alloc(0), isVerified ? [verifiedStanza] : [])
   const header = defined(findHead(file), 'the library writes a header').subarray(0, -nonceBytes)
   // The library has used its own nonce for the empty payload.
   return deriveEnvelope(Buffer.concat([header, randomBytes(nonceBytes)]), fileKey)
+}
+
+/** True if the file's writer has checked the snapshot. A file from the `age` program may hold one that was already damaged. */
+export function wasVerified({ head }: Envelope): boolean {
+  return head.includes(`\n-> ${verifiedStanza}\n`)
 }
 
 /**

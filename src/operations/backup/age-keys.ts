@@ -1,7 +1,7 @@
 /** Reads age keys, and wraps file keys with the `age-encryption` library, which is slow to load. */
 import { readFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
-import { Decrypter, Encrypter } from 'age-encryption'
+import { Decrypter, Encrypter, Stanza } from 'age-encryption'
 import { defined } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
@@ -83,6 +83,7 @@ function listKeyLines(text: string): { key: string; line: number }[] {
 export async function encryptWithNewKey(
   recipients: readonly string[],
   content: Buffer,
+  stanzaTypes: readonly string[] = [],
 ): Promise<{ file: Buffer; fileKey: Uint8Array }> {
   let fileKey: Uint8Array | undefined
   const encrypter = new Encrypter()
@@ -90,7 +91,7 @@ export async function encryptWithNewKey(
   encrypter.addRecipient({
     wrapFileKey(key) {
       fileKey = key
-      return []
+      return stanzaTypes.map((type) => new Stanza([type], new Uint8Array()))
     },
   })
   const file = await encrypter.encrypt(content)

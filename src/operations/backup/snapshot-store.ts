@@ -6,17 +6,16 @@ import { dirname } from 'node:path'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { type FlagSpecs, type FlagValues, text } from '../../platform/command-line/flags.ts'
 import { type Progress, showProgress } from '../../platform/command-line/progress.ts'
-import { errorCode, type OpenFile } from '../../platform/io/files.ts'
+import { errorCode, type SizedFile } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
-import { DecryptedFile, readHead, unlock } from './age-file.ts'
+import { DecryptedFile, type Envelope, readHead, unlock, wasVerified } from './age-file.ts'
+import { withReadAhead } from './read-ahead.ts'
 import { createTemporaryFile } from './temporary-file.ts'
 
 /** The size of one read. For S3, each read is a request. */
 const chunkBytes = 8 << 20
 
-export interface StoredSnapshot extends Pick<OpenFile, 'read' | 'close'> {
-  readonly bytes: number
-}
+export type StoredSnapshot = SizedFile
 
 export interface SnapshotStore {
   /** Stores all chunks under `name` atomically. Nothing is stored if the source or the store fails. */
@@ -155,11 +154,15 @@ export async function hashSnapshot(
 /** A snapshot as a local file, for random access. */
 export interface LocalCopy extends AsyncDisposable {
   readonly path: string
+  /** Set if the file at `path` is encrypted. Opens its plaintext. */
+  readonly open?: () => Promise<SizedFile>
+  /** True if the snapshot was intact when it was encrypted, so that decrypting it finds any damage. */
+  readonly isAuthenticated?: boolean
 }
 
 /**
- * Returns a plain local file as it is. Downloads or decrypts any other snapshot into a temporary file that is deleted
- * on disposal. The files of `flags.identity` are read only if the snapshot is encrypted.
+ * Returns the file itself, or downloads an S3 object to a temporary file that is deleted on disposal. The identities are read only
+ * if the snapshot is encrypted.
  * @throws IdentityNeeded; CiphertextDamaged
  */
 export async function openLocalCopy(
@@ -175,19 +178,35 @@ export async function openLocalCopy(
   const stored = await store.open(name)
   try {
     const head = await readHead(stored)
-    if (head === undefined && !isS3(name)) return original
-    const snapshot = head === undefined ? stored : new DecryptedFile(stored, await unlock(head, flags.identity ?? []))
-    using progress = showProgress({ label: `${isS3(name) ? 'fetching' : 'decrypting'} ${name}`, total: snapshot.bytes })
-    async function* chunks(): AsyncGenerator<Buffer> {
-      for await (const chunk of readSnapshotChunks(snapshot)) {
-        signal?.throwIfAborted()
-        yield chunk
-        progress.add(chunk.length)
-      }
-    }
-    return await writeTemporaryCopy(chunks())
+    const envelope = head && (await unlock(head, flags.identity ?? []))
+    const copy = isS3(name) ? await download(name, stored, signal) : original
+    return envelope === undefined
+      ? copy
+      : { ...copy, open: () => openDecrypted(copy.path, envelope), isAuthenticated: wasVerified(envelope) }
   } finally {
     await stored.close()
+  }
+}
+
+async function download(name: string, stored: StoredSnapshot, signal: AbortSignal | undefined): Promise<LocalCopy> {
+  using progress = showProgress({ label: `fetching ${name}`, total: stored.bytes })
+  async function* chunks(): AsyncGenerator<Buffer> {
+    for await (const chunk of readSnapshotChunks(stored)) {
+      signal?.throwIfAborted()
+      yield chunk
+      progress.add(chunk.length)
+    }
+  }
+  return await writeTemporaryCopy(chunks())
+}
+
+async function openDecrypted(path: string, envelope: Envelope): Promise<SizedFile> {
+  const file = await files.open(path)
+  try {
+    return withReadAhead(new DecryptedFile(file, envelope))
+  } catch (error) {
+    await file.close()
+    throw error
   }
 }
 
@@ -199,6 +218,7 @@ export async function writeTemporaryCopy(chunks: AsyncIterable<Buffer>, parent =
     return copy
   } catch (error) {
     await copy[Symbol.asyncDispose]()
+    if (error instanceof Error && isOutOfSpace(error)) error.message += ` (in the temporary directory ${parent})`
     throw error
   }
 }

@@ -32,6 +32,11 @@ export function nameSnapshot(pattern: string, timeMs: number): string {
   return pattern.replace(timePlaceholder, new Date(timeMs).toISOString().replace(/[-:]|\.\d+/g, ''))
 }
 
+/** True if the name could belong to a series. */
+export function hasTime(name: string): boolean {
+  return /\d{8}T\d{6}Z/.test(name)
+}
+
 /** Returns undefined for a name outside the series. */
 function parseSnapshotTime(pattern: string, name: string): number | undefined {
   const parts = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z/.exec(name.slice(pattern.indexOf(timePlaceholder)))

@@ -5,8 +5,8 @@ import { digestBytes } from '../../client/snapshot.ts'
 import { EtcdDatabase, readBucket } from '../../state/etcd-database/database.ts'
 import { RowReader } from '../../state/mvcc/row.ts'
 import { parseRevisionKey, spaceRange } from '../../storage/engine/keyspace.ts'
+import { withReadAhead } from '../backup/read-ahead.ts'
 import type { StoredSnapshot } from '../backup/snapshot-store.ts'
-import { withReadAhead } from './read-ahead.ts'
 
 export interface HistorySummary {
   readonly revision: number

@@ -26,14 +26,14 @@ class DigestMismatch extends Error {
   override readonly name = 'DigestMismatch'
 }
 
-/** Stores the bytes of a snapshot file, encrypted if there are recipients. */
+/** Stores the bytes of a snapshot file, encrypted if there are recipients. `chunks` must fail unless they match their SHA-256. */
 export async function writeSnapshot(
   store: SnapshotStore,
   name: string,
   chunks: AsyncIterable<Buffer>,
   recipients: readonly string[],
 ): Promise<NewSnapshot> {
-  const envelope = recipients.length === 0 ? undefined : await createEnvelope(recipients)
+  const envelope = recipients.length === 0 ? undefined : await createEnvelope(recipients, { isVerified: true })
   let tail = Buffer.alloc(0)
   async function* plain(): AsyncGenerator<Buffer> {
     for await (const chunk of chunks) {

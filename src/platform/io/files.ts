@@ -31,6 +31,8 @@ export interface OpenFile {
 
 export type ReadableFile = Pick<OpenFile, 'read' | 'close'>
 
+export type SizedFile = ReadableFile & { readonly bytes: number }
+
 /** The part of `Files` that verifying a file needs. */
 export interface FileReader {
   open(path: string, how: { readonly mode: 'read' }): Promise<ReadableFile>

@@ -1,16 +1,19 @@
 /** Opens the state in a snapshot file. */
 import type { ReplicaState } from '../../generated/keelson/replica.ts'
-import { realFiles } from '../../platform/io/real-files.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
-import { SnapshotFile } from '../../storage/etcd-files/snapshot-file.ts'
+import { SnapshotFile, type SnapshotSource } from '../../storage/etcd-files/snapshot-file.ts'
 import { EtcdDatabase } from './database.ts'
 
 /**
  * Opens the database in a snapshot file. The caller must close it.
  * @throws BoltCorruptError if it is not an etcd database
  */
-export function openSnapshotDatabase({ path, databaseBytes, onRead }: SnapshotFile): Promise<EtcdDatabase> {
-  return EtcdDatabase.open(realFiles, path, { bytes: databaseBytes, onRead })
+export async function openSnapshotDatabase({ openReader, databaseBytes, onRead }: SnapshotFile): Promise<EtcdDatabase> {
+  const file = await openReader()
+  return EtcdDatabase.fromOpenFile(file, databaseBytes, onRead).catch(async (error: unknown) => {
+    await file.close()
+    throw error
+  })
 }
 
 /** The state of an old cluster, without its members. */
@@ -23,9 +26,9 @@ export interface BackupState extends Pick<Engine, 'scan'>, AsyncDisposable {
 }
 
 /** Verifies and opens a snapshot file. `copy` is disposed of with the result, or if opening fails. */
-export async function openSnapshotCopy(copy: AsyncDisposable & { readonly path: string }): Promise<BackupState> {
+export async function openSnapshotCopy(copy: AsyncDisposable & SnapshotSource): Promise<BackupState> {
   try {
-    const file = await SnapshotFile.open(copy.path)
+    const file = await SnapshotFile.open(copy)
     await file.verify()
     const state = await openSnapshotDatabase(file)
     return {

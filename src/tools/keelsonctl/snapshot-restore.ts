@@ -86,7 +86,7 @@ ${storeHelp}`,
           const checked = !flags['skip-hash-check']
           copy = await openSource(path, flags, session)
           const { openSnapshotDatabase } = await import('../../state/etcd-database/open-snapshot.ts')
-          const file = await SnapshotFile.open(copy.path, (bytes) => progress.add(bytes))
+          const file = await SnapshotFile.open(copy, (bytes) => progress.add(bytes))
           progress.setTotal(checked ? file.databaseBytes * 2 : file.databaseBytes)
           if (checked) await file.verify()
           return openSnapshotDatabase(file)

@@ -32,8 +32,8 @@ export const snapshotSave = command({
 The file is written as <filename>.part, verified, synced and renamed, so <filename> is never incomplete. Its last 32
 bytes are the SHA-256 of the preceding bytes. --command-timeout applies only if it is set explicitly.
 
-With --recipient, the file is encrypted in the age format before it is written, and is read back. A second file,
-<filename>.fingerprint, lets --keep compare it with later snapshots without the private key.
+With --recipient, the file is encrypted in the age format before it is written. If its name has a time, it is read back, and a second
+file, <filename>.fingerprint, lets --keep compare it with later snapshots without the private key.
 
 With --data-dir, the snapshot is made from files, without a server. Its working copy in TMPDIR is never encrypted.
 ${directoryHelp}
@@ -58,7 +58,7 @@ the snapshots from before a reinstallation or a restore:
   async run({ session, args, flags, given }) {
     const pattern = singleArgument(args, 'snapshot save expects one argument <filename>')
     // Imported lazily, because no other command needs these modules.
-    const { isSeries, nameSnapshot } = await import('../../operations/retention/catalog.ts')
+    const { hasTime, isSeries, nameSnapshot } = await import('../../operations/retention/catalog.ts')
     const { readBack, writeSnapshot } = await import('../../operations/retention/new-snapshot.ts')
     const { applyRetention } = await import('../../operations/retention/retention.ts')
     setYoungCollector((await import('../../platform/io/young-collector.ts')).collectYoungGeneration)
@@ -68,6 +68,8 @@ the snapshots from before a reinstallation or a restore:
       throw badArguments('--keep needs {time} in the last part of the name, to tell snapshots apart')
     }
     const recipients = await readRecipients(flags, given)
+    if (recipients.length === 0 && pattern.endsWith('.age'))
+      session.printStderr(`Warning: ${pattern} is not encrypted, because --recipient is not given`)
     const isOffline = given.has('data-dir')
     if (!isOffline) rejectDirectoryFlags(flags)
     const endpoint = isOffline ? undefined : await selectEndpoint(session)
@@ -96,8 +98,10 @@ the snapshots from before a reinstallation or a restore:
     }
     await session.out(`Snapshot saved at ${name}\n`)
     if (version !== '') await session.out(`Server version ${version}\n`)
-    if (!isS3(name) && keep === 0 && recipients.length === 0) return
-    await using history = await runStep(`read ${name} back`, readBack(store, saved, signal))
+    if (!isS3(name) && keep === 0 && !(recipients.length > 0 && hasTime(name))) return
+    const fingerprint =
+      recipients.length === 0 ? '' : ' and store its fingerprint, without which --keep never deletes it'
+    await using history = await runStep(`read ${name} back${fingerprint}`, readBack(store, saved, signal))
     await session.out(`Read back: SHA-256 ${saved.digest}, revision ${history.revision}\n`)
     if (keep === 0) return
     const steps = applyRetention(store, { pattern, newest: name, history, keep, signal })

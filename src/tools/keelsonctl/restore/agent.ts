@@ -3,7 +3,6 @@
  * step's arguments and its JSON result may only gain fields.
  */
 import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { errorMessage } from '../../../base/error-message.ts'
@@ -58,7 +57,7 @@ export async function runAgentStep(session: Session, args: readonly string[], fl
       return print(await verify(session, path, flags))
     case 'send':
       return withSnapshotFile(path, flags, session, async (file) => {
-        for await (const chunk of createReadStream(file.path)) await session.out(chunk)
+        for await (const chunk of file.chunks()) await session.out(chunk)
       })
     case 'stage':
       await stage(session, path, rest)
@@ -103,7 +102,7 @@ function verify(session: Session, name: string, flags: SourceFlags): Promise<Ver
     await using database = await openSnapshotDatabase(file)
     const { keys } = await describeDatabase(database)
     const hash = createHash('sha256')
-    for await (const chunk of createReadStream(file.path)) hash.update(chunk)
+    for await (const chunk of file.chunks()) hash.update(chunk)
     return { revision: await database.revision(), keys, bytes: file.bytes, sha256: hash.digest('hex') }
   })
 }

@@ -15,7 +15,7 @@ export async function withSnapshotFile<T>(
   try {
     await using copy = await openSource(name, flags, session)
     const { SnapshotFile } = await import('../../../storage/etcd-files/snapshot-file.ts')
-    return await use(await SnapshotFile.open(copy.path))
+    return await use(await SnapshotFile.open(copy))
   } catch (cause) {
     if (!(cause instanceof Error) || cause instanceof Failure) throw cause
     throw new Failure(ExitCode.Error, `cannot read ${name}: ${cause.message}`, { cause })
