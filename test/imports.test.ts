@@ -114,6 +114,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'server/tls-policy': [config, member, peer, rpc, io, tls, telemetry],
   // The server's composition root.
   'server/app': [
+    // The initial authentication recognizes a restored cluster by its revision.
+    mvcc,
     ...[config, member, 'server/regions', 'server/replica', 'server/managed', 'server/tls-policy'],
     ...[api, rpc, http, 'protocols/activity', 'protocols/console', 'protocols/stores'],
     ...['client', archive, backup, latest, follower, peer, 'state/auth', cluster, etcdDatabase],

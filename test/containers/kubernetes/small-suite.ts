@@ -25,9 +25,7 @@ async function burst(endpoint: string): Promise<void> {
 }
 
 releaseTest('small.yaml fits its memory limit, and its archive restores', 'small', async (release, t) => {
-  await release.install(smallValues)
-  // An archiver exits if no member serves at its start, and this test must see no restart.
-  await release.upgrade('--wait', 'backup.archive.enabled=true', 'backup.archive.every=1s')
+  await release.install(smallValues, 'backup.archive.enabled=true', 'backup.archive.every=1s')
   const endpoint = await release.endpoint()
   for (let round = 0; round < 5; round++) await burst(endpoint)
   await using client = connect(endpoint)
