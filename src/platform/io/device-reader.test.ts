@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { promises as fs } from 'node:fs'
 import { join } from 'node:path'
@@ -32,6 +33,14 @@ for (const [name, open] of [
     }
   })
 }
+
+test('a read does not make V8 discard the optimized code that uses Buffers', () => {
+  const program = `
+    import { deviceReader } from './dist/platform/io/device-reader.js'
+    await deviceReader.readFile('package.json')`
+  const args = ['--trace-protector-invalidation', '--input-type=module', '--eval', program]
+  assert.doesNotMatch(execFileSync(process.execPath, args, { encoding: 'utf8' }), /ArrayBufferDetaching/)
+})
 
 test('an I/O error is not hidden by reading the page cache instead', async (t) => {
   const path = join(testDirectory(t), 'file')

@@ -15,6 +15,12 @@ import { realFiles } from './real-files.ts'
 const alignmentBytes = 64 << 10
 const bufferBytes = (1 << 20) + alignmentBytes
 
+/**
+ * The buffer of a closed file, for the next one. Shrinking it would free its memory, but V8 would then discard all optimized code that
+ * uses a Buffer, and recompiling that code takes tens of megabytes at once.
+ */
+const sparePages: ArrayBuffer[] = []
+
 export const deviceReader: FileReader = {
   open: openDirect,
 
@@ -43,7 +49,7 @@ async function openDirect(path: string): Promise<ReadableFile> {
 /** Reads must not overlap, because they share a buffer. */
 class DirectFile implements ReadableFile {
   readonly #handle: fs.FileHandle
-  readonly #pages = new ArrayBuffer(bufferBytes, { maxByteLength: bufferBytes })
+  readonly #pages = sparePages.pop() ?? new ArrayBuffer(bufferBytes, { maxByteLength: bufferBytes })
 
   constructor(handle: fs.FileHandle) {
     this.#handle = handle
@@ -67,7 +73,6 @@ class DirectFile implements ReadableFile {
 
   async close(): Promise<void> {
     await this.#handle.close()
-    // Returns the memory without waiting for a garbage collection.
-    this.#pages.resize(0)
+    sparePages[0] = this.#pages
   }
 }

@@ -22,6 +22,7 @@ import { parseLogNumber } from './rocksdb-files.ts'
 
 export const logBlockBytes = 32 << 10
 const headerBytes = 7
+const batchHeaderBytes = 12
 const kind = { whole: 1, first: 2, middle: 3, last: 4 }
 
 export interface LogRecord {
@@ -34,8 +35,13 @@ export interface LogRecord {
  * Reads the records of a log up to the first corrupt one. `end` is the offset after the last intact record.
  * @param bytes a part of the file that starts at a block
  * @param start the offset of the first record in `bytes`
+ * @param copiedBytesMax shortens the records that span blocks, which have to be copied
  */
-export function readLog(bytes: Buffer, start = 0): { readonly records: readonly LogRecord[]; readonly end: number } {
+export function readLog(
+  bytes: Buffer,
+  start = 0,
+  copiedBytesMax = Number.POSITIVE_INFINITY,
+): { readonly records: readonly LogRecord[]; readonly end: number } {
   const records: LogRecord[] = []
   let end = start
   let parts: Buffer[] = []
@@ -53,7 +59,11 @@ export function readLog(bytes: Buffer, start = 0): { readonly records: readonly 
     parts.push(part.data)
     at += headerBytes + part.data.length
     if (part.kind === kind.first || part.kind === kind.middle) continue
-    records.push({ offset, data: parts.length === 1 ? part.data : Buffer.concat(parts) })
+    const copiedBytes = Math.min(
+      copiedBytesMax,
+      parts.reduce((sum, { length }) => sum + length, 0),
+    )
+    records.push({ offset, data: parts.length === 1 ? part.data : Buffer.concat(parts, copiedBytes) })
     parts = []
     end = at
   }
@@ -87,11 +97,11 @@ function findContiguousEnd(
   bytes: Buffer,
   expected: bigint | undefined,
 ): { end: number; first: bigint | undefined; next: bigint | undefined } {
-  const { records, end } = readLog(bytes)
+  const { records, end } = readLog(bytes, 0, batchHeaderBytes)
   let next = expected
   let first: bigint | undefined
   for (const { offset, data } of records) {
-    const sequence = data.length >= 12 ? data.readBigUInt64LE(0) : undefined
+    const sequence = data.length >= batchHeaderBytes ? data.readBigUInt64LE(0) : undefined
     if (sequence === undefined || (next !== undefined && sequence !== next)) return { end: offset, first, next }
     first ??= sequence
     next = sequence + BigInt(data.readUInt32LE(8))
