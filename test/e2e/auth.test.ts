@@ -8,6 +8,7 @@ import { AuthService } from '../../src/generated/etcdserverpb/auth.ts'
 import type { WatchRequestInit, WatchResponse } from '../../src/generated/etcdserverpb/watch.ts'
 import { methods, StreamReader, TestClient } from '../support/client.ts'
 import { eventually } from '../support/eventually.ts'
+import { freePorts } from '../support/free-port.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from './auth-setup.ts'
@@ -104,9 +105,9 @@ test('revoking, renewing or inspecting a lease needs permission on all its keys,
 
 test('users survive a restart but tokens do not, so clients log in again', async () => {
   await using data = await temporaryDirectory()
-  await using first = await KeelsonProcess.start({ dataDir: data.path, args: [cheap] })
+  const [port = 0] = await freePorts(1)
+  await using first = await KeelsonProcess.start({ dataDir: data.path, port, args: [cheap] })
   await enableTestAuth(first.endpoint)
-  const port = Number(first.endpoint.split(':')[1])
   using client = new TestClient(first.endpoint)
   const token = await fetchAuthToken(client, 'ann', 'annpw')
   const put = () => client.call(methods.put, { key: 'ann/1', value: Buffer.from('x') }, { metadata: { token } })
