@@ -70,7 +70,6 @@ RUN mkdir /opt/keelson/bin \
  && install -d -o node -g node -m 0700 /var/lib/keelson
 # The same as src/server/app/runtime-environment.ts; docs/guides/install.md explains them.
 ENV NODE_ENV=production \
-    NODE_OPTIONS=--max-semi-space-size=8 \
     UV_THREADPOOL_SIZE=8
 # The user `node`, by number: Kubernetes rejects a name when runAsNonRoot is set.
 USER 1000

@@ -83,7 +83,7 @@ resources:
   limits: { memory: 2Gi }
 
 # The same as src/server/app/runtime-environment.ts. See docs/guides/install.md.
-nodeOptions: --max-semi-space-size=8
+nodeOptions: '' # a member chooses its heap settings from its memory limit
 threadPoolSize: 8
 
 openshift: auto # or on, off; omits user and group IDs so that OpenShift can assign them

@@ -14,9 +14,8 @@ const defaultPaths = [
   'test/e2e/data-transfers.test.ts',
   'test/e2e/heap-size.test.ts',
   'src/protocols/rpc/dead-connections.test.ts',
-  'src/platform/io/allocator.test.ts',
   'src/platform/tls/handshake.test.ts',
-  'src/server/app/heap-growth.test.ts',
+  'src/server/app/runtime-profile.test.ts',
   'src/server/app/young-collector.test.ts',
 ]
 

@@ -1,27 +1,13 @@
-/** Access to V8's garbage collector, through its young-generation collections. */
+/** Access to V8's young-generation collections. */
+import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { setV8Flag } from './v8-flags.ts'
+import { setYoungCollector } from '../../base/buffer-garbage.ts'
 
-let gc: ((options: { readonly type: 'minor' }) => void) | undefined
-
-/** Collects the young generation. The flag is set on first use, because a changed flag slows startup. */
-export function collectYoungGeneration(): void {
-  if (gc === undefined) {
-    setV8Flag('expose-gc', true)
-    gc = runInNewContext('gc')
-  }
-  gc?.({ type: 'minor' })
-}
-
-/**
- * Starts an incremental full collection. V8 has no call for that, but decides after each young collection whether to
- * start one. The flags are reset at once, because they also apply to worker threads.
- * @param shrinks also compacts the heap, shrinks the young generation and returns free pages to the system
- */
-export function startFullCollection({ shrinks }: { readonly shrinks: boolean }): void {
-  setV8Flag('stress-incremental-marking', true)
-  if (shrinks) setV8Flag('optimize-for-size', true)
-  collectYoungGeneration()
-  if (shrinks) setV8Flag('optimize-for-size', false)
-  setV8Flag('stress-incremental-marking', false)
+/** Call it before the program starts its work, because it sets a V8 flag. Threads that start later have a global `gc`. */
+export function exposeYoungCollector(): () => void {
+  setFlagsFromString('--expose-gc')
+  const gc: (options: { readonly type: 'minor' }) => void = runInNewContext('gc')
+  const collect = (): void => gc({ type: 'minor' })
+  setYoungCollector(collect)
+  return collect
 }

@@ -1,10 +1,10 @@
-import { setYoungCollector } from '../../base/buffer-garbage.ts'
+import { totalmem } from 'node:os'
 import { errorMessage } from '../../base/error-message.ts'
 import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { enableHardwareCrc } from '../../platform/io/hardware-crc.ts'
 import { killProcess } from '../../platform/io/kill-process.ts'
-import { collectYoungGeneration } from '../../platform/io/young-collector.ts'
+import { exposeYoungCollector } from '../../platform/io/young-collector.ts'
 import { extendStartTimeout, reportToSystemd } from '../../platform/process/systemd-status.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Config } from '../config/config.ts'
@@ -12,10 +12,9 @@ import type { ManagedPod, Quarantine } from '../managed/managed-pod.ts'
 import type { Host } from '../member/host.ts'
 import { exitCodeForError, StartupError, startupExitCodes } from '../member/start/startup-error.ts'
 import { checkPlatform } from './check-platform.ts'
-import { tuneCompiler } from './compiler-tuning.ts'
 import { memoryLimits } from './heap-limit.ts'
 import type { RunningComponent } from './process-context.ts'
-import { startRuntimeTuning } from './runtime-tuning.ts'
+import { chooseProfile, setV8Flags } from './runtime-profile.ts'
 import { type ShutdownReason, ShutdownSignals } from './shutdown-signals.ts'
 import { stopOrKill } from './slow-stop.ts'
 import { clientListeners, start } from './start.ts'
@@ -25,10 +24,11 @@ import { adviseOnLostData, logFailedStart, logStart, warnOfLowMemory } from './s
 export async function runServer(config: Config, logger: Logger): Promise<number> {
   logStart(config, logger)
   if (!checkPlatform(process.platform, logger)) return 1
-  warnOfLowMemory(config, memoryLimits(config.memoryLimitBytes), logger)
-  startRuntimeTuning(() => memoryLimits(config.memoryLimitBytes).processBytes, logger)
-  setYoungCollector(collectYoungGeneration)
+  const limits = memoryLimits(config.memoryLimitBytes)
+  warnOfLowMemory(config, limits, logger)
   enableHardwareCrc(logger)
+  setV8Flags(chooseProfile(limits.processBytes, totalmem()))
+  exposeYoungCollector()
   const shutdownSignals = new ShutdownSignals()
   let quarantine: Quarantine | undefined
   // --force-new-cluster applies only to the first run. Repeating it would remove the members that were added since.
@@ -65,7 +65,6 @@ async function runOnce(
     const options = { config, logger, started, shutdown: shutdownSignals, quarantine, onAdmitted, onOpened }
     const serving = start(options).then(() => {
       served = true
-      tuneCompiler()
     })
     await extendStartTimeout(Promise.race([serving, shutdownSignals.pending]), logger)
     if (served) await Promise.race([reportToSystemd('READY=1', logger), shutdownSignals.pending])

@@ -7,10 +7,15 @@ const GiB = 2 ** 30
 const machine = { machineBytes: 16 * GiB, processors: 8, quotaBytes: 2 * GiB, nodeOptions: [], env: {} }
 const container = { ...machine, limits: { heapBytes: GiB, processBytes: 2 * GiB } }
 
-test('a member without a memory limit gets the settings of the image', () => {
+test('a member without a memory limit leaves malloc as it is', () => {
   const limits = { heapBytes: 4 * GiB, processBytes: 16 * GiB }
   const { nodeOptions, env } = missingSettings({ ...machine, limits })
-  assert.deepEqual({ NODE_OPTIONS: nodeOptions.join(' '), ...env }, runtimeEnvironment)
+  assert.deepEqual([nodeOptions, env], [['--max-semi-space-size=8'], runtimeEnvironment])
+})
+
+test('a member with a small limit gets a smaller young generation and two arenas', () => {
+  const { nodeOptions, env } = missingSettings({ ...machine, limits: { heapBytes: GiB / 4, processBytes: GiB / 2 } })
+  assert.deepEqual([nodeOptions, env['MALLOC_ARENA_MAX']], [['--max-semi-space-size=4'], '2'])
 })
 
 test("a member under a limit sets its heap sizes and malloc's thresholds, and needs no second restart", () => {

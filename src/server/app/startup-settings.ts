@@ -4,13 +4,13 @@
  * would lose signals meanwhile, so it starts a child instead.
  */
 import { availableParallelism, totalmem } from 'node:os'
-import { fixedMallocThresholds } from '../../platform/io/allocator.ts'
 import { execve } from '../../platform/io/kill-process.ts'
 import { continueInChild, isProcessOne } from '../../platform/process/stop-signals.ts'
 import type { Config } from '../config/config.ts'
 import type { MemoryLimits } from '../member/background/memory-budget.ts'
 import { largerHeapMiB, memoryLimits, nodeOptions } from './heap-limit.ts'
 import { runtimeEnvironment } from './runtime-environment.ts'
+import { chooseProfile } from './runtime-profile.ts'
 
 /**
  * Node.js gives V8 this many background threads, whatever the number of processors. A garbage collection uses all of
@@ -44,10 +44,9 @@ export function missingSettings(situation: Situation): StartupSettings {
   const heap = heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`]
   const threads = Math.max(1, processors - 1)
   const pool = threads >= v8ThreadsDefault || has(/^--v8[-_]pool[-_]size/) ? [] : [`--v8-pool-size=${threads}`]
-  const { NODE_OPTIONS: youngOption, ...variables } = runtimeEnvironment
-  const malloc = limits.processBytes < machineBytes ? fixedMallocThresholds : {}
-  const young = has(/^--max[-_]semi[-_]space[-_]size/) ? [] : [youngOption]
-  const unset = Object.entries({ ...variables, ...malloc }).filter(([name]) => env[name] === undefined)
+  const { semiSpaceMiB, malloc } = chooseProfile(limits.processBytes, machineBytes)
+  const young = has(/^--max[-_]semi[-_]space[-_]size/) ? [] : [`--max-semi-space-size=${semiSpaceMiB}`]
+  const unset = Object.entries({ ...runtimeEnvironment, ...malloc }).filter(([name]) => env[name] === undefined)
   return { nodeOptions: [...heap, ...young, ...pool], env: Object.fromEntries(unset) }
 }
 

@@ -3,11 +3,12 @@ import { test } from 'node:test'
 import { GCProfiler } from 'node:v8'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { setYoungCollector } from '../../base/buffer-garbage.ts'
-import { collectYoungGeneration } from '../../platform/io/young-collector.ts'
+import { exposeYoungCollector } from '../../platform/io/young-collector.ts'
 import { openEngine } from '../../storage/engine/open.ts'
 
 test('reading or scanning large rows from RocksDB runs a young collection for every 8 MiB', async (t) => {
   const collections: string[] = []
+  const collectYoungGeneration = exposeYoungCollector()
   setYoungCollector(() => {
     const profiler = new GCProfiler()
     profiler.start()

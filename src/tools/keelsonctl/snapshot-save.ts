@@ -1,5 +1,4 @@
 import { writeFile } from 'node:fs/promises'
-import { setYoungCollector } from '../../base/buffer-garbage.ts'
 import {
   isS3,
   openSnapshotStore,
@@ -61,7 +60,8 @@ the snapshots from before a reinstallation or a restore:
     const { hasTime, isSeries, nameSnapshot } = await import('../../operations/retention/catalog.ts')
     const { readBack, writeSnapshot } = await import('../../operations/retention/new-snapshot.ts')
     const { applyRetention } = await import('../../operations/retention/retention.ts')
-    setYoungCollector((await import('../../platform/io/young-collector.ts')).collectYoungGeneration)
+    const { exposeYoungCollector } = await import('../../platform/io/young-collector.ts')
+    exposeYoungCollector()
     const { keep } = flags
     if (keep < 0) throw badArguments(`--keep must not be negative, is ${keep}`)
     if (keep > 0 && !isSeries(pattern)) {

@@ -27,8 +27,8 @@ export async function everyday(run: Run): Promise<Figures> {
   return { ...figures, 'a follower starts and catches up, ms': await catchUpMs(cluster, scaled(run, 50_000)) }
 }
 
-/** Runs the usual load with each member under a memory limit. Fails if a member is killed, because its cost is then unreadable. */
-export async function everydayInCgroups(run: Run, limitMiB: number): Promise<Figures> {
+/** Runs the usual load, optionally around the burst, with each member under a memory limit. Fails if a member is killed, because its cost is then unreadable. */
+export async function everydayInCgroups(run: Run, limitMiB: number, { hasBurst = false } = {}): Promise<Figures> {
   await writeCertificates(run.directory)
   await using first = MemoryCgroup.require(limitMiB * MiB)
   await using second = MemoryCgroup.require(limitMiB * MiB)
@@ -41,11 +41,20 @@ export async function everydayInCgroups(run: Run, limitMiB: number): Promise<Fig
   }, sampleMs)
   try {
     const { fill, load } = await fillStore(run, cluster)
-    const { memoryMiB, failed } = await load(requestsPerSecond.usual, phaseSeconds.limited)
+    const earlier = hasBurst
+      ? [
+          await load(requestsPerSecond.usual, phaseSeconds.cold),
+          await load(requestsPerSecond.burst, phaseSeconds.burst),
+        ]
+      : []
+    const { memoryMiB, failed } = await load(
+      requestsPerSecond.usual,
+      hasBurst ? phaseSeconds.warm : phaseSeconds.limited,
+    )
     return {
       'peak anonymous memory, MiB': peakBytes / MiB,
       'anonymous memory at the end, MiB': memoryMiB,
-      'failed requests': fill.failed + failed,
+      'failed requests': earlier.reduce((sum, phase) => sum + phase.failed, fill.failed + failed),
     }
   } finally {
     clearInterval(sampler)

@@ -26,6 +26,8 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
              that catches up on 50,000 puts
   everyday-128
              ten minutes of its 100 requests a second, with each member in a cgroup of 128 MiB; without etcd
+  everyday-384
+             its cold, burst and warm phases under the 384 MiB of the chart's small.yaml; without etcd
   leases-3   three members with mutual TLS: a fill with 50,000 objects of 1 KiB, then node lease renewals, cold and
              after 12 s, with the members' CPU time, fsyncs, system calls and wake-ups
   leases-1   the same on one member
@@ -93,6 +95,10 @@ interface Workload {
 const workloads: Readonly<Record<string, Workload>> = {
   everyday: { run: (name, plan) => compare(name, plan, everyday) },
   'everyday-128': { huge: true, run: (name, plan) => compare(name, plan, (run) => everydayInCgroups(run, 128)) },
+  'everyday-384': {
+    huge: true,
+    run: (name, plan) => compare(name, plan, (run) => everydayInCgroups(run, 384, { hasBurst: true })),
+  },
   'leases-3': { run: (name, plan) => compare(name, plan, (run) => leases(run, 3)) },
   'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1)) },
   'api-server': { run: (name, plan) => compare(name, plan, apiServerWrites) },

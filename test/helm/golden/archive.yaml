@@ -628,7 +628,7 @@ spec:
             - name: KEELSON_REPLACED_IDS
               valueFrom: { configMapKeyRef: { name: keelson-membership, key: replaced-ids, optional: true } }
             - name: NODE_OPTIONS
-              value: "--max-semi-space-size=8"
+              value: ""
             - name: UV_THREADPOOL_SIZE
               value: "8"
             - { name: AWS_ENDPOINT_URL_S3, value: "https://minio.example:9000" }

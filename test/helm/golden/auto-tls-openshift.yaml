@@ -547,7 +547,7 @@ spec:
             - name: KEELSON_REPLACED_IDS
               valueFrom: { configMapKeyRef: { name: store-membership, key: replaced-ids, optional: true } }
             - name: NODE_OPTIONS
-              value: "--max-semi-space-size=8"
+              value: ""
             - name: UV_THREADPOOL_SIZE
               value: "8"
             - name: POD_UID

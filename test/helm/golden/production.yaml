@@ -585,7 +585,7 @@ spec:
               valueFrom: { configMapKeyRef: { name: keelson-membership, key: replaced-ids, optional: true } }
             - { name: KEELSON_INITIAL_ROOT_PASSWORD_FILE, value: /login/password }
             - name: NODE_OPTIONS
-              value: "--max-semi-space-size=8"
+              value: ""
             - name: UV_THREADPOOL_SIZE
               value: "8"
             - name: TZ

@@ -152,7 +152,7 @@ spec:
             - name: KEELSONCTL_MEMBER_URL
               value: http://$(POD_NAME).keelson-peers.$(POD_NAMESPACE).svc:2379
             - name: NODE_OPTIONS
-              value: "--max-semi-space-size=8"
+              value: ""
             - name: UV_THREADPOOL_SIZE
               value: "8"
           ports:

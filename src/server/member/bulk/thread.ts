@@ -5,7 +5,6 @@ import { defined } from '../../../base/assert.ts'
 import { setYoungCollector } from '../../../base/buffer-garbage.ts'
 import { exitThread } from '../../../platform/io/exit-thread.ts'
 import { enableHardwareCrc } from '../../../platform/io/hardware-crc.ts'
-import { collectYoungGeneration } from '../../../platform/io/young-collector.ts'
 import { openRocksDbCopy } from '../../../storage/engine/rocksdb.ts'
 import { type BulkJob, runJob } from './jobs.ts'
 import type { FromThread, ToThread } from './start-thread.ts'
@@ -55,7 +54,9 @@ async function run(job: BulkJob): Promise<void> {
   const { signal } = stopped
   // The main thread has already logged it if there are no hardware checksums.
   enableHardwareCrc({ info: () => undefined })
-  setYoungCollector(collectYoungGeneration)
+  // A server that is embedded in another program does not expose the collector.
+  const { gc } = globalThis as { gc?: (options: { type: 'minor' }) => void }
+  setYoungCollector(() => gc?.({ type: 'minor' }))
   await using engine = await openRocksDbCopy(job.directory, { verifyTables: job.task.kind === 'verify', signal })
   signal.throwIfAborted()
   // Closing interrupts a scan that has no output. `await using` waits for the same promise.

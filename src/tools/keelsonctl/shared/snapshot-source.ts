@@ -2,7 +2,6 @@
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setYoungCollector } from '../../../base/buffer-garbage.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import {
   isS3,
@@ -56,7 +55,8 @@ export async function snapshotDirectory<T>(
   write: (chunks: AsyncIterable<Buffer>) => Promise<T>,
 ): Promise<T> {
   const { salvageDirectory } = await import('../../../server/salvage/salvage.ts')
-  setYoungCollector((await import('../../../platform/io/young-collector.ts')).collectYoungGeneration)
+  const { exposeYoungCollector } = await import('../../../platform/io/young-collector.ts')
+  exposeYoungCollector()
   const walDir = flags['source-wal-dir']
   if (walDir !== '' && (await realFiles.stat(walDir))?.isDirectory !== true)
     throw badArguments(`--source-wal-dir ${walDir} is not a directory`)

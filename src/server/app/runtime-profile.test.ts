@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { test } from 'node:test'
+
+/** Returns the factor by which V8 lets the heap grow after a full collection. */
+function growthFactor(limitMiB: number, ...nodeFlags: string[]): number {
+  const program = `
+    import { chooseProfile, setV8Flags } from './src/server/app/runtime-profile.ts'
+    setV8Flags(chooseProfile(${limitMiB} * 2 ** 20, 2 ** 34))
+    gc()`
+  const flags = ['--import=tsx', '--input-type=module', '--expose-gc', '--trace-gc-verbose', ...nodeFlags]
+  const { stdout: trace, stderr } = spawnSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })
+  assert.doesNotMatch(stderr, /flag/)
+  // Node.js 20 prints the effective factor after the limit. Node.js 24 prints it on the previous line.
+  const printed = /Limit: .*KB \(/.test(trace)
+    ? /HeapController\] Limit: .*\(([\d.]+)/g
+    : /HeapController\] factor ([\d.]+)/g
+  return Number([...trace.matchAll(printed)].at(-1)?.[1])
+}
+
+test("V8 accepts the flags, and grows the heap as the memory limit or the user's flag says", () => {
+  assert.deepEqual(
+    [growthFactor(384), growthFactor(2048), growthFactor(2048, '--heap_growing_percent=50')],
+    [2, 3.5, 1.5],
+  )
+})

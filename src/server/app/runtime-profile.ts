@@ -1,0 +1,53 @@
+/**
+ * The settings of V8 and malloc, which follow from the memory limit at startup. A member with room spends memory to save CPU time,
+ * and a member with a small limit stays small. Nothing changes while a member runs, because V8 does not support that.
+ */
+import { setFlagsFromString } from 'node:v8'
+
+const MiB = 2 ** 20
+const smallLimitBytesMax = 512 * MiB
+
+export interface RuntimeProfile {
+  /** Above 8 MiB, the young generation uses more memory without raising throughput. */
+  readonly semiSpaceMiB: number
+  /**
+   * How far the heap may grow beyond its live size. A member's heap is small because its data is in Buffers, but new Buffers also
+   * count against that headroom. With V8's own choice, a busy member runs ten full collections a second.
+   */
+  readonly heapGrowingPercent: number
+  readonly malloc: Readonly<Record<string, string>>
+}
+
+/** By default, glibc raises its thresholds to the size of the largest buffer freed, and large values then fragment its arenas. */
+const fixedThresholds = { MALLOC_MMAP_THRESHOLD_: String(160 * 1024), MALLOC_TRIM_THRESHOLD_: String(2 * MiB) }
+
+export function chooseProfile(limitBytes: number, machineBytes: number): RuntimeProfile {
+  if (limitBytes <= smallLimitBytesMax)
+    return { semiSpaceMiB: 4, heapGrowingPercent: 100, malloc: { ...fixedThresholds, MALLOC_ARENA_MAX: '2' } }
+  return { semiSpaceMiB: 8, heapGrowingPercent: 250, malloc: limitBytes < machineBytes ? fixedThresholds : {} }
+}
+
+/**
+ * A request runs through hundreds of functions. By default, TurboFan compiles all of them in the first minute under load, which takes
+ * a quarter of the CPU time, although Maglev's code is nearly as fast. Without the second flag, a function whose code was discarded
+ * would skip Maglev, and run unoptimized until it reaches this threshold again.
+ */
+const compilerFlags = ['--invocation-count-for-turbofan=30000', '--no-profile-guided-optimization']
+const firstReleaseWithMaglev = 24
+
+/**
+ * Sets the flags that NODE_OPTIONS does not accept, unless the user has. Call it once, before the member opens its data.
+ *
+ * On the command line, these flags would need a restart, which Node.js 20 cannot do, and would make Node.js recompile all of its
+ * built-in modules.
+ */
+export function setV8Flags({ heapGrowingPercent }: RuntimeProfile): void {
+  const hasMaglev = Number.parseInt(process.versions.node, 10) >= firstReleaseWithMaglev
+  const given = process.execArgv.map(flagName)
+  for (const flag of [`--heap-growing-percent=${heapGrowingPercent}`, ...(hasMaglev ? compilerFlags : [])])
+    if (!given.includes(flagName(flag))) setFlagsFromString(flag)
+}
+
+function flagName(flag: string): string {
+  return flag.replaceAll('_', '-').replace(/^--(no-)?|=.*/g, '')
+}
