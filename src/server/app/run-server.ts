@@ -14,7 +14,7 @@ import { exitCodeForError, StartupError, startupExitCodes } from '../member/star
 import { checkPlatform } from './check-platform.ts'
 import { memoryLimits } from './heap-limit.ts'
 import type { RunningComponent } from './process-context.ts'
-import { chooseProfile, setV8Flags } from './runtime-profile.ts'
+import { applyProfile, chooseProfile } from './runtime-profile.ts'
 import { type ShutdownReason, ShutdownSignals } from './shutdown-signals.ts'
 import { stopOrKill } from './slow-stop.ts'
 import { clientListeners, start } from './start.ts'
@@ -27,7 +27,7 @@ export async function runServer(config: Config, logger: Logger): Promise<number>
   const limits = memoryLimits(config.memoryLimitBytes)
   warnOfLowMemory(config, limits, logger)
   enableHardwareCrc(logger)
-  setV8Flags(chooseProfile(limits.processBytes, totalmem()))
+  applyProfile(chooseProfile(limits.processBytes, totalmem()))
   exposeYoungCollector()
   const shutdownSignals = new ShutdownSignals()
   let quarantine: Quarantine | undefined

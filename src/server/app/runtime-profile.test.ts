@@ -5,8 +5,8 @@ import { test } from 'node:test'
 /** Returns the factor by which V8 lets the heap grow after a full collection. */
 function growthFactor(limitMiB: number, ...nodeFlags: string[]): number {
   const program = `
-    import { chooseProfile, setV8Flags } from './src/server/app/runtime-profile.ts'
-    setV8Flags(chooseProfile(${limitMiB} * 2 ** 20, 2 ** 34))
+    import { applyProfile, chooseProfile } from './src/server/app/runtime-profile.ts'
+    applyProfile(chooseProfile(${limitMiB} * 2 ** 20, 2 ** 34))
     gc()`
   const flags = ['--import=tsx', '--input-type=module', '--expose-gc', '--trace-gc-verbose', ...nodeFlags]
   const { stdout: trace, stderr } = spawnSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })

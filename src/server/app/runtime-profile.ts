@@ -6,6 +6,8 @@ import { setFlagsFromString } from 'node:v8'
 
 const MiB = 2 ** 20
 const smallLimitBytesMax = 512 * MiB
+/** Below this, a few minutes' garbage of a light load would exceed the limit. */
+const tinyLimitBytes = 192 * MiB
 
 export interface RuntimeProfile {
   /** Above 8 MiB, the young generation uses more memory without raising throughput. */
@@ -15,6 +17,10 @@ export interface RuntimeProfile {
    * count against that headroom. With V8's own choice, a busy member runs ten full collections a second.
    */
   readonly heapGrowingPercent: number
+  /** Under a light load, a larger block of the Buffer pool outlives the young generation before it is used up. */
+  readonly bufferPoolBytes?: number
+  /** Lowers V8's minimum headroom. Dead Buffers are freed only by a full collection, and are much larger than their objects. */
+  readonly optimizesForSize?: boolean
   readonly malloc: Readonly<Record<string, string>>
 }
 
@@ -22,8 +28,9 @@ export interface RuntimeProfile {
 const fixedThresholds = { MALLOC_MMAP_THRESHOLD_: String(160 * 1024), MALLOC_TRIM_THRESHOLD_: String(2 * MiB) }
 
 export function chooseProfile(limitBytes: number, machineBytes: number): RuntimeProfile {
-  if (limitBytes <= smallLimitBytesMax)
-    return { semiSpaceMiB: 4, heapGrowingPercent: 100, malloc: { ...fixedThresholds, MALLOC_ARENA_MAX: '2' } }
+  const small = { bufferPoolBytes: 8 * 1024, malloc: { ...fixedThresholds, MALLOC_ARENA_MAX: '2' } }
+  if (limitBytes < tinyLimitBytes) return { ...small, semiSpaceMiB: 2, heapGrowingPercent: 10, optimizesForSize: true }
+  if (limitBytes <= smallLimitBytesMax) return { ...small, semiSpaceMiB: 4, heapGrowingPercent: 100 }
   return { semiSpaceMiB: 8, heapGrowingPercent: 250, malloc: limitBytes < machineBytes ? fixedThresholds : {} }
 }
 
@@ -36,15 +43,24 @@ const compilerFlags = ['--invocation-count-for-turbofan=30000', '--no-profile-gu
 const firstReleaseWithMaglev = 24
 
 /**
- * Sets the flags that NODE_OPTIONS does not accept, unless the user has. Call it once, before the member opens its data.
+ * Applies the settings that NODE_OPTIONS does not accept, and keeps the user's own V8 flags. Call it once, before the member opens its data.
  *
  * On the command line, these flags would need a restart, which Node.js 20 cannot do, and would make Node.js recompile all of its
  * built-in modules.
  */
-export function setV8Flags({ heapGrowingPercent }: RuntimeProfile): void {
+export function applyProfile({
+  heapGrowingPercent,
+  optimizesForSize,
+  bufferPoolBytes = Buffer.poolSize,
+}: RuntimeProfile): void {
+  Buffer.poolSize = bufferPoolBytes
   const hasMaglev = Number.parseInt(process.versions.node, 10) >= firstReleaseWithMaglev
   const given = process.execArgv.map(flagName)
-  for (const flag of [`--heap-growing-percent=${heapGrowingPercent}`, ...(hasMaglev ? compilerFlags : [])])
+  for (const flag of [
+    `--heap-growing-percent=${heapGrowingPercent}`,
+    ...(optimizesForSize ? ['--optimize-for-size'] : []),
+    ...(hasMaglev ? compilerFlags : []),
+  ])
     if (!given.includes(flagName(flag))) setFlagsFromString(flag)
 }
 
