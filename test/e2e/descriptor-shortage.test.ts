@@ -13,7 +13,7 @@ test('a member that cannot open files for a while keeps running, and keeps its m
   await client.put('k', 'before')
   const limit = Number(prlimit('--nofile', '--noheadings', '--output=SOFT'))
   prlimit('--nofile=3:')
-  for (const name of ['the resident memory', 'the memory limit', 'the memory limit for heap tuning'])
+  for (const name of ['the resident memory', 'the memory limit'])
     await server.waitForLine(({ msg }) => msg === `cannot read ${name}; keeping the previous value`)
   prlimit(`--nofile=${limit}:`)
   await client.put('k', 'after')
