@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { toolCache } from './install.ts'
 
 /** The output directory of `npm run tools -- etcd`. */
-export const cachedPrograms = join(toolCache, 'etcd-3.7.1')
+export const cachedPrograms = join(toolCache, 'etcd-3.7.5')
 
 /** The output directories of `npm run tools -- older-etcd`. */
 export const olderPrograms = { '3.5': join(toolCache, 'etcd-3.5.36'), '3.6': join(toolCache, 'etcd-3.6.17') }
