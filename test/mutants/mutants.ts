@@ -30,8 +30,8 @@ export const mutants: readonly Mutant[] = [
     'a deletion in a damaged block is trusted': ['yield isVerified ?', 'yield true ?'],
   }),
   ...mutate(
-    'state/mvcc/deferred-events.ts',
-    { 'the pin is one revision late': ['pin(firstRevision - 1,', 'pin(firstRevision,'] },
+    'state/mvcc/event-plan.ts',
+    { 'the pin is one revision late': ['kv.modRevision - 1', 'kv.modRevision'] },
     'src/protocols/api/event-transfer.test.ts',
   ),
   ...mutate(
@@ -123,12 +123,22 @@ export const mutants: readonly Mutant[] = [
     'the newest bucket fades instead of the oldest': ['((this.#bucket + 1) % buckets)]', 'this.#bucket]'],
   }),
   ...mutate('protocols/api/chunked-range.ts', {
-    'the offset is not reset for a new batch': ['this.#at = this.#offset = 0', 'this.#at = 0'],
+    'a chunk is sent twice': ['this.#prepared = undefined\n    return chunk', 'return chunk'],
     'closing keeps the memory': ['this.#read.release()', ''],
   }),
   ...mutate('protocols/api/client-read.ts', {
     'a replaced reservation is not released': ['this.release()\n    this.#reservation', 'this.#reservation'],
     'a canceled read is not woken': ['this.#call.onCancel(cancel)', 'void 0'],
+  }),
+  ...mutate('protocols/api/transfer.ts', {
+    'returned values still count as remaining': ['this.#remainingBytes -= batch.memoryBytes', ''],
+    'a finished range keeps its pin': ['this.#plan.close()', 'void 0'],
+    'a read in flight loses its pin': ['this.#unreadBatches === 0 && ', ''],
+    'a chunk does not wait for its turn': ['if (readsInTurn) await', 'if (false) await'],
+    'values in memory are read ahead': ['while (this.#readsFromDisk && ', 'while ('],
+    'read-ahead ignores the pool': ['const queued = this.#read.isPlentiful(fastChunkBytes)', 'const queued = true'],
+    'closing keeps the memory of read-ahead': ['this.#read.chargeExtra(-extraBytes)', ''],
+    'JSON gets large chunks': ['!this.#isJson && ', ''],
   }),
   ...mutate('protocols/api/shared-events.ts', {
     'small events are encoded twice': ['\n    small = []', ''],
@@ -259,10 +269,14 @@ export const mutants: readonly Mutant[] = [
   ...mutate('server/member/transfer/receiver-space.ts', {
     'the checked position lags': ['checkedBytes = receivedBytes', ''],
   }),
-  ...mutate('state/mvcc/deferred-values.ts', {
-    'returned values still count as remaining': ['this.#remainingBytes -= bytes + resultKeyHeapBytes', 'void 0'],
-    'a finished range keeps its pin': ['this.#unpin?.()', ''],
-  }),
+  ...mutate(
+    'state/mvcc/client-reads.ts',
+    {
+      'the keys of the first step are never kept': ['mayKeepKeys && ', 'false && '],
+      'keys are kept while memory is short': ['mayKeepKeys && ', ''],
+    },
+    'src/protocols/api/transfer.test.ts',
+  ),
   ...mutate('state/mvcc/prefix-table.ts', {
     'a removed prefix stays cached': [
       'entry.parent)\n    this.#lastKey = this.#lastMatch = undefined',

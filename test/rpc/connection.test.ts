@@ -1,6 +1,7 @@
 /** Frame-level tests of a native host connection, from the client's point of view. */
 import assert from 'node:assert/strict'
 import test from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import fc from 'fast-check'
 import {
   KvService,
@@ -253,13 +254,14 @@ function listing(): RawConnection {
   return raw
 }
 
-test("a client's other requests are served while a large range is sent, and the range arrives completely", () => {
+test("a client's other requests are served while a large range is sent, and the range arrives completely", async () => {
   const raw = listing()
   const request = RangeRequest.encode({ key: 'a', serializable: true })
   const isEnd = ({ type, flags }: Frame): boolean => type === FrameType.Headers && (flags & Flag.EndStream) !== 0
   let listed = 0
   for (let id = 3, ended = false; !ended; id += 2) {
     raw.send(raw.callHead(id, rangePath), messageFrame(id, request))
+    await setImmediate()
     const sent = raw.take()
     assert.deepEqual([sent.some((one) => one.id === id && isEnd(one)), resetsOf(sent).size], [true, 0])
     const list = sent.filter((one) => one.id === 1 && one.type === FrameType.Data)
@@ -302,16 +304,22 @@ const broken = [
   { is: 'ends too early', next: () => undefined },
 ]
 for (const { is, next } of broken) {
-  test(`a large response that ${is} is reset, so that the client retries`, () => {
+  test(`a large response that ${is} is reset, so that the client retries`, async () => {
     let closed = 0
     const parts: RangeResponseInit[] = [{ count: 5 }]
     const kv = {
       ...kvHandlers(fakeMemberPort()),
       range: (_: unknown, call: UnaryCall<RangeResponseInit>) =>
-        call.replyInChunks?.({ bytes: 1_000, next: () => parts.shift() ?? next(), close: () => closed++ }),
+        call.replyInChunks?.({
+          bytes: 1_000,
+          prepare: async () => {},
+          next: () => parts.shift() ?? next(),
+          close: () => closed++,
+        }),
     }
     const raw = new RawConnection([hostService(KvService, kv, openGate)]).sendPreface()
     raw.send(raw.callHead(1, rangePath), messageFrame(1, RangeRequest.encode({ key: 'a' })))
+    await setImmediate()
     assert.deepEqual([[...resetsOf(raw.take())], closed], [[[1, ErrorCode.RefusedStream]], 1])
   })
 }

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { KvService, PutRequest, PutResponse } from '../../src/generated/etcdserverpb/kv.ts'
 import { WatchService } from '../../src/generated/etcdserverpb/watch.ts'
 import { LockService } from '../../src/generated/v3lockpb/v3lock.ts'
@@ -210,29 +211,33 @@ function chunkedResponse() {
   return {
     bytes: chunks.length * PutResponse.size(chunk),
     blocks: 'requests' as const,
-    waitForTurn: () => Promise.resolve(),
+    prepare: () => Promise.resolve(),
     next: () => chunks.pop(),
     close: () => undefined,
   }
 }
 
-test('a large response that the client does not read does not hold up the next one', () => {
+test('a large response that the client does not read does not hold up the next one', async () => {
   const { raw, calls, statuses, put, sendAll } = scene()
   put(10)
   const read = put(10)
   sendAll()
   for (const id of [0, read]) raw.send(frame(FrameType.WindowUpdate, 0, id, uint32(MiB)))
   for (const call of calls) call.replyInChunks?.(chunkedResponse())
-  for (let i = 0; i < 5; i++) sendAll()
+  for (let i = 0; i < 5; i++) {
+    await setImmediate()
+    sendAll()
+  }
   assert.deepEqual(statuses, ['headers', 'headers', '0'])
 })
 
-test('large responses that wait for their turn on a stalled connection are all reset together', () => {
+test('large responses that wait for their turn on a stalled connection are all reset together', async () => {
   const { raw, calls, put, sendAll, wait } = scene()
   const ids = Array.from({ length: 20 }, () => put(10))
   sendAll()
   for (const id of ids) raw.send(frame(FrameType.WindowUpdate, 0, id, uint32(MiB)))
   for (const call of calls) call.replyInChunks?.(chunkedResponse())
+  await setImmediate()
   sendAll()
   wait(11)
   assert.deepEqual([...resetsOf(raw.take()).keys()], ids)

@@ -2,8 +2,10 @@
 import { RequestError } from '../../base/errors.ts'
 import type { Client } from '../../resources/clients.ts'
 import { type MemoryUse, type Reservation, smallBytes } from '../../resources/memory-pool.ts'
+import { MemoryTally } from '../../resources/memory-tally.ts'
 import type { Resources } from '../../resources/resources.ts'
 import type { ReadControl } from '../../state/mvcc/requests.ts'
+import { fieldBytes } from './response-layout.ts'
 import type { ResponseStream, UnaryCall } from './service.ts'
 
 const KiB = 1024
@@ -14,16 +16,24 @@ export const inlineResponseBytesMax = 1024 * KiB
  * millisecond.
  */
 export const responseChunkBytes = 128 * KiB
+/** The chunk size for which a list always has memory. */
+export const reservedChunkBytes = (3 / 4) * responseChunkBytes
 /** A larger reservation is for a result that is in memory whole. */
 const streamedBytesMax = 8192 * KiB
 
 export class ClientRead implements ReadControl {
   readonly mayDefer: boolean
+  readonly itemBytes = fieldBytes
+  readonly chunkBytes = reservedChunkBytes
   readonly client: Client
   readonly #resources: Resources
   readonly #call: UnaryCall<never> | ResponseStream<never>
   readonly #followsWrite: boolean
   #reservation: Reservation | undefined = undefined
+  #reservedBytes = 0
+  #extra: MemoryTally | undefined = undefined
+  /** Rejects the latest wait for memory. A stream may wait many times, but gets only one listener. */
+  #cancelWait: (() => void) | undefined = undefined
 
   /** @param followsWrite true if the read completes the result of a write that has been applied */
   constructor(resources: Resources, call: UnaryCall<never> | ResponseStream<never>, followsWrite = false) {
@@ -65,31 +75,54 @@ export class ClientRead implements ReadControl {
     const { memory } = this.#resources
     if (bytes > memory.readBytesMax)
       throw new RequestError(this.#followsWrite ? 'ResponseTooLargeForMemory' : 'RangeTooLargeForMemory')
-    this.release()
-    if (memory.hasRoom(this.client, bytes)) this.hold(bytes)
-    else {
-      await new Promise<void>((resolve, reject) => {
-        this.#reservation = memory.request(this.client, useFor(bytes), memory.chargeFor(bytes), resolve)
-        const cancel = (): void => reject(new RequestError('Canceled'))
-        if ('onCancel' in this.#call) this.#call.onCancel(cancel)
-        else this.#call.onEnd(cancel)
-      })
-    }
+    await this.acquire(bytes, useFor(bytes))
     // Reading and encoding up to one chunk follows without another pause.
     if (bytes > smallBytes && bytes < inlineResponseBytesMax) await this.turn(bytes)
   }
 
+  /** Replaces the reservation once the pool has room. Rejects if the client goes in the meantime. */
+  async acquire(bytes: number, use: MemoryUse): Promise<void> {
+    const { memory } = this.#resources
+    this.release()
+    if (memory.hasRoom(this.client, bytes)) return this.hold(bytes, use)
+    await new Promise<void>((resolve, reject) => {
+      this.#reservation = memory.request(this.client, use, memory.chargeFor(bytes), resolve)
+      this.#reservedBytes = bytes
+      const isListening = this.#cancelWait !== undefined
+      this.#cancelWait = () => reject(new RequestError('Canceled'))
+      // A call that is already canceled runs a new listener immediately.
+      if (isListening && !this.#call.canceled) return
+      const cancel = (): void => this.#cancelWait?.()
+      if ('onCancel' in this.#call) this.#call.onCancel(cancel)
+      else this.#call.onEnd(cancel)
+    })
+  }
+
+  get reservedBytes(): number {
+    return this.#reservedBytes
+  }
+
+  /** Charges memory beyond the reservation, without waiting. Only a negative charge returns it. */
+  chargeExtra(bytes: number): void {
+    if (bytes === 0) return
+    this.#extra ??= new MemoryTally(this.#resources.memory, 'responses')
+    this.#extra.add(this.client, bytes)
+  }
+
+  /** Changes the size of the reservation, if memory is plentiful. */
   tryResize(bytes: number): boolean {
     if (this.#reservation === undefined || !this.isPlentiful(bytes)) return false
     this.#reservation.resize(bytes)
+    this.#reservedBytes = bytes
     return true
   }
 
   /** Replaces the reservation by one for memory that the result already holds. */
-  hold(bytes: number): void {
+  hold(bytes: number, use = useFor(bytes)): void {
     const { memory } = this.#resources
     this.release()
-    this.#reservation = memory.reserve(this.client, useFor(bytes), memory.chargeFor(bytes))
+    this.#reservation = memory.reserve(this.client, use, memory.chargeFor(bytes))
+    this.#reservedBytes = bytes
   }
 
   /** True if other requests are waiting for this read's memory. */
@@ -100,6 +133,7 @@ export class ClientRead implements ReadControl {
   release(): void {
     this.#reservation?.release()
     this.#reservation = undefined
+    this.#reservedBytes = 0
   }
 }
 

@@ -1,176 +1,144 @@
 /**
- * Sends one large watch message, or its fragments, at the pace of the client.
+ * Encodes the large messages of one watch stream, and writes them as the stream has room.
  *
- * A chunk is read only when the stream has room, so a stalled stream holds about one chunk. Once a compaction waits for
- * the rows, the remaining chunks are queued at once if memory is plentiful. Otherwise the host resets a stalled stream.
+ *   | 0x5a | length | 0x08 0x01, for a delete | 0x12 | length | key-value | 0x1a | length | previous row |   for each event
  *
  * A host without `writeInParts` needs each message whole, so the memory for the whole message is reserved first.
  */
+import { assert } from '../../base/assert.ts'
 import { RequestError } from '../../base/errors.ts'
 import { WatchResponse, type WatchResponseInit } from '../../generated/etcdserverpb/watch.ts'
-import type { Event } from '../../generated/mvccpb/kv.ts'
-import type { Client } from '../../resources/clients.ts'
-import type { MemoryUse, Reservation } from '../../resources/memory-pool.ts'
+import { type Event, EventType, KeyValue } from '../../generated/mvccpb/kv.ts'
 import type { Resources } from '../../resources/resources.ts'
-import { workCost } from '../../resources/work-scheduler.ts'
-import type { DeferredEvents, DeferredEventsListener } from '../../state/mvcc/deferred-events.ts'
-import type { EventChunk, MessagePlan } from '../../state/mvcc/event-chunks.ts'
+import type { Change } from '../../state/mvcc/change.ts'
+import type { EventRows, EventSizes } from '../../state/mvcc/event-plan.ts'
+import type { ListSize, RowPlan } from '../../state/mvcc/row-plan.ts'
+import { ClientRead, responseChunkBytes } from './client-read.ts'
+import { fieldBytes, writeField } from './response-layout.ts'
 import {
   type Blocked,
   type Observer,
   type PartWriter,
   type ResponseStream,
   stallTimeoutsMs,
-  type Timer,
   type Timers,
+  type TransferStatus,
 } from './service.ts'
+import { limitStall, Transfer } from './transfer.ts'
 
 /** A whole message is in memory as chunks, and twice in base64 while the gateway joins its line. */
 const wholeMessageCopies = 4
 const decodedEventHeapBytes = 300
 
+const tagEvents = 0x5a
+const tagType = 0x08
+const tagKv = 0x12
+const tagPrevKv = 0x1a
+
+export const eventSizes: EventSizes = {
+  batchBytesMax: responseChunkBytes,
+  headBytesMax: 64,
+  eventBytes: (change, previousBytes) => fieldBytes(eventBytes(change, previousBytes)),
+}
+
 export interface EventTransferPorts {
   readonly stream: ResponseStream<WatchResponseInit>
-  readonly client: Client
   readonly resources: Resources
   readonly timers: Timers
   readonly observer: Pick<Observer, 'onWatchSent'>
 }
 
-export class EventTransfer implements DeferredEventsListener {
+export class EventTransfer implements TransferStatus {
   readonly #ports: EventTransferPorts
-  /** A separate object, because the host keeps it after the transfer. */
-  readonly #status: { blocks: Blocked | undefined } = { blocks: undefined }
+  readonly #read: ClientRead
+  #transfer: Transfer<EventRows, Buffer> | undefined
   #hasRoom = true
-  #unsentBytes = 0
-  #reservation: Reservation | undefined
-  #stallTimer: Timer | undefined
   #wake: (() => void) | undefined
   /** The time that the current message has spent in the host's write methods. */
   #writingMs = 0
 
   constructor(ports: EventTransferPorts) {
     this.#ports = ports
+    this.#read = new ClientRead(ports.resources, ports.stream)
+  }
+
+  get blocks(): Blocked | undefined {
+    return this.#transfer?.blocks
   }
 
   /**
-   * Resolves once all events are written and the stream has room again. Rejects if the stream ends first.
+   * Sends one message or its fragments, and resolves once the stream has room again. Rejects if the stream ends first.
    * @param head the response without its events
    */
-  async run(head: WatchResponseInit, events: DeferredEvents): Promise<void> {
+  async run(head: WatchResponseInit, planning: Promise<RowPlan<EventRows>>): Promise<void> {
     const { stream, observer } = this.#ports
+    const plan = await planning
+    const transfer = new Transfer(plan, this.#read, encodeEvents)
+    this.#transfer = transfer
+    plan.onBlockingCompaction = () => this.#wake?.()
     try {
-      const messages = await events.messages
-      for (const { bytes } of messages) this.#unsentBytes += bytes
-      for (const message of messages) {
-        const fields = { ...head, fragment: message !== messages.at(-1) }
+      if (stream.ended) throw new RequestError('Canceled')
+      for (const message of plan.rows.lists) {
+        const fields = { ...head, fragment: message !== plan.rows.lists.at(-1) }
         const encoded = WatchResponse.encode(fields)
-        const write = stream.writeInParts?.(encoded.length + message.bytes, this.#status)
-        if (write === undefined) await this.#sendWhole(fields, message, events)
+        const write = stream.writeInParts?.(encoded.length + message.encodedBytes, this)
+        if (write === undefined) await this.#sendWhole(fields, message, transfer)
         else {
           this.#write(() => write(encoded))
-          for (const chunk of message.chunks) await this.#sendChunk(write, chunk, events)
+          for (let left = message.encodedBytes; left > 0; ) left -= await this.#sendChunk(write, transfer)
         }
-        observer.onWatchSent?.('events', this.#writingMs / 1000, message.eventCount)
+        observer.onWatchSent?.('events', this.#writingMs / 1000, message.count)
         this.#writingMs = 0
       }
-      await this.#waitUntil(() => this.#hasRoom)
     } finally {
-      this.#release()
-      this.#close(events)
+      this.#transfer = undefined
+      transfer.close()
+      this.#read.release()
     }
+    await this.#waitUntil(() => this.#hasRoom)
   }
 
   /** Call it when the stream drains or ends. */
   onStreamChanged(): void {
+    if (this.#ports.stream.ended) this.#transfer?.close()
     this.#hasRoom = true
     this.#wake?.()
   }
 
-  onBlockingCompaction(): void {
-    this.#status.blocks = 'compaction'
-    this.#wake?.()
+  /** Returns the chunk's size. Chunks that outrun the client wait in the host, which counts a shared one only once. */
+  async #sendChunk(write: PartWriter, transfer: Transfer<EventRows, Buffer>): Promise<number> {
+    await this.#waitUntil(() => this.#hasRoom || transfer.shouldOutrunClient)
+    const chunk = await transfer.next()
+    this.#write(() => write(chunk))
+    return chunk.length
   }
 
-  onStoreClosed(): void {
-    this.#ports.stream.end(new RequestError('Stopped'))
-  }
-
-  async #sendChunk(write: PartWriter, chunk: EventChunk, events: DeferredEvents): Promise<void> {
-    const { memory } = this.#ports.resources
-    await this.#waitUntil(
-      () => this.#hasRoom || (this.#status.blocks !== undefined && memory.isPlentiful(this.#unsentBytes)),
-    )
-    await this.#waitForTurn(chunk)
-    await this.#reserve('responses', chunk.bytes)
-    const part = await this.#read(chunk, events)
-    // The host accounts for what it queues.
-    this.#release()
-    this.#write(() => write(part))
-  }
-
-  async #sendWhole(fields: WatchResponseInit, message: MessagePlan, events: DeferredEvents): Promise<void> {
-    const bytes = wholeMessageCopies * message.bytes + decodedEventHeapBytes * message.eventCount
-    if (bytes > this.#ports.resources.memory.readBytesMax) throw new RequestError('EventsTooLargeForMemory')
-    await this.#reserve('large-reads', bytes)
+  async #sendWhole(fields: WatchResponseInit, message: ListSize, transfer: Transfer<EventRows, Buffer>): Promise<void> {
+    const { stream, resources, timers } = this.#ports
+    const bytes = wholeMessageCopies * message.encodedBytes + decodedEventHeapBytes * message.count
+    if (bytes > resources.memory.readBytesMax) throw new RequestError('EventsTooLargeForMemory')
+    await this.#read.acquire(bytes, 'large-reads')
     const decoded: Event[] = []
-    for (const chunk of message.chunks) {
-      await this.#waitForTurn(chunk)
-      decoded.push(...WatchResponse.decode(await this.#read(chunk, events)).events)
-    }
-    this.#write(() => this.#ports.stream.write({ ...fields, events: decoded.splice(0) }))
+    while (decoded.length < message.count) decoded.push(...WatchResponse.decode(await transfer.next()).events)
+    this.#write(() => stream.write({ ...fields, events: decoded.splice(0) }))
     // Only the queued copy remains, at most in base64.
-    this.#reservation?.resize(this.#ports.resources.memory.chargeFor((4 / 3) * message.bytes))
-    this.#limitStall()
-    await this.#waitUntil(() => this.#hasRoom)
-    this.#release()
-  }
-
-  /** The host reports no progress within a whole message, so the longer timeout applies to both kinds of stall. */
-  #limitStall(): void {
-    const { stream, timers, resources, client } = this.#ports
-    this.#stallTimer = timers.after(stallTimeoutsMs.compaction, () => {
-      if (this.#status.blocks === undefined && !resources.memory.blocksOthers(client)) this.#limitStall()
-      else {
-        stream.end(new RequestError('Overloaded'))
-        // Only closing the connection frees the bytes that the host has queued.
-        stream.socket?.destroy()
-      }
-    })
-  }
-
-  async #read(chunk: EventChunk, events: DeferredEvents): Promise<Buffer> {
-    if (this.#ports.stream.ended) throw new RequestError('Canceled')
-    const part = await events.read(chunk)
-    this.#unsentBytes -= chunk.bytes
-    if (this.#unsentBytes === 0) this.#close(events)
-    return part
+    this.#read.hold((4 / 3) * message.encodedBytes, 'large-reads')
+    const abort = (): void => {
+      stream.end(new RequestError('Overloaded'))
+      // Only closing the connection frees the bytes that the host has queued.
+      stream.socket?.destroy()
+    }
+    // The host reports no progress within a whole message, so the longer timeout applies to both kinds of stall.
+    const stall = limitStall(transfer, timers, abort, stallTimeoutsMs.compaction)
+    await this.#waitUntil(() => this.#hasRoom).finally(() => stall.cancel())
   }
 
   #write(write: () => boolean): void {
-    const { timers } = this.#ports
+    const { timers, resources } = this.#ports
+    resources.clients.noteActive(this.#read.client)
     const startMs = timers.nowMs()
     this.#hasRoom = write()
     this.#writingMs += timers.nowMs() - startMs
-  }
-
-  #waitForTurn({ bytes, eventCount }: EventChunk): Promise<void> {
-    const { resources, client } = this.#ports
-    resources.clients.noteActive(client)
-    return resources.scheduler.turn(client, bytes + workCost.key * eventCount)
-  }
-
-  async #reserve(use: MemoryUse, bytes: number): Promise<void> {
-    const { client, resources } = this.#ports
-    const { memory } = resources
-    let isGranted = memory.hasRoom(client, bytes)
-    this.#reservation = isGranted
-      ? memory.reserve(client, use, memory.chargeFor(bytes))
-      : memory.request(client, use, memory.chargeFor(bytes), () => {
-          isGranted = true
-          this.#wake?.()
-        })
-    await this.#waitUntil(() => isGranted)
   }
 
   async #waitUntil(isReady: () => boolean): Promise<void> {
@@ -182,15 +150,25 @@ export class EventTransfer implements DeferredEventsListener {
     }
     throw new RequestError('Canceled')
   }
+}
 
-  #release(): void {
-    this.#reservation?.release()
-    this.#stallTimer?.cancel()
-    this.#stallTimer = undefined
-  }
+function eventBytes({ deleted, kv }: Change, previousBytes: number | undefined): number {
+  return (
+    (deleted ? 2 : 0) + fieldBytes(KeyValue.size(kv)) + (previousBytes === undefined ? 0 : fieldBytes(previousBytes))
+  )
+}
 
-  #close(events: DeferredEvents): void {
-    events.close()
-    this.#status.blocks = undefined
+function encodeEvents(events: readonly EventRows[], bytes: number): Buffer {
+  const buffer = Buffer.allocUnsafeSlow(bytes)
+  let at = 0
+  for (const { change, previousRow } of events) {
+    at = writeField(buffer, at, tagEvents, eventBytes(change, previousRow?.length))
+    if (change.deleted) at = writeField(buffer, at, tagType, EventType.DELETE)
+    at = KeyValue.encodeInto(change.kv, buffer, writeField(buffer, at, tagKv, KeyValue.size(change.kv)))
+    if (previousRow === undefined) continue
+    at = writeField(buffer, at, tagPrevKv, previousRow.length)
+    at += previousRow.copy(buffer, at)
   }
+  assert(at === bytes, 'a chunk of events has its planned size', at, bytes)
+  return buffer
 }

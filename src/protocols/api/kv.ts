@@ -26,7 +26,6 @@ import type {
   TxnResult,
   WriteResult,
 } from '../../state/mvcc/requests.ts'
-import { sumKvBytes } from '../../state/mvcc/result-size.ts'
 import { putCost, txnPutCost } from '../../state/quota/backend-cost.ts'
 import { ClientRead } from './client-read.ts'
 import { header } from './header.ts'
@@ -39,7 +38,7 @@ import {
   isReadOnly,
   isSerializable,
 } from './kv-check.ts'
-import { LargeResponseSender } from './large-responses.ts'
+import { LargeResponseSender, readStreamedChunk } from './large-responses.ts'
 import type { Done, MemberPort } from './member-port.ts'
 import { rangeReturnsValues, txnReturnsValues, writeReturnsValues } from './response-shape.ts'
 import { sendAll } from './send-all.ts'
@@ -249,13 +248,11 @@ async function* rangeChunks(
   const read = new ClientRead(backend.resources, stream)
   let last: RangeResult | undefined
   try {
-    for await (const chunk of backend.keys.rangeStream(request, stream, read)) {
+    for await (const planned of backend.keys.rangeStream(request, stream, read)) {
+      const chunk = await readStreamedChunk(planned, read)
       // The last chunk waits for the end of the source, which checks the caller's permissions again.
       if (chunk.revision !== 0) last = chunk
-      else {
-        yield { rangeResponse: { kvs: chunk.kvs } }
-        await read.turn(sumKvBytes(chunk.kvs) + workCost.key * chunk.kvs.length)
-      }
+      else yield { rangeResponse: { kvs: chunk.kvs } }
     }
     if (last !== undefined) yield { rangeResponse: rangeResponse(backend, last) }
   } finally {

@@ -22,18 +22,18 @@ import type { Resources } from '../../resources/resources.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import { type KeyValue, retainedValueBytes } from '../../state/mvcc/key-value.ts'
 import { resultKeyHeapBytes } from '../../state/mvcc/range-size.ts'
-import type {
-  DeferredKeyValues,
-  DeleteRangeResult,
-  PutResult,
-  RangeResult,
-  TxnResult,
-} from '../../state/mvcc/requests.ts'
+import type { DeleteRangeResult, KeyRow, PutResult, RangeResult, TxnResult } from '../../state/mvcc/requests.ts'
 import { forEachKvList, sumKvBytes, txnResultBytes } from '../../state/mvcc/result-size.ts'
-import { chunkShareBytes, DeferredResponse, findChunkEnd } from './chunked-range.ts'
+import { decodeKeyRow } from '../../state/mvcc/row.ts'
+import type { RowPlan } from '../../state/mvcc/row-plan.ts'
+import { DeferredResponse } from './chunked-range.ts'
 import { ClientRead, inlineResponseBytesMax, responseChunkBytes } from './client-read.ts'
 import type { KvResponse } from './response-layout.ts'
 import { runOrFail, type UnaryCall } from './service.ts'
+import { Transfer } from './transfer.ts'
+
+/** Encoding one key takes as long as copying this many bytes. */
+const keyCostBytes = 64
 
 export class LargeResponseSender {
   readonly #resources: Resources
@@ -73,7 +73,7 @@ export class LargeResponseSender {
     // Counting a key takes about as long as sending a byte.
     else if (!this.#tryReplyWhole(call, response, sumKvBytes(kvs), workCost.key * kvs.length + count, read)) {
       const parts = splitIntoChunks(response, kvs, chunkShareBytes, (some) => ({ kvs: some }))
-      this.#replyInChunks(call, response, RangeResponse.size(response), parts, kvs, read)
+      this.#replyInChunks(call, response, RangeResponse, parts, kvs, read)
     }
   }
 
@@ -100,7 +100,7 @@ export class LargeResponseSender {
     if (deferred !== undefined) sendDeferred(call, { case: 'responseDeleteRange', value: response }, deferred, read)
     else if (!this.#tryReplyWhole(call, response, sumKvBytes(prevKvs), 0, read)) {
       const parts = splitIntoChunks(response, prevKvs, chunkShareBytes, (some) => ({ prevKvs: some }))
-      this.#replyInChunks(call, response, DeleteRangeResponse.size(response), parts, prevKvs, read)
+      this.#replyInChunks(call, response, DeleteRangeResponse, parts, prevKvs, read)
     }
   }
 
@@ -119,7 +119,7 @@ export class LargeResponseSender {
       () => responseChunkBytes,
       (some) => ({ responses: some }),
     )
-    this.#replyInChunks(call, response, TxnResponse.size(response), parts, lists.flat(), read)
+    this.#replyInChunks(call, response, TxnResponse, parts, lists.flat(), read)
   }
 
   /**
@@ -145,11 +145,13 @@ export class LargeResponseSender {
   #replyInChunks<T>(
     call: UnaryCall<T>,
     summary: T,
-    bytes: number,
+    codec: { size(message: T): number },
     parts: Iterator<T, undefined>,
     kvs: readonly KeyValue[],
     read = new ClientRead(this.#resources, call),
   ): void {
+    const bytes = codec.size(summary)
+    let part = parts.next().value
     read.hold(Math.max(bytes, retainedValueBytes(kvs)) + kvs.length * resultKeyHeapBytes)
     call.replyInChunks?.({
       bytes,
@@ -157,8 +159,15 @@ export class LargeResponseSender {
       get blocks() {
         return read.blocksOthers ? 'requests' : undefined
       },
-      waitForTurn: () => read.turn(workCost.slice),
-      next: () => parts.next().value,
+      prepare: async () => {
+        // A chunk of small keys has fewer bytes, but takes as long.
+        if (part !== undefined) await read.turn(Math.max(codec.size(part), workCost.slice / 2))
+      },
+      next: () => {
+        const current = part
+        part = parts.next().value
+        return current
+      },
       close: () => read.release(),
     })
   }
@@ -167,11 +176,29 @@ export class LargeResponseSender {
 function sendDeferred<Response extends KvResponse>(
   call: UnaryCall<NoInfer<Response>['value']>,
   response: Response,
-  deferred: DeferredKeyValues,
+  deferred: RowPlan<KeyRow>,
   read: ClientRead | undefined,
 ): void {
   assert(read !== undefined && call.replyInChunks !== undefined, 'values are deferred only if the read allows it')
   call.replyInChunks(new DeferredResponse(deferred, response, read))
+}
+
+/** Returns a chunk of RangeStream with its key-values. A chunk from a replica's source has them already. */
+export async function readStreamedChunk({ deferred, ...chunk }: RangeResult, read: ClientRead): Promise<RangeResult> {
+  if (deferred === undefined) return chunk
+  const transfer = new Transfer(deferred, read, (rows) => rows.map(decodeKeyRow))
+  try {
+    const kvs = await transfer.next()
+    assert(transfer.isFinished, 'a streamed chunk is one batch')
+    return { ...chunk, kvs }
+  } finally {
+    transfer.close()
+  }
+}
+
+/** The share of a chunk that one key takes. */
+function chunkShareBytes({ key, value }: KeyValue): number {
+  return keyCostBytes + key.length + value.length
 }
 
 /** Splits a response's list into chunks. The other fields go in the first chunk. */
@@ -182,7 +209,8 @@ function* splitIntoChunks<T, Item>(
   toChunk: (items: readonly Item[]) => T,
 ): Generator<T, undefined> {
   for (let at = 0; at < items.length; ) {
-    const end = findChunkEnd(items, at, getBytes)
+    let end = at
+    for (let bytes = 0; end < items.length && bytes < responseChunkBytes; end++) bytes += getBytes(items[end] as Item)
     const part = toChunk(items.slice(at, end))
     yield at === 0 ? { ...whole, ...part } : part
     at = end

@@ -13,7 +13,7 @@ import {
 import { KeyValue } from '../../generated/mvccpb/kv.ts'
 import { type Codec, eagerLists } from '../../generated/runtime/codec.ts'
 import { placeholderKv } from '../../state/mvcc/key-value.ts'
-import type { ListSize } from '../../state/mvcc/requests.ts'
+import type { ListSize } from '../../state/mvcc/row-plan.ts'
 import { varintSize, writeVarint } from '../../state/mvcc/varint.ts'
 
 export type KvResponse = NonNullable<ResponseOpInit['response']>
@@ -62,7 +62,25 @@ export function layOutJson(response: KvResponse): readonly string[] {
   return JSON.stringify(codecOf(response).toJson(response.value, eagerLists)).split(keyValueJson(placeholderKv))
 }
 
-export function keyValueJson(kv: KeyValue): string {
+/** Converts encoded items of one list to JSON, without the brackets. */
+export function listItemsJson(items: Buffer): string {
+  const isDeletion = items[0] === formats.responseDeleteRange.listTag
+  const kvs = isDeletion ? DeleteRangeResponse.decode(items).prevKvs : RangeResponse.decode(items).kvs
+  return kvs.map(keyValueJson).join(',')
+}
+
+/** The size of a length-delimited field with a one-byte tag. */
+export function fieldBytes(bytes: number): number {
+  return 1 + varintSize(bytes) + bytes
+}
+
+/** Writes a tag and a number or length. Returns the offset after them. */
+export function writeField(into: Buffer, at: number, tag: number, varint: number): number {
+  into[at] = tag
+  return writeVarint(into, at + 1, varint)
+}
+
+function keyValueJson(kv: KeyValue): string {
   return JSON.stringify(KeyValue.toJson(kv, eagerLists))
 }
 
@@ -98,8 +116,7 @@ function encodeParts(response: KvResponse, lists: Iterator<ListSize, undefined>)
 function asField(tag: number, parts: readonly Part[]): readonly Part[] {
   const length = totalLength(parts)
   const prefix = Buffer.allocUnsafe(1 + varintSize(length))
-  prefix[0] = tag
-  writeVarint(prefix, 1, length)
+  writeField(prefix, 0, tag, length)
   return [prefix, ...parts]
 }
 

@@ -47,10 +47,8 @@ export interface ChunkedResponse<Response> {
   readonly summary?: Response
   /** What is waiting for the client to receive this response, if anything. */
   readonly blocks?: Blocked | undefined
-  /** Called before each `next`, and may overwrite the previous chunk. Returns a promise if the next must be read first. */
-  prepare?(): Promise<void> | undefined
-  /** Resolves in the client's turn, for a host that does not use the work scheduler itself. */
-  waitForTurn?(): Promise<void>
+  /** Called before each chunk is taken. Resolves in the client's turn, once the chunk has been read. */
+  prepare(encoding?: 'json'): Promise<void>
   /** Returns the next chunk, or undefined after the last. Called once the previous chunk has been sent. */
   next?(): Response | undefined
   /**

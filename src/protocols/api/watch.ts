@@ -10,11 +10,12 @@ import type { WatchRequest, WatchResponseInit, WatchService } from '../../genera
 import { FilterType, WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import type { Client } from '../../resources/clients.ts'
 import type { Reservation } from '../../resources/memory-pool.ts'
-import type { DeferredEvents, DeferredEventsListener } from '../../state/mvcc/deferred-events.ts'
+import type { EventRows } from '../../state/mvcc/event-plan.ts'
 import type { Event } from '../../state/mvcc/key-value.ts'
+import type { RowPlan } from '../../state/mvcc/row-plan.ts'
 import type { WatchMessage, WatchStream } from '../../state/mvcc/watch-stream.ts'
 import type { WatchRequest as HubRequest } from '../../state/mvcc/watcher.ts'
-import { EventTransfer } from './event-transfer.ts'
+import { EventTransfer, eventSizes } from './event-transfer.ts'
 import { header } from './header.ts'
 import type { MemberPort } from './member-port.ts'
 import type { BidiStream, Handlers, Observer, Timer, Timers } from './service.ts'
@@ -60,8 +61,10 @@ class WatchCall {
   /** The stream does not read requests while `#full` or `#authorizing` is true. */
   #full = false
   #authorizing = false
-  /** The large message that is being sent, and the responses without events that must follow it. */
-  #large: { readonly transfer: EventTransfer; readonly followers: WatchMessage[] } | undefined
+  /** Created for the first large message. */
+  #transfer: EventTransfer | undefined
+  /** Set while a large message is being sent: the responses without events that must follow it. */
+  #followers: WatchMessage[] | undefined
   /**
    * True while the progress timer is sending, so that metrics can tell periodic progress messages from requested ones.
    */
@@ -82,7 +85,7 @@ class WatchCall {
     this.#watches = backend.keys.openWatch({
       client: this.#client,
       send: (message) => this.#send(message),
-      sendDeferred: (head, open) => this.#sendDeferred(head, open),
+      largeMessages: { sizes: eventSizes, send: (head, plan) => this.#sendLarge(head, plan) },
       fail: (error) => stream.end(error),
       mustWait: () => this.#mustWaitForMemory(),
     })
@@ -92,12 +95,12 @@ class WatchCall {
     this.#stream.onEnd(() => {
       this.#progressTimer?.cancel()
       this.#memoryWait?.release()
-      this.#large?.transfer.onStreamChanged()
+      this.#transfer?.onStreamChanged()
       this.#watches.close()
     })
     this.#stream.onDrain(() => {
-      if (this.#large === undefined) this.#onDrained()
-      else this.#large.transfer.onStreamChanged()
+      if (this.#followers === undefined) this.#onDrained()
+      else this.#transfer?.onStreamChanged()
     })
     this.#stream.listen({
       onMessage: (request) => this.#onRequest(request),
@@ -196,28 +199,27 @@ class WatchCall {
    * response, and a client that never reads could otherwise exhaust memory.
    */
   #send(message: WatchMessage): boolean {
-    if (this.#large !== undefined) this.#large.followers.push(message)
+    if (this.#followers !== undefined) this.#followers.push(message)
     else if (this.#write(message)) return true
     this.#onFull()
     return false
   }
 
-  #sendDeferred(head: WatchMessage, open: (listener: DeferredEventsListener) => DeferredEvents): void {
-    assert(this.#large === undefined, 'a full stream gets no events')
-    const transfer = new EventTransfer({
+  #sendLarge(head: WatchMessage, plan: Promise<RowPlan<EventRows>>): void {
+    assert(this.#followers === undefined, 'a full stream gets no events')
+    this.#transfer ??= new EventTransfer({
       stream: this.#stream,
-      client: this.#client,
       resources: this.#backend.resources,
       timers: this.#timers,
       observer: this.#observer,
     })
     const followers: WatchMessage[] = []
-    this.#large = { transfer, followers }
+    this.#followers = followers
     this.#onFull()
-    transfer
-      .run(this.#response(head), open(transfer))
+    this.#transfer
+      .run(this.#response(head), plan)
       .then(() => {
-        this.#large = undefined
+        this.#followers = undefined
         let hasRoom = true
         for (const message of followers) hasRoom = this.#write(message)
         if (hasRoom) this.#onDrained()

@@ -6,8 +6,8 @@ import type { AddressInfo } from 'node:net'
 import test, { type TestContext } from 'node:test'
 import fc from 'fast-check'
 import { FakeTimers, fakeMemberPort, noopObserver, type Overrides, silentLog } from '../../../test/support/fakes/api.ts'
+import { fakeRowPlan } from '../../../test/support/fakes/row-plan.ts'
 import { RequestError } from '../../base/errors.ts'
-import { RangeResponse } from '../../generated/etcdserverpb/kv.ts'
 import { placeholderKv } from '../../state/mvcc/key-value.ts'
 import type { RangeResult } from '../../state/mvcc/requests.ts'
 import type { WatchMessage } from '../../state/mvcc/watch-stream.ts'
@@ -297,18 +297,10 @@ test('a watch streams one object per line until the client disconnects', async (
 
 /** A result that is read one key at a time. `onRead` gets the key's position, and may throw. */
 function deferredRange(kvs: readonly (typeof kv)[], onRead: (at: number) => void): RangeResult {
-  let at = 0
-  const next = async () => {
-    onRead(at)
-    const buffer = RangeResponse.encode({ kvs: kvs.slice(at, ++at) })
-    return { buffer, sizes: [buffer.length] }
-  }
-  const deferred = {
-    lists: [{ keyCount: kvs.length, encodedBytes: 0 }],
-    blocksCompaction: false,
-    next,
-    close: () => undefined,
-  }
+  const deferred = fakeRowPlan(
+    kvs.map((one) => [one]),
+    { onRead },
+  )
   return { revision: 7, kvs: [placeholderKv], more: false, count: kvs.length, deferred }
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import fc from 'fast-check'
 import { RangeResponse, TxnResponse, type TxnResponseInit } from '../../generated/etcdserverpb/kv.ts'
 import { lazyLists } from '../../generated/runtime/codec.ts'
@@ -35,7 +36,7 @@ test('a chunked response with asynchronous chunks equals the one serialized at o
         ...rest.map(({ kvs, late }) => ({ part: { kvs }, late })),
       ]
       const whole = { ...about, kvs: left.flatMap(({ part }) => part.kvs) }
-      const prepare = () => (left[0]?.late === true ? Promise.resolve() : undefined)
+      const prepare = () => (left[0]?.late === true ? setImmediate() : Promise.resolve())
       const answer = {
         bytes: RangeResponse.size(whole),
         prepare,

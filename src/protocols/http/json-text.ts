@@ -37,8 +37,7 @@ export function chunkedJson<T>(
 
 function* readJsonChunks<T>(response: ChunkedResponse<T>): Generator<JsonFragment, void> {
   for (;;) {
-    const preparing = response.prepare?.()
-    if (preparing !== undefined) yield preparing
+    yield response.prepare('json')
     const text = response.nextJson?.()
     if (text === undefined) return
     yield text
@@ -94,8 +93,7 @@ function* serializeChunkedList<T>(
 }
 
 function* readNextChunk<T>(response: ChunkedResponse<T>): Generator<JsonFragment, T | undefined> {
-  const preparing = response.prepare?.()
-  if (preparing !== undefined) yield preparing
+  yield response.prepare('json')
   return response.next?.()
 }
 

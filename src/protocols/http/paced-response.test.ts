@@ -6,7 +6,13 @@ import { paceResponse } from './paced-response.ts'
 
 test('a response is aborted only if its client stops reading while it blocks other work', async () => {
   const timers = new FakeTimers()
-  const response = { bytes: 1, blocks: undefined as Blocked | undefined, next: () => 'chunk', close: () => undefined }
+  const response = {
+    bytes: 1,
+    blocks: undefined as Blocked | undefined,
+    prepare: async () => {},
+    next: () => 'chunk',
+    close: () => undefined,
+  }
   const aborts: Error[] = []
   const paced = paceResponse(response, timers, (error) => aborts.push(error))
   paced.next?.()

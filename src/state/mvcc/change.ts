@@ -14,7 +14,7 @@ export const messageChangesMax = 1000
 const largeBytes = 1024 * 1024
 const largeChanges = 2048
 
-/** True if a list of changes or events is sent in chunks from the store (`DeferredEvents`), instead of from memory. */
+/** True if a list of changes or events is sent in chunks from the store (`RowPlan`), instead of from memory. */
 export function isLarge(count: number, bytes = 0): boolean {
   return count > largeChanges || (count > 1 && bytes > largeBytes)
 }

@@ -1,22 +1,15 @@
 /**
  * Runs the reads of clients that are too large for an immediate response, or that need values from disk.
  *
- * A read first measures its result in the index, without keeping anything. It then reserves that much memory in one
- * request, and only then collects keys and loads values. A read that waits for memory therefore holds none, and cannot
- * deadlock with another. Every step waits for the client's turn.
+ * A read first measures its result in the index. It then reserves that much memory in one request, and only then loads
+ * values. It keeps the keys of its first step only if memory is plentiful, so a read that waits for memory holds none, and
+ * cannot deadlock with another. Every step waits for the client's turn.
  */
 import { workCost } from '../../resources/work-scheduler.ts'
-import {
-  chooseBatching,
-  DeferredValues,
-  deferredMemoryBytes,
-  type MeasuredRange,
-  oldestRevision,
-  totalSize,
-} from './deferred-values.ts'
 import { placeholderKv } from './key-value.ts'
 import type { RangeExecution } from './range.ts'
-import type { MayDefer, RangeResult, ReadControl } from './requests.ts'
+import { type MeasuredRange, oldestRevision, planRanges } from './range-plan.ts'
+import type { ItemBytes, MayDefer, RangeResult, ReadControl } from './requests.ts'
 import { LoadedRows, type StoreState } from './state.ts'
 import { StepBudget, type Steps, yieldOnly } from './steps.ts'
 
@@ -53,29 +46,31 @@ export async function readRanges(
   const loaded = new LoadedRows()
   const runAll = <T>(steps: Steps<T>): Promise<T> => runSteps(state, steps, loaded, control)
   try {
-    const ranges = await runAll(
+    const measured = await runAll(
       mapInSteps(
         state,
         runs.map((run) => ({ run })),
-        measure,
+        ({ run }) => measure(run, control?.itemBytes),
       ),
     )
-    const total = totalSize(ranges)
+    const memoryBytes = measured.reduce((sum, { size }) => sum + size.memoryBytes, 0)
+    const mayKeepKeys = control?.isPlentiful(otherBytes + memoryBytes) !== false
+    const ranges = measured.map((range) =>
+      mayKeepKeys && range.run.hasAllKeys ? range : { ...range, run: range.run.restart() },
+    )
     const nonEmpty = ranges.filter(({ size }) => size.returned > 0)
-    if (control?.mayDefer !== true || nonEmpty.length === 0 || control.maySendWhole(total.memoryBytes)) {
-      await control?.reserve(otherBytes + total.memoryBytes)
+    if (control?.mayDefer !== true || nonEmpty.length === 0 || control.maySendWhole(memoryBytes)) {
+      await control?.reserve(otherBytes + memoryBytes)
       return { results: await runAll(mapInSteps(state, ranges, (range) => readWhole(range, loaded))) }
     }
-    const batching = chooseBatching(total, control)
-    const sendingBytes = otherBytes + deferredMemoryBytes(total, batching)
-    const sortBytes = sumIfSorted(nonEmpty, 'sortMemoryBytes')
-    await control.reserve(Math.max(sortBytes, sendingBytes + sumIfSorted(nonEmpty, 'keysMemoryBytes')))
-    const ordered = await runAll(mapInSteps(state, nonEmpty, (range) => sortIfNeeded(range, loaded)))
-    if (sortBytes > 0) control.hold(sendingBytes + sumIfSorted(ordered, 'keysMemoryBytes'))
-    return {
-      results: ranges.map(resultWithPlaceholder),
-      deferred: new DeferredValues(state, ordered, control, batching),
-    }
+    const { itemBytes, chunkBytes } = control
+    const largestBytes = nonEmpty.reduce((largest, { size }) => Math.max(largest, size.largestBytes), 0)
+    const sendingBytes = otherBytes + Math.min(memoryBytes, chunkBytes + largestBytes)
+    const sortBytes = nonEmpty.reduce((sum, { run, size }) => sum + (run.needsSort ? size.sortMemoryBytes : 0), 0)
+    await control.reserve(Math.max(sortBytes, sendingBytes + sumKeptKeyBytes(nonEmpty)))
+    const ordered = await runAll(mapInSteps(state, nonEmpty, (range) => sortIfNeeded(range, loaded, itemBytes)))
+    if (sortBytes > 0) control.hold(sendingBytes + sumKeptKeyBytes(ordered))
+    return { results: ranges.map(resultWithPlaceholder), deferred: planRanges(state, ordered, itemBytes) }
   } finally {
     unpin()
   }
@@ -85,21 +80,21 @@ interface CountedRange extends MeasuredRange {
   readonly count: number
 }
 
-function* measure({ run }: Pick<MeasuredRange, 'run'>): Steps<CountedRange> {
-  const size = yield* run.measure()
-  return { run: run.restart(), size, count: run.count }
+function* measure(run: RangeExecution, itemBytes: ItemBytes | undefined): Steps<CountedRange> {
+  const size = yield* run.measure(itemBytes)
+  return { run, size, count: run.count }
 }
 
 function* readWhole({ run, count }: CountedRange, loaded: LoadedRows): Steps<RangeResult> {
   return { ...(yield* run.steps(loaded)), count }
 }
 
-function* sortIfNeeded({ run, size }: MeasuredRange, loaded: LoadedRows): Steps<MeasuredRange> {
-  return { run, size: run.needsSort ? yield* run.sortKeys(loaded) : size }
+function* sortIfNeeded({ run, size }: MeasuredRange, loaded: LoadedRows, itemBytes: ItemBytes): Steps<MeasuredRange> {
+  return { run, size: run.needsSort ? yield* run.sortKeys(loaded, itemBytes) : size }
 }
 
-function sumIfSorted(ranges: readonly MeasuredRange[], field: 'sortMemoryBytes' | 'keysMemoryBytes'): number {
-  return ranges.reduce((sum, { run, size }) => sum + (run.needsSort ? size[field] : 0), 0)
+function sumKeptKeyBytes(ranges: readonly MeasuredRange[]): number {
+  return ranges.reduce((sum, { run, size }) => sum + (run.needsSort || run.hasAllKeys ? size.keysMemoryBytes : 0), 0)
 }
 
 function resultWithPlaceholder({ run, size, count }: CountedRange): RangeResult {

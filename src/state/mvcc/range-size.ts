@@ -1,20 +1,23 @@
 /** The size of a range's result, which the index knows before any value is read. */
 import { revisionKeyBytes } from '../../storage/engine/keyspace.ts'
 import type { FoundKey } from './found-key.ts'
-import { emptyValue } from './key-value.ts'
-import { type RangeRequest, SortTarget } from './requests.ts'
-import { encodeRow } from './row.ts'
-import { varintSize } from './varint.ts'
+import type { KeyIndex } from './key-index.ts'
+import { type ItemBytes, type RangeRequest, SortTarget } from './requests.ts'
+import { bytesWithoutValue } from './row.ts'
 
 /** The heap that one key of a result takes, apart from the bytes of its key and value. */
 export const resultKeyHeapBytes = 240
 
+/** For a result whose exact size in a response does not matter. */
+export const bareRowBytes: ItemBytes = (rowBytes) => rowBytes
+
 export class RangeSize {
+  readonly #itemBytes: ItemBytes
   readonly #limit: number
   readonly #keysOnly: boolean
   /** The number of keys found, which exceeds the limit if the range has more. */
   found = 0
-  /** The size of the keys within the limit, as a repeated field of a response. */
+  /** The size of the keys within the limit, as `itemBytes` counts them. */
   encodedBytes = 0
   largestBytes = 0
   #foundBytes = 0
@@ -23,7 +26,8 @@ export class RangeSize {
   #sortedBytes = 0
   readonly #sortsByValue: boolean
 
-  constructor({ limit, keysOnly, sortTarget }: RangeRequest) {
+  constructor({ limit, keysOnly, sortTarget }: RangeRequest, itemBytes = bareRowBytes) {
+    this.#itemBytes = itemBytes
     this.#sortsByValue = sortTarget === SortTarget.Value
     this.#limit = limit > 0 ? limit : Number.POSITIVE_INFINITY
     this.#keysOnly = keysOnly
@@ -34,11 +38,31 @@ export class RangeSize {
   }
 
   add(key: FoundKey): void {
-    const bytes = fieldBytes(encodedKeyValueBytes(key, this.#keysOnly))
+    this.#add(returnedRowBytes(key, this.#keysOnly), key.key.length, key.rowBytes)
+  }
+
+  /** Like `add`, without creating the key. */
+  addRecord(index: KeyIndex, slot: number, record: number): void {
+    const keyBytes = index.slots.keys.lengthOf(slot)
+    const storedBytes = index.rowBytesOf(slot, record)
+    const returnedBytes = this.#keysOnly
+      ? bytesWithoutValue(
+          keyBytes,
+          index.createRevisionOf(slot, record),
+          index.mainRevisionOf(slot, record),
+          index.versionOf(slot, record),
+          0n,
+        )
+      : storedBytes - revisionKeyBytes
+    this.#add(returnedBytes, keyBytes, storedBytes)
+  }
+
+  #add(returnedBytes: number, keyBytes: number, storedBytes: number): void {
+    const bytes = this.#itemBytes(returnedBytes)
     if (this.found++ < this.#limit) this.encodedBytes += bytes
     this.#foundBytes += bytes
-    this.#keyBytes += key.key.length
-    if (this.#sortsByValue) this.#sortedBytes += key.rowBytes
+    this.#keyBytes += keyBytes
+    if (this.#sortsByValue) this.#sortedBytes += storedBytes
     this.largestBytes = Math.max(this.largestBytes, bytes)
   }
 
@@ -59,18 +83,9 @@ export class RangeSize {
   }
 }
 
-/** The size of a key's KeyValue message in a response. A row is stored in the same encoding. */
-export function encodedKeyValueBytes(key: FoundKey, keysOnly: boolean): number {
-  return keysOnly ? bytesWithoutValue(key) : key.rowBytes - revisionKeyBytes
-}
-
-function bytesWithoutValue({ key, createRevision, modRevision, version, lease }: FoundKey): number {
+/** The size of the row that a range returns for a key. */
+export function returnedRowBytes(found: FoundKey, keysOnly: boolean): number {
+  if (!keysOnly) return found.rowBytes - revisionKeyBytes
   // As in etcd, a key without its value has a lease only if the range is sorted by value.
-  if (lease !== 0n) return encodeRow(key, createRevision, modRevision, version, emptyValue, lease).length
-  return fieldBytes(key.length) + 3 + varintSize(createRevision) + varintSize(modRevision) + varintSize(version)
-}
-
-/** The size of a length-delimited protobuf field with a one-byte tag. */
-export function fieldBytes(bytes: number): number {
-  return 1 + varintSize(bytes) + bytes
+  return bytesWithoutValue(found.key.length, found.createRevision, found.modRevision, found.version, found.lease)
 }

@@ -5,16 +5,18 @@
  * and halves if it was above twice the target (as in etcd 3.7). Large values may follow small ones, so a chunk also ends
  * at a size that the index knows before any value is read.
  *
- * The revision is pinned only while a chunk is read, so a slow client cannot delay a compaction.
+ * Each chunk is a plan of its own, with one batch. The revision is not pinned between them,
+ * so a slow client cannot delay a compaction.
  */
 import { RequestError } from '../../base/errors.ts'
 import { runSteps } from './client-reads.ts'
-import { type FoundKey, fillValues } from './found-key.ts'
-import { detachKv, type KeyValue } from './key-value.ts'
+import type { FoundKey } from './found-key.ts'
+import { placeholderKv } from './key-value.ts'
 import type { RangeExecution } from './range.ts'
-import { encodedKeyValueBytes, resultKeyHeapBytes } from './range-size.ts'
+import { KeyBatch } from './range-plan.ts'
+import { bareRowBytes } from './range-size.ts'
 import type { RangeResult, ReadControl } from './requests.ts'
-import { sumKvBytes } from './result-size.ts'
+import { RowPlan } from './row-plan.ts'
 import { LoadedRows, type StoreState } from './state.ts'
 import { type Steps, yieldOnly } from './steps.ts'
 
@@ -33,13 +35,13 @@ export async function* streamRange(
   run: RangeExecution,
   { targetBytes, control }: StreamOptions,
 ): AsyncGenerator<RangeResult, void, undefined> {
-  const reader = new ChunkReader(state, run, control)
-  if (run.needsSort) await whilePinned(state, run.at, () => reader.sort())
-  for (let keysMax = firstKeys; !reader.isFinished; ) {
+  const planner = new ChunkPlanner(state, run, control)
+  if (run.needsSort) await whilePinned(state, run.at, () => planner.sort())
+  for (let keysMax = firstKeys; !planner.isFinished; ) {
     state.stats.ranges++
-    const chunk = await whilePinned(state, run.at, () => reader.read(keysMax))
-    const bytes = sumKvBytes(chunk.kvs)
-    if (bytes < targetBytes / 2 && chunk.kvs.length === keysMax) keysMax *= 2
+    const chunk = await whilePinned(state, run.at, () => planner.plan(keysMax))
+    const { count = 0, encodedBytes: bytes = 0 } = chunk.deferred?.rows.lists[0] ?? {}
+    if (bytes < targetBytes / 2 && count === keysMax) keysMax *= 2
     else if (bytes > targetBytes * 2) keysMax = Math.max(1, Math.floor(keysMax / 2))
     yield chunk
   }
@@ -55,7 +57,7 @@ async function whilePinned<T>(state: StoreState, revision: number, read: () => P
   }
 }
 
-class ChunkReader {
+class ChunkPlanner {
   isFinished = false
   readonly #state: StoreState
   readonly #run: RangeExecution
@@ -82,24 +84,26 @@ class ChunkReader {
     this.#control?.hold(sorted.keysMemoryBytes + sendingBytes)
   }
 
-  async read(keysMax: number): Promise<RangeResult> {
+  async plan(keysMax: number): Promise<RangeResult> {
     const run = this.#run
-    const { keys, bytes } = await this.#runSteps(this.#findKeys(keysMax))
-    if (!run.needsSort) await this.#control?.reserve(bytes)
-    const kvs = run.keysOnly ? keys : await this.#runSteps(this.#readValues(keys))
-    if (!this.isFinished) return { revision: 0, kvs, more: false, count: 0 }
-    return { revision: run.current, kvs, more: this.#foundKeys > run.limit, count: run.count }
+    const batch = await this.#runSteps(this.#findKeys(keysMax))
+    const { memoryBytes } = batch
+    if (!run.needsSort) await this.#control?.reserve(memoryBytes)
+    const summary = this.isFinished
+      ? { revision: run.current, more: this.#foundKeys > run.limit, count: run.count }
+      : { revision: 0, more: false, count: 0 }
+    if (batch.count === 0) return { ...summary, kvs: [] }
+    const deferred = new RowPlan(this.#state.pins, run.at, { lists: [batch], memoryBytes, nextBatch: () => batch })
+    return { ...summary, kvs: [placeholderKv], deferred }
   }
 
   /** The scan continues beyond the limit, because it may be counting the keys. */
-  *#findKeys(keysMax: number): Steps<{ readonly keys: readonly FoundKey[]; readonly bytes: number }> {
-    const keys: FoundKey[] = []
-    let bytes = 0
+  *#findKeys(keysMax: number): Steps<KeyBatch> {
+    const batch = new KeyBatch(this.#state, this.#run.keysOnly, bareRowBytes)
     for (;;) {
       if (this.#nextKey !== undefined) {
-        if (keys.length >= keysMax || bytes >= chunkBytes) return { keys, bytes }
-        keys.push(this.#nextKey)
-        bytes += resultKeyHeapBytes + encodedKeyValueBytes(this.#nextKey, this.#run.keysOnly)
+        if (batch.count >= keysMax || batch.memoryBytes >= chunkBytes) return batch
+        batch.add(this.#nextKey)
         this.#nextKey = undefined
       }
       const { value: key, done } = this.#keys.next()
@@ -108,16 +112,7 @@ class ChunkReader {
       else if (++this.#foundKeys <= this.#run.limit) this.#nextKey = key
     }
     this.isFinished = true
-    return { keys, bytes }
-  }
-
-  *#readValues(keys: readonly FoundKey[]): Steps<readonly KeyValue[]> {
-    const fill = () => fillValues(keys, this.#state, this.#loaded)
-    for (let missing = fill(); missing.length > 0; missing = fill()) yield missing
-    this.#loaded.clear()
-    const kvs = keys.map(detachKv)
-    for (const key of keys) key.dropValue()
-    return kvs
+    return batch
   }
 
   #runSteps<T>(steps: Steps<T>): Promise<T> {

@@ -11,6 +11,7 @@ import { notFound } from './key-index.ts'
 import { emptyValue, type KeyValue } from './key-value.ts'
 import { RangeSize } from './range-size.ts'
 import {
+  type ItemBytes,
   type RangeRequest,
   type RangeResult,
   type ReadControl,
@@ -45,6 +46,8 @@ export class RangeExecution {
   #to: string | undefined
   #count = 0
   #collected = false
+  /** If set, the scan adds its keys to this size instead of collecting them. */
+  #measured: RangeSize | undefined = undefined
   /** The number of index keys visited. */
   keysVisited = 0
 
@@ -102,10 +105,10 @@ export class RangeExecution {
   }
 
   /** Keeps the keys in response order, without values and with at most one beyond the limit. Returns their size. */
-  *sortKeys(loaded: LoadedRows): Steps<RangeSize> {
+  *sortKeys(loaded: LoadedRows, itemBytes?: ItemBytes): Steps<RangeSize> {
     yield* this.#collectAndSort(loaded)
     if (this.#found.length > this.limit) this.#found.length = this.limit + 1
-    const size = new RangeSize(this.#request)
+    const size = new RangeSize(this.#request, itemBytes)
     for (const key of this.#found) {
       key.dropValue()
       size.add(key)
@@ -153,27 +156,40 @@ export class RangeExecution {
 
   /** The size of a single key's result, which `trySync` has found. Undefined for a range of keys. */
   measureSingleKey(): RangeSize | undefined {
-    if (!this.#span.isSingleKey) return undefined
-    const size = new RangeSize(this.#request)
-    for (const key of this.#found) size.add(key)
+    return this.#span.isSingleKey ? this.#measureFound(undefined) : undefined
+  }
+
+  /** True if the execution holds all its keys in response order, so that reading them needs no further scan. */
+  get hasAllKeys(): boolean {
+    return this.#collected && this.#measured === undefined && !this.needsSort
+  }
+
+  /** Completes the index scan without creating keys. To read the result afterwards, use `restart` unless `hasAllKeys`. */
+  *measure(itemBytes?: ItemBytes): Steps<RangeSize> {
+    const size = this.#measureFound(itemBytes)
+    if (this.hasAllKeys) return size
+    const hasUsedStep = this.keysVisited > 0
+    this.#measured = size
+    this.#collectMax -= this.#found.length
+    this.#found = []
+    if (hasUsedStep && !this.#collected) yield yieldOnly
+    while (!this.#collect()) yield yieldOnly
     return size
   }
 
-  /** Completes the index scan without keeping the keys. To read the result afterwards, use `restart`. */
-  *measure(): Steps<RangeSize> {
-    const size = new RangeSize(this.#request)
-    while (!this.#measureSlice(size)) yield yieldOnly
+  /** A method of its own, so that the suspended generator does not keep the keys alive. */
+  #measureFound(itemBytes: ItemBytes | undefined): RangeSize {
+    const size = new RangeSize(this.#request, itemBytes)
+    for (const key of this.#found) {
+      key.dropValue()
+      size.add(key)
+    }
     return size
   }
 
-  /** A method of its own, so that the suspended generator does not keep the slice alive. */
-  #measureSlice(size: RangeSize): boolean {
-    for (const key of this.#takeSlice(this.#state.steps.keys) ?? []) size.add(key)
-    return this.#collected
-  }
-
-  /** Returns a new execution of the same request at the same revision, which does not count. */
+  /** Drops the keys found, and returns a new execution of the same request at the same revision, which does not count. */
   restart(): RangeExecution {
+    this.#found = []
     const run = new RangeExecution(this.#state, this.#request, this.current, false)
     run.#changeCount = this.#changeCount
     return run
@@ -304,7 +320,11 @@ export class RangeExecution {
       )
     )
       return
-    this.#found.push(FoundKey.at(this.#state.index, slot, record))
+    if (this.#measured === undefined) this.#found.push(FoundKey.at(this.#state.index, slot, record))
+    else {
+      this.#measured.addRecord(this.#state.index, slot, record)
+      this.#collectMax--
+    }
   }
 
   #matchesFilters(mod: number, create: number): boolean {

@@ -4,6 +4,7 @@
  */
 import type { Reason } from '../../base/errors.ts'
 import type { KeyValue } from './key-value.ts'
+import type { RowPlan } from './row-plan.ts'
 import type { Excess } from './usage-tracker.ts'
 
 export interface RangeRequest {
@@ -77,8 +78,8 @@ export interface TxnRequest {
 }
 
 export interface MayDefer {
-  /** The key-values for each `placeholderKv` in the result. Set only if the caller allowed it, and the caller must close it. */
-  readonly deferred?: DeferredKeyValues
+  /** One list for each `placeholderKv` in the result. Set only if the caller allowed it, and the caller must close it. */
+  readonly deferred?: RowPlan<KeyRow>
 }
 
 export interface WriteResult<Result> extends MayDefer {
@@ -107,39 +108,19 @@ export interface RangeResult extends MayDefer {
   readonly count: number
 }
 
-/** Consecutive key-values, encoded as the `kvs` field of a RangeResponse. */
-export interface EncodedKeyValues {
-  /** May be longer than the sum of `sizes`. */
-  readonly buffer: Buffer
-  /** The size of each key-value, with its tag and length. */
-  readonly sizes: readonly number[]
-}
+/** A key-value from memory, or its row as the storage engine holds it. */
+export type KeyRow = KeyValue | Buffer
 
-export interface ListSize {
-  /** At least one. */
-  readonly keyCount: number
-  /** The size of the key-values as a repeated field of a response. */
-  readonly encodedBytes: number
-}
-
-/** The key-values of a large result, which are read on demand. */
-export interface DeferredKeyValues {
-  /** In the order of the result's placeholders. */
-  readonly lists: readonly ListSize[]
-  /** True while a compaction cannot delete its rows until the remaining key-values are read. */
-  readonly blocksCompaction: boolean
-  /**
-   * Returns the next key-values, at least one and all of one list. The call may overwrite the buffer that the previous
-   * call returned. Must not be called after the last ones, or after `close`.
-   */
-  next(): Promise<EncodedKeyValues>
-  close(): void
-}
+/** Returns the size in a response of a row of this size. */
+export type ItemBytes = (rowBytes: number) => number
 
 /** Limits the CPU time and memory that one read by a client uses. */
 export interface ReadControl {
   /** True if the caller handles `MayDefer.deferred`. */
   readonly mayDefer: boolean
+  readonly itemBytes: ItemBytes
+  /** The memory that sending a deferred result needs, apart from its largest key-value. */
+  readonly chunkBytes: number
   /** True if a result of this size may be returned without a turn or a reservation. */
   mayReturnInline(bytes: number): boolean
   /** True if a result of this size need not be deferred. */
@@ -154,8 +135,6 @@ export interface ReadControl {
   reserve(bytes: number): Promise<void>
   /** Replaces the reservation without waiting. */
   hold(bytes: number): void
-  /** Changes the size of the reservation, if that needs no waiting. */
-  tryResize(bytes: number): boolean
 }
 
 /** `revision` belongs to the outer header. The header of a nested response is empty on the wire. */

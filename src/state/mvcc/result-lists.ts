@@ -12,9 +12,9 @@
  */
 import { assert, defined, throwToProcess } from '../../base/assert.ts'
 import { readRanges } from './client-reads.ts'
-import { oldestRevision } from './deferred-values.ts'
 import { detachKv, type KeyValue, keyValueBytes, placeholderKv } from './key-value.ts'
 import { plainRange, RangeExecution } from './range.ts'
+import { oldestRevision } from './range-plan.ts'
 import { resultKeyHeapBytes } from './range-size.ts'
 import type { OpResult, RangeRequest, RangeResult, ReadControl } from './requests.ts'
 import type { OperationContext } from './state.ts'

@@ -11,7 +11,8 @@ import type { Slab } from '../../base/slab.ts'
 import type { RawBuffer } from '../../generated/runtime/codec.ts'
 import { revisionKey, revisionKeyBytes, writeRevisionKey } from '../../storage/engine/keyspace.ts'
 import { finishPackedRow, trailerBytes } from '../../storage/engine/row-envelope.ts'
-import { emptyValue, type KeyValue } from './key-value.ts'
+import { detachKv, emptyValue, type KeyValue } from './key-value.ts'
+import type { KeyRow } from './requests.ts'
 import { VarintReader, varintSize, writeVarint } from './varint.ts'
 
 const tagKey = 0x0a
@@ -77,7 +78,7 @@ function rowBytes(
   return value.length === 0 ? bytes : bytes + 1 + varintSize(value.length) + value.length
 }
 
-function bytesWithoutValue(
+export function bytesWithoutValue(
   keyBytes: number,
   createRevision: number,
   modRevision: number,
@@ -111,7 +112,7 @@ export function valueBytesOfRow(
 }
 
 /** Like `encodeRow`, but writes to `row` at `start`. Returns the offset at which the row ends. */
-export function writeRow(
+function writeRow(
   row: Buffer,
   start: number,
   key: string,
@@ -140,6 +141,24 @@ export function writeRow(
   if (lease === 0n) return at
   row[at] = tagLease
   return writeVarint64(row, at + 1, lease)
+}
+
+export function keyRowBytes(row: KeyRow): number {
+  if (row instanceof Uint8Array) return row.length
+  return rowBytes(row.key, row.createRevision, row.modRevision, row.version, row.value, row.lease)
+}
+
+/** Returns the offset at which the row ends. */
+export function writeKeyRow(into: Buffer, start: number, row: KeyRow): number {
+  if (!(row instanceof Uint8Array))
+    return writeRow(into, start, row.key, row.createRevision, row.modRevision, row.version, row.value, row.lease)
+  into.set(row, start)
+  return start + row.length
+}
+
+/** Returns a key-value that keeps no cache segment alive. */
+export function decodeKeyRow(row: KeyRow): KeyValue {
+  return detachKv(row instanceof Uint8Array ? decodeRow(row) : row)
 }
 
 export function encodeTombstone(key: string): Buffer {

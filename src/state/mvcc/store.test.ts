@@ -18,7 +18,7 @@ import {
   type RequestOp,
   type WriteResult,
 } from './requests.ts'
-import { encodeRow, encodeTombstone } from './row.ts'
+import { decodeKeyRow, encodeRow, encodeTombstone } from './row.ts'
 import { defaultStepSizes, type StepSizes } from './steps.ts'
 import type { Store } from './store.ts'
 
@@ -385,11 +385,19 @@ test('an interrupted compaction resumes after a restart, and a finished one does
   assert.equal((await again.reopen()).store.finishedCompactRevision, 5)
 })
 
+async function* readStream(store: Store, ...args: Parameters<Store['rangeStream']>): AsyncGenerator<RangeResult> {
+  for await (const { deferred, ...chunk } of store.rangeStream(...args)) {
+    const rows = (await deferred?.rows.nextBatch(1)?.read()) ?? []
+    deferred?.close()
+    yield { ...chunk, kvs: rows.map(decodeKeyRow) }
+  }
+}
+
 test('the chunks of a range stream add up to the range and adapt to value size', async () => {
   const test = await TestStore.open()
   for (let i = 100; i < 200; i++) test.store.applyPut(putOf(`key ${i}`, 'v'.repeat(100)))
   const chunks: RangeResult[] = []
-  for await (const chunk of test.store.rangeStream(rangeOf({ limit: 70 }), { targetBytes: 2500 })) {
+  for await (const chunk of readStream(test.store, rangeOf({ limit: 70 }), { targetBytes: 2500 })) {
     if (chunks.length === 0) test.store.applyPut(putOf('key 105', 'changed meanwhile'))
     chunks.push(chunk)
   }
@@ -411,7 +419,7 @@ test('a range stream with a sort target and no order adds up to the sorted range
   for (const [i, key] of keys.toReversed().entries()) test.store.applyPut(putOf(key, `value ${(i * 7) % 30}`))
   const stream = async (request: ReturnType<typeof rangeOf>) => {
     const chunks = []
-    for await (const chunk of test.store.rangeStream(request, { targetBytes: 100 })) chunks.push(chunk)
+    for await (const chunk of readStream(test.store, request, { targetBytes: 100 })) chunks.push(chunk)
     return { chunks, kvs: chunks.flatMap(({ kvs }) => kvs) }
   }
   const byModRevision = await stream(rangeOf({ sortTarget: 3 }))
@@ -434,7 +442,7 @@ test('a range stream with a sort target and no order adds up to the sorted range
 test('a range stream fails when its revision is compacted', async () => {
   const test = await TestStore.open()
   for (let i = 100; i < 130; i++) test.store.applyPut(putOf(`key ${i}`, 'value'))
-  const stream = test.store.rangeStream(rangeOf(), { targetBytes: 1 })[Symbol.asyncIterator]()
+  const stream = readStream(test.store, rangeOf(), { targetBytes: 1 })[Symbol.asyncIterator]()
   await stream.next()
   test.store.applyPut(putOf('key', 'value'))
   test.store.applyCompaction(test.store.revision)

@@ -364,7 +364,7 @@ export class Store {
 
   /**
    * Streams a range in chunks that together form the range's result (proto: `RangeStreamResponse`). The last chunk
-   * carries the header, count and `more`. The others have revision 0.
+   * carries the header, count and `more`. The others have revision 0. The keys of each chunk are deferred.
    * All chunks are read at the revision of the first, and the stream fails if that revision is compacted.
    * @throws RequestError RangeStreamSort, RangeStreamFilter, Compacted, FutureRevision
    */

@@ -13,7 +13,7 @@
  * loop iteration, so no change can slip in between. The events that it has missed are not buffered anywhere: the
  * store is their only source.
  *
- * A large message is not sent from memory. Its stream gets the positions of its rows instead (`DeferredEvents`).
+ * A large message is not sent from memory. Its stream gets the positions of its rows instead (`RowPlan`).
  *
  * `Watcher.next`, the first revision not yet delivered, fully describes a watcher's progress. Live and past changes
  * below it are skipped.
@@ -23,7 +23,7 @@ import { assert, defined } from '../../base/assert.ts'
 import { assertCount, assertQueue } from '../../base/bookkeeping.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import { areLarge, type Change, changesPerYield, totalChangeBytes } from './change.ts'
-import { DeferredEventReader } from './deferred-events.ts'
+import { EventPlanner } from './event-plan.ts'
 import type { Store } from './store.ts'
 import { UnsyncedWatchers, type UnsyncedWatchersOptions } from './unsynced-watchers.ts'
 import { EventBatch, WatchRounds } from './watch-rounds.ts'
@@ -75,7 +75,7 @@ interface RevisionChanges {
 
 export class WatchHub implements WatchStreamHost, ChangeListener {
   readonly fragmentBytes: number
-  readonly deferred: DeferredEventReader
+  readonly planner: EventPlanner
   readonly #store: Store
   readonly #options: WatchHubOptions
   readonly #synced = new WatcherGroups()
@@ -101,7 +101,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     this.#store = store
     this.#options = options
     this.fragmentBytes = options.fragmentBytes
-    this.deferred = new DeferredEventReader(store.state, options.fragmentBytes, options.onFailure)
+    this.planner = new EventPlanner(store.state, options.fragmentBytes, options.onFailure)
     this.#behind = new UnsyncedWatchers(store.state, {
       ...options,
       onCaughtUp: (watcher) => this.registerWatcher(watcher),
@@ -139,7 +139,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     await this.#incrementalPublish
     this.#abandonRounds()
     await this.#behind.close()
-    this.deferred.close()
+    this.planner.close()
   }
 
   /**

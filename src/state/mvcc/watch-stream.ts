@@ -2,12 +2,13 @@
 
 import { assert } from '../../base/assert.ts'
 import { openEnd } from '../../base/bytes.ts'
-import { errorTable } from '../../base/errors.ts'
+import { errorTable, RequestError } from '../../base/errors.ts'
 import { type Client, memberItself } from '../../resources/clients.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import { isLarge } from './change.ts'
-import type { DeferredEventReader, DeferredEvents, DeferredEventsListener } from './deferred-events.ts'
+import type { EventPlanner, EventRows, EventSizes } from './event-plan.ts'
 import { type Event, keyValueBytes } from './key-value.ts'
+import type { RowPlan } from './row-plan.ts'
 import { Watcher, type WatchRequest } from './watcher.ts'
 import type { EventLists } from './watcher-group.ts'
 
@@ -37,12 +38,13 @@ export interface WatchSink {
    * responses to requests, and no events. Its watchers fall behind and later catch up from the store.
    */
   send(message: WatchMessage): boolean
-  /**
-   * Accepts a large message without its events, and is then full. It must call `open` before it returns. A sink without
-   * this method gets all events through `send`, and must not request the previous values of a large revision.
-   */
-  sendDeferred?(head: WatchMessage, open: (listener: DeferredEventsListener) => DeferredEvents): void
-  /** Called after the stream has closed because its events cannot be read. */
+  /** A sink without this gets all events through `send`, and must not request the previous values of a large revision. */
+  readonly largeMessages?: {
+    readonly sizes: EventSizes
+    /** Accepts a message without its events, and makes the sink full. The sink must close the plan. */
+    send(head: WatchMessage, plan: Promise<RowPlan<EventRows>>): void
+  }
+  /** Called when the stream's events cannot be read. The stream sends no further events. */
   fail(error: Error): void
 }
 
@@ -72,7 +74,7 @@ export interface WatchStreamHost {
   readonly revision: number
   readonly compactRevision: number
   readonly fragmentBytes: number
-  readonly deferred: DeferredEventReader
+  readonly planner: EventPlanner
   /** Registers a new or unblocked watcher as synced or behind, depending on its `next`. */
   registerWatcher(watcher: Watcher): void
   /** Removes a watcher from the synced or behind set. */
@@ -251,11 +253,12 @@ export class HubStream implements WatchStream {
   }
 
   #tryDefer(watcher: Watcher, revision: number, events: readonly Event[], { changes }: EventLists): boolean {
-    if (this.#sink.sendDeferred === undefined) return false
+    const { largeMessages } = this.#sink
+    if (largeMessages === undefined) return false
     this.#full = true
-    this.#sink.sendDeferred({ ...blank, watchId: watcher.id, revision }, (listener) =>
-      this.#host.deferred.open(watcher, events, changes, listener),
-    )
+    const onStoreClosed = (): void => this.#sink.fail(new RequestError('Stopped'))
+    const plan = this.#host.planner.plan({ watcher, events, changes }, largeMessages.sizes, onStoreClosed)
+    largeMessages.send({ ...blank, watchId: watcher.id, revision }, plan)
     return true
   }
 

@@ -2,7 +2,6 @@
 
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { Code } from '../../../base/errors.ts'
-import { workCost } from '../../../resources/work-scheduler.ts'
 import type { CallOutcome, CallRecord } from '../../api/call-record.ts'
 import type { Blocked } from '../../api/service.ts'
 import { type ChunkedResponse, encodeNextChunk, toFailure, type UnaryCall } from '../../api/service.ts'
@@ -211,24 +210,20 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
   }
 
   #prepareChunk(): void {
-    const schedule = (): void => this.session.ports.resources.scheduler.schedule(this.client, () => this.#sendChunk())
-    const preparing = this.#pendingChunks?.chunks.prepare?.()
-    if (preparing === undefined) schedule()
-    else preparing.then(schedule).catch((error: unknown) => this.#abortResponse(error))
+    this.#pendingChunks?.chunks
+      .prepare()
+      .then(() => this.#sendChunk())
+      .catch((error: unknown) => this.#abortResponse(error))
   }
 
-  /** Returns the cost for the work scheduler. */
-  #sendChunk(): number {
+  #sendChunk(): void {
     const pending = this.#pendingChunks
-    if (pending === undefined) return 0
-    const bytesBefore = pending.remainingBytes
+    if (pending === undefined) return
     try {
       this.#writeChunk(pending, encodeNextChunk(pending.chunks, this.route.response))
     } catch (error) {
       this.#abortResponse(error)
     }
-    // A chunk of small keys has fewer bytes, but takes as long.
-    return Math.max(bytesBefore - pending.remainingBytes, workCost.slice / 2)
   }
 
   #writeChunk(pending: PendingChunks, chunk: Buffer | undefined): void {

@@ -210,7 +210,8 @@ test('a large range or transaction that fails because permissions changed releas
     turn: done,
     reserve: done,
     hold: () => undefined,
-    tryResize: () => false,
+    itemBytes: (bytes: number) => bytes,
+    chunkBytes: 1,
   }
   const read = reads.range(rangeOf({ key: 'a', rangeEnd: 'z' }), callOf({ token: at.login('root', 7) }), control)
   const success = [{ request: { case: 'requestRange', value: rangeOf() } } as const]

@@ -194,8 +194,7 @@ export class SimulatedCall implements UnaryCall<unknown>, BidiStream<unknown, un
     const { entropy } = this.#server
     const parts: Buffer[] = []
     while (!this.ended) {
-      await answer.prepare?.()
-      await answer.waitForTurn?.()
+      await answer.prepare()
       const part = encodeNextChunk(answer, this.#caller.method.response)
       if (part === undefined) break
       parts.push(part)
