@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TestCluster } from '../support/cluster.ts'
+import { methods, TestClient } from '../support/client.ts'
+import { startCluster, TestCluster } from '../support/cluster.ts'
+import { pollUntil } from '../support/eventually.ts'
+import { TcpProxy } from '../support/peer/proxy.ts'
 import { SeededEntropy } from '../support/simulated/entropy.ts'
 import { LargeRegister } from '../support/workloads/large-register.ts'
 import { seed } from './short-form.ts'
@@ -28,4 +31,32 @@ test('streamed values are linearizable and reach watchers whole, despite compact
   assert.equal(register.problem(), undefined)
   for (const [name, count] of Object.entries(register.counts)) assert.ok(count > 0, `the run has no ${name}`)
   await cluster.assertConsistent()
+})
+
+test("a watcher that stalls within a message gets its previous values after a compaction at the message's revision", async (t) => {
+  await using cluster = await startCluster({ members: 1 })
+  const { client, clientUrl } = cluster.member(0)
+  const { hostname, port } = new URL(clientUrl)
+  const proxy = await TcpProxy.start({ host: hostname, port: Number(port) })
+  t.after(() => proxy.close())
+  using connection = new TestClient(`127.0.0.1:${proxy.port}`)
+  const register = new LargeRegister(new SeededEntropy(seed))
+  const stallAndCompact = async (): Promise<void> => {
+    for (const value of ['first', 'second']) await register.write(client, value)
+    await pollUntil('the watcher has caught up', () => register.counts.eventsWithPrevious > 0, { intervalMs: 10 })
+    let receivedBytes = 0
+    const hasBegun = (): boolean => receivedBytes > 1000
+    proxy.intercept = (chunk, { direction, deliver }) => {
+      if (direction === 'toClient') receivedBytes += chunk.length
+      // Without window updates, the member can send only the start of the message.
+      if (hasBegun()) proxy.hold('toTarget')
+      deliver(chunk)
+    }
+    await register.write(client, 'third')
+    await pollUntil('the message has begun', hasBegun, { intervalMs: 10 })
+    await client.call(methods.compact, { revision: register.revision, physical: true })
+    proxy.intercept = (chunk, { deliver }) => deliver(chunk)
+    proxy.restore()
+  }
+  await Promise.all([register.watch(connection, 4, false), stallAndCompact()])
 })

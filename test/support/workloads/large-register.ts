@@ -55,7 +55,7 @@ export class LargeRegister {
     const callMs = performance.now()
     let output: Output | undefined
     try {
-      if (input.kind === 'put') await this.#write(connection, input.value)
+      if (input.kind === 'put') await this.write(connection, input.value, this.#entropy.chance(0.5))
       output = input.kind === 'put' ? { kind: 'put' } : { kind: 'get', value: await this.#read(connection) }
     } catch (error) {
       if (!expectedFailure.test(String(error))) throw error
@@ -90,9 +90,8 @@ export class LargeRegister {
     }
   }
 
-  async #write(connection: TestClient, value: string): Promise<void> {
-    // Without previous values, the response arrives in time for the compaction to meet the watch messages.
-    const compacts = this.#entropy.chance(0.5)
+  /** @param compacts requests no previous values, and then compacts at the write's revision, while its events may be in flight */
+  async write(connection: TestClient, value: string, compacts = false): Promise<void> {
     const success = keys.map((key) => ({
       request: { case: 'requestPut', value: { key, value: makePart(key, value), prevKv: !compacts } } as const,
     }))
