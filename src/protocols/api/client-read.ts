@@ -71,13 +71,13 @@ export class ClientRead implements ReadControl {
     if (this.#call.canceled && !this.#followsWrite) throw new RequestError('Canceled')
   }
 
-  async reserve(bytes: number): Promise<void> {
+  async reserve(bytes: number, purpose?: 'plan'): Promise<void> {
     const { memory } = this.#resources
     if (bytes > memory.readBytesMax)
       throw new RequestError(this.#followsWrite ? 'ResponseTooLargeForMemory' : 'RangeTooLargeForMemory')
     await this.acquire(bytes, useFor(bytes))
     // Reading and encoding up to one chunk follows without another pause.
-    if (bytes > smallBytes && bytes < inlineResponseBytesMax) await this.turn(bytes)
+    if (purpose !== 'plan' && bytes > smallBytes && bytes < inlineResponseBytesMax) await this.turn(bytes)
   }
 
   /** Replaces the reservation once the pool has room. Rejects if the client goes in the meantime. */

@@ -146,7 +146,7 @@ export class Transfer<Item, Chunk> implements TransferStatus {
 
   #enqueue(): QueuedBatch<Item, Chunk> | undefined {
     const { rows } = this.#plan
-    const isFast = !this.#isJson && this.#state === 'paced' && this.#read.isPlentiful(fastChunkBytes)
+    const isFast = !this.#isJson && this.#read.isPlentiful(fastChunkBytes)
     const batch = rows.nextBatch(isFast ? fastChunkBytes : reservedChunkBytes)
     if (batch === undefined) return undefined
     const list = this.#list
@@ -214,8 +214,10 @@ export class Transfer<Item, Chunk> implements TransferStatus {
   }
 }
 
-function costOf({ encodedBytes, memoryBytes, count }: RowBatch<unknown>): number {
-  return Math.max(memoryBytes, encodedBytes + workCost.key * count)
+/** Rounded up, because a small chunk needs a write too, and a nearly full one must not leave budget for another. */
+function costOf({ encodedBytes, count }: RowBatch<unknown>): number {
+  const unit = workCost.slice / 8
+  return unit * Math.ceil((encodedBytes + workCost.key * count) / unit)
 }
 
 /** The most recent chunks of one source, which its transfers share if they run at a similar pace. */

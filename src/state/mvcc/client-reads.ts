@@ -67,7 +67,10 @@ export async function readRanges(
     const largestBytes = nonEmpty.reduce((largest, { size }) => Math.max(largest, size.largestBytes), 0)
     const sendingBytes = otherBytes + Math.min(memoryBytes, chunkBytes + largestBytes)
     const sortBytes = nonEmpty.reduce((sum, { run, size }) => sum + (run.needsSort ? size.sortMemoryBytes : 0), 0)
-    await control.reserve(Math.max(sortBytes, sendingBytes + sumKeptKeyBytes(nonEmpty)))
+    await control.reserve(
+      Math.max(sortBytes, sendingBytes + sumKeptKeyBytes(nonEmpty)),
+      sortBytes > 0 ? undefined : 'plan',
+    )
     const ordered = await runAll(mapInSteps(state, nonEmpty, (range) => sortIfNeeded(range, loaded, itemBytes)))
     if (sortBytes > 0) control.hold(sendingBytes + sumKeptKeyBytes(ordered))
     return { results: ranges.map(resultWithPlaceholder), deferred: planRanges(state, ordered, itemBytes) }

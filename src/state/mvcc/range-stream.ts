@@ -88,7 +88,7 @@ class ChunkPlanner {
     const run = this.#run
     const batch = await this.#runSteps(this.#findKeys(keysMax))
     const { memoryBytes } = batch
-    if (!run.needsSort) await this.#control?.reserve(memoryBytes)
+    if (!run.needsSort) await this.#control?.reserve(memoryBytes, 'plan')
     const summary = this.isFinished
       ? { revision: run.current, more: this.#foundKeys > run.limit, count: run.count }
       : { revision: 0, more: false, count: 0 }

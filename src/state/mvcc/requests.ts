@@ -131,8 +131,11 @@ export interface ReadControl {
   onScanned?(keys: number): void
   /** Resolves when work of this cost may run. Rejects if the client has gone. */
   turn(cost: number): Promise<void>
-  /** Resolves when the read may hold this much memory. Rejects if the client has gone, or the member is too small. */
-  reserve(bytes: number): Promise<void>
+  /**
+   * Resolves when the read may hold this much memory. Rejects if the client has gone, or the member is too small.
+   * @param purpose set if no reading or sorting follows, so that no turn is needed
+   */
+  reserve(bytes: number, purpose?: 'plan'): Promise<void>
   /** Replaces the reservation without waiting. */
   hold(bytes: number): void
 }
