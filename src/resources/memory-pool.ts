@@ -143,6 +143,14 @@ export class MemoryPool {
     return this.usedBytes + bytes <= plentifulFraction * this.#limitBytes && this.#waiting === 0
   }
 
+  /**
+   * True if the client may have a larger chunk of a response than it needs. Such a chunk is usually sent at once, so a
+   * smaller one would gain nothing for the uploads and requests that fill the pool.
+   */
+  hasRoomForLargeChunk(client: Client, bytes: number): boolean {
+    return this.usedFor('responses') + bytes <= plentifulFraction * this.#limitBytes && this.hasRoom(client, bytes)
+  }
+
   /** True if the connection or its client holds next to nothing. Its small requests never wait and are never rejected. */
   isLight(client: Client): boolean {
     return this.#connectionOf(client).bytes <= smallBytes || this.heldBy(client) <= lightClientBytes

@@ -138,6 +138,7 @@ export const mutants: readonly Mutant[] = [
     'values in memory are read ahead': ['while (this.#readsFromDisk && ', 'while ('],
     'read-ahead ignores the pool': ['const queued = this.#read.isPlentiful(fastChunkBytes)', 'const queued = true'],
     'closing keeps the memory of read-ahead': ['this.#read.chargeExtra(-extraBytes)', ''],
+    'uploads make chunks small': ['hasRoomForLargeChunk', 'isPlentiful'],
     'JSON gets large chunks': ['!this.#isJson && ', ''],
   }),
   ...mutate('protocols/api/shared-events.ts', {

@@ -60,6 +60,10 @@ export class ClientRead implements ReadControl {
     return this.#resources.memory.isPlentiful(bytes)
   }
 
+  hasRoomForLargeChunk(bytes: number): boolean {
+    return this.#resources.memory.hasRoomForLargeChunk(this.client, bytes)
+  }
+
   onScanned(keys: number): void {
     // The keys of a write are counted from its response.
     if (keys > 0 && !this.#followsWrite) this.#resources.onScanned?.(this.client, keys)

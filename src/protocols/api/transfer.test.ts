@@ -86,6 +86,14 @@ test('while memory is short, chunks are small and nothing is read ahead', async 
   assert.equal(store.stats.cacheMisses, 1)
 })
 
+test("another client's uploads make chunks small only when they fill the pool", async () => {
+  const { memory, transfer } = await scene()
+  const uploads = memory.reserve({ id: 'address:10.0.0.2', connection: {} }, 'uploads', memory.limitBytes / 2)
+  assert.equal((await transfer.next()).length, 3)
+  uploads.resize(memory.limitBytes)
+  assert.equal((await transfer.next()).length, 1)
+})
+
 test('chunks for JSON are always small', async () => {
   const { transfer } = await scene()
   assert.deepEqual([(await transfer.next('json')).length, (await transfer.next()).length], [1, 3])

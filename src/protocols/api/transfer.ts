@@ -5,7 +5,7 @@
  * - Turns: each chunk is sent in the client's turn. Values in memory are also encoded in that turn, directly into the
  *   buffer that the host sends.
  * - Memory: a chunk is read under the read's reservation, or else waits for one of its own. Larger chunks and read-ahead
- *   are charged in addition, and only while memory is plentiful.
+ *   are charged in addition, and used only while the pool can spare them.
  * - Read-ahead hides the storage engine's latency, so it starts only after a batch has needed the engine.
  * - Stalls: `blocks` tells the host what waits for the client. The plan is closed once its last row is read.
  */
@@ -17,7 +17,7 @@ import type { RowBatch, RowPlan } from '../../state/mvcc/row-plan.ts'
 import { type ClientRead, reservedChunkBytes, responseChunkBytes } from './client-read.ts'
 import { type Blocked, stallTimeoutsMs, type Timer, type Timers, type TransferStatus } from './service.ts'
 
-/** While memory is plentiful, a chunk is as large as one turn allows, because each costs a write to the socket. */
+/** As large as one turn allows, because a transfer sends at most one chunk per event loop iteration. */
 const fastChunkBytes = 2 * responseChunkBytes
 /** Enough to keep the engine's reading threads busy. */
 const aheadChunksMax = 4
@@ -146,7 +146,7 @@ export class Transfer<Item, Chunk> implements TransferStatus {
 
   #enqueue(): QueuedBatch<Item, Chunk> | undefined {
     const { rows } = this.#plan
-    const isFast = !this.#isJson && this.#read.isPlentiful(fastChunkBytes)
+    const isFast = !this.#isJson && this.#read.hasRoomForLargeChunk(fastChunkBytes)
     const batch = rows.nextBatch(isFast ? fastChunkBytes : reservedChunkBytes)
     if (batch === undefined) return undefined
     const list = this.#list
