@@ -124,18 +124,18 @@ export class LargeRegister {
       events.flatMap(({ kv }) => kv ?? []),
     )
     const previous = events.flatMap(({ prevKv }) => prevKv ?? [])
-    // As in etcd, a compaction that precedes the message removes its previous values.
-    if (previous.length === 0 && revision <= this.#compactRevision) return
-    this.#check(revision - 1, previous)
+    // A compaction that precedes the message removes the previous values that have not been loaded yet.
+    const kept = keys.filter((_, i) => revision > this.#compactRevision || events[i]?.prevKv !== undefined)
+    if (kept.length > 0) this.#check(revision - 1, previous, kept)
     this.counts.eventsWithPrevious += previous.length
   }
 
-  /** Checks that `kvs` is the whole register at that revision, and returns its value. */
-  #check(revision: number, kvs: readonly KeyValue[]): Value {
+  /** Checks that `kvs` has those keys of the register at that revision, and returns its value. */
+  #check(revision: number, kvs: readonly KeyValue[], expectedKeys = keys): Value {
     const [value] = kvs[0]?.value.toString('latin1', 0, 32).split(' ') ?? []
     assert.deepEqual(
       kvs.map((kv) => [kv.key, kv.modRevision, kv.value.equals(makePart(kv.key, value ?? ''))]),
-      revision === 1 ? [] : keys.map((key) => [key, revision, true]),
+      revision === 1 ? [] : expectedKeys.map((key) => [key, revision, true]),
     )
     this.#noteValue(revision, value)
     return value
