@@ -271,3 +271,26 @@ test('a lost row in a large message is reported as damage, and fails the stream 
   assert.equal(failures[0], fixture.engine.damage.first ?? assert.fail('no damage was reported'))
   await until(() => store.state.pins.size === 0 && memory.usedBytes === 0)
 })
+
+test('a watcher that takes whole fragments never waits for memory that its own read-ahead holds', async () => {
+  for (const poolMiB of [4, 6, 8, 10, 12]) {
+    const { fixture, store, memory, watch, deleteAll } = await scene({ count: 2, valueBytes: 100_000 })
+    for (const key of ['kx', 'ky']) store.applyPut(putOf(key, key.padEnd(2 * MiB)))
+    await fixture.flush()
+    memory.limitBytes = poolMiB * MiB
+    const stream = watch(new WholeStream(), { fragment: true })
+    await deleteAll()
+    await until(() => stream.written.flatMap(({ events = [] }) => events).length === 4)
+  }
+})
+
+test('stalled watchers of different ranges share one limit for their read-ahead', async () => {
+  const { memory, watch, deleteAll } = await scene({ count: 1000, valueBytes: 20_000 })
+  const streams = Array.from({ length: 10 }, (_, i) => watch(stalled(), { key: `k10${i}`, rangeEnd: `k10${i}a` }))
+  // A transfer reads ahead from its second chunk on.
+  await deleteAll()
+  await until(() => streams.every(({ parts }) => parts.length > 1))
+  for (const stream of streams) stream.drain()
+  await until(() => streams.every(({ parts }) => parts.length > 2))
+  assert.ok(memory.usedBytes < 2 * MiB, `${memory.usedBytes}`)
+})

@@ -6,12 +6,13 @@
  *   buffer that the host sends.
  * - Memory: a chunk is read under the read's reservation, or else waits for one of its own. Larger chunks and read-ahead
  *   are charged in addition, and used only while the pool can spare them.
- * - Read-ahead hides the storage engine's latency, so it starts only after a batch has needed the engine.
+ * - Read-ahead hides the storage engine's latency, so it starts only after a batch was read asynchronously.
  * - Stalls: `blocks` tells the host what waits for the client. The plan is closed once its last row is read.
  */
 import { defined } from '../../base/assert.ts'
 import { assertCount, assertQueue } from '../../base/bookkeeping.ts'
 import { RequestError } from '../../base/errors.ts'
+import { smallBytes } from '../../resources/memory-pool.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import type { RowBatch, RowPlan } from '../../state/mvcc/row-plan.ts'
 import { type ClientRead, reservedChunkBytes, responseChunkBytes } from './client-read.ts'
@@ -22,6 +23,8 @@ const fastChunkBytes = 2 * responseChunkBytes
 /** Enough to keep the engine's reading threads busy. */
 const aheadChunksMax = 4
 const sharedBytesMax = 4 * 1024 * 1024
+/** For all transfers of a source together, because any number of watchers may stop reading. */
+const sharedAheadBytesMax = 1024 * 1024
 /** Converting a chunk to JSON takes this many times as long as sending it. */
 const jsonCostFactor = 3
 const stallCheckMs = 2_000
@@ -49,6 +52,8 @@ export class Transfer<Item, Chunk> implements TransferStatus {
   readonly #read: ClientRead
   readonly #encode: Encoder<Item, Chunk>
   readonly #shared: SharedChunks<Chunk> | undefined
+  /** Small reads bypass the scheduler. */
+  readonly #isSmall: boolean
   readonly #queue: QueuedBatch<Item, Chunk>[] = []
   /** The list of the next batch, and the number of its items in earlier batches. */
   #list = 0
@@ -67,6 +72,7 @@ export class Transfer<Item, Chunk> implements TransferStatus {
     this.#read = read
     this.#encode = encode
     this.#remainingBytes = plan.rows.memoryBytes
+    this.#isSmall = plan.rows.source === undefined && plan.rows.memoryBytes <= smallBytes
     this.#shared = plan.rows.source && SharedChunks.join(plan.rows.source)
   }
 
@@ -90,7 +96,10 @@ export class Transfer<Item, Chunk> implements TransferStatus {
     this.#isJson = encoding === 'json'
     this.#throwIfClosed()
     // Deleted and filtered keys are not part of any chunk's cost.
-    while (this.#queue.length === 0 && this.#enqueue() === undefined) await this.#waitForTurn(workCost.slice / 2)
+    while (this.#queue.length === 0 && this.#enqueue() === undefined) {
+      await this.#read.turn(workCost.slice / 2)
+      this.#throwIfClosed()
+    }
     const queued = defined(this.#queue[0], 'a batch is queued')
     const { batch } = queued
     const cost = costOf(batch) * (this.#isJson ? jsonCostFactor : 1)
@@ -110,7 +119,7 @@ export class Transfer<Item, Chunk> implements TransferStatus {
     this.#remainingBytes -= batch.memoryBytes
     assertCount('remaining bytes of a transfer', this.#remainingBytes)
     // The host accounts for what it queues.
-    this.#read.chargeExtra(-queued.extraBytes)
+    this.#chargeExtra(-queued.extraBytes)
     if (needsMemory) this.#read.release()
     return chunk
   }
@@ -134,7 +143,7 @@ export class Transfer<Item, Chunk> implements TransferStatus {
     this.#state = 'closed'
     for (const { chunk, extraBytes } of this.#queue.splice(0)) {
       if (chunk === undefined) this.#unreadBatches--
-      this.#read.chargeExtra(-extraBytes)
+      this.#chargeExtra(-extraBytes)
     }
     this.#shared?.leave()
     this.#closePlanIfRead()
@@ -158,7 +167,7 @@ export class Transfer<Item, Chunk> implements TransferStatus {
       this.#listedItems = 0
     }
     const queued = { batch, list, startsList, endsList, extraBytes: this.#extraBytesFor(batch), chunk: undefined }
-    this.#read.chargeExtra(queued.extraBytes)
+    this.#chargeExtra(queued.extraBytes)
     this.#unreadBatches++
     this.#queue.push(queued)
     return queued
@@ -171,8 +180,19 @@ export class Transfer<Item, Chunk> implements TransferStatus {
     return reservedBytes === 0 ? 0 : Math.max(0, memoryBytes - reservedBytes)
   }
 
+  #chargeExtra(bytes: number): void {
+    this.#read.chargeExtra(bytes)
+    if (this.#shared !== undefined) this.#shared.aheadBytes += bytes
+  }
+
   #readAhead(): void {
     while (this.#readsFromDisk && this.#hasMoreBatches && this.#queue.length <= aheadChunksMax) {
+      // A watcher may wait for memory before its next fragment, and must hold none of its own by then.
+      if (
+        this.#shared !== undefined &&
+        (this.#queue.at(-1)?.endsList || this.#shared.aheadBytes >= sharedAheadBytesMax)
+      )
+        return
       const queued = this.#read.isPlentiful(fastChunkBytes) ? this.#enqueue() : undefined
       if (queued === undefined) return
       void this.#startReading(queued)
@@ -205,7 +225,7 @@ export class Transfer<Item, Chunk> implements TransferStatus {
   }
 
   async #waitForTurn(cost: number): Promise<void> {
-    await this.#read.turn(cost)
+    if (!this.#isSmall) await this.#read.turn(cost)
     this.#throwIfClosed()
   }
 
@@ -227,6 +247,8 @@ class SharedChunks<Chunk> {
   readonly #chunks = new Map<string, { readonly bytes: number; readonly chunk: Promise<Chunk> }>()
   #bytes = 0
   #transfers = 0
+  /** What the transfers have read ahead, and not sent yet. */
+  aheadBytes = 0
 
   /** All transfers of a source must use the same encoder. */
   static join<Chunk>(source: object): SharedChunks<Chunk> {
