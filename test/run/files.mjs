@@ -17,6 +17,7 @@ import { isAllowedSkip, skipReason } from './skips.mjs'
 const longestShown = 10
 /** How much of each error `.ci/run` repeats before its summary. */
 const failureChars = 4000
+const lineChars = 300
 /** Matches the summary lines that Node.js prints after a run. */
 const summary = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) ([\d.]+)$/
 
@@ -32,7 +33,13 @@ report.pipe(process.stdout, { end: false })
 function recordFailure(file, { name, details: { error } }) {
   process.exitCode = 1
   if (error.failureType === 'subtestsFailed') return
-  failures.push(`${file}: ${name}\n${inspect(error.cause ?? error).slice(0, failureChars)}`)
+  // A member's first log line lists all its flags, and would leave no room for the lines that explain the failure.
+  const lines = inspect(error.cause ?? error).split('\n')
+  const text = lines.map((line) => line.slice(0, lineChars)).join('\n')
+  const half = failureChars / 2
+  failures.push(
+    `${file}: ${name}\n${text.length > failureChars ? `${text.slice(0, half)}\n...\n${text.slice(-half)}` : text}`,
+  )
 }
 
 async function runFile(file) {
