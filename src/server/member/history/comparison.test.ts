@@ -7,9 +7,11 @@ import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { damageError } from '../../../storage/engine/damage.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
+import { MemberCondition } from '../condition/member-condition.ts'
 import { Comparison, type ComparisonOptions } from './comparison.ts'
 import { compareAllPages } from './full-comparison.ts'
 import { historyHandlers } from './handlers.ts'
+import { HistoryCheck, type HistoryCheckOptions } from './history-check.ts'
 import type { HistoryCall } from './messages.ts'
 
 const never = (): Promise<never> => new Promise(() => undefined)
@@ -80,7 +82,7 @@ async function connect(...logs: string[]) {
       machine: options.machine,
       history: { comparison, onDoubt: () => undefined, serveTally: never },
     }))
-    return { comparison, handlers, fixture }
+    return { comparison, handlers, fixture, options }
   })
   const member = (id: bigint) => members[Number(id) - 1] ?? assert.fail()
   return { comparison: member(1n).comparison, member, failures }
@@ -155,6 +157,27 @@ test('a fork is found in rows that have not reached the engine', async () => {
   const { comparison, member } = await connect('a=1', 'a=1')
   for (const id of [1n, 2n]) member(id).fixture.store.applyPut(putOf('b', `${id}`))
   assert.ok(await comparison.findFork(2n, true))
+})
+
+test('a member ends its own dispute before its tally makes the opponent exit', async () => {
+  const { member, failures } = await connect('a=1 b=1 noop', 'a=1 b=2 noop', 'a=1 b=1')
+  const { options } = member(1n)
+  const condition = new MemberCondition()
+  // Without a leader, the member runs no round of its own.
+  const history = new HistoryCheck({
+    ...options,
+    peers: { ...options.peers, connectedSinceMs: () => 0 },
+    consensus: { leader: 0n },
+    condition,
+    onFatal: assert.fail,
+  } as unknown as HistoryCheckOptions)
+  condition.report({ kind: 'disputed', reason: 'member 2 differs' })
+  failures.set(3n, new Error('unreachable'))
+  assert.deepEqual(await history.serveTally(sample), [1n])
+  assert.equal(condition.current, 'disputed')
+  failures.clear()
+  assert.deepEqual(await history.serveTally(sample), [1n, 3n])
+  assert.equal(condition.current, 'healthy')
 })
 
 const witnesses = [

@@ -55,8 +55,7 @@ export class HistoryCheck {
   /** Call it whenever the member learns of a leader, because only a leader can bring another history. */
   check(): void {
     if (this.#isStopped) return
-    this.#current.abort()
-    this.#current = new AbortController()
+    this.#supersede()
     this.#connectedSinceMs = this.#options.peers.connectedSinceMs(this.#options.consensus.leader)
     this.#seamRevision ??= this.#options.machine.store.revision
     this.#run(this.#seamRevision, this.#current.signal).catch(this.#options.onFatal)
@@ -97,11 +96,29 @@ export class HistoryCheck {
   /** Returns the members that agree with this one, to a peer that has found a difference in `sample`. */
   async serveTally(sample: KeySample): Promise<readonly bigint[]> {
     const { agreeing, differing } = await this.#tally(sample)
-    if (differing.size > 0 && !this.comparison.isMajority(agreeing) && this.#suspect === undefined) {
+    if (this.comparison.isMajority(agreeing)) await this.#settleSuspect()
+    else if (differing.size > 0 && this.#suspect === undefined) {
       this.#suspect = sample
       this.check()
     }
     return agreeing
+  }
+
+  /**
+   * A peer exits when it learns of this member's majority. After that, no witness can be compared with it, and a member
+   * that is still disputed would never send the snapshot that the witness needs in order to give a reading.
+   */
+  async #settleSuspect(): Promise<void> {
+    if (this.#suspect === undefined) return
+    const { agreeing } = await this.#tally(this.#suspect)
+    if (this.#isStopped || !this.comparison.isMajority(agreeing)) return
+    this.#supersede()
+    this.#onAgreed()
+  }
+
+  #supersede(): void {
+    this.#current.abort()
+    this.#current = new AbortController()
   }
 
   /** A voter's scrub has found another hash than this member's. This member's own next scrub decides. */
@@ -164,6 +181,7 @@ export class HistoryCheck {
     const sample = this.#suspect ?? (await this.#drawSample(seamRevision))
     const first = await this.#tally(sample)
     const isSuspect = first.differing.size > 0 && !comparison.isMajority(first.agreeing)
+    if (isSuspect && !signal.aborted) this.#suspect = sample
     const { agreeing, differing, old } = isSuspect ? await this.#tally(sample) : first
     signal.throwIfAborted()
     for (const [id, difference] of differing) if (first.differing.has(id)) this.#differing.set(id, difference)
