@@ -3,8 +3,8 @@
  * step's arguments and its JSON result may only gain fields.
  */
 import { createHash } from 'node:crypto'
-import { statfs } from 'node:fs/promises'
 import { join } from 'node:path'
+import { defined } from '../../../base/assert.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { defaultStoreFlags, openSnapshotStore } from '../../../operations/backup/snapshot-store.ts'
 import { MetricsText } from '../../../operations/metrics/metrics-text.ts'
@@ -72,11 +72,10 @@ async function inspectVolume(
   dataDir: string,
   [metricsUrl = '']: readonly string[],
 ): Promise<VolumeReport> {
-  const { bavail, bsize } = await statfs(dataDir)
-  let freeBytes = bavail * bsize
+  let freeBytes = defined(await realFiles.freeBytes?.(dataDir), 'a real volume reports its free space')
   for (const path of await listStaged(dataDir)) freeBytes += (await realFiles.stat(path))?.bytes ?? 0
   const page = await scrapeMetrics(metricsUrl, undefined).catch((error: unknown) => {
-    session.printStderr(`the member's revision is not known: ${errorMessage(error)}`)
+    session.printStderr(`Warning: a member's revision is not known: ${errorMessage(error)}`)
     return ''
   })
   const revision = new MetricsText(page).sum('etcd_debugging_mvcc_current_revision') || undefined

@@ -84,7 +84,7 @@ export function describeRestore(release: string, source: Source, volumes: readon
       ? `: revisions ${source.revision + 1} to ${current}, and later writes`
       : ''
   return `Backup:   ${source.description}: revision ${source.revision}, ${source.keys} keys, ${formatByteSize(source.bytes)}, verified
-Replaces: ${release}, ${current === 0 ? 'whose members report no data' : `at revision ${current}`}
+Replaces: ${release}, ${current === 0 ? 'whose revision is not known' : `at revision ${current}`}
 Lost:     every change that the backup lacks${count}
           Leases, and the users and quotas that the release does not declare, also return to the backup's state.
 All members stop until the backup is loaded. Their old data stays on the volumes.
