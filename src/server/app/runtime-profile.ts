@@ -24,14 +24,33 @@ export interface RuntimeProfile {
   readonly malloc: Readonly<Record<string, string>>
 }
 
-/** By default, glibc raises its thresholds to the size of the largest buffer freed, and large values then fragment its arenas. */
-const fixedThresholds = { MALLOC_MMAP_THRESHOLD_: String(160 * 1024), MALLOC_TRIM_THRESHOLD_: String(2 * MiB) }
+/**
+ * By default, glibc raises its thresholds to the size of the largest buffer freed, and large values then fragment its arenas. Each page
+ * of a buffer above the first threshold costs a page fault, so that threshold should exceed a chunk of a large response.
+ */
+function fixedThresholds(mmapKiB: number, trimMiB: number): RuntimeProfile['malloc'] {
+  return { MALLOC_MMAP_THRESHOLD_: String(mmapKiB * 1024), MALLOC_TRIM_THRESHOLD_: String(trimMiB * MiB) }
+}
+
+const tiny: RuntimeProfile = {
+  semiSpaceMiB: 2,
+  heapGrowingPercent: 10,
+  bufferPoolBytes: 8 * 1024,
+  optimizesForSize: true,
+  malloc: { ...fixedThresholds(160, 2), MALLOC_ARENA_MAX: '2' },
+}
+const small: RuntimeProfile = {
+  semiSpaceMiB: 4,
+  heapGrowingPercent: 100,
+  bufferPoolBytes: 8 * 1024,
+  malloc: { ...fixedThresholds(384, 8), MALLOC_ARENA_MAX: '2' },
+}
+const roomy: RuntimeProfile = { semiSpaceMiB: 8, heapGrowingPercent: 250, malloc: fixedThresholds(640, 32) }
 
 export function chooseProfile(limitBytes: number, machineBytes: number): RuntimeProfile {
-  const small = { bufferPoolBytes: 8 * 1024, malloc: { ...fixedThresholds, MALLOC_ARENA_MAX: '2' } }
-  if (limitBytes < tinyLimitBytes) return { ...small, semiSpaceMiB: 2, heapGrowingPercent: 10, optimizesForSize: true }
-  if (limitBytes <= smallLimitBytesMax) return { ...small, semiSpaceMiB: 4, heapGrowingPercent: 100 }
-  return { semiSpaceMiB: 8, heapGrowingPercent: 250, malloc: limitBytes < machineBytes ? fixedThresholds : {} }
+  if (limitBytes < tinyLimitBytes) return tiny
+  if (limitBytes <= smallLimitBytesMax) return small
+  return limitBytes < machineBytes ? roomy : { ...roomy, malloc: {} }
 }
 
 /**
