@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { programsPage } from '../scripts/programs-page.ts'
 import { startupExitCodes } from '../src/server/member/start/startup-error.ts'
 import { ProtocolLevel } from '../src/state/cluster/protocol-level.ts'
+import { kubernetesGuideCommands } from './support/kubernetes/guide-commands.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -86,6 +87,19 @@ test('every page that the sources, the chart and the deployment files mention ex
   )
 })
 
+test('every link that a release has published still works', () => {
+  const links = [...read('test/published-links.txt').matchAll(/^([^#\s]+)(?:#(\S+))?$/gm)]
+  assert.ok(links.length > 30)
+  assert.deepEqual(
+    links.filter(([, path = '', anchor]) => !targetExists(path, anchor)).map(([link]) => link),
+    [],
+  )
+})
+
+test('the nightly test of the Kubernetes guides covers every section with commands', () => {
+  assert.match(kubernetesGuideCommands()[0] ?? '', /^helm install/)
+})
+
 test('the index links to every page of the manual', () => {
   const linked = new Set(listLinks('docs/README.md', read('docs/README.md')).map(({ path }) => path))
   assert.deepEqual(
@@ -144,14 +158,14 @@ test('no page runs a Keelson program through npx, which would download a package
 })
 
 test('the systemd unit does not restart a member after a permanent failure', () => {
-  const page = read('docs/guides/operations.md')
+  const page = read('docs/reference/member.md')
   const [, unit = ''] = /^RestartPreventExitStatus=(.*)$/m.exec(read('docs/guides/install.md')) ?? []
   assert.deepEqual(unit.split(' ').map(Number), Object.values(startupExitCodes))
   for (const code of Object.values(startupExitCodes)) assert.match(page, new RegExp(`^\\| ${code} \\| `, 'm'))
 })
 
-test('the upgrade guide lists every protocol level', () => {
-  const rows = read('docs/guides/upgrade.md').matchAll(/^\| (\d+) \| `(\w+)` \|/gm)
+test('the reference lists every protocol level', () => {
+  const rows = read('docs/reference/protocol-levels.md').matchAll(/^\| (\d+) \| `(\w+)` \|/gm)
   assert.deepEqual(Object.fromEntries([...rows].map(([, level, name]) => [name, Number(level)])), ProtocolLevel)
 })
 

@@ -11,13 +11,14 @@ test('engines names exactly the tested releases', () => {
   assert.equal(engines.node, supportedReleases.map(({ node }) => `^${node}`).join(' || '))
 })
 
-test('the README names the tested releases', () => {
-  const names = supportedReleases.map(({ node }) => node.replace(/\.0$/, ''))
-  assert.ok(read('README.md').includes(`${names.slice(0, -1).join(', ')} or ${names.at(-1)}`))
+test('the README names the tested release lines', () => {
+  const main = Number.parseInt(mainRelease.node, 10)
+  const others = supportedReleases.map(({ node }) => Number.parseInt(node, 10)).filter((line) => line !== main)
+  assert.ok(read('README.md').includes(`Node.js ${main} ([or ${others.slice(0, -1).join(', ')} or ${others.at(-1)}]`))
 })
 
-test('the installation guide lists each tested release with its npm', () => {
-  const rows = [...read('docs/guides/install.md').matchAll(/^\| (\d+\.\d+\.\d+) \| (\d+\.\d+\.\d+) \|/gm)]
+test('the platforms page lists each tested release with its npm', () => {
+  const rows = [...read('docs/reference/platforms.md').matchAll(/^\| (\d+\.\d+\.\d+) \| (\d+\.\d+\.\d+) \|/gm)]
   assert.deepEqual(
     rows.map(([, node, npm]) => ({ node, npm })),
     [mainRelease, ...supportedReleases],

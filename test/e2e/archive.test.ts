@@ -54,13 +54,11 @@ async function spawnArchiver(t: TestContext, args: readonly string[], cwd: strin
   }
 }
 
-test('the commands of the backup guide undo a deletion in etcd, and etcd starts from the snapshot', {
+test('the commands of the point-in-time guide undo a deletion in etcd, and etcd starts from the snapshot', {
   skip: etcdMissing() ?? false,
 }, async (t) => {
-  const guide = readFileSync(new URL('../../docs/guides/backup.md', import.meta.url), 'utf8').split(
-    '## Recovery to any point',
-  )[1]
-  const blocks = [...(guide ?? '').matchAll(/```sh\n(.*?)```/gs)].map(([, text]) => text)
+  const guide = readFileSync(new URL('../../docs/guides/point-in-time.md', import.meta.url), 'utf8')
+  const blocks = [...guide.matchAll(/```sh\n(.*?)```/gs)].map(([, text]) => text)
   const [start = '', find = '', undo = '', restore = ''] = blocks
   const cwd = testDirectory(t)
   await using etcd = await EtcdProcess.start(join(cwd, 'source'), [...(await etcdUrls()), '--bcrypt-cost=4'])
@@ -73,7 +71,8 @@ test('the commands of the backup guide undo a deletion in etcd, and etcd starts 
     KEELSONCTL_DIAL_TIMEOUT: '60s',
   }
   await changeEverything(client, 0)
-  const archiver = await spawnArchiver(t, start.trim().split(' ').slice(1), cwd, env)
+  const onFreePort = start.trim().replace(/:\d+$/, ':0')
+  const archiver = await spawnArchiver(t, onFreePort.split(' ').slice(1), cwd, env)
   await Promise.all(Array.from({ length: 300 }, (_, i) => client.kv.put(`/app/${i}`, `value ${i}`)))
   await archiver.catchUp()
   for (const round of [1, 2]) await changeEverything(client, round)

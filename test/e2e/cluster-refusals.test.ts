@@ -1,6 +1,6 @@
 /**
  * Members started with a configuration that does not match the cluster. Each reason has its own exit code
- * (docs/guides/operations.md).
+ * (docs/reference/member.md).
  */
 
 import assert from 'node:assert/strict'

@@ -1,24 +1,21 @@
 /**
- * Runs the `sh` blocks of `docs/guides/kubernetes.md` in order, and requires each command to succeed. A comment ending
+ * Runs the `sh` blocks of the Kubernetes guides on one release, and requires each command to succeed. A comment ending
  * in `...` lists comma-separated fragments of the expected output.
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { root } from '../support/kubernetes/chart.ts'
 import { ControlPlane, skipLong } from '../support/kubernetes/control-plane.ts'
+import { kubernetesGuideCommands } from '../support/kubernetes/guide-commands.ts'
 import { pluginEnvironment } from '../support/kubernetes/kubectl-plugin.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 
 const run = promisify(execFile)
 
 test("the guide's commands work as documented", { skip: skipLong }, async (t) => {
-  const blocks =
-    readFileSync(join(root, 'docs/guides/kubernetes.md'), 'utf8').match(/(?<=```sh\n)[^`]+(?=\n```)/g) ?? []
-  const commands = blocks.flatMap((block) => block.split(/(?<!\\)\n/))
+  const commands = kubernetesGuideCommands()
   assert.match(commands[0] ?? '', /^helm install/)
   await using plane = await ControlPlane.up()
   const env = { ...process.env, ...pluginEnvironment(testDirectory(t), plane.kubeconfig) }

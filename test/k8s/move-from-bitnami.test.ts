@@ -37,7 +37,7 @@ test("a release moves from Bitnami's layout with its keys, revisions and users",
   await etcd.auth.enable()
   await etcd.kv.put('/shop/before', 'yes')
 
-  const [keep = '', follow = '', promote = '', finish = ''] = migrationExamples("Moving from Bitnami's chart")
+  const [keep = '', follow = '', promote = '', finish = ''] = migrationExamples('migration-bitnami.md', 'Steps')
   const env = { PATH: `${programsFolder()}:${process.env['PATH']}`, KUBECONFIG: plane.kubeconfig, HOME: cwd }
   const variables = keep.match(/^ *\w+=.*\n/gm)?.join('')
   const run = (step: string) => commandOutput('bash', ['-ec', `${variables}${step}`], { cwd, env })

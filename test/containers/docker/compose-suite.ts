@@ -14,7 +14,9 @@ const inspect = (field: string, ...names: string[]) => run('docker', 'inspect', 
 test('the Compose cluster keeps its data through a killed member and a restart', async (t) => {
   t.after(() => compose('down', '--volumes'))
   await up()
-  const status = documentedCommands('docs/guides/install.md', 'Container image').find((line) => /^etcdctl/.test(line))
+  const status = documentedCommands('docs/guides/containers.md', 'Container image').find((line) =>
+    /^etcdctl/.test(line),
+  )
   assert.equal(
     (await shell(status ?? assert.fail('the guide has no etcdctl command'))).match(/127\.0\.0\.1/g)?.length,
     3,

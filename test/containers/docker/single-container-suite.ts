@@ -6,7 +6,7 @@ import { eventually } from '../../support/eventually.ts'
 import { documentedCommands, run, startShell } from '../kit/commands.ts'
 
 test("the installation guide's `docker run` serves clients, and stops on SIGTERM", async () => {
-  const command = documentedCommands('docs/guides/install.md', 'Container image').find((line) =>
+  const command = documentedCommands('docs/guides/containers.md', 'Container image').find((line) =>
     /^docker run/.test(line),
   )
   await using container = startShell(command ?? assert.fail('the guide has no `docker run`'))

@@ -1,4 +1,4 @@
-/** Runs each row of the failure table in the multi-region guide, with the default timeouts, while the failure lasts. */
+/** Runs each row of the failure table in the multi-region reference, with the default timeouts, while the failure lasts. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
@@ -66,8 +66,8 @@ const failures: Record<string, readonly ((faults: LastingFaults, roles: Roles) =
 }
 
 function readTable(): string[][] {
-  const guide = readFileSync(new URL('../../../docs/guides/multi-region.md', import.meta.url), 'utf8')
-  const lines = (guide.split('### Failures')[1]?.split('\n### ')[0] ?? '').split('\n')
+  const page = readFileSync(new URL('../../../docs/reference/multi-region.md', import.meta.url), 'utf8')
+  const lines = (page.split('### Failures')[1]?.split('\n### ')[0] ?? '').split('\n')
   return lines
     .filter((line) => line.startsWith('| '))
     .slice(1)

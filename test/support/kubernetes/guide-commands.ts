@@ -1,0 +1,36 @@
+/** The examples of the Kubernetes guides, which `test/k8s/guide.test.ts` runs as they are written. */
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
+
+const guides = new URL('../../../docs/guides/', import.meta.url)
+
+/** Each section works on the release that the earlier ones leave, so the backup runs with TLS and a login. */
+const sectionOrder = [
+  'Install',
+  'Connect a client',
+  'Scale',
+  'Replace a compromised CA',
+  'Switching TLS on or off',
+  'Authentication',
+  'Back up to a volume',
+  'Monitoring',
+  'Network access',
+]
+
+/** The commands of all `sh` blocks in `docs/guides/kubernetes*.md`. Throws if a section has no place in the order. */
+export function kubernetesGuideCommands(): string[] {
+  const sections = readdirSync(guides)
+    .filter((name) => /^kubernetes.*\.md$/.test(name))
+    .flatMap((name) => readFileSync(new URL(name, guides), 'utf8').split(/^## /m))
+    .map((text) => ({
+      heading: text.slice(0, text.indexOf('\n')),
+      blocks: text.match(/(?<=```sh\n)[^`]+(?=\n```)/g) ?? [],
+    }))
+    .filter(({ blocks }) => blocks.length > 0)
+    .toSorted((a, b) => sectionOrder.indexOf(a.heading) - sectionOrder.indexOf(b.heading))
+  assert.deepEqual(
+    sections.map(({ heading }) => heading),
+    sectionOrder,
+  )
+  return sections.flatMap(({ blocks }) => blocks).flatMap((block) => block.split(/(?<!\\)\n/))
+}
