@@ -273,6 +273,24 @@ test('over WebSocket every call gets a response and a close, whereas etcd waits 
   assert.deepEqual(await observer.next(), [{ error: { code: 14, message: 'etcdserver: server stopped' } }])
 })
 
+test('a large watch event is one WebSocket text frame', async () => {
+  await using data = await temporaryDirectory()
+  await using server = await KeelsonProcess.start({ dataDir: data.path })
+  const watch = new Lines(`ws://${server.endpoint}/v3/watch`)
+  const [{ socket }] = await once(watch.socket, 'upgrade')
+  await watch.send({ create_request: { key } })
+  await watch.next()
+  const chunks: Buffer[] = []
+  socket.prependListener('data', (chunk: Buffer) => chunks.push(chunk))
+  for (const value of [b64('x'.repeat(1_200_000)), b64('y'.repeat(1_200_000))]) {
+    await answerOf(server.endpoint, { path: '/v3/kv/put', body: { key, value } })
+    await watch.next()
+    const frame = Buffer.concat(chunks.splice(0))
+    assert.equal(frame[0], 0x81, 'the first frame is final, and holds text')
+    assert.ok(JSON.parse(frame.subarray(10).toString()).result.events[0].kv.value === value)
+  }
+})
+
 test('the host whitelist also applies to WebSockets', async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: ['--host-whitelist=good.example'] })

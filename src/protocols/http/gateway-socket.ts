@@ -11,7 +11,7 @@ import { getUnderlyingConnection } from '../../platform/io/underlying-connection
 import type { Log } from '../api/service.ts'
 import { type GatewayTransport, responseAbortedMessage } from './gateway-transport.ts'
 import type { JsonText } from './json-text.ts'
-import { TextQueue } from './text-queue.ts'
+import { FragmentJoiner, TextQueue } from './text-queue.ts'
 
 /** Backpressure starts at this many unsent bytes. */
 const highWaterMarkBytes = 64 * 1024
@@ -66,8 +66,12 @@ class WebSocketTransport implements GatewayTransport {
   readonly connection: object
   readonly #request: IncomingMessage
   readonly #socket: WebSocket
-  /** Large messages are sent in fragments (RFC 6455 5.4). */
   readonly #texts: TextQueue
+  /**
+   * Set for a stream. Each of its messages is one frame, as in etcd, because simple clients parse frame by frame. A large
+   * unary response, which etcd never sends, may not fit in memory, and is sent in fragments (RFC 6455 5.4).
+   */
+  #joiner: FragmentJoiner | undefined
   #isFull = false
 
   constructor(request: IncomingMessage, socket: WebSocket, log: Log) {
@@ -120,6 +124,7 @@ class WebSocketTransport implements GatewayTransport {
   }
 
   write(line: JsonText): boolean {
+    this.#joiner ??= new FragmentJoiner()
     return this.#texts.write(line)
   }
 
@@ -145,7 +150,9 @@ class WebSocketTransport implements GatewayTransport {
   }
 
   #send(fragment: string, last: boolean): boolean {
-    this.#socket.send(fragment, { fin: last }, () => {
+    const frame = this.#joiner === undefined ? fragment : this.#joiner.add(fragment, last)
+    if (frame === undefined) return !this.#isFull
+    this.#socket.send(frame, { binary: false, fin: last }, () => {
       if (!this.#isFull || this.#socket.bufferedAmount >= highWaterMarkBytes) return
       this.#isFull = false
       this.#texts.onDrain()

@@ -4,7 +4,7 @@ import { findBacklog, type ResponseBacklog } from '../../platform/io/response-ba
 import { getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
 import type { Log } from '../api/service.ts'
 import type { JsonText } from './json-text.ts'
-import { TextQueue } from './text-queue.ts'
+import { FragmentJoiner, TextQueue } from './text-queue.ts'
 
 export interface GatewayTransport {
   /** True if messages arrive individually and the request ends only when the connection closes. */
@@ -44,10 +44,8 @@ export class HttpTransport implements GatewayTransport {
   readonly #request: IncomingMessage
   readonly #response: ServerResponse
   readonly #texts: TextQueue
-  /** True if the response is a stream of lines. */
-  #isStream = false
-  /** The fragments of a long line that is not complete yet. */
-  #lineFragments: Buffer[] = []
+  /** Set if the response is a stream of lines. */
+  #joiner: FragmentJoiner | undefined
 
   constructor(request: IncomingMessage, response: ServerResponse, log: Log) {
     this.connection = getUnderlyingConnection(request.socket)
@@ -55,7 +53,7 @@ export class HttpTransport implements GatewayTransport {
     this.#request = request
     this.#response = response
     this.#texts = new TextQueue({
-      write: (fragment, last) => (this.#isStream ? this.#writeLineFragment(fragment, last) : response.write(fragment)),
+      write: (fragment, last) => this.#send(fragment, last),
       abort: (error) => {
         log.warn(responseAbortedMessage, { error: String(error) })
         response.destroy()
@@ -122,16 +120,15 @@ export class HttpTransport implements GatewayTransport {
   }
 
   /** Sends each line as one HTTP chunk, as etcd does, because clients such as etcd3gw parse a stream chunk by chunk. */
-  #writeLineFragment(fragment: string, last: boolean): boolean {
-    const text = last ? `${fragment}\n` : fragment
-    if (last && this.#lineFragments.length === 0) return this.#response.write(text)
-    this.#lineFragments.push(Buffer.from(text))
-    return !last || this.#response.write(Buffer.concat(this.#lineFragments.splice(0)))
+  #send(fragment: string, last: boolean): boolean {
+    if (this.#joiner === undefined) return this.#response.write(fragment)
+    const line = this.#joiner.add(last ? `${fragment}\n` : fragment, last)
+    return line === undefined || this.#response.write(line)
   }
 
   #start(status: number): void {
     if (this.#response.headersSent) return
-    this.#isStream = true
+    this.#joiner = new FragmentJoiner()
     setHead(this.#response, status)
     // Let the client know that the stream is open before the first event.
     this.#response.flushHeaders()

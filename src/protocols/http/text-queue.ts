@@ -15,6 +15,18 @@ export interface TextSink {
   abort(error: unknown): void
 }
 
+/** Collects the fragments of a message for a sink that must send it whole. Uses buffers, because strings have a size limit. */
+export class FragmentJoiner {
+  readonly #fragments: Buffer[] = []
+
+  /** Returns the message once it is complete. */
+  add(fragment: string, last: boolean): string | Buffer | undefined {
+    if (last && this.#fragments.length === 0) return fragment
+    this.#fragments.push(Buffer.from(fragment))
+    return last ? Buffer.concat(this.#fragments.splice(0)) : undefined
+  }
+}
+
 export class TextQueue {
   readonly #sink: TextSink
   readonly #texts: JsonText[] = []
