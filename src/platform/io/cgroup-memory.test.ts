@@ -45,6 +45,10 @@ const cases: Record<string, [Record<string, string>, number]> = {
     },
     600,
   ],
+  'the throttling threshold of a slice limits its service': [
+    { ...service, '/sys/fs/cgroup/db.slice/memory.high': '400\n' },
+    400,
+  ],
   'a cgroup without a limit has none': [service, Number.POSITIVE_INFINITY],
   'a system without cgroups has none': [{}, Number.POSITIVE_INFINITY],
 }

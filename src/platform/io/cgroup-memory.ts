@@ -58,9 +58,10 @@ function readLimits({ version, root, mountPoint }: CgroupMount, cgroup: string, 
   if (version === 1)
     return parseLimit(/^hierarchical_memory_limit (\d+)$/m.exec(read(join(own, 'memory.stat')) ?? '')?.[1])
   // Above `memory.high`, the kernel throttles the process until it barely runs.
-  const limits = parseLimit(read(join(own, 'memory.high')))
+  const files = ['memory.high', 'memory.max']
+  const limits: number[] = []
   for (let directory = own; ; directory = dirname(directory)) {
-    limits.push(...parseLimit(read(join(directory, 'memory.max'))))
+    for (const file of files) limits.push(...parseLimit(read(join(directory, file))))
     if (directory === mountPoint || directory === dirname(directory)) return limits
   }
 }
