@@ -25,7 +25,7 @@ export interface KeelsonServer extends Server {
 }
 
 /** The log is truncated often, and keeps a few segments that the state already covers. */
-const args = ['--election-timeout=500', '--snapshot-count=60', '--snapshot-catchup-entries=60']
+const args = ['--election-timeout=500', '--snapshot-count=60', '--snapshot-catchup-entries=30']
 const segmentBytes = 16 * 1024
 
 export const etcd: Server = {

@@ -152,7 +152,11 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     patch('server/member/state/state-machine.ts', '!this.#writeBehind.full', 'BROKEN || !this.#writeBehind.full'),
   ],
   'log-in-memory-without-bound': [
-    patch('server/member/background/log-truncator.ts', 'bytes >= bytesMax', 'bytes >= (BROKEN ? Infinity : bytesMax)'),
+    patch(
+      'server/member/background/log-truncator.ts',
+      'bytes >= this.#bytesMax',
+      'bytes >= (BROKEN ? Infinity : this.#bytesMax)',
+    ),
   ],
   'progress-before-events': [
     patch(

@@ -145,6 +145,26 @@ async function memberOfSixty(overrides: Partial<LogTruncatorOptions> = {}) {
   return { options, log, storage, machine, cluster, truncator }
 }
 
+const keptEntries = [
+  { name: 'may span several markers', bytes: [1, 1, 1, 1, 1, 1], kept: 35 },
+  { name: 'take at most half of the memory limit', bytes: [1, 1, 1, 20_000, 20_000, 20_000], kept: 25 },
+  { name: 'include few large ones before small ones', bytes: [1, 1, 1, 1, 96_000, 1], kept: 15 },
+]
+for (const { name, bytes, kept } of keptEntries) {
+  test(`the entries kept for slow followers ${name}`, async () => {
+    const settings = { snapshotCount: 10, keepEntries: 35, appliedBytesMax: () => 100_000, replicatedIndex: () => 0 }
+    const { log, storage, machine, truncator } = await memberOfSixty(settings)
+    machine.sync = async () => machine.appliedIndex
+    for (const [i, appliedBytes] of bytes.entries()) {
+      Object.assign(machine, { appliedIndex: 10 * (i + 1), appliedBytes })
+      truncator.onApplied()
+      await truncator.waitUntilIdle()
+    }
+    assert.equal(storage.firstIndex(), 61 - kept)
+    await log.close()
+  })
+}
+
 const droppedFromMemory = [
   { name: 'up to the slowest member', replicatedIndex: 50, firstIndex: 51 },
   { name: 'up to what the engine holds', flushedIndex: 45, firstIndex: 46 },

@@ -3,7 +3,8 @@
  *
  * After every `snapshotCount` entries or `limits.logInMemory` bytes, whichever comes first, the engine is synced and a
  * snapshot marker is written to the WAL. Entries more than `keepEntries` before the marker are then dropped from memory
- * and disk. The log is never truncated past the engine's synced index, because a restart replays from there.
+ * and disk, and so are those beyond half of that limit in bytes. The log is never truncated past the engine's synced
+ * index, because a restart replays from there.
  *
  * A member also drops entries from memory as soon as the engine and all other members have them. On a leader, most
  * entries then die before the garbage collector promotes them. The WAL keeps them until the next marker.
@@ -75,8 +76,8 @@ export class LogTruncator {
   #isStopped = false
   #isHeld = false
   readonly #pins = new Set<{ readonly index: number }>()
-  /** The markers that are still in the log, oldest first, each with the size of the entries since the previous one. */
-  #markers: { readonly index: number; readonly bytes: number }[] = []
+  /** The markers that are still in the log, oldest first, each with the number and size of the entries since the previous one. */
+  #markers: { readonly index: number; readonly entries: number; readonly bytes: number }[] = []
 
   constructor(options: LogTruncatorOptions, markedIndex: number) {
     this.#options = options
@@ -113,8 +114,7 @@ export class LogTruncator {
     const { retiredIndex } = log
     const retained = this.#retainedIndex
     if (this.#isMarkerDue(entries, machine.appliedBytes)) {
-      // Keep fewer entries when they are large, because memory use depends on their size.
-      this.#run(this.truncate(Math.min(this.#options.keepEntries, entries >> 1)))
+      this.#run(this.truncate(this.#options.keepEntries))
     } else if (retiredIndex !== undefined && retiredIndex <= machine.appliedIndex) {
       const isCovered = retiredIndex <= this.#markedIndex
       this.#run(isCovered ? log.release(retiredIndex).then(() => undefined) : this.truncate(this.#options.keepEntries))
@@ -122,11 +122,27 @@ export class LogTruncator {
   }
 
   #isMarkerDue(entries: number, bytes: number): boolean {
-    const { snapshotCount, appliedBytesMax, heldBytesMax, damage } = this.#options
+    const { snapshotCount, heldBytesMax, damage } = this.#options
     if (this.#isHeld) return bytes + entries * overheadBytes >= (heldBytesMax?.() ?? Number.POSITIVE_INFINITY)
     const entriesMax = damage?.first === undefined ? snapshotCount : Math.max(snapshotCount, damagedSnapshotCount)
-    const bytesMax = Math.min(limits.logInMemory.bound, appliedBytesMax?.() ?? Number.POSITIVE_INFINITY)
-    return entries >= entriesMax || bytes >= bytesMax
+    return entries >= entriesMax || bytes >= this.#bytesMax
+  }
+
+  get #bytesMax(): number {
+    return Math.min(limits.logInMemory.bound, this.#options.appliedBytesMax?.() ?? Number.POSITIVE_INFINITY)
+  }
+
+  /** Estimates how many entries before the last marker fit in half of the limit, from the average size between markers. */
+  #countEntriesThatFit(): number {
+    let freeBytes = this.#bytesMax / 2
+    let count = 0
+    for (const marker of this.#markers.toReversed()) {
+      const bytes = Math.max(marker.bytes, marker.entries * overheadBytes)
+      if (bytes > freeBytes) return count + Math.floor((marker.entries * freeBytes) / bytes)
+      freeBytes -= bytes
+      count += marker.entries
+    }
+    return count
   }
 
   /** Postpones the next snapshot marker during `work`, as far as memory allows. */
@@ -176,7 +192,7 @@ export class LogTruncator {
     await this.#running
   }
 
-  /** Syncs the engine, writes a snapshot marker, and truncates the log to `keepEntries` before the marker. */
+  /** Syncs the engine, writes a snapshot marker, and truncates the log to at most `keepEntries` before the marker. */
   async truncate(keepEntries: number): Promise<void> {
     const { machine, storage, log, logger, retention, nowMs = () => 0 } = this.#options
     const pinnedBytesMax = this.#options.pinnedBytesMax?.() ?? Number.POSITIVE_INFINITY
@@ -203,11 +219,11 @@ export class LogTruncator {
     const startMs = nowMs()
     await log.markSnapshot({ index: synced, term, data: confState })
     this.#options.onSnapshotMarked?.((nowMs() - startMs) / 1000)
+    this.#markers.push({ index: synced, entries: synced - this.#markedIndex, bytes })
     this.#markedIndex = synced
     this.#advanceSnapshot(synced, confState)
-    this.#markers.push({ index: synced, bytes })
     this.#dropPinsIfTooLarge(pinnedBytesMax)
-    let releaseTo = Math.max(synced - keepEntries, 0)
+    let releaseTo = synced - Math.min(keepEntries, this.#countEntriesThatFit())
     for (const { index } of this.#pins) {
       const isInMemory = index + 1 >= storage.firstIndex()
       const needsMemory = retention === undefined || (isInMemory && !retention.keeps(index, pinnedBytesMax))
