@@ -1,5 +1,15 @@
 /** Names, compresses and deletes rotated log files. The names are etcd's: `server-2026-03-02T09-14-55.120.log`. */
-import { createReadStream, createWriteStream, existsSync } from 'node:fs'
+import {
+  closeSync,
+  createReadStream,
+  createWriteStream,
+  existsSync,
+  fchmodSync,
+  fchownSync,
+  fstatSync,
+  openSync,
+  type Stats,
+} from 'node:fs'
 import { readdir, rm, stat } from 'node:fs/promises'
 import { join, parse, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
@@ -25,6 +35,16 @@ export function chooseBackupPath(path: string, { localTime }: LogRotation, nowMs
     const backup = join(dir, `${name}-${new Date(ms).toISOString().slice(0, -1).replaceAll(':', '-')}${ext}`)
     if (!existsSync(backup) && !existsSync(`${backup}.gz`)) return backup
   }
+}
+
+/** Gives a new file the group, mode and owner of the file that it replaces, so that a log shipper can still read it. */
+export function copyPermissions({ uid, gid, mode }: Stats, descriptor: number): void {
+  const created = fstatSync(descriptor)
+  if (created.gid !== gid) fchownSync(descriptor, -1, gid)
+  // The umask may have removed bits.
+  if (created.mode !== mode) fchmodSync(descriptor, mode)
+  // The owner comes last, because only a privileged process may change it.
+  if (created.uid !== uid) fchownSync(descriptor, uid, -1)
 }
 
 /** Applies the limits and the compression to the backups of `path`. Calls must not overlap. */
@@ -53,7 +73,14 @@ async function listBackups(path: string, { localTime }: LogRotation): Promise<[s
 
 /** The original is deleted last, so the next cleanup repeats an interrupted compression. */
 async function compress(path: string): Promise<void> {
-  const { mode } = await stat(path)
+  const original = await stat(path)
+  const { mode } = original
   await pipeline(createReadStream(path), createGzip(), createWriteStream(`${path}.gz`, { mode, flush: true }))
-  await rm(path)
+  const descriptor = openSync(`${path}.gz`, 'r')
+  try {
+    copyPermissions(original, descriptor)
+  } finally {
+    closeSync(descriptor)
+    await rm(path)
+  }
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { chmodSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, chownSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { setImmediate as nextIteration } from 'node:timers/promises'
@@ -44,6 +44,22 @@ test('rotations within one millisecond keep every line, and the mode of the file
   rmSync(directory, { recursive: true })
   for (const message of 'fg') logger.info(message)
   assert.deepEqual(readMessages(path), ['g'])
+})
+
+test('the new file and the compressed backup keep the owner, the group and a mode that the umask forbids', async (t) => {
+  const directory = testDirectory(t)
+  const path = join(directory, 'a.log')
+  const readPermissions = (name: string): number[] => {
+    const { uid, gid, mode } = statSync(join(directory, name))
+    return [uid, gid, mode]
+  }
+  const logger = openLogger(t, path)
+  chmodSync(path, 0o666)
+  if (process.getuid?.() === 0) chownSync(path, 3, 4)
+  const expected = readPermissions('a.log')
+  for (const message of 'abc') logger.info(message)
+  await cleanUpBackups(path, { ...rotation, compress: true }, nowMs)
+  assert.deepEqual(readdirSync(directory).map(readPermissions), [expected, expected])
 })
 
 test('a file that cannot be renamed loses no line, and gets one warning', async (t) => {

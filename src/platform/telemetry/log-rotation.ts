@@ -5,7 +5,7 @@
 import { closeSync, existsSync, fstatSync, mkdirSync, openSync, renameSync, statSync, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { createLoggerTo, type Logger, type LoggerOptions } from './log.ts'
-import { chooseBackupPath, cleanUpBackups, type LogRotation } from './log-backups.ts'
+import { chooseBackupPath, cleanUpBackups, copyPermissions, type LogRotation } from './log-backups.ts'
 import { DescriptorSink, type LogSink, openFile, openOutputs } from './log-sink.ts'
 
 /** Like `createLogger`, but rotates regular files, and creates their directory as etcd does. */
@@ -48,8 +48,8 @@ class RotatingLogFile {
 
   /** Writes a line, or the rest of one, and returns the number of bytes written. */
   write(bytes: Uint8Array): number {
-    const { size, mode } = fstatSync(this.#descriptor)
-    if (size > 0 && size + bytes.length > this.#rotation.maxBytes && !this.#isInsideLine) this.#rotate(mode)
+    const { size } = fstatSync(this.#descriptor)
+    if (size > 0 && size + bytes.length > this.#rotation.maxBytes && !this.#isInsideLine) this.#rotate()
     const written = writeSync(this.#descriptor, bytes)
     this.#isInsideLine = written < bytes.length
     return written
@@ -69,12 +69,14 @@ class RotatingLogFile {
   }
 
   /** After a failure, lines still go to the open file, and each one retries the rotation. */
-  #rotate(mode: number): void {
+  #rotate(): void {
     try {
       if (existsSync(this.#path)) renameSync(this.#path, chooseBackupPath(this.#path, this.#rotation, this.#wallMs()))
       const previous = this.#descriptor
-      this.#descriptor = this.#open(mode)
+      const original = fstatSync(previous)
+      this.#descriptor = this.#open(original.mode)
       closeSync(previous)
+      copyPermissions(original, this.#descriptor)
       this.#isFailing = false
     } catch (error) {
       if (!this.#isFailing) this.#onError(error)
