@@ -148,6 +148,8 @@ test('a stalled receiver uses bounded memory, and the leader is notified of drop
   assert.ok(dropped > 100, `${dropped} of 200 were dropped`)
   assert.ok(one.stats(2n).queuedLogBytes <= queue.logQueueBytes)
   assert.equal(one.stats(2n).droppedMessages, dropped)
+  const warnings = one.lines.filter((line) => line.includes('since sending buffer is full')).length
+  assert.ok(warnings > 0 && warnings < dropped, `${warnings} warnings`)
   assert.ok(one.unreachable.every((id) => id === 2n))
   proxy.restore()
   await two.until(() => two.received.length === 200 - dropped)

@@ -3,7 +3,14 @@ import type { IncomingMessage } from 'node:http'
 import { hexId } from '../../base/bytes.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { PeerAuthenticator } from './authenticator.ts'
-import { checkHandshake, type Handshake, memberMismatch, type PeerIdentity, type PeerRejection } from './handshake.ts'
+import {
+  checkHandshake,
+  clusterMismatch,
+  type Handshake,
+  memberMismatch,
+  type PeerIdentity,
+  type PeerRejection,
+} from './handshake.ts'
 import type { PeerStats } from './peer-stats.ts'
 
 export interface PeerAdmissionOptions {
@@ -27,7 +34,7 @@ export class PeerAdmission {
     const rejection = checkHandshake(handshake, self, isRemoved)
     if (rejection === undefined) return undefined
     unidentified.receiveFailures++
-    log.warn('rejected a peer request', {
+    log.warn(rejection === clusterMismatch ? 'request cluster ID mismatch' : 'rejected a peer request', {
       'remote-peer-id': hexId(handshake.memberId),
       'remote-cluster-id': hexId(handshake.clusterId),
       'local-cluster-id': hexId(self.clusterId),

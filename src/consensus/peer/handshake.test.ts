@@ -64,3 +64,9 @@ const versions: readonly [string, string, boolean][] = [
 for (const [one, other, want] of versions) {
   test(`areVersionsCompatible: ${one} and ${other}`, () => assert.equal(areVersionsCompatible(one, other), want))
 }
+
+test('a process that has not joined yet does not claim to belong to another cluster', () => {
+  const waiting = { memberId: 0n, clusterId: 0n, version: '3.7.1' }
+  const handshake = { ...waiting, memberId: 1n, clusterId: 7n, to: 2n, peerUrls: [] }
+  assert.equal(checkHandshake(handshake, waiting, () => false)?.text, 'member ID mismatch')
+})

@@ -37,7 +37,7 @@ export interface PeerRejection {
   readonly text: string
 }
 
-const clusterMismatch: PeerRejection = { status: 412, text: 'cluster ID mismatch' }
+export const clusterMismatch: PeerRejection = { status: 412, text: 'cluster ID mismatch' }
 export const memberMismatch: PeerRejection = { status: 412, text: 'member ID mismatch' }
 const removedMember: PeerRejection = { status: 410, text: 'the member has been permanently removed from the cluster' }
 export const duplicateMember: PeerRejection = {
@@ -90,7 +90,8 @@ export function checkHandshake(
   self: PeerIdentity,
   isRemoved: (id: bigint) => boolean,
 ): PeerRejection | undefined {
-  if (handshake.clusterId !== self.clusterId) return clusterMismatch
+  // A process that waits to join has no cluster ID. That is routine, whereas the caller logs a cluster mismatch as an error.
+  if (handshake.clusterId !== self.clusterId) return self.clusterId === 0n ? memberMismatch : clusterMismatch
   if (handshake.to !== 0n && handshake.to !== self.memberId) return memberMismatch
   if (handshake.memberId === self.memberId) return memberMismatch
   if (isRemoved(handshake.memberId)) return removedMember

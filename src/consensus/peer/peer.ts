@@ -5,6 +5,7 @@ import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { BackOff } from './back-off.ts'
+import { clusterMismatch } from './handshake.ts'
 import { LearnedAddress } from './learned-address.ts'
 import { type DialFailure, OutgoingStream, type StreamKind, streamKinds } from './outgoing-stream.ts'
 import type { PeerLimits } from './peer-limits.ts'
@@ -36,6 +37,8 @@ export interface PeerOptions {
 }
 
 const removedStatus = 410
+/** A full queue may drop thousands of messages per second. */
+const dropWarningIntervalMs = 5_000
 
 export class Peer {
   readonly #options: PeerOptions
@@ -50,6 +53,7 @@ export class Peer {
   readonly #address: Record<StreamKind, string | undefined> = { control: undefined, log: undefined }
   #activeSinceMs: number | undefined
   #lastFailure = ''
+  #nextDropWarningMs = 0
   #lossReportScheduled = false
   #closed = false
   /** Number of consecutive refused connections since the control stream broke. Undefined until it breaks. */
@@ -123,7 +127,21 @@ export class Peer {
   }
 
   send(frame: Buffer | LargeFrame, kind: StreamKind): boolean {
-    return this.#streams[kind].send(frame)
+    if (this.#streams[kind].send(frame)) return true
+    this.#logDrop(kind)
+    return false
+  }
+
+  #logDrop(kind: StreamKind): void {
+    const { clock, log } = this.#options
+    const nowMs = clock.monotonicMs()
+    if (this.#closed || nowMs < this.#nextDropWarningMs) return
+    this.#nextDropWarningMs = nowMs + dropWarningIntervalMs
+    log.warn('dropped internal Raft message since sending buffer is full', {
+      ...this.#logFields(),
+      'stream-writer-type': kind,
+      'remote-peer-active': this.#activeSinceMs !== undefined,
+    })
   }
 
   setUrls(urls: readonly string[]): void {
@@ -234,6 +252,9 @@ export class Peer {
         'remote-peer-urls': this.#urls,
         error: reason,
       })
+      // Programs that run etcd as a child process look for this message and level.
+      if (status === clusterMismatch.status && reason.endsWith(clusterMismatch.text))
+        log.error('request sent was ignored due to cluster ID mismatch', this.#logFields())
     }
     if (status === removedStatus) onRemoved()
   }

@@ -17,7 +17,7 @@ import { openTls, type Tls } from '../tls-policy/open-tls.ts'
 import { memoryLimits } from './heap-limit.ts'
 import { holdLastReading } from './last-reading.ts'
 import { loadAccessConfig } from './load-access-config.ts'
-import { applyObserver } from './metrics/connect-metrics.ts'
+import { applyObserver, fsyncObserver } from './metrics/connect-metrics.ts'
 import { memberObserver } from './metrics/member-metrics.ts'
 import type { CRaftRuntime } from './regions.ts'
 import { replicaOptions } from './replica.ts'
@@ -117,7 +117,7 @@ type Observers = Pick<
 
 function observers({ config, logger, metrics }: ProcessContext): Observers {
   return {
-    onFsync: (seconds) => metrics.walFsync.observe(seconds),
+    onFsync: fsyncObserver(metrics, logger.child('storage/wal/wal.ts')),
     onWalWrite: (bytes, entries, seconds) => {
       metrics.walWriteBytes.value += bytes
       metrics.walWrite.observe(seconds)

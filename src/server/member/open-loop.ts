@@ -104,6 +104,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
     unappliedBytesMax: () => memoryBudget.repairLogBytesMax,
     groupsCommits: config.fastPath === undefined && regions === undefined,
     nowMs: () => clock.monotonicMs(),
+    logger,
     observe: options.observe,
     spans,
     soon: setImmediate,

@@ -119,6 +119,18 @@ export function refreshLabeledMetrics(metrics: Metrics, host: Host): void {
     metrics.learnerPromoteFailures.with(reason).value = times
 }
 
+/** etcd's threshold. */
+const slowFsyncSeconds = 1
+
+/** Records the durations of WAL syncs and logs slow ones. */
+export function fsyncObserver(metrics: Metrics, log: Pick<Logger, 'warn'>): (seconds: number) => void {
+  return (seconds) => {
+    metrics.walFsync.observe(seconds)
+    if (seconds <= slowFsyncSeconds) return
+    log.warn('slow fdatasync', { took: `${seconds.toFixed(6)}s`, 'expected-duration': `${slowFsyncSeconds}s` })
+  }
+}
+
 /** Records apply durations and logs slow applies. */
 export function applyObserver(metrics: Metrics, log: Logger, warnMs: number): ApplyMetrics['onApplied'] {
   const succeeded = new Map<CommandKind, Histogram>()

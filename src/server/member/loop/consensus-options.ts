@@ -3,6 +3,7 @@ import type { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { Role } from '../../../consensus/raft/ready.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
+import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { MemberObserver } from '../observer.ts'
 import type { ElectionSpans } from '../tracing/election-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
@@ -28,6 +29,7 @@ export interface ConsensusOptions {
   /** False with the fast path and in regions, whose purpose is a lower latency. See `GroupCommit`. */
   readonly groupsCommits: boolean
   readonly nowMs: () => number
+  readonly logger?: Pick<Logger, 'warn'>
   readonly observe?: MemberObserver | undefined
   /** Set only if tracing is enabled. */
   readonly spans?: { readonly entries: EntrySpans; readonly elections: ElectionSpans } | undefined

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import { type Message, newMessage } from '../../../consensus/raft/message.ts'
 import { RawNode } from '../../../consensus/raft/raw-node.ts'
+import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { limits } from '../limits.ts'
 import { hasProposalId, readCommandTerm, readEpoch, readLowWatermark, readSequence } from './command-prefix.ts'
 import { Consensus } from './consensus.ts'
@@ -15,7 +16,10 @@ import { LinearizableReads } from './reads.ts'
 const electionTicks = 10
 
 /** Creates member 1 of three, or of five with the fast path, and records the messages that it sends. */
-function member(apply: ConsensusOptions['apply'] = () => undefined, { groupsCommits = false, fast = false } = {}) {
+function member(
+  apply: ConsensusOptions['apply'] = () => undefined,
+  { groupsCommits = false, fast = false, logger = silentLogger } = {},
+) {
   const storage = new MemoryStorage()
   const voters = fast ? [1n, 2n, 3n, 4n, 5n] : [1n, 2n, 3n]
   const confState = { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
@@ -61,6 +65,7 @@ function member(apply: ConsensusOptions['apply'] = () => undefined, { groupsComm
     electionTimeoutMs: 1_000,
     maxRequestBytes: 2 ** 21,
     groupsCommits,
+    logger,
     nowMs: () => clock.nowMs,
     soon: setImmediate,
     setTimer: (_, run) => {
@@ -526,4 +531,20 @@ test("a peer's messages are processed at once, unless other input is waiting", a
   assert.equal(sent.length, 1)
   await settled()
   assert.equal(sent.length, 2)
+})
+
+test("a leader logs etcd's warning for each follower when a heartbeat is more than one interval late", async () => {
+  const lines: unknown[] = []
+  const warn = (message: string, fields: object) => lines.push([message.split(';')[0], fields])
+  const { consensus, clock } = await leader({ logger: { warn } })
+  for (const elapsedMs of [100, 200, 350, 100]) {
+    clock.nowMs += elapsedMs
+    consensus.tick()
+  }
+  const fields = { 'heartbeat-interval': '100ms', 'expected-duration': '200ms', 'exceeded-duration': '150.000ms' }
+  assert.deepEqual(
+    lines,
+    ['2', '3'].map((to) => ['leader failed to send out heartbeat on time', { to, ...fields }]),
+  )
+  assert.equal(consensus.lateHeartbeats, 1)
 })

@@ -19,6 +19,7 @@
  * Any other error in the loop is a bug and is fatal.
  */
 
+import { hexId } from '../../../base/bytes.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import type { ConfChange } from '../../../consensus/raft/conf-state.ts'
 import { appendThread, applyThread, totalDataBytes } from '../../../consensus/raft/entry.ts'
@@ -235,12 +236,32 @@ export class Consensus {
     const now = nowMs()
     const sinceTickMs = now - this.#lastTickMs
     this.#lastTickMs = now
-    if (this.role === 'leader' && sinceTickMs > 2 * this.#options.heartbeatIntervalMs) this.lateHeartbeats++
+    if (this.role === 'leader') this.#reportLateHeartbeat(sinceTickMs)
     this.proposer.tick(now)
     this.#spans?.onTick()
     const context = reads.onTick(now)
     if (context !== undefined) this.#node.readIndex(context)
     this.#schedule()
+  }
+
+  /** Runbooks search for etcd's message, so it names the disk although heartbeats never wait for the disk here. */
+  #reportLateHeartbeat(sinceTickMs: number): void {
+    const { heartbeatIntervalMs, memberId, logger } = this.#options
+    const expectedMs = 2 * heartbeatIntervalMs
+    if (sinceTickMs <= expectedMs) return
+    this.lateHeartbeats++
+    for (const id of this.fullStatus().progress.keys()) {
+      if (id === memberId) continue
+      logger?.warn(
+        'leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk',
+        {
+          to: hexId(id),
+          'heartbeat-interval': `${heartbeatIntervalMs}ms`,
+          'expected-duration': `${expectedMs}ms`,
+          'exceeded-duration': `${(sinceTickMs - expectedMs).toFixed(3)}ms`,
+        },
+      )
+    }
   }
 
   #updateDiskStall(): void {
