@@ -3,8 +3,8 @@
  * replaced. Only a call that names its endpoint is exempt.
  *
  * A link is probed once per second while it is in use, and also before its use if there is a choice of endpoints. Calls
- * pay nothing for this except setting a flag. A single endpoint may be a load balancer, so its alternative is a new
- * connection to the same endpoint.
+ * pay nothing for this except setting a flag. A single endpoint may be a load balancer, or a name with several addresses,
+ * so its alternative is a new connection to the same endpoint.
  */
 import { setImmediate as immediate, setTimeout as pause } from 'node:timers/promises'
 import { AbortScope, abortable, withDeadline } from './background.ts'
@@ -15,6 +15,7 @@ import { type CallOptions, type ClientOptions, defaultDialTimeoutMs, parseEndpoi
 import { ProbeToken, Survey } from './probe.ts'
 import { SpareLink } from './spare-link.ts'
 import { drainCalls, expireForwardedCalls, moveCalls } from './stranded-calls.ts'
+import type { UsedAddresses } from './used-addresses.ts'
 
 const checkIntervalMs = 1000
 /**
@@ -38,6 +39,7 @@ export class Balancer {
   readonly #failsOver: boolean
   readonly #closed: AbortSignal
   readonly #token: ProbeToken
+  readonly #usedAddresses: UsedAddresses
   readonly #links = new Map<string, Link>()
   /** Endpoints in the order in which they are to be tried. */
   #order: string[]
@@ -60,7 +62,13 @@ export class Balancer {
   #isMonitoring = false
 
   /** @param token returns the token for probes, without logging in */
-  constructor(options: ClientOptions, closed: AbortSignal, token: () => string | undefined, failsOver: boolean) {
+  constructor(
+    options: ClientOptions,
+    closed: AbortSignal,
+    token: () => string | undefined,
+    { failsOver, usedAddresses }: { readonly failsOver: boolean; readonly usedAddresses: UsedAddresses },
+  ) {
+    this.#usedAddresses = usedAddresses
     this.#options = options
     this.#failsOver = failsOver
     this.#dialTimeoutMs = options.dialTimeoutMs ?? defaultDialTimeoutMs
@@ -189,7 +197,7 @@ export class Balancer {
     }
     using survey = new Survey({ token: this.#token, signal: this.#tenure.signal, linearizable: true })
     using local = new Survey({ token: this.#token, signal: this.#tenure.signal, linearizable: false })
-    using spare = new SpareLink(survey, () => new Link(link.endpoint, this.#options))
+    using spare = new SpareLink(survey, () => new Link(link.endpoint, this.#options, this.#usedAddresses))
     const alternatives = {
       spare: () => spare.get(),
       others: () => this.#order.filter((each) => each !== link.endpoint).map((each) => this.#linkTo(each)),
@@ -224,7 +232,7 @@ export class Balancer {
     this.#tenure = new AbortScope(this.#closed)
     if (previous.endpoint !== verdict.link.endpoint) this.#demote(previous.endpoint)
     // The previous connection may be dead without having been closed, so it is never used again.
-    const successor = spare ?? new Link(previous.endpoint, this.#options)
+    const successor = spare ?? new Link(previous.endpoint, this.#options, this.#usedAddresses)
     this.#links.set(previous.endpoint, successor)
     previous.close()
     moveCalls(previous)
@@ -246,7 +254,7 @@ export class Balancer {
     let link = this.#links.get(endpoint)
     if (link === undefined || link.hasDialedFor(Math.max(redialMsMin, this.#dialTimeoutMs))) {
       link?.close()
-      link = new Link(endpoint, this.#options)
+      link = new Link(endpoint, this.#options, this.#usedAddresses)
       this.#links.set(endpoint, link)
     }
     return link

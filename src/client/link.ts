@@ -2,10 +2,11 @@
 import type { Socket } from 'node:net'
 import * as grpc from '@grpc/grpc-js'
 import type { HostPort } from '../base/address.ts'
-import { grpcTarget, resolveAddressOption } from '../platform/io/dns/grpc-resolver.ts'
+import { grpcTarget, resolveAddressOption, sortAddressesOption } from '../platform/io/dns/grpc-resolver.ts'
 import { credentialsFor, type Endpoint, parseEndpoint } from './endpoint.ts'
 import type { ClientOptions } from './options.ts'
 import type { Recovery } from './retry.ts'
+import { UsedAddresses } from './used-addresses.ts'
 
 /** A call or stream that has been sent and has not finished. */
 export interface InFlight {
@@ -30,24 +31,30 @@ export class Link {
   /** Undefined if the endpoint's own address is dialed. */
   readonly resolveAddress: (() => Promise<HostPort>) | undefined
   readonly calls = new Set<InFlight>()
+  readonly usedAddresses: UsedAddresses
+  /** The address of the latest TCP connection. */
+  remoteAddress: HostPort | undefined
   readonly #sockets = new Set<Socket>()
   #bytesOfClosedSockets = 0
   #dialingSinceMs: number | undefined
 
   /** Does not connect yet. */
-  constructor(endpoint: string, options: ClientOptions) {
+  constructor(endpoint: string, options: ClientOptions, usedAddresses = new UsedAddresses()) {
     const { tls, keepAliveTimeoutMs = 6000, keepAliveIdle = false, requestBytesMax, responseBytesMax } = options
     const keepAliveMs = Math.max(keepAliveMsMin, options.keepAliveMs ?? 0)
     this.endpoint = endpoint
+    this.usedAddresses = usedAddresses
     this.address = parseEndpoint(endpoint, tls)
-    const credentials = credentialsFor(this.address, tls, (socket) =>
-      this.#monitorSocket(socket, Math.max(keepAliveMs, this.#pingIntervalMs) + keepAliveTimeoutMs, keepAliveIdle),
-    )
+    const credentials = credentialsFor(this.address, tls, (socket) => {
+      this.#recordAddress(socket)
+      this.#monitorSocket(socket, Math.max(keepAliveMs, this.#pingIntervalMs) + keepAliveTimeoutMs, keepAliveIdle)
+    })
     const { socketAddress } = this.address
     const { resolveAddress } = options
     this.resolveAddress = resolveAddress && 'host' in socketAddress ? () => resolveAddress(socketAddress) : undefined
     this.grpc = new grpc.Client(grpcTarget(this.address.target, this.resolveAddress !== undefined), credentials, {
       [resolveAddressOption]: this.resolveAddress,
+      [sortAddressesOption]: (addresses: HostPort[]) => usedAddresses.sort(addresses),
       'grpc.max_send_message_length': requestBytesMax ?? 2 * 1024 * 1024,
       'grpc.max_receive_message_length': responseBytesMax ?? -1,
       'grpc-node.flow_control_window': options.receiveWindowBytes ?? defaultWindowBytes,
@@ -105,6 +112,12 @@ export class Link {
     this.grpc.close()
     // Such a socket carries no calls, and a graceful close would wait for its server.
     for (const socket of this.#sockets) if (socket.bytesRead === 0) socket.destroy()
+  }
+
+  #recordAddress({ remoteAddress: host, remotePort: port }: Socket): void {
+    if (host === undefined || port === undefined) return
+    this.remoteAddress = { host, port }
+    this.usedAddresses.add(this.remoteAddress)
   }
 
   /** grpc-js doubles the interval when a server reports too many pings (gRFC A8), and has no public way to read it. */

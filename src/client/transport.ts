@@ -21,6 +21,7 @@ import { createMetadata, toWallClockMs } from './metadata.ts'
 import { type CallOptions, type ClientOptions, checkClientOptions, defaultDialTimeoutMs } from './options.ts'
 import { type Recovery, recoveryOf, retryDelayMs } from './retry.ts'
 import { sendUnary } from './unary-call.ts'
+import { UsedAddresses } from './used-addresses.ts'
 
 /** A stream fails with `Unavailable` when its link is left. */
 export interface OpenStream<Stream> {
@@ -44,13 +45,13 @@ export class Transport {
   readonly #failsOver: boolean
 
   /** @param failsOver false for an owner that monitors its one connection, and replaces the transport by itself */
-  constructor(options: ClientOptions, { failsOver = true } = {}) {
+  constructor(options: ClientOptions, { failsOver = true, usedAddresses = new UsedAddresses() } = {}) {
     checkClientOptions(options)
     this.#options = options
     this.#timeoutMs = options.requestTimeoutMs ?? defaultTimeoutMs
     this.#login = options.credentials === undefined || options.token !== undefined ? undefined : new Login()
     this.#failsOver = failsOver
-    this.#balancer = new Balancer(options, this.closed, () => this.token, failsOver)
+    this.#balancer = new Balancer(options, this.closed, () => this.token, { failsOver, usedAddresses })
   }
 
   /** Aborts when the transport is closed. The reason is the error that later calls fail with. */

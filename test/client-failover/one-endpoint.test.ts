@@ -14,6 +14,8 @@ import {
   WatchService,
 } from '../../src/client/index.ts'
 import { Transport } from '../../src/client/transport.ts'
+import { GrpcNetwork } from '../../src/operations/follower/grpc-network.ts'
+import { resolver } from '../../src/platform/io/dns/lookup.ts'
 import { eventually } from '../support/eventually.ts'
 import { FakeServer, type MethodHandler, streamHandler, unaryHandler } from '../support/fakes/server.ts'
 import { TcpProxy } from '../support/peer/proxy.ts'
@@ -61,6 +63,32 @@ describe('one endpoint', { concurrency: true, ...limit }, () => {
       await eventually('the other connections are closed', () => balancer.open === 1 || undefined)
     })
   }
+
+  const skip = process.platform !== 'linux' && 'needs several loopback addresses'
+  test('a client and a follower find the healthy member among the addresses of one name', { skip }, async (t) => {
+    const members = [faults['has no leader'], faults['has no leader'], [reads, probes(3n)]]
+    const hosts = members.map((_, i) => `127.0.0.${i + 2}`)
+    let port = 0
+    for (const [i, handlers] of members.entries()) {
+      const proxy = await TcpProxy.start(await startMember(t, ...handlers), port, hosts[i])
+      t.after(() => proxy.close())
+      port = proxy.port
+    }
+    t.mock.method(resolver, 'addressesToDial', async () => hosts)
+    const endpoint = `store.test:${port}`
+    await using client = new Client({ endpoints: endpoint, ...patient })
+    const network = new GrpcNetwork({ readOptions: () => patient })
+    const follow = async () => {
+      const connection = await network.connect(endpoint)
+      t.after(() => connection.close())
+      connection.monitor(() => [])
+      const read = () => connection.call(range, { key: 'k' }, { timeoutMs: 60_000, idempotent: true })
+      return (
+        (await eventually('the member responds or is left', () => (connection.isReady ? read() : null))) ?? undefined
+      )
+    }
+    await Promise.all([client.get('k'), eventually('the follower reads', follow)])
+  })
 
   test('a first connection to a frozen member is replaced', async (t) => {
     const { balancer, client } = await start(t, [reads], { dialTimeoutMs: 500 })

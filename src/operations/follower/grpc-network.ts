@@ -13,6 +13,7 @@ import { ProbeToken } from '../../client/probe.ts'
 import { Snapshot } from '../../client/snapshot.ts'
 import { drainCalls, moveCalls } from '../../client/stranded-calls.ts'
 import { Transport } from '../../client/transport.ts'
+import { UsedAddresses } from '../../client/used-addresses.ts'
 import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../generated/runtime/service.ts'
 import { errorCode } from '../../platform/io/files.ts'
@@ -42,6 +43,8 @@ export interface GrpcNetworkOptions {
 
 export class GrpcNetwork implements Network {
   readonly #options: GrpcNetworkOptions
+  /** The addresses of members that have stalled. New connections prefer the other addresses of a name. */
+  readonly #stalled = new UsedAddresses()
 
   constructor(options: GrpcNetworkOptions) {
     this.#options = options
@@ -53,8 +56,8 @@ export class GrpcNetwork implements Network {
     try {
       const receiveWindowBytes = responseBytesMax === undefined ? undefined : bulkWindowBytes
       const options = { ...readOptions(), endpoints: [endpoint], responseBytesMax, receiveWindowBytes }
-      transport = new Transport(options, { failsOver: false })
-      return new GrpcConnection(transport, await transport.connect(), options, temporaryDirectory)
+      transport = new Transport(options, { failsOver: false, usedAddresses: this.#stalled.copy() })
+      return new GrpcConnection(transport, await transport.connect(), options, temporaryDirectory, this.#stalled)
     } catch (cause) {
       transport?.close()
       throw new NotSent(causeMessage(cause), { cause })
@@ -71,10 +74,18 @@ class GrpcConnection implements Connection {
   readonly #link: Link
   readonly #options: ClientOptions
   readonly #temporaryDirectory: string
+  readonly #stalled: UsedAddresses
   readonly #streams = new Set<Disposable>()
   #hashesInFlight = 0
 
-  constructor(transport: Transport, link: Link, options: ClientOptions, temporaryDirectory: string) {
+  constructor(
+    transport: Transport,
+    link: Link,
+    options: ClientOptions,
+    temporaryDirectory: string,
+    stalled: UsedAddresses,
+  ) {
+    this.#stalled = stalled
     this.#transport = transport
     this.#link = link
     this.#options = options
@@ -201,6 +212,7 @@ class GrpcConnection implements Connection {
     const isExcused = (): boolean => this.#hashesInFlight > 0
     await waitUntilStalled(link, { client: this.#options, token, alternatives, isExcused, signal: closed })
     if (closed.aborted) return
+    if (link.remoteAddress !== undefined) this.#stalled.add(link.remoteAddress)
     this.close()
     moveCalls(link)
     const spare = new Link(link.endpoint, this.#options)

@@ -40,7 +40,7 @@ export async function waitUntilStalled(link: Link, options: MonitorOptions): Pro
     try {
       using survey = new Survey({ token, signal, linearizable: true })
       using local = new Survey({ token, signal, linearizable: false })
-      using spare = new SpareLink(survey, () => new Link(link.endpoint, client))
+      using spare = new SpareLink(survey, () => new Link(link.endpoint, client, link.usedAddresses))
       const others = { spare: () => spare.get(), others: () => alternatives().map(open) }
       const verdict = await checkLink(survey, local, link, others, () => !isExcused())
       if (verdict !== undefined && verdict.link !== link) return

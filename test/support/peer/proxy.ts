@@ -71,13 +71,13 @@ export class TcpProxy {
   }
 
   /** Listens on a loopback port, by default a free one, or on the path of a Unix socket. */
-  static async start(target: ProxyTarget, address: number | string = 0): Promise<TcpProxy> {
+  static async start(target: ProxyTarget, address: number | string = 0, host = '127.0.0.1'): Promise<TcpProxy> {
     const server = createServer()
     const proxy = new TcpProxy(server, target)
     server.on('connection', (client) => proxy.#onConnection(client))
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
-      server.listen(typeof address === 'string' ? { path: address } : { port: address, host: '127.0.0.1' }, resolve)
+      server.listen(typeof address === 'string' ? { path: address } : { port: address, host }, resolve)
     })
     return proxy
   }

@@ -16,6 +16,8 @@ const defaultPort = 443
 
 /** A channel option whose value, an async function, returns the host and port to dial instead of the target's. */
 export const resolveAddressOption = 'keelson.resolve_address'
+/** A channel option whose value, a function, returns a name's addresses in the order in which to dial them. */
+export const sortAddressesOption = 'keelson.sort_addresses'
 
 /**
  * The channel target for `host:port`. An IP address or a target with a scheme, such as `unix:`, is unchanged, unless the channel
@@ -39,6 +41,7 @@ function hostNameOf(target: string): string | undefined {
 
 class ChannelResolver implements experimental.Resolver {
   readonly #resolveAddress: () => Promise<HostPort>
+  readonly #sortAddresses: (addresses: HostPort[]) => HostPort[]
   readonly #listener: experimental.ResolverListener
   /** Defined while a resolution runs or its minimum interval has not passed. `again` records a request in that time. */
   #current: { timer?: NodeJS.Timeout; again: boolean } | undefined
@@ -46,6 +49,7 @@ class ChannelResolver implements experimental.Resolver {
   constructor({ path }: experimental.GrpcUri, listener: experimental.ResolverListener, options: ChannelOptions) {
     const { host = path, port = defaultPort } = experimental.splitHostPort(path) ?? {}
     this.#resolveAddress = options[resolveAddressOption] ?? (async () => ({ host, port }))
+    this.#sortAddresses = options[sortAddressesOption] ?? ((addresses) => addresses)
     this.#listener = listener
   }
 
@@ -66,7 +70,7 @@ class ChannelResolver implements experimental.Resolver {
   async #findAddresses(): Promise<HostPort[]> {
     const { host, port } = await this.#resolveAddress()
     const hosts = isIP(host) === 0 ? await resolver.addressesToDial(host) : [host]
-    return hosts.map((each) => ({ host: each, port }))
+    return this.#sortAddresses(hosts.map((each) => ({ host: each, port })))
   }
 
   async #resolve(): Promise<void> {
