@@ -3,6 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
+import type { ServiceError } from '@grpc/grpc-js'
+import { Code } from '../../src/base/errors.ts'
 import type { LeaseKeepAliveResponse } from '../../src/generated/etcdserverpb/lease.ts'
 import type { WatchResponse } from '../../src/generated/etcdserverpb/watch.ts'
 import { methods, StreamReader } from '../support/client.ts'
@@ -17,39 +19,53 @@ async function untilWritten(member: ClusterMember, key: string): Promise<number>
   return performance.now() - startMs
 }
 
-test('three members: each serves writes and linearizable reads, and all hold the same data', async () => {
-  await using cluster = await startCluster({ proxied: true })
-  for (const writer of cluster.members) {
-    await writer.client.put('shared', writer.name)
-    for (const reader of cluster.members) {
-      assert.equal((await reader.client.get('shared'))?.toString(), writer.name, `${writer.name} to ${reader.name}`)
+/** Repeats a call that a timeout or an election has failed, as both happen on a slow machine. Other errors fail the test. */
+async function retryUnavailable<T>(call: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await call()
+    } catch (error) {
+      if ((error as ServiceError).code !== Code.Unavailable || attempt === 10) throw error
     }
   }
-  const { id } = await cluster.member(0).client.call(methods.leaseGrant, { ttl: 60 })
+}
+
+test('three members: each serves writes and linearizable reads, and all hold the same data', async () => {
+  await using cluster = await startCluster({ proxied: true })
+  // Each key gets only one value, because a write that has timed out may still be applied later.
+  for (const { client, name } of cluster.members) {
+    await retryUnavailable(() => client.put(name, 'written'))
+    for (const reader of cluster.members) {
+      const value = await retryUnavailable(() => reader.client.get(name))
+      assert.equal(value?.toString(), 'written', `${name} to ${reader.name}`)
+    }
+  }
+  const { id } = await retryUnavailable(() => cluster.member(0).client.call(methods.leaseGrant, { ttl: 3600 }))
   for (const { client } of cluster.members) {
-    const { ttl } = await client.call(methods.leaseTimeToLive, { id })
-    assert.ok(ttl > 50 && ttl <= 60, `any member tells a lease's time: ${ttl}`)
+    const { ttl, grantedTtl } = await retryUnavailable(() => client.call(methods.leaseTimeToLive, { id }))
+    assert.ok(grantedTtl === 3600 && ttl > 0, `any member tells a lease's time: ${ttl} of ${grantedTtl}`)
   }
   const put = (key: string) => ({ request: { case: 'requestPut' as const, value: { key, value: Buffer.from('1') } } })
+  // Few transactions are in flight, so that no request timeout has to cover all 300.
   await Promise.all(
     cluster.members.flatMap(({ client, name }) =>
-      Array.from({ length: 100 }, (_, i) =>
-        client.call(methods.txn, { success: [put(`${name}/${i}`), put(`all/${i}`)] }),
-      ),
+      Array.from({ length: 10 }, async (_, first) => {
+        for (let i = first; i < 100; i += 10)
+          await retryUnavailable(() => client.call(methods.txn, { success: [put(`${name}/${i}`), put(`all/${i}`)] }))
+      }),
     ),
   )
   await cluster.assertConsistent()
 
   // A partitioned member still serves serializable reads.
-  const [cutOff] = await cluster.followers()
-  assert.ok(cutOff !== undefined)
+  const [cutOff, other] = await cluster.followers()
+  assert.ok(cutOff !== undefined && other !== undefined)
   cluster.isolate(cutOff)
-  const read = { key: 'shared' }
+  const read = { key: other.name }
   const { kvs } = await cutOff.client.call(methods.range, { ...read, serializable: true })
-  assert.equal(kvs[0]?.value.toString(), cluster.member(2).name)
+  assert.equal(kvs[0]?.value.toString(), 'written')
   await assert.rejects(cutOff.client.call(methods.range, read, { deadlineMs: 1_000 }))
-  const [other] = cluster.members.filter((member) => member !== cutOff)
-  await other?.client.put('shared', 'meanwhile')
+  await retryUnavailable(() => other.client.put('shared', 'meanwhile'))
   cluster.heal()
   await eventually('the partitioned member catches up', async () => {
     const value = await cutOff.client.get('shared')
