@@ -79,6 +79,11 @@ export function completeUrl(given: string, defaultHost: string, defaultScheme: '
   return `${scheme?.toLowerCase() ?? defaultScheme}://${host}${authority}${rest}`
 }
 
+/** An IPv6 address must have no brackets. */
+export function isLoopback(host: string): boolean {
+  return /^(?:localhost|::1|(?:::ffff:)?127(?:\.\d+){3})$/.test(host)
+}
+
 /** `host:port`, with brackets around an IPv6 address. */
 export function formatHostPort({ host, port }: HostPort): string {
   return `${bracketHost(host)}:${port}`

@@ -144,6 +144,7 @@ test('one trace covers a scaling operation, from the StatefulSet change to the l
     },
     { warn: assert.fail },
   )
+  assert.ok(tracing !== undefined)
   const controller = new Controller({
     kube: kube.port(),
     lifecycle: withNames(lifecycle, addresses),

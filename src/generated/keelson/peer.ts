@@ -797,12 +797,14 @@ export interface EntryTrace {
   readonly index: number
   /** W3C Trace Context. */
   readonly traceparent: string
+  readonly tracestate: string
 }
 
 /** To be encoded: what is missing has its default. */
 export interface EntryTraceInit {
   readonly index?: number | undefined
   readonly traceparent?: string | undefined
+  readonly tracestate?: string | undefined
 }
 
 export const EntryTrace: Codec<EntryTrace, EntryTraceInit> = {
@@ -843,6 +845,9 @@ export function sizeEntryTrace(m: EntryTraceInit): number {
   if (m.traceparent !== undefined && m.traceparent !== '') {
     bytes += 1 + sizeUtf8(m.traceparent)
   }
+  if (m.tracestate !== undefined && m.tracestate !== '') {
+    bytes += 1 + sizeUtf8(m.tracestate)
+  }
   return bytes
 }
 
@@ -856,14 +861,19 @@ export function writeEntryTrace(m: EntryTraceInit, buffer: Buffer, start: number
     buffer[at++] = 18
     at = writeUtf8(buffer, at, m.traceparent)
   }
+  if (m.tracestate !== undefined && m.tracestate !== '') {
+    buffer[at++] = 26
+    at = writeUtf8(buffer, at, m.tracestate)
+  }
   return at
 }
 
-const fieldsOfEntryTrace: FieldNames = { 1: 'index', 2: 'traceparent' }
+const fieldsOfEntryTrace: FieldNames = { 1: 'index', 2: 'traceparent', 3: 'tracestate' }
 
 export function readEntryTrace(r: Reader): EntryTrace {
   let index: number = 0
   let traceparent: string = ''
+  let tracestate: string = ''
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -874,17 +884,21 @@ export function readEntryTrace(r: Reader): EntryTrace {
       case 18:
         traceparent = r.utf8()
         break
+      case 26:
+        tracestate = r.utf8()
+        break
       default:
         r.skip(tag, 'keelson.peer.EntryTrace', fieldsOfEntryTrace)
     }
   }
-  return { index, traceparent }
+  return { index, traceparent, tracestate }
 }
 
 export function createEntryTrace(init?: EntryTraceInit): EntryTrace {
   return {
     index: init?.index ?? 0,
     traceparent: init?.traceparent ?? '',
+    tracestate: init?.tracestate ?? '',
   }
 }
 
@@ -892,6 +906,7 @@ export function toJsonEntryTrace(m: EntryTraceInit, _lists?: ListsToJson): JsonO
   const json: JsonObject = {}
   if (m.index !== undefined && m.index !== 0) json['index'] = String(m.index)
   if (m.traceparent !== undefined && m.traceparent !== '') json['traceparent'] = m.traceparent
+  if (m.tracestate !== undefined && m.tracestate !== '') json['tracestate'] = m.tracestate
   return json
 }
 
@@ -901,6 +916,7 @@ export function fromJsonEntryTrace(json: unknown, depth = 0): EntryTrace {
   return {
     index: fromUint64Number(pick(from, 'index', 'index'), 'keelson.peer.EntryTrace.index'),
     traceparent: fromText(pick(from, 'traceparent', 'traceparent'), 'keelson.peer.EntryTrace.traceparent'),
+    tracestate: fromText(pick(from, 'tracestate', 'tracestate'), 'keelson.peer.EntryTrace.tracestate'),
   }
 }
 

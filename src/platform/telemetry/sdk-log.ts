@@ -18,6 +18,8 @@ export function logSdkProblems(logger: Pick<Logger, 'warn'>): { readonly onDropp
     logger.warn(message, fields)
   }
   const warn = (message: string, ...details: unknown[]): void => {
+    // The SDK rejects these variables in upper case. `readVariable` checks them, and its result is what counts.
+    if (/_COMPRESSION is invalid|^OTEL_TRACES_SAMPLER/.test(message)) return
     const detail = details.filter((each) => typeof each === 'string').join(' ')
     warnThrottled(`OpenTelemetry: ${message}`, detail === '' ? {} : { detail })
   }

@@ -3,8 +3,9 @@ import { resources, tracing } from '@opentelemetry/sdk-node'
 import { realClock, sleep } from '../io/clock.ts'
 import { EndedSpans } from './ended-spans.ts'
 import type { Logger } from './log.ts'
+import { fraction, oneOf, positiveInteger, readVariable, trueOrFalse } from './otel-variables.ts'
 import { logSdkProblems } from './sdk-log.ts'
-import { createTracer } from './sdk-tracer.ts'
+import { createTracer, type Sampling } from './sdk-tracer.ts'
 import { createSpanExporter } from './span-exporter.ts'
 import type { Tracing, TracingOptions } from './tracing.ts'
 
@@ -13,16 +14,27 @@ import type { Tracing, TracingOptions } from './tracing.ts'
  * A batch is encoded on the event loop in one step, so a larger batch would delay requests. A partial batch waits for
  * the SDK's default of 5 seconds, because each export has a fixed cost.
  */
-const batching = { maxQueueSize: 8_192, maxExportBatchSize: 512 }
+function readBatching(): tracing.BufferConfig {
+  return {
+    maxQueueSize: readVariable('OTEL_BSP_MAX_QUEUE_SIZE', positiveInteger) ?? 8_192,
+    maxExportBatchSize: readVariable('OTEL_BSP_MAX_EXPORT_BATCH_SIZE', positiveInteger) ?? 512,
+  }
+}
+
 /** How long a stopping process waits for the collector. */
 const closeMs = 2_000
 
-export async function startProvider(options: TracingOptions, logger: Pick<Logger, 'warn'>): Promise<Tracing> {
+export async function startProvider(
+  options: TracingOptions,
+  logger: Pick<Logger, 'warn'>,
+): Promise<Tracing | undefined> {
   const { onDropped } = logSdkProblems(logger)
+  const sampling = readSampling(options)
+  if (sampling === undefined) return undefined
   const exporter = createSpanExporter(options.endpoint)
   const ended = new EndedSpans({
     resource: await detectResource(options),
-    spanProcessors: [new tracing.BatchSpanProcessor(exporter, batching)],
+    spanProcessors: [new tracing.BatchSpanProcessor(exporter, readBatching())],
   })
   const close = async (): Promise<void> => {
     const closed = new AbortController()
@@ -32,7 +44,22 @@ export async function startProvider(options: TracingOptions, logger: Pick<Logger
     await Promise.race([ended.shutdown(), timeout]).catch(onDropped)
     closed.abort()
   }
-  return { tracer: createTracer(ended, options.samplesPerMillion), close }
+  return { tracer: createTracer(ended, sampling), close }
+}
+
+const rootSamplers = ['always_on', 'always_off', 'traceidratio']
+const samplers = oneOf(...rootSamplers, ...rootSamplers.map((name) => `parentbased_${name}`))
+
+/** Returns undefined if a variable turns tracing off. */
+function readSampling({ samplesPerMillion }: TracingOptions): Sampling | undefined {
+  if (readVariable('OTEL_SDK_DISABLED', trueOrFalse) === 'true') return undefined
+  if (readVariable('OTEL_TRACES_EXPORTER', oneOf('otlp', 'none')) === 'none') return undefined
+  const sampler = readVariable('OTEL_TRACES_SAMPLER', samplers)
+  if (sampler === undefined) return { ratio: samplesPerMillion / 1_000_000, followsCaller: true }
+  if (sampler === 'always_off') return undefined
+  const followsCaller = sampler.startsWith('parentbased')
+  if (sampler.endsWith('ratio')) return { ratio: readVariable('OTEL_TRACES_SAMPLER_ARG', fraction) ?? 1, followsCaller }
+  return { ratio: sampler.endsWith('_on') ? 1 : 0, followsCaller }
 }
 
 /** OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override the options. */

@@ -5,32 +5,46 @@
  * rejects. Each span is given its parent explicitly, because the `AsyncLocalStorage` of a context manager slows every
  * promise in the process. An open span only collects its fields, and reaches the SDK through `EndedSpans`.
  */
-import { type SpanContext, TraceFlags } from '@opentelemetry/api'
-import { parseTraceParent } from '@opentelemetry/core'
+import { ROOT_CONTEXT, type SpanContext, TraceFlags } from '@opentelemetry/api'
+import { parseTraceParent, TraceState } from '@opentelemetry/core'
 import { tracing } from '@opentelemetry/sdk-node'
 import type { EndedSpan, EndedSpans, SpanEvent } from './ended-spans.ts'
 import type { Attributes, RootOptions, Span, SpanKind, SpanOptions, SpanParent, Tracer } from './tracing.ts'
 
 const randomIds = new tracing.RandomIdGenerator()
 
-export function createTracer(ended: EndedSpans, samplesPerMillion: number): Tracer {
+export interface Sampling {
+  /** The share of traces to sample, from 0 to 1. */
+  readonly ratio: number
+  /** If false, the ratio also applies to requests that carry a sampling decision. */
+  readonly followsCaller: boolean
+}
+
+export function createTracer(ended: EndedSpans, { ratio, followsCaller }: Sampling): Tracer {
+  const byTraceId = new tracing.TraceIdRatioBasedSampler(ratio)
+  const isSampled = ({ traceId, traceFlags }: SpanContext): boolean =>
+    followsCaller
+      ? (traceFlags & TraceFlags.SAMPLED) !== 0
+      : byTraceId.shouldSample(ROOT_CONTEXT, traceId).decision === tracing.SamplingDecision.RECORD_AND_SAMPLED
   return {
     // Runs for every request, and almost always returns undefined.
     start: (name, options: RootOptions = {}) => {
       const { traceparent, always = false } = options
       const caller = traceparent === undefined ? undefined : readSpanContext(traceparent)
-      if (caller !== undefined && (caller.traceFlags & TraceFlags.SAMPLED) !== 0) {
-        return new SampledSpan(ended, caller, name, options)
+      if (caller !== undefined && isSampled(caller)) {
+        return new SampledSpan(ended, withState(caller, options.tracestate), name, options)
       }
-      const sampled = always || (caller === undefined && Math.random() * 1_000_000 < samplesPerMillion)
+      const sampled = always || (caller === undefined && Math.random() < ratio)
       return sampled ? new SampledSpan(ended, undefined, name, options) : undefined
     },
-    remote: (traceparent) => {
+    remote: (traceparent, tracestate) => {
       // The children of an invalid parent start new traces.
-      const parent = readSpanContext(traceparent)
+      const context = readSpanContext(traceparent)
+      const parent = context && withState(context, tracestate)
       return {
         traceId: parent?.traceId ?? '',
         traceparent,
+        tracestate,
         child: (name, options) => new SampledSpan(ended, parent, name, options),
       }
     },
@@ -41,6 +55,7 @@ class SampledSpan implements Span, EndedSpan {
   readonly parent: SpanContext | undefined
   readonly traceId: string
   readonly traceFlags = TraceFlags.SAMPLED
+  readonly traceState?: NonNullable<SpanContext['traceState']>
   readonly name: string
   readonly kind: SpanKind
   readonly attributes: Attributes | undefined
@@ -58,6 +73,7 @@ class SampledSpan implements Span, EndedSpan {
     this.#ended = ended
     this.parent = parent
     this.traceId = parent?.traceId ?? randomIds.generateTraceId()
+    if (parent?.traceState !== undefined) this.traceState = parent.traceState
     this.name = name
     this.kind = options?.kind ?? 'internal'
     this.attributes = options?.attributes
@@ -71,6 +87,10 @@ class SampledSpan implements Span, EndedSpan {
 
   get traceparent(): string {
     return `00-${this.traceId}-${this.spanId}-01`
+  }
+
+  get tracestate(): string | undefined {
+    return this.traceState?.serialize()
   }
 
   child(name: string, options?: SpanOptions): Span {
@@ -87,9 +107,9 @@ class SampledSpan implements Span, EndedSpan {
     this.events.push({ name, attributes, atMs: performance.now() })
   }
 
-  link({ traceparent }: SpanParent): void {
+  link({ traceparent, tracestate }: SpanParent): void {
     const context = readSpanContext(traceparent)
-    if (context !== undefined && this.#isOpen) this.links.push(context)
+    if (context !== undefined && this.#isOpen) this.links.push(withState(context, tracestate))
   }
 
   end(error?: Error, atMs = performance.now()): void {
@@ -113,4 +133,11 @@ function readSpanContext(header: string): SpanContext | undefined {
   if (context === null) return undefined
   context.isRemote = true
   return context
+}
+
+/** The SDK exports the valid entries that fit in 512 characters, but keeps the whole header in memory until then. */
+const tracestateLengthMax = 2048
+
+function withState(context: SpanContext, header: string | undefined): SpanContext {
+  return !header || header.length > tracestateLengthMax ? context : { ...context, traceState: new TraceState(header) }
 }

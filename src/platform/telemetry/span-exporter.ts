@@ -11,32 +11,68 @@ import '@grpc/grpc-js'
 import { OTLPTraceExporter as GrpcExporter } from '@opentelemetry/exporter-trace-otlp-grpc'
 import { OTLPTraceExporter as HttpExporter } from '@opentelemetry/exporter-trace-otlp-proto'
 import type { tracing } from '@opentelemetry/sdk-node'
-import { completeUrl, localhost } from '../../base/address.ts'
+import { completeUrl, isLoopback, localhost } from '../../base/address.ts'
+import { oneOf, readVariable, trueOrFalse, type VariableType } from './otel-variables.ts'
 
-/** The TRACES variant of a variable takes precedence. An empty value counts as unset, as elsewhere in OpenTelemetry. */
-function readOtlpVariable(name: string): string | undefined {
-  const { [`OTEL_EXPORTER_OTLP_TRACES_${name}`]: forTraces, [`OTEL_EXPORTER_OTLP_${name}`]: general } = process.env
-  return forTraces?.trim() || general?.trim() || undefined
+/** The SDK's enumeration of `gzip` and `none`, which the exporters' packages do not export. */
+type Compression = NonNullable<NonNullable<ConstructorParameters<typeof GrpcExporter>[0]>['compression']>
+
+/** The TRACES variant of a variable takes precedence. */
+function readOtlpVariable<T>(name: string, type: VariableType<T>): T | undefined {
+  return readVariable(`OTEL_EXPORTER_OTLP_TRACES_${name}`, type) ?? readVariable(`OTEL_EXPORTER_OTLP_${name}`, type)
 }
 
-/** @param address the collector's `host:port`, unless a variable names an endpoint */
+/**
+ * @param address the collector's `host:port`, unless a variable names an endpoint
+ * @throws Error if the address or a header is invalid
+ */
 export function createSpanExporter(address: string): tracing.SpanExporter {
-  const hasEndpointVariable = readOtlpVariable('ENDPOINT') !== undefined
-  const origin = completeUrl(address, localhost, wantsTls() ? 'https' : 'http')
-  if (readOtlpVariable('PROTOCOL')?.startsWith('http')) {
+  const insecure = readOtlpVariable('INSECURE', trueOrFalse)
+  // The flag's address has no scheme, so use TLS if certificates are configured.
+  const wantsTls = insecure === undefined ? hasCertificates() : insecure === 'false'
+  const origin = completeUrl(address, localhost, wantsTls ? 'https' : 'http')
+  const endpoint = endpointType(insecure === 'true' ? 'http' : 'https')
+  const compression = (readOtlpVariable('COMPRESSION', oneOf('gzip', 'none')) ?? 'none') as Compression
+  // An OTLP/HTTP collector accepts both encodings on one port, so `http/json` sends protobuf too.
+  if (readOtlpVariable('PROTOCOL', oneOf('grpc', 'http/protobuf', 'http/json', 'http'))?.startsWith('http')) {
     // The flag defaults to the gRPC port, so switch to OpenTelemetry's default HTTP port.
-    const url = address === defaultAddress ? origin.replace(/4317$/, '4318') : origin
-    return new HttpExporter(hasEndpointVariable ? {} : { url: `${url}/v1/traces` })
+    const fromFlag = address === defaultAddress ? origin.replace(/4317$/, '4318') : origin
+    const base = readVariable('OTEL_EXPORTER_OTLP_ENDPOINT', endpoint) ?? fromFlag
+    const url = readVariable('OTEL_EXPORTER_OTLP_TRACES_ENDPOINT', endpoint) ?? `${base.replace(/\/$/, '')}/v1/traces`
+    return new HttpExporter({ url, compression })
   }
-  return new GrpcExporter(hasEndpointVariable ? {} : { url: origin })
+  const url = readOtlpVariable('ENDPOINT', endpoint) ?? origin
+  restrictProxy(new URL(url).hostname.replace(/^\[|\]$/g, ''))
+  return new GrpcExporter({ url, compression })
 }
 
 /** The default of --distributed-tracing-address. */
 const defaultAddress = 'localhost:4317'
 
-/** The flag's address has no scheme, so use TLS if certificates are configured. */
-function wantsTls(): boolean {
-  const insecure = readOtlpVariable('INSECURE')?.toLowerCase()
-  if (insecure !== undefined) return insecure === 'false'
-  return readOtlpVariable('CERTIFICATE') !== undefined || readOtlpVariable('CLIENT_CERTIFICATE') !== undefined
+function hasCertificates(): boolean {
+  const path = { expected: 'a path', parse: String }
+  return ['CERTIFICATE', 'CLIENT_CERTIFICATE'].some((name) => readOtlpVariable(name, path) !== undefined)
+}
+
+function endpointType(defaultScheme: 'http' | 'https'): VariableType<string> {
+  return {
+    expected: 'a URL such as http://collector:4317 or http://[::1]:4317',
+    parse: (text) => {
+      const url = completeUrl(text.includes('://') ? text : `${defaultScheme}://${text}`, localhost)
+      return URL.canParse(url) ? url : undefined
+    },
+  }
+}
+
+/**
+ * Like etcd, uses no proxy for a collector on this machine or in NO_PROXY, and never uses `http_proxy`. The exporter takes
+ * no channel options, so the only way to tell grpc-js is its variable `no_grpc_proxy`.
+ */
+function restrictProxy(host: string): void {
+  const { env } = process
+  const hasTunnel = Boolean(env['grpc_proxy'] || env['https_proxy'])
+  if (!hasTunnel && !env['http_proxy']) return
+  const exempt = (env['no_grpc_proxy'] || env['no_proxy'] || env['NO_PROXY'] || '').split(/[\s,]+/)
+  if (!hasTunnel || isLoopback(host) || exempt.includes('*')) exempt.push(host)
+  env['no_grpc_proxy'] = exempt.filter((entry) => entry !== '').join()
 }

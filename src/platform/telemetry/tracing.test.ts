@@ -5,12 +5,16 @@ import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { eventually } from '../../../test/support/eventually.ts'
 import { spansIn, startCollector } from '../../../test/support/fakes/collector.ts'
-import { startTracing } from './tracing.ts'
+import { startTracing as tryTracing } from './tracing.ts'
 
 const options = { serviceName: 'keelson-test', serviceVersion: '0.1.0', instanceId: 'member 1', samplesPerMillion: 0 }
 const silent = { warn: assert.fail }
 const trace = '4bf92f3577b34da6a3ce929d0e0e4736'
 const parent = '00f067aa0ba902b7'
+
+async function startTracing(...args: Parameters<typeof tryTracing>) {
+  return (await tryTracing(...args)) ?? assert.fail('tracing is off')
+}
 
 test('sampled spans reach the collector, and unsampled spans are never created', async () => {
   const collector = await startCollector()
@@ -197,6 +201,7 @@ const places = [
     }),
   },
   { name: "a protocol alone, with the flag's address", flag: true, variables: () => http },
+  { name: 'a protocol in upper case', flag: true, variables: () => ({ OTEL_EXPORTER_OTLP_PROTOCOL: 'HTTP/PROTOBUF' }) },
 ]
 for (const { name, flag = false, variables } of places) {
   test(`OpenTelemetry variables set the endpoint, protocol and resource: ${name}`, async () => {
@@ -280,3 +285,49 @@ test("a collector's partial success message is logged once", async () => {
   assert.equal(requests.length, 2)
   assert.deepEqual(warnings, [partialSuccess])
 })
+
+/** `PORT` is the collector's. `spans` defaults to the span whose caller has sampled it. */
+const settings: { variables: Record<string, string>; address?: string; spans?: string[]; warning?: RegExp }[] = [
+  { variables: { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://::1:PORT' }, warning: /ignoring OTEL_EXPORTER_OTLP_ENDPOINT/ },
+  { variables: { OTEL_EXPORTER_OTLP_ENDPOINT: 'HTTP://127.0.0.1:PORT' } },
+  { variables: { OTEL_EXPORTER_OTLP_ENDPOINT: '127.0.0.1:PORT', OTEL_EXPORTER_OTLP_INSECURE: 'True' } },
+  { variables: { OTEL_EXPORTER_OTLP_PROTOCOL: 'httpx' }, warning: /ignoring OTEL_EXPORTER_OTLP_PROTOCOL/ },
+  { variables: { OTEL_EXPORTER_OTLP_COMPRESSION: 'GZIP' } },
+  { variables: { OTEL_EXPORTER_OTLP_HEADERS: 'key=secret%0A1' }, spans: [], warning: /^tracing is off(?!.*secret)/ },
+  { variables: { ...http, OTEL_EXPORTER_OTLP_HEADERS: 'a b=1' }, spans: [], warning: /dropped spans/ },
+  { variables: {}, address: '::1:PORT', spans: [], warning: /^tracing is off/ },
+  { variables: { OTEL_BSP_MAX_EXPORT_BATCH_SIZE: '0' }, warning: /ignoring OTEL_BSP/ },
+  { variables: { OTEL_SDK_DISABLED: 'TRUE' }, spans: [] },
+  { variables: { OTEL_TRACES_EXPORTER: 'none' }, spans: [] },
+  { variables: { OTEL_TRACES_SAMPLER: 'ALWAYS_ON' }, spans: ['sampled', 'unsampled', 'root'] },
+  { variables: { OTEL_TRACES_SAMPLER: 'parentbased_traceidratio' }, spans: ['sampled', 'root'] },
+  { variables: { OTEL_TRACES_SAMPLER: 'traceidratio', OTEL_TRACES_SAMPLER_ARG: '0' }, spans: [] },
+  // The collector is no proxy, so an export through it would fail.
+  { variables: { http_proxy: 'http://127.0.0.1:PORT', no_grpc_proxy: 'other' } },
+  { variables: { https_proxy: 'http://127.0.0.1:PORT', no_grpc_proxy: 'other' } },
+]
+for (const { variables, address = '127.0.0.1:PORT', spans = ['sampled'], warning = /^$/ } of settings) {
+  test(`tracing to ${address} with ${JSON.stringify(variables)} exports ${spans.join() || 'nothing'}`, async (t) => {
+    const collector = await startCollector()
+    t.after(collector.close)
+    const fill = (text: string): string => text.replaceAll('PORT"', `${collector.port}"`)
+    const given = JSON.parse(fill(JSON.stringify({ variables, address })))
+    const warnings: string[] = []
+    const logger = { warn: (line: string, fields?: object) => void warnings.push(line + JSON.stringify(fields)) }
+    await withVariables(given.variables, async () => {
+      const tracing = await tryTracing({ ...options, endpoint: given.address }, logger)
+      tracing?.tracer.start('sampled', { traceparent: `00-${trace}-${parent}-01` })?.end()
+      tracing?.tracer.start('unsampled', { traceparent: `00-${trace}-${parent}-00` })?.end()
+      tracing?.tracer.start('root')?.end()
+      // On a slow machine, `close` may warn that it has stopped waiting for an export.
+      if (spans.length === 0) await tracing?.close()
+      assert.match(warnings.join(), warning)
+      await tracing?.close()
+      await eventually('the spans arrive', () => collector.spans().length >= spans.length || undefined)
+    })
+    assert.deepEqual(
+      collector.spans().map(({ name }) => name),
+      spans,
+    )
+  })
+}

@@ -6,6 +6,7 @@
  *
  * The OpenTelemetry SDK records, batches and exports the spans. Only `startTracing` loads the SDK.
  */
+import { errorMessage } from '../../base/error-message.ts'
 import type { Logger } from './log.ts'
 
 /** Undefined attributes are omitted. */
@@ -30,6 +31,8 @@ export interface SpanParent {
   readonly traceId: string
   /** The W3C Trace Context header, `00-<trace>-<span>-01`, for continuing the trace in another process. */
   readonly traceparent: string
+  /** The header with vendors' data that accompanies `traceparent`. Children inherit it. */
+  readonly tracestate?: string | undefined
   child(name: string, options?: SpanOptions): Span
 }
 
@@ -47,6 +50,7 @@ export interface Span extends SpanParent {
 export interface RootOptions extends SpanOptions {
   /** The caller's trace context. Its sampling decision is honored. */
   readonly traceparent?: string | undefined
+  readonly tracestate?: string | undefined
   /** Samples regardless of the sampling rate. For rare operations that are always worth tracing. */
   readonly always?: boolean
 }
@@ -55,7 +59,7 @@ export interface Tracer {
   /** Starts a span with no local parent. Returns undefined if it is not sampled. */
   start(name: string, options?: RootOptions): Span | undefined
   /** Continues a trace that another process has sampled. */
-  remote(traceparent: string): SpanParent
+  remote(traceparent: string, tracestate?: string): SpanParent
 }
 
 export interface TracingOptions {
@@ -78,8 +82,17 @@ export interface Tracing {
 /**
  * Loads the SDK and starts tracing. OTEL_* variables override `options`.
  * @param logger receives warnings about invalid variables and undelivered spans
+ * @returns undefined if a variable turns tracing off, or if a setting is unusable
  */
-export async function startTracing(options: TracingOptions, logger: Pick<Logger, 'warn'>): Promise<Tracing> {
+export async function startTracing(
+  options: TracingOptions,
+  logger: Pick<Logger, 'warn'>,
+): Promise<Tracing | undefined> {
   const { startProvider } = await import('./sdk-provider.ts')
-  return startProvider(options, logger)
+  return startProvider(options, logger).catch((cause: unknown) => {
+    // gRPC quotes an invalid header, which may be an API key.
+    const error = errorMessage(cause).replace(/".*"/s, '"..."')
+    logger.warn('tracing is off: check --distributed-tracing-address and the OTEL_* variables', { error })
+    return undefined
+  })
 }

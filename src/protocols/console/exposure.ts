@@ -1,9 +1,10 @@
 /** Decides which requests may reach the console at all, before any login. */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
+import { isLoopback } from '../../base/address.ts'
 import { getUnderlyingConnection, isEncrypted } from '../../platform/io/underlying-connection.ts'
 import { isHostAllowed, parseHostName } from '../http/access.ts'
-import { isLoopback, isTrustedHost } from '../http/cross-origin.ts'
+import { isTrustedHost } from '../http/cross-origin.ts'
 
 export type ConsolePort = 'client' | 'metrics'
 

@@ -5,7 +5,7 @@
  */
 import type { IncomingMessage } from 'node:http'
 import { isIP, type Socket } from 'node:net'
-import { stripBrackets } from '../../base/address.ts'
+import { isLoopback, stripBrackets } from '../../base/address.ts'
 import { getUnderlyingConnection, isEncrypted } from '../../platform/io/underlying-connection.ts'
 
 export interface OriginRules {
@@ -51,10 +51,6 @@ export function isPossibleRebinding({ isAuthDisabled, ownHosts }: OriginRules, r
  */
 export function mayBeEmbedded({ headers }: IncomingMessage): boolean {
   return headers['upgrade-insecure-requests'] !== undefined && headers['sec-fetch-site'] === undefined
-}
-
-export function isLoopback(host: string): boolean {
-  return /^(?:localhost|::1|(?:::ffff:)?127(?:\.\d+){3})$/.test(host)
 }
 
 /**

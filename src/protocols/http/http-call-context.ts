@@ -3,7 +3,7 @@ import { formatRemoteAddress, getUnderlyingConnection } from '../../platform/io/
 import type { CallContext } from '../api/service.ts'
 
 /** HTTP headers that are metadata without the `Grpc-Metadata-` prefix too. */
-export const plainHeaders: ReadonlySet<string> = new Set(['user-agent', 'traceparent'])
+export const plainHeaders: ReadonlySet<string> = new Set(['user-agent', 'traceparent', 'tracestate'])
 
 /** Presents an HTTP request to the services as the context of a call. */
 export class HttpCallContext implements CallContext {

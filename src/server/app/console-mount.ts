@@ -2,7 +2,7 @@
  * Mounts the web console on a member's ports. Its code is loaded on first use, but metrics are sampled from the start.
  */
 
-import { isSecureScheme } from '../../base/address.ts'
+import { isLoopback, isSecureScheme } from '../../base/address.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { PeerRpc } from '../../consensus/peer/handlers.ts'
 import type { MemberReportInit } from '../../generated/keelson/diagnostics.ts'
@@ -15,7 +15,6 @@ import { EventLog } from '../../protocols/console/event-log.ts'
 import type { ConsolePort, Exposure } from '../../protocols/console/exposure.ts'
 import { sampleMs } from '../../protocols/console/messages.ts'
 import { SampleRing, sumHistograms } from '../../protocols/console/sample-ring.ts'
-import { isLoopback } from '../../protocols/http/cross-origin.ts'
 import type { GatewayOptions } from '../../protocols/http/gateway.ts'
 import type { ConsoleRoute } from '../../protocols/http/handler.ts'
 import { sendText } from '../../protocols/http/reply.ts'

@@ -137,10 +137,6 @@ const refused: [argv: string[], want: string, msg?: string][] = [
   [['--logger=x'], 'unknown logger option "x"'],
   [['--log-outputs=default,stdout'], 'multi logoutput for "default" is not supported yet'],
   [['--enable-log-rotation'], '--log-outputs requires a single file path when --log-rotate-config-json is defined'],
-  [
-    ['--enable-distributed-tracing', '--distributed-tracing-sampling-rate=1000001'],
-    'distributed tracing configurition is not valid: (tracing sampling rate must be between 0 and 1000000, is 1000001)',
-  ],
 ]
 const managed = ['--membership=managed', '--name=keelson-0']
 const refusedManaged: [argv: string[], want: string][] = [
@@ -176,6 +172,7 @@ for (const [argv, want, msg = verify] of refused) {
 }
 
 const warned: [argv: string[], want: RegExp][] = [
+  [['--enable-distributed-tracing', '--distributed-tracing-sampling-rate=1000001'], /sampling rate must be/],
   [[], /--name was not given/],
   [['--max-request-bytes=10485761'], /exceeded recommended request limit/],
   [['--quota-backend-bytes=8589934593'], /quota exceeds the maximum value/],

@@ -32,7 +32,7 @@ export function checkValues(values: Values, given: FlagSource, warn: Warn): void
   checkTimeouts(values)
   checkSizes(values)
   checkGates(values)
-  checkTracing(values)
+  checkTracing(values, warn)
   checkTls(values, warn)
   checkManaged(values, warn)
   collectWarnings(values, given, warn)
@@ -186,11 +186,10 @@ function checkGates(values: Values): void {
   }
 }
 
-function checkTracing(values: Values): void {
+function checkTracing(values: Values, warn: Warn): void {
   const rate = values['distributed-tracing-sampling-rate']
   if (values['enable-distributed-tracing'] && (rate < 0 || rate > 1_000_000)) {
-    const why = `tracing sampling rate must be between 0 and 1000000, is ${rate}`
-    throw invalidConfigError(`distributed tracing configurition is not valid: (${why})`)
+    warn('tracing sampling rate must be between 0 and 1000000; using the nearer limit', { 'sampling-rate': rate })
   }
 }
 

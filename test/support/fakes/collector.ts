@@ -10,6 +10,7 @@ export interface ReceivedSpan {
   readonly instance: string
   readonly traceId: string
   readonly spanId: string
+  readonly tracestate: string
   /** '' for a root span. */
   readonly parentId: string
   readonly kind: keyof typeof kinds
@@ -140,6 +141,7 @@ function readSpan(bytes: Buffer, instance: string): ReceivedSpan {
     instance,
     traceId: text(1, 'hex'),
     spanId: text(2, 'hex'),
+    tracestate: text(3),
     parentId: text(4, 'hex'),
     name: text(5),
     kind: kind ?? 'internal',

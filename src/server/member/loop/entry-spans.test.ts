@@ -122,7 +122,7 @@ test('a proposal forwarded to the leader carries its trace', () => {
   const forwarded = { term: 0, index: 0, type: 'normal', data: proposal.data } as const
   const other = { ...forwarded, data: Buffer.alloc(1) }
   const [sent] = spans.onSend([newMessage({ type: 'MsgProp', to: 2n, entries: [other, forwarded] })])
-  assert.deepEqual(sent?.traces, [{ index: 1, traceparent: proposal.span?.traceparent }])
+  assert.deepEqual(sent?.traces, [{ index: 1, traceparent: proposal.span?.traceparent, tracestate: undefined }])
 
   const leader = setUp()
   leader.spans.onStepped(sent ?? assert.fail(), at(9))

@@ -200,17 +200,17 @@ export class EntrySpans {
     if (!isLeader) return
     const { tracer } = this.#options
     const first = lastIndex - entries.length + 1
-    for (const { index, traceparent } of traces)
-      this.traceEntry({ index: first + index, term, cause: tracer.remote(traceparent) })
+    for (const { index, traceparent, tracestate } of traces)
+      this.traceEntry({ index: first + index, term, cause: tracer.remote(traceparent, tracestate) })
   }
 
   #onReceived({ from, index: before, entries }: Message, traces: readonly EntryTrace[]): void {
     const attributes = { 'keelson.peer.id': hexId(from), ...entryAttributes(entries) }
     const batches = new Map<string, BatchSpan>()
-    for (const { index, traceparent } of traces) {
+    for (const { index, traceparent, tracestate } of traces) {
       const entry = entries[index - before - 1]
       if (entry === undefined) continue
-      const cause = this.#options.tracer.remote(traceparent)
+      const cause = this.#options.tracer.remote(traceparent, tracestate)
       let batch = batches.get(traceparent)
       if (batch === undefined) {
         batch = { from: 'received', span: cause.child('raft.replicate', { kind: 'consumer', attributes }), sends: 0 }
@@ -247,7 +247,7 @@ export class EntrySpans {
     if (this.#forwarded.size === 0) return empty
     const traces = entries.flatMap(({ data }, index) => {
       const span = this.#forwarded.get(data)
-      return span === undefined ? [] : [{ index, traceparent: span.traceparent }]
+      return span === undefined ? [] : [{ index, traceparent: span.traceparent, tracestate: span.tracestate }]
     })
     this.#forwarded.clear()
     return traces
@@ -271,7 +271,7 @@ export class EntrySpans {
     }
     return within.flatMap(({ index, batch }) => {
       const span = batch && spans.get(batch)
-      return span === undefined ? [] : [{ index, traceparent: span.traceparent }]
+      return span === undefined ? [] : [{ index, traceparent: span.traceparent, tracestate: span.tracestate }]
     })
   }
 

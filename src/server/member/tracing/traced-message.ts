@@ -9,6 +9,7 @@ export interface EntryTrace {
   readonly index: number
   /** The parent span for the receiver's work on the entry. */
   readonly traceparent: string
+  readonly tracestate?: string | undefined
 }
 
 export interface TracedMessage extends Message {
