@@ -137,7 +137,7 @@ test("one trace follows a put to every member's WAL and state machine, whichever
     await cluster.startAll()
     const asked = cluster.members.map((member, i) => ({ member, parent: String(i + 1).repeat(16) }))
     for (const { member, parent } of asked) {
-      const metadata = { traceparent: `00-${trace}-${parent}-01` }
+      const metadata = { traceparent: `00-${trace}-${parent}-01`, tracestate: 'ot=th:8, invalid,a=b' }
       await member.client.call(methods.put, { key: 'k', value: Buffer.from('v') }, { metadata })
     }
     await cluster.assertConsistent()
@@ -146,6 +146,8 @@ test("one trace follows a put to every member's WAL and state machine, whichever
     for (const leader of cluster.running) await leader.stop()
 
     const spans = collector.spans()
+    for (const { traceId, tracestate, name } of spans)
+      assert.equal(tracestate, traceId === trace ? 'ot=th:8,a=b' : '', name)
     for (const { member, parent } of asked) {
       // Entries may have been sent twice.
       const found = [...new Set(spanPaths(spans, parent))].sort()

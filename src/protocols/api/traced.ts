@@ -22,6 +22,7 @@ export type StartSpan = (
   options: {
     readonly kind: 'server'
     readonly traceparent: string | undefined
+    readonly tracestate: string | undefined
     readonly attributes: Readonly<Record<string, string>>
   },
 ) => CallSpan | undefined
@@ -106,7 +107,9 @@ function tracedMethod(method: HostedMethod, start: StartSpan): HostedMethod {
   const name = method.definition.path.slice(1)
   const attributes = { 'rpc.system.name': 'grpc', 'rpc.method': name }
   const begin = (call: Call): CallSpan | undefined => {
-    const span = start(name, { kind: 'server', traceparent: call.metadata('traceparent'), attributes })
+    const traceparent = call.metadata('traceparent')
+    const tracestate = traceparent && call.metadata('tracestate')
+    const span = start(name, { kind: 'server', traceparent, tracestate, attributes })
     if (span !== undefined && call.peer !== undefined) setPeerAttributes(span, call.peer)
     return span
   }
