@@ -181,8 +181,14 @@ export function tryParseRecord(bytes: Buffer, { at, kind, end }: RawRecord): Log
   }
 }
 
+const zeros = Buffer.alloc(4096)
+
 export function isZero(bytes: Buffer, from: number, to: number): boolean {
-  for (let i = from; i < to; i++) if (bytes[i] !== 0) return false
+  let at = from
+  // Each start checks the preallocated rest of the last segment, before V8 has optimized any loop.
+  for (; at + zeros.length <= Math.min(to, bytes.length) && bytes[at] === 0; at += zeros.length)
+    if (zeros.compare(bytes, at, at + zeros.length) !== 0) return false
+  for (; at < to; at++) if (bytes[at] !== 0) return false
   return true
 }
 
