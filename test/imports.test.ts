@@ -71,7 +71,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // Raft provides the quorum arithmetic here, in the controller and in doctor.
   [cluster]: [raft, engine],
   [etcdDatabase]: [mvcc, 'state/lease', cluster, engine, etcdFiles, io],
-  [scraping]: ['client', tls],
+  [scraping]: ['client', io, tls],
   [doctor]: [scraping, cluster, raft],
   [keyFiles]: [],
   // A declaration is validated by the rules that the members apply.

@@ -1,5 +1,5 @@
 /** Recognizes an endpoint that is a member's peer port, which serves no clients. */
-import { request } from 'node:http'
+import { request } from '../platform/io/node-http.ts'
 
 const defaultPeerPort = 2380
 const probeTimeoutMs = 1_000

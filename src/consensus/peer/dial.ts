@@ -1,11 +1,12 @@
 /** Creates an HTTP request to a peer without sending it. */
 
-import { type Agent, type ClientRequest, request as httpRequest, type RequestOptions } from 'node:http'
+import type { Agent, ClientRequest, RequestOptions } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { formatHostPort } from '../../base/address.ts'
 import { trackAddressTimeouts } from '../../platform/io/dns/address-order.ts'
 import { lookup } from '../../platform/io/dns/lookup.ts'
 import { isSelfConnection } from '../../platform/io/listen.ts'
+import { request as httpRequest } from '../../platform/io/node-http.ts'
 import { TlsAgent } from '../../platform/tls/connect.ts'
 import type { PeerTls } from './peer-tls.ts'
 import type { PeerUrl } from './peer-url.ts'

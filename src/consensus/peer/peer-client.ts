@@ -2,10 +2,11 @@
  * An HTTP/1.1 client for small requests to other members: `POST /keelson/rpc/NAME` and a few JSON endpoints.
  * Non-members can use it too, for example to join the cluster.
  */
-import { Agent, type ClientRequest, type IncomingMessage } from 'node:http'
+import type { ClientRequest, IncomingMessage } from 'node:http'
 import { errorMessage } from '../../base/error-message.ts'
 import { errorTable, type Reason, RequestError } from '../../base/errors.ts'
 import type { Clock } from '../../platform/io/clock.ts'
+import { Agent } from '../../platform/io/node-http.ts'
 import { readBody } from '../../platform/io/read-body.ts'
 import { TlsAgent } from '../../platform/tls/connect.ts'
 import type { PeerAuthenticator } from './authenticator.ts'

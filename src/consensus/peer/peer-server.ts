@@ -7,15 +7,7 @@
  *   POST /keelson/snapshot             a snapshot, with no overall timeout
  */
 
-import {
-  createServer as createHttpServer,
-  type Server as HttpServer,
-  type IncomingMessage,
-  type RequestListener,
-  type ServerOptions,
-  type ServerResponse,
-  STATUS_CODES,
-} from 'node:http'
+import type { Server as HttpServer, IncomingMessage, RequestListener, ServerOptions, ServerResponse } from 'node:http'
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https'
 import { type AddressInfo, createServer as createNetServer, type Server as NetServer, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -24,6 +16,7 @@ import { connectionLimits } from '../../platform/io/connection-limit.ts'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
 import { logRejectedConnection, tlsHandshakeRecordType } from '../../platform/io/handshake-failure.ts'
 import { listen } from '../../platform/io/listen.ts'
+import { createServer as createHttpServer, STATUS_CODES } from '../../platform/io/node-http.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { installTlsChecks } from '../../platform/tls/accept.ts'
 import { handshakeTimeoutMs } from '../../platform/tls/context.ts'

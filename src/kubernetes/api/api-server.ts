@@ -1,5 +1,5 @@
 /** The library's generated clients, with a middleware that adds keep-alive connections, cancellation and one error type. */
-import { type IncomingMessage, request as plainRequest } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { Agent, type RequestOptions, request as secureRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
 import {
@@ -10,6 +10,7 @@ import {
   ServerConfiguration,
 } from '@kubernetes/client-node'
 import type { Clock } from '../../platform/io/clock.ts'
+import { request as plainRequest } from '../../platform/io/node-http.ts'
 import { type ApiError, type ErrorResponse, toApiError } from './api-error.ts'
 import type { KubeCredentials } from './credentials.ts'
 

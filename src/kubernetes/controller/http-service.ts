@@ -2,12 +2,13 @@
  * The controller's HTTP endpoints: health checks, metrics, and `POST /v1/intent`, with which a terminating pod asks why
  * it is being stopped.
  */
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { errorMessage } from '../../base/error-message.ts'
 import { Router } from '../../base/router.ts'
 import { toDualStack } from '../../platform/io/dual-stack.ts'
 import { httpServerOptions } from '../../platform/io/http-server-options.ts'
+import { createServer } from '../../platform/io/node-http.ts'
 import { readBody } from '../../platform/io/read-body.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { metricsContentType } from '../../platform/telemetry/metrics.ts'

@@ -1,8 +1,9 @@
 /** Serves the archiver's metrics. */
-import { createServer } from 'node:http'
+
 import { everyInterface, formatHostPort, type HostPort } from '../../base/address.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { listen } from '../../platform/io/listen.ts'
+import { createServer } from '../../platform/io/node-http.ts'
 import { archiveMetricTable } from '../../platform/telemetry/archive-table.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { createMetricSet, metricsContentType } from '../../platform/telemetry/metrics.ts'

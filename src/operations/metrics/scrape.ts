@@ -1,9 +1,10 @@
 /** Fetches the Prometheus metrics of members. */
 
-import { type IncomingMessage, request as requestHttp } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { request as requestHttps } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { parseEndpoint, type TlsOptions } from '../../client/endpoint.ts'
+import { request as requestHttp } from '../../platform/io/node-http.ts'
 import { dialTlsOptions, TlsAgent } from '../../platform/tls/connect.ts'
 
 const scrapeTimeoutMs = 10_000

@@ -6,13 +6,7 @@
  */
 
 import { unlink } from 'node:fs/promises'
-import {
-  createServer as createHttpServer,
-  type Server as HttpServer,
-  type IncomingMessage,
-  type RequestListener,
-  type ServerResponse,
-} from 'node:http'
+import type { Server as HttpServer, IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { createServer as createTlsServer, type PeerCertificate, type TLSSocket, type TlsOptions } from 'node:tls'
@@ -23,6 +17,7 @@ import { closeOnError } from '../../platform/io/error-boundary.ts'
 import { logRejectedConnection, tlsHandshakeRecordType } from '../../platform/io/handshake-failure.ts'
 import { httpServerOptions } from '../../platform/io/http-server-options.ts'
 import { listen } from '../../platform/io/listen.ts'
+import { createServer as createHttpServer } from '../../platform/io/node-http.ts'
 import { installTlsChecks } from '../../platform/tls/accept.ts'
 import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
 import type { Log } from '../api/service.ts'

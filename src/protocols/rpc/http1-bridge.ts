@@ -10,10 +10,11 @@
  * budget with gRPC messages.
  */
 
-import { createServer, type IncomingMessage, type RequestListener, request, type Server } from 'node:http'
+import type { IncomingMessage, RequestListener, Server } from 'node:http'
 import { type Duplex, duplexPair } from 'node:stream'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
 import { httpServerOptions } from '../../platform/io/http-server-options.ts'
+import { createServer, request } from '../../platform/io/node-http.ts'
 import { type ResponseBacklog, setBacklog } from '../../platform/io/response-backlog.ts'
 import { setUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
 import type { Log } from '../api/service.ts'

@@ -9,13 +9,14 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
-import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse } from 'node:http'
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json, text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { errorMessage } from '../../base/error-message.ts'
 import type { ClientOptions } from '../../client/index.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import { createServer } from '../../platform/io/node-http.ts'
 import { pageTokenHeader, routes, type Session } from '../../protocols/console/messages.ts'
 import { requestMember } from './shared/member-http.ts'
 

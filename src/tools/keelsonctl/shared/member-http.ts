@@ -1,6 +1,6 @@
 /** Queries a member's client port over HTTP for its metrics and clock, and over TLS for its certificate. */
 
-import { type IncomingMessage, type RequestOptions, request as requestHttp } from 'node:http'
+import type { IncomingMessage, RequestOptions } from 'node:http'
 import { request as requestHttps } from 'node:https'
 import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
@@ -9,6 +9,7 @@ import { formatHostPort } from '../../../base/address.ts'
 import { parseEndpoint } from '../../../client/endpoint.ts'
 import type { ClientOptions } from '../../../client/index.ts'
 import type { ClockReading } from '../../../operations/doctor/cluster-view.ts'
+import { request as requestHttp } from '../../../platform/io/node-http.ts'
 import { dialTlsOptions, TlsAgent } from '../../../platform/tls/connect.ts'
 
 export type MemberAccess = Pick<ClientOptions, 'tls' | 'resolveAddress'>
