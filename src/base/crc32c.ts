@@ -22,7 +22,7 @@ export function accelerateCrc32c(implementation: NativeCrc): void {
   native = implementation
 }
 
-const [t0, t1, t2, t3, t4, t5, t6, t7] = makeTables()
+const portableCrc = createPortableCrc()
 
 /**
  * Returns the checksum of `bytes` from `start` to `end` (exclusive) as an unsigned 32-bit number.
@@ -35,29 +35,37 @@ export function crc32c(bytes: Uint8Array, seed = 0, start = 0, end = bytes.lengt
   if (native !== undefined && end - start >= nativeBytesMin) {
     return native(end - start === bytes.length ? bytes : bytes.subarray(start, end), seed >>> 0)
   }
-  let crc = ~seed
-  let i = start
-  for (const wholeEnd = start + ((end - start) & ~7); i < wholeEnd; i += 8) {
-    // The range was checked above and every table has 256 entries, so no read returns undefined. Casts are used because
-    // a check on each byte would halve the throughput.
-    const low =
-      crc ^
-      ((bytes[i] as number) |
-        ((bytes[i + 1] as number) << 8) |
-        ((bytes[i + 2] as number) << 16) |
-        ((bytes[i + 3] as number) << 24))
-    crc =
-      (t7[low & 255] as number) ^
-      (t6[(low >>> 8) & 255] as number) ^
-      (t5[(low >>> 16) & 255] as number) ^
-      (t4[low >>> 24] as number) ^
-      (t3[bytes[i + 4] as number] as number) ^
-      (t2[bytes[i + 5] as number] as number) ^
-      (t1[bytes[i + 6] as number] as number) ^
-      (t0[bytes[i + 7] as number] as number)
+  return portableCrc(bytes, seed, start, end)
+}
+
+/** The tables are local constants because the bundler turns top-level ones into variables, which slows the loop by a third. */
+function createPortableCrc() {
+  const [t0, t1, t2, t3, t4, t5, t6, t7] = makeTables()
+  return (bytes: Uint8Array, seed: number, start: number, end: number): number => {
+    let crc = ~seed
+    let i = start
+    for (const wholeEnd = start + ((end - start) & ~7); i < wholeEnd; i += 8) {
+      // The range was checked above and every table has 256 entries, so no read returns undefined. Casts are used because
+      // a check on each byte would halve the throughput.
+      const low =
+        crc ^
+        ((bytes[i] as number) |
+          ((bytes[i + 1] as number) << 8) |
+          ((bytes[i + 2] as number) << 16) |
+          ((bytes[i + 3] as number) << 24))
+      crc =
+        (t7[low & 255] as number) ^
+        (t6[(low >>> 8) & 255] as number) ^
+        (t5[(low >>> 16) & 255] as number) ^
+        (t4[low >>> 24] as number) ^
+        (t3[bytes[i + 4] as number] as number) ^
+        (t2[bytes[i + 5] as number] as number) ^
+        (t1[bytes[i + 6] as number] as number) ^
+        (t0[bytes[i + 7] as number] as number)
+    }
+    for (; i < end; i++) crc = (t0[(crc ^ (bytes[i] as number)) & 255] as number) ^ (crc >>> 8)
+    return ~crc >>> 0
   }
-  for (; i < end; i++) crc = (t0[(crc ^ (bytes[i] as number)) & 255] as number) ^ (crc >>> 8)
-  return ~crc >>> 0
 }
 
 function makeTables(): [Table, Table, Table, Table, Table, Table, Table, Table] {
