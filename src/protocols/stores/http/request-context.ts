@@ -4,6 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Code, RequestError } from '../../../base/errors.ts'
+import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import type { MethodDefinition, RequestInitOf, ResponseInitOf } from '../../../generated/runtime/service.ts'
 import { findBacklog, type ResponseBacklog } from '../../../platform/io/response-backlog.ts'
 import { authorizeCurrentAdmin } from '../../api/authorization.ts'
@@ -155,7 +156,6 @@ export class RequestContext {
   }
 
   async #authenticate(name: string, password: string): Promise<string | undefined> {
-    const { AuthService } = await import('../../../generated/etcdserverpb/auth.ts')
     try {
       const { token } = await this.#call(AuthService.methods.authenticate, { name, password }, undefined)
       return token
