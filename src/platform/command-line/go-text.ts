@@ -39,6 +39,8 @@ const shortEscapes: { readonly [rune: string]: string } = {
 function escapeRune(rune: string): string {
   const short = shortEscapes[rune]
   if (short !== undefined) return short
+  // Every start quotes the flags' defaults, and compiling the Unicode classes takes milliseconds.
+  if (rune >= ' ' && rune <= '~') return rune
   if (/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u.test(rune)) return rune
   const code = rune.codePointAt(0) ?? 0
   if (code < 0x20 || code === 0x7f) return `\\x${hexByte(code)}`
