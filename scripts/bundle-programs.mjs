@@ -3,49 +3,48 @@
  * startup time resolving and linking hundreds of separate modules. Packages stay external, and dynamic imports stay
  * separate files.
  */
-import { mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
+import { readFileSync, realpathSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname, join, relative, sep } from 'node:path'
+import { join, relative, sep } from 'node:path'
 
 /**
  * Modules locate worker scripts and files through `import.meta.url`, so this plugin preserves each module's original
- * URL in `dist`. All output files are one directory deep.
+ * URL in `dist`. All output files are one directory deep. It also adds the imports of `findPrerequisites`.
  */
-function preserveModuleUrls(dist) {
+function loadModules(dist, prerequisites) {
   const load = ({ path }) => {
-    const own = JSON.stringify(`../${relative(dist, path).replaceAll(sep, '/')}`)
-    return {
-      contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', `new URL(${own}, import.meta.url).href`),
-    }
+    const name = relative(dist, path).replaceAll(sep, '/')
+    const url = `new URL(${JSON.stringify(`../${name}`)}, import.meta.url).href`
+    const imports = (prerequisites.get(name) ?? []).map((other) => `\nimport ${JSON.stringify(join(dist, other))}`)
+    return { contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', url) + imports.join('') }
   }
-  return { name: 'keep-addresses', setup: (build) => build.onLoad({ filter: /\.m?js$/ }, load) }
+  return { name: 'load-modules', setup: (build) => build.onLoad({ filter: /\.m?js$/ }, load) }
 }
 
 /**
- * esbuild turns each top-level `const` and `class` into a `var`. V8 does not inline the value of a `var`, so checksums
- * run at 60% of their normal speed. This function restores `const` for variables that are never reassigned, using
- * esbuild's parser to find them.
+ * esbuild assumes that each dynamically imported module may be loaded alone, so it makes a chunk for every combination of them that
+ * shares code. If such a module is reachable only through another one, importing that prerequisite loads nothing new, and lets
+ * esbuild keep the prerequisite's code together. A prerequisite must not await a dynamic import at its top level.
+ *
+ * @param inputs the import graph in esbuild's metafile
+ * @returns the prerequisites of each dynamically imported module
  */
-async function restoreConstants(esbuild, text) {
-  const declare = (variable) =>
-    text
-      .split('\n')
-      .map((line, at) => (variable.has(at + 1) ? line : line.replace(/^var (?=[[{]|[\w$]+ = )/, 'const ')))
-      .join('\n')
-  const { warnings } = await esbuild.transform(declare(new Set()), { logLimit: 0 })
-  const assigned = warnings.filter(({ id }) => id === 'assign-to-constant')
-  return declare(new Set(assigned.map(({ notes }) => notes[0].location.line)))
-}
-
-/**
- * Importing `node:http` as an ES module evaluates all of its exports. One is `WebSocket`, which loads Node's whole
- * `fetch` implementation. This function reads only the exports that are used.
- */
-function importHttpLazily(text) {
-  return text.replace(
-    /^import (\{[^}]*\}) from "node:http";/gm,
-    (_, names) => `const ${names.replaceAll(' as ', ': ')} = process.getBuiltinModule("node:http");`,
-  )
+function findPrerequisites(inputs, program) {
+  const importsOf = (name) => inputs[name].imports.filter(({ external }) => !external)
+  const isDynamic = ({ kind }) => kind === 'dynamic-import'
+  const reach = (from, follows) => {
+    const reached = new Set([from])
+    for (const name of reached) for (const { path } of importsOf(name).filter(follows)) reached.add(path)
+    return reached
+  }
+  const dynamicImports = Object.keys(inputs).flatMap(importsOf).filter(isDynamic)
+  const prerequisites = new Map(dynamicImports.map(({ path }) => [path, []]))
+  for (const candidate of prerequisites.keys()) {
+    const without = reach(program, ({ path }) => path !== candidate)
+    const dependencies = reach(candidate, (edge) => !isDynamic(edge))
+    for (const [name, list] of prerequisites) if (!without.has(name) && !dependencies.has(name)) list.push(candidate)
+  }
+  return prerequisites
 }
 
 /** @param root the directory that contains `node_modules` and a freshly compiled `dist` */
@@ -58,25 +57,24 @@ export async function bundlePrograms(root) {
 async function bundle(root, program) {
   const dist = realpathSync(join(root, 'dist'))
   const esbuild = createRequire(join(root, 'package.json'))('esbuild')
-  const { outputFiles } = await esbuild.build({
+  const options = {
     absWorkingDir: dist,
     entryPoints: [program],
     outbase: '.',
     outdir: '.',
     chunkNames: 'chunks/[name]-[hash]',
     allowOverwrite: true,
-    write: false,
     bundle: true,
     splitting: true,
     format: 'esm',
     platform: 'node',
     packages: 'external',
+  }
+  const { metafile } = await esbuild.build({ ...options, metafile: true, write: false })
+  await esbuild.build({
+    ...options,
     sourcemap: true,
     sourcesContent: false,
-    plugins: [preserveModuleUrls(dist)],
+    plugins: [loadModules(dist, findPrerequisites(metafile.inputs, program))],
   })
-  for (const { path, text } of outputFiles) {
-    mkdirSync(dirname(path), { recursive: true })
-    writeFileSync(path, path.endsWith('.js') ? await restoreConstants(esbuild, importHttpLazily(text)) : text)
-  }
 }
