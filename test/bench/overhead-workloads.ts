@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { defined } from '../../src/base/assert.ts'
+import { AuthService } from '../../src/generated/etcdserverpb/auth.ts'
 import { replaceFile, TestCa, writePair } from '../support/certificates.ts'
 import { methods, TestClient } from '../support/client.ts'
 import { withDeadline } from '../support/deadline.ts'
@@ -26,11 +27,19 @@ export type Figures = Readonly<Record<string, number>>
 export type Round = (round: number) => Promise<Readonly<Record<string, number | Promise<number>>>>
 /**
  * Prepares one server. Processes that it starts are stopped after the last round. `directory` is for auxiliary files.
+ * `ctl` runs the server's own command-line client.
  */
-export type Workload = (start: Start, directory: string, createCluster: CreateCluster) => Promise<Round>
+export type Workload = (
+  start: Start,
+  directory: string,
+  createCluster: CreateCluster,
+  ctl: readonly string[],
+) => Promise<Round>
 
 export const overheadWorkloads: Readonly<Record<string, Workload>> = {
   start: starts,
+  login,
+  get,
   memory,
   snapshot,
   connections,
@@ -59,6 +68,53 @@ async function starts(start: Start): Promise<Round> {
       'first start to healthy, ms': first.ms,
       'restart to healthy, ms': again.ms,
       'CPU of a restart, ms': again.cpuMs,
+    }
+  }
+}
+
+async function login(start: Start): Promise<Round> {
+  const auth = AuthService.methods
+  const root = { name: 'root', password: 'secret' }
+  const first = await start('m', [])
+  using admin = new TestClient(first.endpoint)
+  await admin.call(auth.userAdd, root)
+  await admin.call(auth.userGrantRole, { user: 'root', role: 'root' })
+  await admin.call(auth.authEnable, {})
+  admin.grpc.close()
+  await first.stop()
+  return async () => {
+    const member = await start('m', [])
+    const ms = await cpuMs(member.pid, async () => {
+      using client = new TestClient(member.endpoint)
+      await client.call(auth.authenticate, root)
+    })
+    await member.stop()
+    return { 'CPU of the first login after a restart, ms': ms }
+  }
+}
+
+async function get(
+  start: Start,
+  _directory: string,
+  _createCluster: CreateCluster,
+  ctl: readonly string[],
+): Promise<Round> {
+  const { endpoint } = await start('m', [])
+  const timed = [
+    '-c',
+    'TIMEFORMAT="%U %S"; { time "$@"; } 2>&1',
+    'bash',
+    ...ctl,
+    `--endpoints=${endpoint}`,
+    'get',
+    'none',
+  ]
+  return async () => {
+    const seconds = await commandOutput('bash', timed, { env: { PATH: process.env['PATH'] } })
+    return {
+      'CPU of a get in the command-line client, ms': seconds
+        .split(' ')
+        .reduce((ms, part) => ms + 1000 * Number(part), 0),
     }
   }
 }

@@ -5,7 +5,8 @@
 
 import { join, resolve } from 'node:path'
 import { EtcdProcess, etcdMissing } from '../support/etcd-process.ts'
-import { KeelsonProcess } from '../support/keelson-process.ts'
+import { etcdctlProgram } from '../support/etcd-programs.ts'
+import { builtProgram, KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { formatDecimal, median, ratio, Table } from './figures.ts'
 import { type Figures, overheadWorkloads, type Round, type Start, type Workload } from './overhead-workloads.ts'
@@ -65,11 +66,16 @@ async function runInterleaved(work: Workload, servers: readonly Build[], rounds:
         const dataDir = pathOf(name)
         const member = await (build === undefined
           ? EtcdProcess.start(dataDir, args)
-          : KeelsonProcess.start({ ...build, dataDir, args, env: serverEnvironment }))
+          : KeelsonProcess.start({ ...build, dataDir, args, env: serverEnvironment, sizesV8Pool: true }))
         started.push(member)
         return member
       }
-      const round = await work(startHere, data.path, (name) => createCluster(build, 3, pathOf(name)))
+      const round = await work(
+        startHere,
+        data.path,
+        (name) => createCluster(build, 3, pathOf(name)),
+        clientCommand(build),
+      )
       prepared.push({ round, runs: [] })
     }
     for (let i = 0; i < rounds; i++) {
@@ -79,6 +85,11 @@ async function runInterleaved(work: Workload, servers: readonly Build[], rounds:
   } finally {
     for (const member of started) await member[Symbol.asyncDispose]()
   }
+}
+
+function clientCommand(build: Build): string[] {
+  if (build === undefined) return [etcdctlProgram()]
+  return [process.execPath, join(build.program ?? builtProgram, '../keelsonctl.js')]
 }
 
 async function settled(figures: Awaited<ReturnType<Round>>): Promise<Figures> {
