@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 /** `keelsonctl`: the command-line client. Its commands, flags, output and exit codes match etcdctl's. */
 import '../platform/process/process-defaults.ts'
-import { program } from '../tools/keelsonctl/program.ts'
-import { runKeelsonctl } from './run-keelsonctl.ts'
+import { enableCompileCache } from '../platform/process/compile-cache.ts'
 
-await runKeelsonctl(program)
+enableCompileCache()
+const { runKeelsonctl } = await import('./run-keelsonctl.ts')
+await runKeelsonctl({ isKubectlPlugin: false })

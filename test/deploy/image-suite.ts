@@ -72,6 +72,7 @@ test('the image builds, and a member runs from it as a non-root user on a read-o
   exec(...config.Healthcheck.Test.slice(1))
   exec('keelson-controller', '--help')
   assert.match(exec('etcd', '--version'), /^etcd Version: /m)
+  assert.match(exec('etcdctl', 'version'), /^etcdctl version: 3\./)
   exec('etcdctl', 'snapshot', 'save', 'saved.db')
   assert.match(exec('etcdutl', 'hashkv', 'saved.db'), /^\d+, 2, /)
   first.signal(config.StopSignal)

@@ -5,6 +5,7 @@
  */
 import { availableParallelism, totalmem } from 'node:os'
 import { execve } from '../../platform/io/kill-process.ts'
+import { restartArgv0 } from '../../platform/process/process-name.ts'
 import { continueInChild, isProcessOne } from '../../platform/process/stop-signals.ts'
 import type { Config } from '../config/config.ts'
 import type { MemoryLimits } from '../member/background/memory-budget.ts'
@@ -80,5 +81,5 @@ export async function reexecWithSettings(
   if (execve === undefined) return `use Node.js 24, or set ${assignments.join(' ')}`
   const args = [...missing.nodeOptions, ...process.execArgv, ...process.argv.slice(1)]
   const env = { ...process.env, ...missing.env, [restartedVariable]: String(process.pid) }
-  return isProcessOne ? continueInChild(args, env) : execve(process.execPath, [process.execPath, ...args], env)
+  return isProcessOne ? continueInChild(args, env) : execve(process.execPath, [restartArgv0, ...args], env)
 }

@@ -25,8 +25,10 @@ export const version = command({
   name: 'version',
   usage: 'version',
   summary: 'Prints the version of keelsonctl',
-  async run({ session }) {
+  async run({ program, session }) {
     const api = serverVersion.split('.').slice(0, 2).join('.')
-    await session.out(`keelsonctl version: ${keelsonVersion}\nAPI version: ${api}\n`)
+    // Scripts read etcdctl's version to choose their commands.
+    const first = program.isEtcdctl ? `etcdctl version: ${serverVersion}` : `keelsonctl version: ${keelsonVersion}`
+    await session.out(`${first}\nAPI version: ${api}\n`)
   },
 })

@@ -34,6 +34,8 @@ export interface Program {
   readonly sections: readonly Section[]
   /** True if commands address a release on Kubernetes even without a flag that selects one. */
   readonly isKubectlPlugin?: boolean
+  /** True if the program was started through a link named `etcdctl`. */
+  readonly isEtcdctl?: boolean
 }
 
 const helpFlag = { help: bool('show this help', false, 'h') }
