@@ -159,7 +159,7 @@ test('a fork is found in rows that have not reached the engine', async () => {
   assert.ok(await comparison.findFork(2n, true))
 })
 
-test('a member ends its own dispute before its tally makes the opponent exit', async () => {
+test('a member ends its own dispute before its tally makes the opponent exit', async (t) => {
   const { member, failures } = await connect('a=1 b=1 noop', 'a=1 b=2 noop', 'a=1 b=1')
   const { options } = member(1n)
   const condition = new MemberCondition()
@@ -175,7 +175,19 @@ test('a member ends its own dispute before its tally makes the opponent exit', a
   failures.set(3n, new Error('unreachable'))
   assert.deepEqual(await history.serveTally(sample), [1n])
   assert.equal(condition.current, 'disputed')
-  failures.clear()
+  const tally = history.comparison.tally.bind(history.comparison)
+  // The witness fails, or a new leader starts another check, after the peer's sample was counted.
+  for (const disturb of [() => failures.set(3n, new Error('unreachable')), () => history.check()]) {
+    failures.clear()
+    const { mock } = t.mock.method(history.comparison, 'tally', async () => {
+      const result = await tally(sample)
+      disturb()
+      return result
+    })
+    assert.deepEqual(await history.serveTally(sample), [])
+    assert.equal(condition.current, 'disputed')
+    mock.restore()
+  }
   assert.deepEqual(await history.serveTally(sample), [1n, 3n])
   assert.equal(condition.current, 'healthy')
 })

@@ -96,8 +96,8 @@ export class HistoryCheck {
   /** Returns the members that agree with this one, to a peer that has found a difference in `sample`. */
   async serveTally(sample: KeySample): Promise<readonly bigint[]> {
     const { agreeing, differing } = await this.#tally(sample)
-    if (this.comparison.isMajority(agreeing)) await this.#settleSuspect()
-    else if (differing.size > 0 && this.#suspect === undefined) {
+    if (this.comparison.isMajority(agreeing)) return (await this.#settleSuspect()) ? agreeing : []
+    if (differing.size > 0 && this.#suspect === undefined) {
       this.#suspect = sample
       this.check()
     }
@@ -105,15 +105,17 @@ export class HistoryCheck {
   }
 
   /**
-   * A peer exits when it learns of this member's majority. After that, no witness can be compared with it, and a member
-   * that is still disputed would never send the snapshot that the witness needs in order to give a reading.
+   * Ends this member's own dispute, and returns false if it cannot. The opponent exits when it learns of a majority, and no
+   * witness can be compared with it after that. A member that was still disputed would never send the witness its snapshot.
    */
-  async #settleSuspect(): Promise<void> {
-    if (this.#suspect === undefined) return
+  async #settleSuspect(): Promise<boolean> {
+    if (this.#suspect === undefined) return true
+    const { signal } = this.#current
     const { agreeing } = await this.#tally(this.#suspect)
-    if (this.#isStopped || !this.comparison.isMajority(agreeing)) return
+    if (signal.aborted || !this.comparison.isMajority(agreeing)) return false
     this.#supersede()
     this.#onAgreed()
+    return true
   }
 
   #supersede(): void {
