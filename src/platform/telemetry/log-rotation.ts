@@ -2,8 +2,19 @@
  * Implements `--enable-log-rotation`, and is loaded only with that flag. Unlike the audit log's file, this one is written
  * synchronously, so that the last lines before an exit are not lost.
  */
-import { closeSync, existsSync, fstatSync, mkdirSync, openSync, renameSync, statSync, writeSync } from 'node:fs'
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  renameSync,
+  type Stats,
+  statSync,
+  writeSync,
+} from 'node:fs'
 import { dirname } from 'node:path'
+import { errorMessage } from '../../base/error-message.ts'
 import { createLoggerTo, type Logger, type LoggerOptions } from './log.ts'
 import { chooseBackupPath, cleanUpBackups, copyPermissions, type LogRotation } from './log-backups.ts'
 import { DescriptorSink, type LogSink, openFile, openOutputs } from './log-sink.ts'
@@ -68,6 +79,15 @@ class RotatingLogFile {
     return descriptor
   }
 
+  /** A failure is reported, but the rotation has succeeded. */
+  #keepPermissions(original: Stats): void {
+    try {
+      copyPermissions(original, this.#descriptor)
+    } catch (cause) {
+      this.#onError(new Error(`the new file has another owner or group: ${errorMessage(cause)}`, { cause }))
+    }
+  }
+
   /** After a failure, lines still go to the open file, and each one retries the rotation. */
   #rotate(): void {
     try {
@@ -76,8 +96,8 @@ class RotatingLogFile {
       const original = fstatSync(previous)
       this.#descriptor = this.#open(original.mode)
       closeSync(previous)
-      copyPermissions(original, this.#descriptor)
       this.#isFailing = false
+      this.#keepPermissions(original)
     } catch (error) {
       if (!this.#isFailing) this.#onError(error)
       this.#isFailing = true

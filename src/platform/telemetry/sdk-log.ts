@@ -18,7 +18,7 @@ export function logSdkProblems(logger: Pick<Logger, 'warn'>): { readonly onDropp
     logger.warn(message, fields)
   }
   const warn = (message: string, ...details: unknown[]): void => {
-    // The SDK rejects these variables in upper case. `readVariable` checks them, and its result is what counts.
+    // The SDK rejects these variables in upper case. `readVariable` validates them instead.
     if (/_COMPRESSION is invalid|^OTEL_TRACES_SAMPLER/.test(message)) return
     const detail = details.filter((each) => typeof each === 'string').join(' ')
     warnThrottled(`OpenTelemetry: ${message}`, detail === '' ? {} : { detail })
