@@ -21,7 +21,7 @@ export interface StartOptions extends Pick<ProcessOptions, 'env' | 'logLinesMax'
   readonly node?: readonly string[]
   /** Options for Node itself. */
   readonly nodeArgs?: readonly string[]
-  /** Lets the server size V8's thread pool as in production, for which it restarts itself on a small machine. */
+  /** Lets the server size V8's thread pool as in production. */
   readonly sizesV8Pool?: boolean
   /** Port to bind; 0 lets the system choose. */
   readonly port?: number
@@ -53,7 +53,6 @@ export class KeelsonProcess extends LoggedProcess {
       '--listen-peer-urls=http://127.0.0.1:0',
       ...(options.args ?? []),
     ]
-    // With these settings, the server does not have to restart itself.
     const env = { ...runtimeEnvironment, ...options.env }
     return new KeelsonProcess(words, { env, ipc: options.told, logLinesMax: options.logLinesMax })
   }

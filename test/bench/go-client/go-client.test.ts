@@ -52,7 +52,7 @@ for (const { flags, rows } of groups) {
     const { stdout } = await promisify(execFile)(
       process.execPath,
       ['--import', 'tsx', 'scripts/commands.ts', 'bench', 'go-client', '--no-etcd', '--pairs=1', ...flags],
-      { cwd: root, env: { ...process.env, TMPDIR: scratch.path } },
+      { cwd: root, env: { ...process.env, TMPDIR: scratch.path, NODE_DISABLE_COMPILE_CACHE: '1' } },
     )
     for (const row of rows) assert.match(stdout, new RegExp(`^${row} +[\\d,.]*[1-9]`, 'm'))
     // tsx keeps its cache in the same directory.

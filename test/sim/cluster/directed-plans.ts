@@ -116,7 +116,11 @@ const byMutant: Readonly<Record<string, Conditions>> = {
     times: 4,
   },
   'proposal-recorded-before-its-end': {
-    profile: { thinkMs: 400, workloads: ['keys', 'transactions'], config: { valueCacheBytes: 0, snapshotCount: 5 } },
+    profile: {
+      thinkMs: 400,
+      workloads: ['keys', 'transactions'],
+      config: { valueCacheBytes: 0, snapshotCount: 5, snapshotCatchupEntries: 2 },
+    },
     faults: ['crashWhileReading'],
     everyMs: 2_000,
     forMs: 1_500,

@@ -10,7 +10,14 @@ import { programsFolder } from './control-plane.ts'
 export function pluginEnvironment(home: string, kubeconfig: string): Record<string, string> {
   symlinkSync(join(root, 'dist/cli/kubectl-keelson.js'), join(home, 'kubectl-keelson'))
   const path = [home, programsFolder(), dirname(process.execPath), process.env['PATH']].join(delimiter)
-  return { HOME: home, TMPDIR: home, KUBECONFIG: kubeconfig, PATH: path, KEELSONCTL_COMMAND_TIMEOUT: '60s' }
+  return {
+    HOME: home,
+    TMPDIR: home,
+    KUBECONFIG: kubeconfig,
+    PATH: path,
+    KEELSONCTL_COMMAND_TIMEOUT: '60s',
+    NODE_DISABLE_COMPILE_CACHE: '1',
+  }
 }
 
 export function runPlugin(env: Record<string, string>, ...words: readonly string[]): Promise<CommandResult> {
