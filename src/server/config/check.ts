@@ -189,7 +189,7 @@ function checkGates(values: Values): void {
 function checkTracing(values: Values, warn: Warn): void {
   const rate = values['distributed-tracing-sampling-rate']
   if (values['enable-distributed-tracing'] && (rate < 0 || rate > 1_000_000)) {
-    warn('tracing sampling rate must be between 0 and 1000000; using the nearer limit', { 'sampling-rate': rate })
+    warn('tracing sampling rate must be between 0 and 1000000; clamping it to that range', { 'sampling-rate': rate })
   }
 }
 

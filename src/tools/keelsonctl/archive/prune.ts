@@ -12,6 +12,7 @@ export const archivePrune = command({
   summary: 'Deletes old bases and their segments',
   description: `Deletes what 'archive run --keep' would, and prints the oldest point that remains. It works on a full disk and while the
 archiver runs. It never deletes the newest base, and deletes nothing unless an intact base with its segments remains.
+Unlike an archiver with --take-over-restored, it also deletes the generations of a replaced cluster.
 
 ${archiveHelp}`,
   flags: {

@@ -11,7 +11,7 @@ export function referencePage(program: Program): string {
 # All commands of ${program.name}
 
 \`${program.name} help <command>\` prints the same text. The [guide](../guides/${program.name}.md) covers connection settings.
-[Another page](${program.name}.md) has the exit codes and the differences from etcdctl.
+The [overview](${program.name}.md) has the exit codes and the differences from etcdctl.
 
 ## Options of every command
 
