@@ -55,10 +55,10 @@ export function chooseProfile(limitBytes: number, machineBytes: number): Runtime
 
 /**
  * A request runs through hundreds of functions. By default, TurboFan compiles all of them in the first minute under load, which takes
- * a quarter of the CPU time, although Maglev's code is nearly as fast. A much higher threshold would keep a small cluster on Maglev's code.
- * Without the second flag, a function whose code was discarded would skip Maglev, and run unoptimized until it reaches this threshold again.
+ * a quarter of the CPU time, although Maglev's code is nearly as fast. Without the second flag, a function whose code was discarded
+ * would skip Maglev, and run unoptimized until it reaches this threshold again.
  */
-const compilerFlags = ['--invocation-count-for-turbofan=6000', '--no-profile-guided-optimization']
+const compilerFlags = ['--invocation-count-for-turbofan=30000', '--no-profile-guided-optimization']
 const firstReleaseWithMaglev = 24
 
 /**
