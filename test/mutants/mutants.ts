@@ -137,7 +137,7 @@ export const mutants: readonly Mutant[] = [
     'a chunk does not wait for its turn': ['if (readsInTurn) await', 'if (false) await'],
     'values in memory are read ahead': ['while (this.#readsFromDisk && ', 'while ('],
     'read-ahead ignores the pool': ['const queued = this.#read.isPlentiful(fastChunkBytes)', 'const queued = true'],
-    'closing keeps the memory of read-ahead': ['this.#read.chargeExtra(-extraBytes)', ''],
+    'closing keeps the memory of read-ahead': ['this.#chargeExtra(-extraBytes)', ''],
     'uploads make chunks small': ['hasRoomForLargeChunk', 'isPlentiful'],
     'JSON gets large chunks': ['!this.#isJson && ', ''],
   }),
