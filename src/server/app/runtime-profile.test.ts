@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
+import { responseChunkBytes } from '../../protocols/api/client-read.ts'
+import { chooseProfile } from './runtime-profile.ts'
 
 /** Returns the factor by which V8 lets the heap grow after a full collection. */
 function growthFactor(limitMiB: number, ...nodeFlags: string[]): number {
@@ -23,4 +25,11 @@ test("V8 accepts the flags, and grows the heap as the memory limit or the user's
     [growthFactor(384), growthFactor(2048), growthFactor(2048, '--heap_growing_percent=50')],
     [2, 3.5, 1.5],
   )
+})
+
+test("under the chart's limits, malloc maps no fresh pages for a double-sized chunk of a list", () => {
+  for (const limitMiB of [384, 2048]) {
+    const { malloc } = chooseProfile(limitMiB * 2 ** 20, 2 ** 34)
+    assert.ok(Number(malloc['MALLOC_MMAP_THRESHOLD_']) > 2 * responseChunkBytes, `${limitMiB} MiB`)
+  }
 })
