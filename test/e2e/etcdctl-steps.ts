@@ -24,6 +24,7 @@ export function normalise(text: string): string {
     )
     .replaceAll(/\b\d+%/g, '<share>')
     .replaceAll(/took( =)? [\d.]+\S*/g, 'took$1 <time>')
+    .replaceAll(/, 3\.7\.[1-9]\d*,/g, ', <version>,')
     .replaceAll(/\d+(\.\d+)? (kB|MB|GB|B)\b/g, '<size>')
     .replaceAll(/\b[0-9a-f]{15,16}\b/g, '<id>')
     .replaceAll(/(<endpoint>, )\d{5,}/g, '$1<hash>')
@@ -116,8 +117,8 @@ export const steps: readonly Step[] = [
     args: ['endpoint', 'status'],
     // The formats of etcdctl 3.4 and 3.7.
     oneOf: [
-      '<endpoint>, <id>, 3.7.1, <size>, true, false, <term>, <index>, <applied>, \n',
-      '<endpoint>, <id>, 3.7.1, 3.7.0, <size>, <size>, <share>, <size>, true, false, <term>, <index>, <applied>, , , false\n',
+      '<endpoint>, <id>, <version>, <size>, true, false, <term>, <index>, <applied>, \n',
+      '<endpoint>, <id>, <version>, 3.7.0, <size>, <size>, <share>, <size>, true, false, <term>, <index>, <applied>, , , false\n',
     ],
   },
   { args: ['endpoint', 'hashkv'], oneOf: ['<endpoint>, <hash>\n', '<endpoint>, <hash>, 12\n'] },

@@ -153,7 +153,6 @@ function statusFields({ endpoint, status, region }: EndpointStatus, hex: boolean
     field('Leader', status.leader),
     field('IsLearner', status.isLearner),
     field('RaftIndex', status.raftIndex),
-    field('RaftTerm', status.raftTerm),
     field('RaftAppliedIndex', status.raftAppliedIndex),
     field('Errors', { bare: `[${status.errors.join(' ')}]` }),
     field('Endpoint', endpoint),
