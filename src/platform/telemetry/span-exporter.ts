@@ -11,7 +11,7 @@ import '@grpc/grpc-js'
 import { OTLPTraceExporter as GrpcExporter } from '@opentelemetry/exporter-trace-otlp-grpc'
 import { OTLPTraceExporter as HttpExporter } from '@opentelemetry/exporter-trace-otlp-proto'
 import type { tracing } from '@opentelemetry/sdk-node'
-import { completeUrl, isLoopback, localhost } from '../../base/address.ts'
+import { completeUrl, isLoopback, localhost, stripBrackets } from '../../base/address.ts'
 import { oneOf, readVariable, trueOrFalse, type VariableType } from './otel-variables.ts'
 
 /** The SDK's enumeration of `gzip` and `none`, which the exporters' packages do not export. */
@@ -42,7 +42,7 @@ export function createSpanExporter(address: string): tracing.SpanExporter {
     return new HttpExporter({ url, compression })
   }
   const url = readOtlpVariable('ENDPOINT', endpoint) ?? origin
-  restrictProxy(new URL(url).hostname.replace(/^\[|\]$/g, ''))
+  restrictProxy(stripBrackets(new URL(url).hostname))
   return new GrpcExporter({ url, compression })
 }
 
