@@ -67,11 +67,15 @@ export class WorkScheduler {
     this.#scheduleIteration()
   }
 
-  /** Resolves in the client's turn. The caller may then do work of the given cost. */
-  turn(client: Client, cost: number = workCost.slice): Promise<void> {
+  /**
+   * Resolves in the client's turn. The caller may then do work of the given cost.
+   * @param weight how many times the cost counts against the client's share. It counts once against the iteration's budget.
+   */
+  turn(client: Client, cost: number = workCost.slice, weight = 1): Promise<void> {
     return new Promise((resolve) => {
       this.schedule(client, () => {
         resolve()
+        this.#jobs.charge((weight - 1) * cost)
         return cost
       })
     })

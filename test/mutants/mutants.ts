@@ -139,6 +139,7 @@ export const mutants: readonly Mutant[] = [
     'read-ahead ignores the pool': ['const queued = this.#read.isPlentiful(fastChunkBytes)', 'const queued = true'],
     'closing keeps the memory of read-ahead': ['this.#chargeExtra(-extraBytes)', ''],
     'uploads make chunks small': ['hasRoomForLargeChunk', 'isPlentiful'],
+    'a list gets a full share': ['listWeight = 2', 'listWeight = 1'],
     'JSON gets large chunks': ['!this.#isJson && ', ''],
   }),
   ...mutate('protocols/api/shared-events.ts', {

@@ -69,8 +69,8 @@ export class ClientRead implements ReadControl {
     if (keys > 0 && !this.#followsWrite) this.#resources.onScanned?.(this.client, keys)
   }
 
-  async turn(cost: number): Promise<void> {
-    await this.#resources.scheduler.turn(this.client, cost)
+  async turn(cost: number, weight = 1): Promise<void> {
+    await this.#resources.scheduler.turn(this.client, cost, weight)
     // A lock whose client has gone needs the result of its write in order to leave the queue.
     if (this.#call.canceled && !this.#followsWrite) throw new RequestError('Canceled')
   }

@@ -76,7 +76,7 @@ async function scene({
   await fixture.flush()
   const hub = new WatchHub(store, { fragmentBytes, onFailure })
   const backend = fakeMemberPort({ openWatch: (sink) => hub.open(sink) })
-  const { memory } = backend.resources
+  const { memory, scheduler } = backend.resources
   memory.limitBytes = 64 * MiB
   const timers = new FakeTimers()
   const watch = <S extends WholeStream>(stream: S, create: WatchCreateRequestInit = {}): S => {
@@ -95,7 +95,7 @@ async function scene({
   }
   const isCompacted = (): boolean => store.finishedCompactRevision === store.compactRevision
   const all = keys.map((key) => `${key}=${key}`)
-  return { fixture, store, hub, memory, timers, keys, all, watch, deleteAll, compactAll, isCompacted }
+  return { fixture, store, hub, memory, scheduler, timers, keys, all, watch, deleteAll, compactAll, isCompacted }
 }
 
 for (const [name, options] of Object.entries({
@@ -293,4 +293,14 @@ test('stalled watchers of different ranges share one limit for their read-ahead'
   for (const stream of streams) stream.drain()
   await until(() => streams.every(({ parts }) => parts.length > 2))
   assert.ok(memory.usedBytes < 2 * MiB, `${memory.usedBytes}`)
+})
+
+test('a watcher pays for one turn per chunk, also if it reads the chunk from disk', async (t) => {
+  const { scheduler, watch, deleteAll } = await scene()
+  const turn = t.mock.method(scheduler, 'turn')
+  const stream = watch(new PartStream())
+  await deleteAll()
+  await until(() => stream.events.length > 0)
+  const weights = turn.mock.calls.map((call) => call.arguments[2])
+  assert.deepEqual(weights, Array(stream.parts.length - 1).fill(1))
 })

@@ -130,3 +130,13 @@ test('without memory, the range blocks the compaction until it is closed', async
   await unpinned
   assert.equal(transfer.blocks, undefined)
 })
+
+test("a list gets half the share of another client's work", async () => {
+  const { scheduler, expected, readUpTo } = await scene()
+  const other = { id: 'address:10.0.0.2', connection: {} }
+  const jobBytes = 16 * 1024
+  const jobs = 1000
+  for (let i = 0; i < jobs; i++) scheduler.schedule(other, () => jobBytes)
+  await readUpTo(expected.keys.length)
+  assert.equal(Math.round(((jobs - scheduler.waiting) * jobBytes) / expected.bytes), 2)
+})

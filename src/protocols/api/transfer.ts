@@ -27,6 +27,8 @@ const sharedBytesMax = 4 * 1024 * 1024
 const sharedAheadBytesMax = 1024 * 1024
 /** Converting a chunk to JSON takes this many times as long as sending it. */
 const jsonCostFactor = 3
+/** Watchers and compaction get twice a list's share. A watcher that falls too far behind is canceled, and then lists too. */
+const listWeight = 2
 const stallCheckMs = 2_000
 
 /** Where a batch belongs in its plan. */
@@ -102,18 +104,19 @@ export class Transfer<Item, Chunk> implements TransferStatus {
     }
     const queued = defined(this.#queue[0], 'a batch is queued')
     const { batch } = queued
+    const isShared = this.#shared !== undefined
     const cost = costOf(batch) * (this.#isJson ? jsonCostFactor : 1)
-    const readsInTurn = !this.#readsFromDisk
+    const readsInTurn = isShared || !this.#readsFromDisk
     if (readsInTurn) await this.#waitForTurn(cost)
     const needsMemory = this.#read.reservedBytes + queued.extraBytes === 0
     if (needsMemory) await this.#read.acquire(batch.memoryBytes, 'responses')
     this.#throwIfClosed()
     const reading = this.#startReading(queued)
     // One revision starts a transfer to every watcher, including those that have stopped reading.
-    if (this.#shared === undefined || !queued.startsList) this.#readAhead()
+    if (!isShared || !queued.startsList) this.#readAhead()
     const chunk = await reading
-    // The reads of many transfers may complete together.
-    if (this.#readsFromDisk || !readsInTurn) await this.#waitForTurn(cost)
+    // The reads of many lists may complete together.
+    if (!isShared && this.#readsFromDisk) await this.#waitForTurn(cost)
     this.#throwIfClosed()
     this.#queue.shift()
     this.#remainingBytes -= batch.memoryBytes
@@ -225,7 +228,7 @@ export class Transfer<Item, Chunk> implements TransferStatus {
   }
 
   async #waitForTurn(cost: number): Promise<void> {
-    if (!this.#isSmall) await this.#read.turn(cost)
+    if (!this.#isSmall) await this.#read.turn(cost, this.#shared === undefined ? listWeight : 1)
     this.#throwIfClosed()
   }
 
