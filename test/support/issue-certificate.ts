@@ -4,7 +4,8 @@ import { constants, generateKeyPairSync, type KeyObject, randomBytes, sign } fro
 export function der(tag: number, ...parts: readonly (Buffer | string)[]): Buffer {
   const content = Buffer.concat(parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : part)))
   const { length } = content
-  const size = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff]
+  const digits = [length >> 16, length >> 8, length].filter((rest) => rest > 0).map((rest) => rest & 0xff)
+  const size = length < 0x80 ? [length] : [0x80 + digits.length, ...digits]
   return Buffer.concat([Buffer.from([tag, ...size]), content])
 }
 

@@ -1,11 +1,11 @@
-/** X.509 certificates and revocation lists, through a lazily loaded library. */
+/** Issues X.509 certificates, through a lazily loaded library. */
 import { createPrivateKey, type webcrypto } from 'node:crypto'
 import { isIP } from 'node:net'
 
-export type X509 = typeof import('@peculiar/x509')
+type X509 = typeof import('@peculiar/x509')
 
 /** Loading takes about a third of a second, and most members never need the library. */
-export async function loadX509(): Promise<X509> {
+async function loadX509(): Promise<X509> {
   // The library fails to load unless this polyfill is imported first.
   await import('reflect-metadata')
   return import('@peculiar/x509')

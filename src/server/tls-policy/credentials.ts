@@ -1,7 +1,6 @@
 /** Builds the TLS settings for client traffic or peer traffic from the certificate, key, CA and CRL files. */
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls'
-import { loadX509 } from '../../platform/io/x509.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { DialTlsOptions } from '../../platform/tls/connect.ts'
 import { checkChain, contextOptions, requireClientCertificate } from '../../platform/tls/context.ts'
@@ -67,7 +66,6 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
   if ((files.clientCertFile === '') !== (files.clientKeyFile === '')) {
     throw new Error(`${named.clientCert.flag} and ${named.clientKey.flag} must both be given, or neither`)
   }
-  const x509 = files.crlFile === '' ? undefined : await loadX509()
   const given = Object.values<NamedFile>(named).filter(({ path }) => path !== '')
   const shared: SecureContextOptions = {
     minVersion: limits.minVersion,
@@ -96,7 +94,7 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
       reportExpiry(named.clientCert, clientPair.cert, options)
     }
     const crl = read(named.crl)
-    const revoked = crl && x509 && parseWith(named.crl, () => parseRevocationList(normalizePem(crl), x509))
+    const revoked = crl && parseWith(named.crl, () => parseRevocationList(normalizePem(crl)))
     const trust = () => ({ anchors: store ?? systemTrustStore(), nowMs: wallMs() })
     const verifyServer: NonNullable<DialTlsOptions['verifyServer']> = (presented, serverHost) =>
       checkChain(presented, { ...trust(), serverHost }, ([leaf]) => checkAllowLists(leaf, files))

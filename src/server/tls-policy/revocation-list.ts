@@ -5,21 +5,41 @@
  * was not renewed in time does not lock out every client.
  */
 
-import type { X509 } from '../../platform/io/x509.ts'
 import type { Certificate } from '../../platform/tls/certificate.ts'
+import { DerReader, malformed, Tag } from '../../platform/tls/der.ts'
+
+const pemBlock = /-----BEGIN X509 CRL-----([^-]+)-----END X509 CRL-----/g
 
 export type RevokedSerials = ReadonlySet<string>
 
 /** @throws Error if `bytes` is not a revocation list */
-export function parseRevocationList(bytes: Buffer, x509: X509): RevokedSerials {
+export function parseRevocationList(bytes: Buffer): RevokedSerials {
   const text = bytes.toString('latin1')
   const lists = text.includes('-----BEGIN')
-    ? x509.PemConverter.decodeWithHeaders(text).flatMap(({ type, rawData }) => (type === 'X509 CRL' ? [rawData] : []))
+    ? Array.from(text.matchAll(pemBlock), ([, body = '']) => Buffer.from(body, 'base64'))
     : [bytes]
   if (lists.length === 0) throw new Error('no X509 CRL in it')
-  return new Set(
-    lists.flatMap((list) => new x509.X509Crl(list).entries.map((entry) => normalizeSerial(entry.serialNumber))),
-  )
+  return new Set(lists.flatMap(readSerials))
+}
+
+/** Like Go, ignores any bytes after the list. */
+function readSerials(der: Buffer): string[] {
+  const fields = new DerReader(der).enter().enter()
+  if (fields.isNext(Tag.integer)) fields.integer() // version
+  fields.element(Tag.sequence) // signature
+  fields.element(Tag.sequence) // issuer
+  if (!skipTime(fields)) throw malformed('thisUpdate')
+  skipTime(fields) // nextUpdate
+  const entries = fields.enterIfNext(Tag.sequence)
+  fields.enterIfNext(Tag.contextConstructed) // crlExtensions
+  if (!fields.isEmpty) throw malformed('crl')
+  return entries?.all((rest) => normalizeSerial(rest.enter().element(Tag.integer).content.toString('hex'))) ?? []
+}
+
+function skipTime(fields: DerReader): boolean {
+  const isTime = fields.isNext(Tag.utcTime) || fields.isNext(Tag.generalizedTime)
+  if (isTime) fields.element()
+  return isTime
 }
 
 /** Returns etcd's error message if any certificate that the peer presented is revoked. */
@@ -32,5 +52,5 @@ export function checkRevocation(
 }
 
 function normalizeSerial(serial: string): string {
-  return serial.toLowerCase().replace(/^0+(?=.)/, '')
+  return serial.replace(/^0+(?=.)/, '')
 }
