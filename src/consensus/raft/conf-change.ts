@@ -20,8 +20,7 @@ import { type Config, emptyConfig, type TrackedConfig, toConfState } from './tra
 
 /** The next configuration with its members' progress, or etcd's message for why the change is rejected. */
 export type ConfChangeResult =
-  | { readonly config: Config; readonly progress: ReadonlyMap<MemberId, Progress> }
-  | { readonly error: string }
+  { readonly config: Config; readonly progress: ReadonlyMap<MemberId, Progress> } | { readonly error: string }
 
 export class Changer {
   readonly #from: TrackedConfig

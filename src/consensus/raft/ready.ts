@@ -81,8 +81,7 @@ export type ProposeResult = { readonly ok: true } | { readonly ok: false; readon
  * thread.
  */
 export type StepResult =
-  | { readonly ok: true }
-  | { readonly ok: false; readonly dropped: DropReason | 'unknownPeer' | 'misdirected' }
+  { readonly ok: true } | { readonly ok: false; readonly dropped: DropReason | 'unknownPeer' | 'misdirected' }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 

@@ -20,8 +20,7 @@ import type { ObservedSet } from './observed.ts'
  * - `underWay`: the step continues in the next pass.
  */
 export type StepOutcome =
-  | { readonly kind: 'done' | 'underWay' }
-  | { readonly kind: 'stale' | 'held' | 'refused'; readonly why: string }
+  { readonly kind: 'done' | 'underWay' } | { readonly kind: 'stale' | 'held' | 'refused'; readonly why: string }
 
 export interface ActOptions {
   readonly kube: Kube

@@ -29,14 +29,7 @@ import {
 import { parseUrls } from './urls.ts'
 
 export type Section =
-  | 'Member'
-  | 'Clustering'
-  | 'Security'
-  | 'Auth'
-  | 'Logging'
-  | 'Maintenance'
-  | 'Profiling'
-  | 'Keelson'
+  'Member' | 'Clustering' | 'Security' | 'Auth' | 'Logging' | 'Maintenance' | 'Profiling' | 'Keelson'
 
 export interface Flag<T> {
   readonly section: Section

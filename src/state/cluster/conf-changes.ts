@@ -82,8 +82,7 @@ export interface PeerConnectivity {
 }
 
 export type Reconfiguration =
-  | { readonly kind: 'addVoter' | 'addLearner' }
-  | { readonly kind: 'promote' | 'remove'; readonly id: bigint }
+  { readonly kind: 'addVoter' | 'addLearner' } | { readonly kind: 'promote' | 'remove'; readonly id: bigint }
 
 /**
  * Returns the reason if the change would endanger the quorum: `MemberNotEnoughStarted` if too few voters have ever

@@ -7,8 +7,7 @@ import type { HardState, LogEntry, LogWrite, SnapshotMarker } from '../../../src
 import type { SeededEntropy } from './entropy.ts'
 
 export type LogCommand =
-  | { readonly kind: 'append'; readonly write: LogWrite }
-  | { readonly kind: 'mark'; readonly mark: SnapshotMarker }
+  { readonly kind: 'append'; readonly write: LogWrite } | { readonly kind: 'mark'; readonly mark: SnapshotMarker }
 
 /** What a restart recovers. */
 export interface LogContent {
