@@ -1,4 +1,4 @@
-/** A strict reader for DER (X.690), limited to the types that certificates use. */
+/** A strict reader for DER (X.690), limited to the types that certificates and revocation lists use. */
 
 export const Tag = {
   boolean: 0x01,

@@ -12,7 +12,9 @@ test('a certificate is revoked if it or an issuer is listed, in DER, PEM or conc
   const authority = new TestCa('a')
   const [one, two, three] = [authority.issue(), authority.issue(), authority.issue()]
   const lists = [authority.revoke([one.serial]), authority.revoke([two.serial])]
-  const pem = lists.map((der) => `-----BEGIN X509 CRL-----\r\n${der.toString('base64')}\r\n-----END X509 CRL-----`)
+  const pem = lists.map(
+    (der) => `-----BEGIN X509 CRL-----\r\nProc-Type: 4,CRL\r\n\r\n${der.toString('base64')}\r\n-----END X509 CRL-----`,
+  )
   const [first = Buffer.alloc(0)] = lists
 
   const der = parseRevocationList(first)
@@ -31,12 +33,13 @@ test('a certificate is revoked if it or an issuer is listed, in DER, PEM or conc
   assert.throws(() => parseRevocationList(Buffer.from('nonsense')))
 })
 
-test('a list may be empty, have thousands of entries, or end with a newline', () => {
+test('a list may be empty, have thousands of entries, end with a newline, or be saved as text', () => {
   const authority = new TestCa('a')
   for (const length of [0, 5000]) {
     const serials = Array.from({ length }, (_, i) => (0x1000 + i).toString(16))
     const file = Buffer.concat([authority.revoke(serials), Buffer.from('\n')])
-    assert.deepEqual([...parseRevocationList(file)], serials)
+    for (const encoding of ['latin1', 'base64', 'hex'] as const)
+      assert.deepEqual([...parseRevocationList(Buffer.from(file.toString(encoding), 'latin1'))], serials)
   }
 })
 

@@ -8,7 +8,8 @@
 import type { Certificate } from '../../platform/tls/certificate.ts'
 import { DerReader, malformed, Tag } from '../../platform/tls/der.ts'
 
-const pemBlock = /-----BEGIN X509 CRL-----([^-]+)-----END X509 CRL-----/g
+const pemBlock = /-----BEGIN X509 CRL-----(.*?)-----END X509 CRL-----/gs
+const pemHeader = /^.*:.*$/gm
 
 export type RevokedSerials = ReadonlySet<string>
 
@@ -16,10 +17,15 @@ export type RevokedSerials = ReadonlySet<string>
 export function parseRevocationList(bytes: Buffer): RevokedSerials {
   const text = bytes.toString('latin1')
   const lists = text.includes('-----BEGIN')
-    ? Array.from(text.matchAll(pemBlock), ([, body = '']) => Buffer.from(body, 'base64'))
-    : [bytes]
+    ? Array.from(text.matchAll(pemBlock), ([, body = '']) => Buffer.from(body.replace(pemHeader, ''), 'base64'))
+    : [Buffer.from(text, encodingOf(text))]
   if (lists.length === 0) throw new Error('no X509 CRL in it')
   return new Set(lists.flatMap(readSerials))
+}
+
+/** A list that was copied from a Secret or an API may be in base64 or hex, without PEM's markers. */
+function encodingOf(text: string): BufferEncoding {
+  return text.startsWith('M') ? 'base64' : text.startsWith('30') ? 'hex' : 'latin1'
 }
 
 /** Like Go, ignores any bytes after the list. */
