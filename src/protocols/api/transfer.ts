@@ -2,7 +2,7 @@
  * Turns a plan of the store into chunks at the pace of one client. Lists, watch messages and RangeStream differ only in
  * how they encode a batch, and in how they give it to their host.
  *
- * - Turns: each chunk is sent in the client's turn. Values in memory are also encoded in that turn, directly into the
+ * - Turns: each chunk costs its client one turn. Values in memory are encoded in that turn, directly into the
  *   buffer that the host sends.
  * - Memory: a chunk is read under the read's reservation, or else waits for one of its own. Larger chunks and read-ahead
  *   are charged in addition, and used only while the pool can spare them.
@@ -27,7 +27,7 @@ const sharedBytesMax = 4 * 1024 * 1024
 const sharedAheadBytesMax = 1024 * 1024
 /** Converting a chunk to JSON takes this many times as long as sending it. */
 const jsonCostFactor = 3
-/** Watchers and compaction get twice a list's share. A watcher that falls too far behind is canceled, and then lists too. */
+/** Favors other clients' watchers, because a watcher that falls behind a compaction must list again. */
 const listWeight = 2
 const stallCheckMs = 2_000
 
@@ -93,7 +93,7 @@ export class Transfer<Item, Chunk> implements TransferStatus {
     return this.#plan.hasBlockedCompaction && this.#read.isPlentiful(this.#remainingBytes)
   }
 
-  /** Resolves in the client's turn. Call it when the host has room, and after the previous call has resolved. */
+  /** Waits for the client's turn. Call it when the host has room, and after the previous call has resolved. */
   async next(encoding?: 'json'): Promise<Chunk> {
     this.#isJson = encoding === 'json'
     this.#throwIfClosed()
