@@ -304,7 +304,7 @@ function limitSettings(values: Values) {
     quotaBackendBytes: values['quota-backend-bytes'] === 0 ? defaultQuotaBytes : values['quota-backend-bytes'],
     maxTxnOps: values['max-txn-ops'],
     maxRequestBytes: values['max-request-bytes'],
-    maxConcurrentStreams: values['max-concurrent-streams'],
+    maxConcurrentStreams: values['max-concurrent-streams'] || flags['max-concurrent-streams'].default,
     grpcKeepalive: {
       minTimeMs: values['grpc-keepalive-min-time'],
       intervalMs: values['grpc-keepalive-interval'],

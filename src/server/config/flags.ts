@@ -109,7 +109,7 @@ export const flags = {
   'backend-bbolt-freelist-type': member(text, '', 'Type of the bbolt freelist.', noEffect),
   'max-txn-ops': member(uint, 128, 'Maximum number of operations in a transaction.'),
   'max-request-bytes': member(uintBytes, 1.5 * MiB, 'Maximum client request size in bytes, up to 134217728 (128 MiB).'),
-  'max-concurrent-streams': member(uint32, 0xffff_ffff, 'Maximum number of concurrent streams per client connection.'),
+  'max-concurrent-streams': member(uint32, 0xffff_ffff, 'Maximum number of concurrent streams per client connection. 0 means the default. The native gRPC host allows at most 50000.'),
   'grpc-keepalive-min-time': member(duration, 5 * second, 'Minimum interval between client pings.'),
   'grpc-keepalive-interval': member(duration, 2 * 60 * minute, 'Idle time after which the server pings a client. 0 disables pings.'),
   'grpc-keepalive-timeout': member(duration, 20 * second, 'How long the server waits for a ping response. 0 disables the timeout.'),
