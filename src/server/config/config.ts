@@ -259,7 +259,7 @@ function clusterSettings(values: Values) {
     heartbeatIntervalMs: values['heartbeat-interval'],
     electionTimeoutMs: values['election-timeout'],
     initialElectionTickAdvance: values['initial-election-tick-advance'],
-    snapshotCount: values['snapshot-count'],
+    snapshotCount: values['snapshot-count'] || flags['snapshot-count'].default,
     snapshotCatchupEntries: values['snapshot-catchup-entries'],
     hasInitialClusterFlag: values['initial-cluster'] !== '',
     initialClusterToken: values['initial-cluster-token'],
