@@ -319,7 +319,7 @@ function limitSettings(values: Values) {
     compactHashCheckMs: values['compact-hash-check-time'],
     watchProgressNotifyMs: notify === 0 ? 600_000 : Math.max(notify, progressNotifyFloorMs),
     warningApplyMs: values['warning-apply-duration'],
-    warningUnaryRequestMs: values['warning-unary-request-duration'],
+    warningUnaryRequestMs: values['warning-unary-request-duration'] || flags['warning-unary-request-duration'].default,
     downgradeCheckMs: values['downgrade-check-time'],
   }
 }

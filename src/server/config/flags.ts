@@ -200,7 +200,7 @@ export const flags = {
   'compact-hash-check-time': maintenance(duration, minute, 'Interval at which members compare compaction hashes.'),
   'watch-progress-notify-interval': maintenance(duration, 0, 'Interval between progress notifications, for watches that request them. 0 means 10m.'),
   'warning-apply-duration': maintenance(duration, 100, 'Log a warning if applying a request takes longer than this.'),
-  'warning-unary-request-duration': maintenance(duration, 300, 'Log a warning if a unary request takes longer than this.'),
+  'warning-unary-request-duration': maintenance(duration, 300, 'Log a warning if a unary request takes longer than this. 0 means the default.'),
   'downgrade-check-time': maintenance(duration, 5 * second, 'Interval at which the leader checks whether a downgrade has finished. 0 disables the check.'),
   'feature-gates': maintenance(gates, '', 'Feature gates to enable or disable: A=true,B=false.'),
   'unsafe-no-fsync': maintenance(bool, false, 'Disable fsync. A power failure then loses acknowledged writes.'),
