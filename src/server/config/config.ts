@@ -317,7 +317,7 @@ function limitSettings(values: Values) {
     bootstrapDefragThresholdBytes: values['bootstrap-defrag-threshold-megabytes'] * 2 ** 20,
     corruptCheckMs: values['corrupt-check-time'],
     compactHashCheckMs: values['compact-hash-check-time'],
-    watchProgressNotifyMs: notify === 0 ? 600_000 : Math.max(notify, progressNotifyFloorMs),
+    watchProgressNotifyMs: notify <= 0 ? 600_000 : Math.max(notify, progressNotifyFloorMs),
     warningApplyMs: values['warning-apply-duration'],
     warningUnaryRequestMs: values['warning-unary-request-duration'] || flags['warning-unary-request-duration'].default,
     downgradeCheckMs: values['downgrade-check-time'],

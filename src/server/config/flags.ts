@@ -198,7 +198,7 @@ export const flags = {
   'bootstrap-defrag-threshold-megabytes': maintenance(uint, 0, 'Defragment at startup if that frees at least this many megabytes. 0 disables it.'),
   'corrupt-check-time': maintenance(duration, 0, 'Interval at which members compare their data. 0 disables the check.'),
   'compact-hash-check-time': maintenance(duration, minute, 'Interval at which members compare compaction hashes.'),
-  'watch-progress-notify-interval': maintenance(duration, 0, 'Interval between progress notifications, for watches that request them. 0 means 10m.'),
+  'watch-progress-notify-interval': maintenance(duration, 0, 'Interval between progress notifications, for watches that request them. 0 means 10m. The minimum is 100ms.'),
   'warning-apply-duration': maintenance(duration, 100, 'Log a warning if applying a request takes longer than this.'),
   'warning-unary-request-duration': maintenance(duration, 300, 'Log a warning if a unary request takes longer than this. 0 means the default.'),
   'downgrade-check-time': maintenance(duration, 5 * second, 'Interval at which the leader checks whether a downgrade has finished. 0 disables the check.'),
