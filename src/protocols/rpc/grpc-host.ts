@@ -25,7 +25,7 @@ import { recordedServices } from '../api/recorded.ts'
 import type { HostedMethod, Observer } from '../api/service.ts'
 import { closeDeadConnections } from './dead-connections.ts'
 import { type CallPorts, GrpcBidiStream, GrpcResponseStream, GrpcUnaryCall, runHandler } from './grpc-call.ts'
-import { emulateGrpcGo, getHttp2Server, statusText } from './grpc-js-hooks.ts'
+import { emulateGrpcGo, getHttp2Server, statusText, timeoutMsMax } from './grpc-js-hooks.ts'
 import { type GrpcHostOptions, receiveOverheadBytes } from './host-options.ts'
 import { enforcePingPolicy } from './ping-policy.ts'
 
@@ -47,7 +47,8 @@ export class GrpcHost {
       'grpc.max_send_message_length': -1,
       'grpc.max_concurrent_streams': options.maxConcurrentStreams,
       'grpc.keepalive_time_ms': options.keepaliveTimeMs,
-      'grpc.keepalive_timeout_ms': options.keepaliveTimeoutMs,
+      // grpc-js cannot disable this timeout, and treats 0 as one millisecond.
+      'grpc.keepalive_timeout_ms': options.keepaliveTimeoutMs > 0 ? options.keepaliveTimeoutMs : timeoutMsMax,
       'grpc.enable_channelz': 0,
       interceptors: [
         (definition, call) => {

@@ -94,7 +94,8 @@ function serveHttp(listener: RequestListener, stream: ServerHttp2Stream, headers
   listener(asRequest, asResponse)
 }
 
-const timeoutMsMax = 2 ** 31 - 1
+/** The longest delay that the timers of grpc-js support, about 24 days. */
+export const timeoutMsMax = 2 ** 31 - 1
 const timeoutUnitsMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000 }
 
 /** A timeout above 24 days overflows in grpc-js and would expire immediately, so treat it as no timeout. */

@@ -52,6 +52,8 @@ interface Parts {
   watch?: Watch
   observer?: Partial<Observer>
   maxRequestBytes?: number
+  keepaliveTimeMs?: number
+  keepaliveTimeoutMs?: number
   keepaliveMinTimeMs?: number
   timers?: FakeTimers
   recorder?: CallRecorder
@@ -76,8 +78,8 @@ async function hostedBy(
     recorder: parts.recorder,
     maxRequestBytes: parts.maxRequestBytes ?? 1_572_864,
     maxConcurrentStreams: 2 ** 32 - 1,
-    keepaliveTimeMs: 7_200_000,
-    keepaliveTimeoutMs: 20_000,
+    keepaliveTimeMs: parts.keepaliveTimeMs ?? 7_200_000,
+    keepaliveTimeoutMs: parts.keepaliveTimeoutMs ?? 20_000,
     keepaliveMinTimeMs: parts.keepaliveMinTimeMs ?? 5_000,
   })
   const sockets = new Set<Socket>()
@@ -529,6 +531,27 @@ export function hostContract(name: string, Host: HostClass): void {
     }
   })
 
+  test(`${name}: a keepalive timeout of 0 keeps a connection that does not acknowledge a ping`, async (t) => {
+    const { port } = await hosted(t, { keepaliveTimeMs: 20, keepaliveTimeoutMs: 0 })
+    const settings = Buffer.from('000000040000000000', 'hex')
+    const pingHeader = Buffer.from('000008060000000000', 'hex')
+    const pingAckHeader = Buffer.from('000008060100000000', 'hex')
+    const connectUntilPinged = async (): Promise<Socket> => {
+      const socket = connect(port, '127.0.0.1')
+      t.after(() => socket.destroy())
+      socket.on('error', () => socket.destroy())
+      socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
+      socket.write(settings)
+      assert.ok(await receives(socket, pingHeader))
+      return socket
+    }
+    const first = await connectUntilPinged()
+    // An immediate timeout would expire before the host pings a later connection.
+    await connectUntilPinged()
+    first.write(Buffer.concat([pingHeader, Buffer.alloc(8)]))
+    assert.ok(await receives(first, pingAckHeader))
+  })
+
   test(`${name}: a 1.5 MiB value with every byte value is returned unchanged`, async (t) => {
     const value = Buffer.alloc(1_500_000, Buffer.from(Array.from({ length: 256 }, (_, i) => i)))
     const kv = { key, createRevision: 2, modRevision: 2, version: 1, value, lease: -5n }
@@ -538,6 +561,19 @@ export function hostContract(name: string, Host: HostClass): void {
     const response = (await unary(client, KvService.methods.range, { key, serializable: true })) as RangeResponse
     assert.deepEqual(response.kvs, [kv])
     assert.deepEqual(RangeResponse.create(response).count, 1)
+  })
+}
+
+/** Resolves to true once the bytes arrive, or to false if the socket closes first. */
+function receives(socket: Socket, bytes: Buffer): Promise<boolean> {
+  if (socket.destroyed) return Promise.resolve(false)
+  return new Promise((resolve) => {
+    const chunks: Buffer[] = []
+    socket.once('close', () => resolve(false))
+    socket.on('data', (chunk: Buffer) => {
+      chunks.push(chunk)
+      if (Buffer.concat(chunks).includes(bytes)) resolve(true)
+    })
   })
 }
 
