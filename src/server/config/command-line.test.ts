@@ -78,6 +78,7 @@ const syntaxRows: { argv: string[]; want: (config: Config) => unknown; is: unkno
   { argv: ['--snapshot-count=0'], want: (c) => c.snapshotCount, is: 10_000 },
   { argv: ['--warning-unary-request-duration=0'], want: (c) => c.warningUnaryRequestMs, is: 300 },
   { argv: ['--watch-progress-notify-interval=-1s'], want: (c) => c.watchProgressNotifyMs, is: 600_000 },
+  { argv: ['--compaction-batch-limit=-1'], want: (c) => c.compactionBatchLimit, is: 1000 },
   { argv: ['--value-cache-bytes=64MiB'], want: (c) => c.valueCacheBytes, is: 67108864 },
   { argv: ['--storage-engine=memory'], want: (c) => c.storageEngine, is: 'memory' },
   { argv: ['--log-outputs=stdout,/tmp/a.log'], want: (c) => c.log.outputs, is: ['stdout', '/tmp/a.log'] },

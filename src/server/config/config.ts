@@ -312,7 +312,7 @@ function limitSettings(values: Values) {
     },
     autoRepair: values['auto-repair'],
     autoDisarmNoSpace: values['auto-disarm-nospace'],
-    compactionBatchLimit: values['compaction-batch-limit'] || 1000,
+    compactionBatchLimit: Math.max(values['compaction-batch-limit'], 0) || 1000,
     compactionSleepMs: values['compaction-sleep-interval'] || (values['compaction-batch-limit'] > 0 ? 10 : 0),
     bootstrapDefragThresholdBytes: values['bootstrap-defrag-threshold-megabytes'] * 2 ** 20,
     corruptCheckMs: values['corrupt-check-time'],
