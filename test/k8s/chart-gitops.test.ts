@@ -76,6 +76,8 @@ test('a backup Job that cannot start fails at its deadline, so the next one can 
   await plane.kubectl('create', 'job', '--from=cronjob/keelson-backup', 'stuck')
   await plane.kubectl('wait', '--for=condition=Failed', 'job/stuck', '--timeout=150s')
   await release.upgrade('--no-hooks', 'backup.timeoutSeconds=3600,auth.existingSecret=root')
+  // The only member mounts root's Secret, so both upgrades restart it.
+  await release.rolledOut()
   await plane.kubectl('create', 'job', '--from=cronjob/keelson-backup', 'next')
   await plane.kubectl('wait', '--for=condition=Complete', 'job/next', '--timeout=150s')
 })

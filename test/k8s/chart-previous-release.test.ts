@@ -18,7 +18,7 @@ const skip = skipLong || (program === undefined && missingRelease(version))
 const tree = join(program ?? '', '../../..')
 const release = new ChartRelease(skip, skip ? {} : { [`keelson:${version}`]: keelsonImage(tree) })
 
-/** Release 0.3 ignored the global storage class. An upgrade must not apply it to existing volumes. */
+/** An upgrade must keep the storage class of existing volumes, including one from the global value. */
 const values =
   '--set=controller.replicas=1,backup.enabled=true,global.storageClass=retain,metrics.dashboard.enabled=true'
 
