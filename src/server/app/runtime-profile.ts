@@ -5,7 +5,9 @@
 import { setFlagsFromString } from 'node:v8'
 
 const MiB = 2 ** 20
-const smallLimitBytesMax = 512 * MiB
+/** Below this, the free blocks in many arenas could take an overloaded member to its limit. */
+const mediumLimitBytes = 1024 * MiB
+const smallLimitBytes = 512 * MiB
 /** Below this, a few minutes' garbage of a light load would exceed the limit. */
 const tinyLimitBytes = 192 * MiB
 
@@ -49,7 +51,8 @@ const roomy: RuntimeProfile = { semiSpaceMiB: 8, heapGrowingPercent: 250, malloc
 
 export function chooseProfile(limitBytes: number, machineBytes: number): RuntimeProfile {
   if (limitBytes < tinyLimitBytes) return tiny
-  if (limitBytes <= smallLimitBytesMax) return small
+  if (limitBytes < smallLimitBytes) return small
+  if (limitBytes < mediumLimitBytes) return { ...roomy, malloc: small.malloc }
   return limitBytes < machineBytes ? roomy : { ...roomy, malloc: {} }
 }
 

@@ -13,9 +13,15 @@ test('a member without a memory limit leaves malloc as it is', () => {
   assert.deepEqual([nodeOptions, env], [['--max-semi-space-size=8'], runtimeEnvironment])
 })
 
-test('a member with a small limit gets a smaller young generation and two arenas', () => {
-  const { nodeOptions, env } = missingSettings({ ...machine, limits: { heapBytes: GiB / 4, processBytes: GiB / 2 } })
-  assert.deepEqual([nodeOptions, env['MALLOC_ARENA_MAX']], [['--max-semi-space-size=4'], '2'])
+test('a member gets two arenas below 1 GiB, and also a smaller young generation below 512 MiB', () => {
+  for (const [processBytes, semiSpaceMiB, arenas] of [
+    [GiB / 2 - 1, 4, '2'],
+    [GiB / 2, 8, '2'],
+    [GiB, 8, undefined],
+  ] as const) {
+    const { nodeOptions, env } = missingSettings({ ...machine, limits: { heapBytes: GiB, processBytes } })
+    assert.deepEqual([nodeOptions.at(-1), env['MALLOC_ARENA_MAX']], [`--max-semi-space-size=${semiSpaceMiB}`, arenas])
+  }
 })
 
 test("a member under a limit sets its heap sizes and malloc's thresholds, and needs no second restart", () => {
