@@ -137,7 +137,7 @@ export const flags = {
   'discovery-keepalive-time': clustering(duration, 2 * second, 'Idle time after which the discovery service is pinged. Values below 10s are raised to 10s.', { file: 'discovery-config.client.keepalive-time' }),
   'discovery-keepalive-timeout': clustering(duration, 6 * second, 'How long to wait for a ping response from the discovery service.', { file: 'discovery-config.client.keepalive-timeout' }),
   'discovery-insecure-transport': clustering(bool, true, 'Connect to the discovery service without TLS, unless its URLs use https.', { file: null }),
-  'discovery-insecure-skip-tls-verify': clustering(bool, false, "Do not verify the discovery service's certificate. For testing only.", { file: null }),
+  'discovery-insecure-skip-tls-verify': clustering(bool, false, "Do not verify the discovery service's certificate. Needs --discovery-insecure-transport=false. For testing only.", { file: null }),
   'discovery-cert': clustering(text, '', 'Client certificate (PEM) to present to the discovery service.', { file: null }),
   'discovery-key': clustering(text, '', 'Private key (PEM) for --discovery-cert.', { file: null }),
   'discovery-cacert': clustering(text, '', 'CA certificates (PEM) for verifying the discovery service.', { file: null }),
