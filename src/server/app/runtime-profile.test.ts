@@ -22,8 +22,8 @@ function growthFactor(limitMiB: number, ...nodeFlags: string[]): number {
 
 test("V8 accepts the flags, and grows the heap as the memory limit or the user's flag says", () => {
   assert.deepEqual(
-    [growthFactor(384), growthFactor(512), growthFactor(2048, '--heap_growing_percent=50')],
-    [2, 3.5, 1.5],
+    [growthFactor(384), growthFactor(512), growthFactor(1024), growthFactor(2048, '--heap_growing_percent=50')],
+    [2, 2.5, 3.5, 1.5],
   )
 })
 
