@@ -14,13 +14,13 @@ test('a member without a memory limit leaves malloc as it is', () => {
 })
 
 test('a member gets two arenas below 1 GiB, and also a smaller young generation below 512 MiB', () => {
-  for (const [processBytes, semiSpaceMiB, arenas] of [
-    [GiB / 2 - 1, 4, '2'],
-    [GiB / 2, 8, '2'],
-    [GiB, 8, undefined],
+  for (const [processBytes, options, arenas] of [
+    [GiB / 2 - 1, ['--max-semi-space-size=4'], '2'],
+    [GiB / 2, ['--max-semi-space-size=8'], '2'],
+    [GiB, ['--max-semi-space-size=8'], undefined],
   ] as const) {
     const { nodeOptions, env } = missingSettings({ ...machine, limits: { heapBytes: GiB, processBytes } })
-    assert.deepEqual([nodeOptions.at(-1), env['MALLOC_ARENA_MAX']], [`--max-semi-space-size=${semiSpaceMiB}`, arenas])
+    assert.deepEqual([nodeOptions, env['MALLOC_ARENA_MAX']], [options, arenas])
   }
 })
 
