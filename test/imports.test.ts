@@ -122,8 +122,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...[commandLine, io, podConventions, telemetry, processSetup],
   ],
   'kubernetes/api': [io],
-  // The controller calls members on their peer port, and reads the retention reports of backup Jobs.
-  'kubernetes/controller': ['kubernetes/api', access, retention, raft, peer, io, podConventions, telemetry],
+  // The controller calls members on their peer port, renews their certificates, and reads the retention reports of backup Jobs.
+  'kubernetes/controller': ['kubernetes/api', access, retention, raft, peer, io, tls, podConventions, telemetry],
   'kubernetes/app': ['kubernetes/controller', config, peer, io, tls, telemetry, processSetup],
   // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.
   'tools/proxy': [api, http, 'client', io],

@@ -11,6 +11,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { isIPv6, SocketAddress } from 'node:net'
 import type { KeyPair } from '../../platform/io/x509.ts'
+import { certificatesIn } from '../../platform/tls/pem.ts'
 
 export interface CertificateLifetimes {
   /** The lifetime of a certificate. */
@@ -74,11 +75,6 @@ export function planRenewal(
   // A member that accepts the current certificate also accepts a new one from the same CA.
   const isCaPropagated = certificate.verify(authority.publicKey) || nowMs - next.sinceMs >= propagationMs(options)
   return { toIssue: due && isCaPropagated ? 'certificate' : undefined, trusted: next }
-}
-
-export function certificatesIn(pem: string): readonly X509Certificate[] {
-  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
-  return blocks.map((block) => new X509Certificate(block))
 }
 
 export function isRenewalDue({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {

@@ -1,4 +1,5 @@
 /** Normalizes and diagnoses certificate and key files (PEM, RFC 7468), which are often malformed or mixed up. */
+import { X509Certificate } from 'node:crypto'
 
 /** The expected content of a file. */
 export type PemKind = 'certificate' | 'private key'
@@ -39,6 +40,16 @@ export function pemProblem(file: Buffer, kind: PemKind): string | undefined {
   const [other] = labels
   if (other !== undefined) return `holds a ${kindOf(other)}, where a ${kind} belongs`
   return `${describeFormat(file)}, where a ${kind} in PEM belongs`
+}
+
+/**
+ * As in Go, a block that lacks a marker is skipped.
+ *
+ * @throws Error if a complete block is not a certificate
+ */
+export function certificatesIn(file: Buffer | string): X509Certificate[] {
+  const blocks = file.toString('latin1').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
+  return blocks.map((block) => new X509Certificate(block))
 }
 
 /** True if the file ends inside a block. */

@@ -4,7 +4,7 @@ import { createSecureContext, type SecureContextOptions, type TlsOptions } from 
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { DialTlsOptions } from '../../platform/tls/connect.ts'
 import { checkChain, contextOptions, requireClientCertificate } from '../../platform/tls/context.ts'
-import { normalizePem, type PemKind } from '../../platform/tls/pem.ts'
+import { certificatesIn, type PemKind } from '../../platform/tls/pem.ts'
 import { checkKeyPair, opensslReason, parsePemFile } from '../../platform/tls/pem-files.ts'
 import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
 import { systemTrustStore } from '../../platform/tls/system-trust.ts'
@@ -94,7 +94,7 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
       reportExpiry(named.clientCert, clientPair.cert, options)
     }
     const crl = read(named.crl)
-    const revoked = crl && parseWith(named.crl, () => parseRevocationList(normalizePem(crl)))
+    const revoked = crl && parseWith(named.crl, () => parseRevocationList(crl))
     const trust = () => ({ anchors: store ?? systemTrustStore(), nowMs: wallMs() })
     const verifyServer: NonNullable<DialTlsOptions['verifyServer']> = (presented, serverHost) =>
       checkChain(presented, { ...trust(), serverHost }, ([leaf]) => checkAllowLists(leaf, files))
@@ -118,8 +118,7 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
 
 /** @throws Error if a certificate is damaged, as in a half-written file, or if none is usable */
 function openTrustStore(pem: Buffer): TrustStore {
-  const blocks = pem.toString('latin1').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
-  for (const block of blocks ?? []) new X509Certificate(block)
+  certificatesIn(pem)
   const store = new TrustStore(pem)
   if (store.isEmpty) throw new Error(store.skipped[0] ?? 'no certificate in it')
   return store

@@ -48,3 +48,40 @@ test('a certificate or a truncated list is not taken for an empty list', () => {
   for (const file of [new X509Certificate(authority.cert).raw, authority.revoke(['10']).subarray(0, -1)])
     assert.throws(() => parseRevocationList(file), /x509: malformed/)
 })
+
+const [begin, end] = ['-----BEGIN X509 CRL-----\n', '-----END X509 CRL-----\n']
+const issuer = new TestCa('a')
+const derOf = (serial: string) => issuer.revoke([serial]).toString('latin1')
+const base64Of = (serial: string) => btoa(derOf(serial)).replace(/.{1,64}/g, '$&\n')
+const [first, second] = [begin + base64Of('10') + end, begin + base64Of('11') + end]
+const serialsIn = (file: string) => [...parseRevocationList(Buffer.from(file, 'latin1'))]
+
+const complete: Record<string, string> = {
+  'no newline between them': first.trim() + second,
+  'a certificate between them': first + issuer.cert + second,
+  'a comment that names a marker': `# starts with ${begin}${first}${second}# starts with ${begin}`,
+  'a fingerprint': `${'a1'.repeat(32)}\n${first}${second}`,
+  'repeated markers': begin + first + end + second,
+  'a third list that is commented out': first + (begin + base64Of('12') + end).replace(/.+/g, '# $&') + second,
+  'no markers between them': begin + base64Of('10') + base64Of('11') + end,
+  'no markers at all': base64Of('10') + base64Of('11'),
+  'DER encoding': derOf('10') + derOf('11'),
+}
+for (const [name, file] of Object.entries(complete))
+  test(`both lists are read from a file with ${name}`, () => assert.deepEqual(serialsIn(file), ['10', '11']))
+
+const secondLine = first.split('\n').length
+const damaged: Record<string, readonly [file: string, line: number]> = {
+  'lacks its END line': [first.replace(end, '') + second, 2],
+  'lacks its BEGIN line': [first + second.replace(begin, ''), secondLine],
+  'lacks both markers': [first + base64Of('11'), secondLine],
+  'has markers with four dashes': [first + second.replaceAll('-----', '----'), secondLine + 1],
+  'is quoted': [first + second.replace(/.+/g, '> $&'), secondLine + 1],
+  'continues with the end of another list': [`${begin}${base64Of('10')}AAAA\n${end}`, 1],
+  'is cut in its BEGIN line': [first + second.slice(0, 14), secondLine],
+  'is in DER next to one in PEM': [`${first}${derOf('11').replaceAll('\n', '')}`, secondLine],
+}
+for (const [name, [file, line]] of Object.entries(damaged)) {
+  test(`a file is rejected if one list ${name}`, () =>
+    assert.throws(() => serialsIn(file), new RegExp(`the list at line ${line} is damaged`)))
+}

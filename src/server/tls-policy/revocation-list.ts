@@ -7,30 +7,72 @@
 
 import type { Certificate } from '../../platform/tls/certificate.ts'
 import { DerReader, malformed, Tag } from '../../platform/tls/der.ts'
+import { hasOpenBlock } from '../../platform/tls/pem.ts'
 
-const pemBlock = /-----BEGIN X509 CRL-----(.*?)-----END X509 CRL-----/gs
+/** The body may have single dashes in its headers, but no other marker. */
+const pemBlock = /-----BEGIN ([A-Z0-9 ]+)-----([^-]*(?:-(?!----)[^-]*)*)-----END \1-----/g
 const pemHeader = /^.*:.*$/gm
+const comment = /^(?:\xef\xbb\xbf)?[ \t]*#.*/gm
+/** The start of the object identifier of an attribute in the issuer's name, in DER. */
+const nameAttribute = '\x06\x03\x55'
 
 export type RevokedSerials = ReadonlySet<string>
 
-/** @throws Error if `bytes` is not a revocation list */
+/** @throws Error if `bytes` is not a revocation list, or has a list that cannot be read */
 export function parseRevocationList(bytes: Buffer): RevokedSerials {
   const text = bytes.toString('latin1')
-  const lists = text.includes('-----BEGIN')
-    ? Array.from(text.matchAll(pemBlock), ([, body = '']) => Buffer.from(body.replace(pemHeader, ''), 'base64'))
-    : [Buffer.from(text, encodingOf(text))]
+  // Like Go, ignores any other bytes after the lists of a DER file.
+  return new Set(text.includes('-----BEGIN') ? readPem(text) : readLists(new DerReader(decode(text))))
+}
+
+/** Skips text, comments and other kinds of block. Skipping a damaged list would accept the certificates that it revokes. */
+function readPem(text: string): string[] {
+  const lists: string[][] = []
+  const outsideBlocks = text.replace(pemBlock, (block, label: string, body: string, offset: number) => {
+    const base64 = body.replace(pemHeader, '')
+    if (/[^\sA-Za-z0-9+/=]/.test(base64)) return block
+    if (label === 'X509 CRL') {
+      const reader = new DerReader(decodeBase64(base64))
+      lists.push(readLists(reader))
+      if (!reader.isEmpty) throw damagedAt(text.slice(0, offset).split('\n').length)
+    }
+    return block.replace(/[^\n]+/g, '')
+  })
+  const damaged = outsideBlocks.replace(comment, '').split('\n').findIndex(isEncodedData)
+  if (damaged !== -1) throw damagedAt(damaged + 1)
+  if (hasOpenBlock(Buffer.from(text.replace(comment, ''), 'latin1'))) throw damagedAt(text.trimEnd().split('\n').length)
   if (lists.length === 0) throw new Error('no X509 CRL in it')
-  return new Set(lists.flatMap(readSerials))
+  return lists.flat()
+}
+
+/** True for DER and for a full line of base64, but not for a fingerprint or the output of `openssl crl -text`. */
+function isEncodedData(line: string): boolean {
+  return line.includes(nameAttribute) || (/[A-Za-z0-9+/]{60}/.test(line) && !/:|[0-9a-f]{60}/i.test(line))
+}
+
+function damagedAt(line: number): Error {
+  return new Error(`the list at line ${line} is damaged, or lacks its BEGIN or END line: copy that list again`)
 }
 
 /** A list that was copied from a Secret or an API may be in base64 or hex, without PEM's markers. */
-function encodingOf(text: string): BufferEncoding {
-  return text.startsWith('M') ? 'base64' : text.startsWith('30') ? 'hex' : 'latin1'
+function decode(text: string): Buffer {
+  return text.startsWith('M') ? decodeBase64(text) : Buffer.from(text, text.startsWith('30') ? 'hex' : 'latin1')
 }
 
-/** Like Go, ignores any bytes after the list. */
-function readSerials(der: Buffer): string[] {
-  const fields = new DerReader(der).enter().enter()
+/** Node.js stops decoding at the first padding, which concatenated lists have in the middle. */
+function decodeBase64(text: string): Buffer {
+  return Buffer.concat(text.split(/=+/).map((part) => Buffer.from(part, 'base64')))
+}
+
+/** Reads one list, and those that follow it directly. */
+function readLists(reader: DerReader): string[] {
+  const lists = [readSerials(reader)]
+  while (reader.isNext(Tag.sequence)) lists.push(readSerials(reader))
+  return lists.flat()
+}
+
+function readSerials(reader: DerReader): string[] {
+  const fields = reader.enter().enter()
   if (fields.isNext(Tag.integer)) fields.integer() // version
   fields.element(Tag.sequence) // signature
   fields.element(Tag.sequence) // issuer

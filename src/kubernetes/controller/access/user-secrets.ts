@@ -9,9 +9,10 @@ import type { Clock } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
 import { issueKeyPair, type KeyPair } from '../../../platform/io/x509.ts'
 import { trimSecret } from '../../../platform/kubernetes/member-pod.ts'
+import { certificatesIn } from '../../../platform/tls/pem.ts'
 import { readKeyPair, validity } from '../certificate-keeper.ts'
 import type { KubeSecret, KubeSecrets } from '../kube.ts'
-import { certificatesIn, findUsableCertificate, isRenewalDue } from '../renewal.ts'
+import { findUsableCertificate, isRenewalDue } from '../renewal.ts'
 import type { Connection, UserSecret } from './release-access.ts'
 
 export interface UserSecretsOptions {
