@@ -63,7 +63,8 @@ function kindOf(label: string): string {
   return /^(X509 |TRUSTED )?CERTIFICATE$/.test(label) ? 'certificate' : label.toLowerCase()
 }
 
-function describeFormat(file: Buffer): string {
+/** Describes a file that is not in PEM, as a phrase to follow the file's name. */
+export function describeFormat(file: Buffer): string {
   if (file.length === 0) return 'is empty'
   if (['fffe', 'feff'].includes(file.toString('hex', 0, 2))) return 'is saved as UTF-16'
   // DER starts with a SEQUENCE tag and two more length bytes. In PKCS#12 the version follows, which is 3 (RFC 7292).

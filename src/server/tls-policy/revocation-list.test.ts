@@ -30,7 +30,8 @@ test('a certificate is revoked if it or an issuer is listed, in DER, PEM or conc
   )
 
   assert.throws(() => parseRevocationList(Buffer.from(authority.cert)), /no X509 CRL in it/)
-  assert.throws(() => parseRevocationList(Buffer.from('nonsense')))
+  assert.throws(() => parseRevocationList(Buffer.from('nonsense')), /it holds something else, where a revocation list/)
+  assert.throws(() => parseRevocationList(Buffer.alloc(0)), /it is empty/)
 })
 
 test('a list may be empty, have thousands of entries, end with a newline, or be saved as text', () => {
@@ -79,6 +80,7 @@ const damaged: Record<string, readonly [file: string, line: number]> = {
   'is quoted': [first + second.replace(/.+/g, '> $&'), secondLine + 1],
   'continues with the end of another list': [`${begin}${base64Of('10')}AAAA\n${end}`, 1],
   'is cut in its BEGIN line': [first + second.slice(0, 14), secondLine],
+  'is in UTF-16': [first + Buffer.from(second, 'utf16le').toString('latin1'), secondLine + 1],
   'is in DER next to one in PEM': [`${first}${derOf('11').replaceAll('\n', '')}`, secondLine],
 }
 for (const [name, [file, line]] of Object.entries(damaged)) {

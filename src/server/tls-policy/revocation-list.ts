@@ -7,7 +7,7 @@
 
 import type { Certificate } from '../../platform/tls/certificate.ts'
 import { DerReader, malformed, Tag } from '../../platform/tls/der.ts'
-import { hasOpenBlock } from '../../platform/tls/pem.ts'
+import { describeFormat, hasOpenBlock } from '../../platform/tls/pem.ts'
 
 /** The body may have single dashes in its headers, but no other marker. */
 const pemBlock = /-----BEGIN ([A-Z0-9 ]+)-----([^-]*(?:-(?!----)[^-]*)*)-----END \1-----/g
@@ -21,8 +21,12 @@ export type RevokedSerials = ReadonlySet<string>
 /** @throws Error if `bytes` is not a revocation list, or has a list that cannot be read */
 export function parseRevocationList(bytes: Buffer): RevokedSerials {
   const text = bytes.toString('latin1')
-  // Like Go, ignores any other bytes after the lists of a DER file.
-  return new Set(text.includes('-----BEGIN') ? readPem(text) : readLists(new DerReader(decode(text))))
+  if (text.includes('-----BEGIN')) return new Set(readPem(text))
+  const reader = new DerReader(decode(text))
+  if (!reader.isNext(Tag.sequence))
+    throw new Error(`it ${describeFormat(bytes)}, where a revocation list in DER or PEM belongs`)
+  // Like Go, ignores any other bytes after the lists.
+  return new Set(readLists(reader))
 }
 
 /** Skips text, comments and other kinds of block. Skipping a damaged list would accept the certificates that it revokes. */
@@ -45,9 +49,9 @@ function readPem(text: string): string[] {
   return lists.flat()
 }
 
-/** True for DER and for a full line of base64, but not for a fingerprint or the output of `openssl crl -text`. */
+/** True for DER and for a full line of base64, also in UTF-16, but not for a fingerprint or the output of `openssl crl -text`. */
 function isEncodedData(line: string): boolean {
-  return line.includes(nameAttribute) || (/[A-Za-z0-9+/]{60}/.test(line) && !/:|[0-9a-f]{60}/i.test(line))
+  return line.includes(nameAttribute) || (/(?:[A-Za-z0-9+/]\0?){60}/.test(line) && !/:|[0-9a-f]{60}/i.test(line))
 }
 
 function damagedAt(line: number): Error {
