@@ -23,6 +23,20 @@ export interface Source extends VerifiedSnapshot {
   read(): AsyncIterable<Buffer>
 }
 
+/** From the JSON output of `archive restore`. */
+interface ReachedPoint {
+  /** When the last restored change was archived. */
+  readonly time: string
+  readonly complete_until?: string
+}
+
+/** Never names a time before a restored change, because users compare it with the time of their mistake. */
+export function describeArchivePoint({ time, complete_until: completeUntil = time }: ReachedPoint): string {
+  return Date.parse(completeUntil) < Date.parse(time)
+    ? `the archive at ${time} (changes after ${completeUntil} may be missing)`
+    : `the archive at ${completeUntil}`
+}
+
 /** In a reader pod. */
 const scratchFile = '/tmp/restore.db'
 
@@ -80,15 +94,14 @@ export class SourceOpener implements AsyncDisposable {
     ]
     if (timeMs !== undefined) flags.push(`--to-time=${formatTime(timeMs)}`)
     if (revision !== undefined) flags.push(`--to-revision=${revision}`)
-    const reached = await runner.json<{ time: string; complete_until?: string }>(
-      ['archive', 'restore', target.location, scratchFile, ...flags],
-      { input: this.#identities },
-    )
+    const reached = await runner.json<ReachedPoint>(['archive', 'restore', target.location, scratchFile, ...flags], {
+      input: this.#identities,
+    })
     const revisions = (await listTargetArchive(runner, target)).generations.flatMap((each) => [
       each.from_revision,
       each.to_revision,
     ])
-    return this.#verify(runner, [scratchFile], `the archive at ${reached.complete_until ?? reached.time}`, revisions)
+    return this.#verify(runner, [scratchFile], describeArchivePoint(reached), revisions)
   }
 
   /** The members stopped one after another, so their copies can end at different revisions. */
