@@ -5,6 +5,7 @@ set -euo pipefail
 . "$(dirname "$0")/lib.sh"
 patches=${1:-} version=$(kubeadm version -o short)
 k=/etc/kubernetes pki=/etc/kubernetes/pki
+plugins=/var/lib/kubelet/volume-plugins # the default is below /usr, which is read-only here
 ip route add $services dev node0
 sysctl -qw net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=1
 
@@ -19,7 +20,7 @@ failSwapOn: false
 clusterDNS: [$node]
 clusterDomain: cluster.local
 resolvConf: ''
-volumePluginDir: /var/lib/kubelet/volume-plugins
+volumePluginDir: $plugins
 authentication: { x509: { clientCAFile: $pki/ca.crt } }
 # The disk is shared with the machine, and an image that is collected cannot be pulled again.
 imageGCHighThresholdPercent: 100
@@ -38,6 +39,7 @@ apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: $version
 imageRepository: localhost
+controllerManager: { extraArgs: [{ name: flex-volume-plugin-dir, value: $plugins }] }
 networking: { podSubnet: $pods, serviceSubnet: $services }
 ---
 $(<$k/kubelet.yaml)
@@ -64,7 +66,7 @@ else
   kubectl create clusterrolebinding kubeadm:cluster-admins --clusterrole=cluster-admin --group=kubeadm:cluster-admins
   daemon kube-controller-manager --kubeconfig=$k/controller-manager.conf --leader-elect=false --secure-port=0 \
     --use-service-account-credentials --root-ca-file=$pki/ca.crt --service-account-private-key-file=$pki/sa.key \
-    --flex-volume-plugin-dir=/var/lib/kubelet/volume-plugins
+    --flex-volume-plugin-dir=$plugins
   daemon kube-scheduler --kubeconfig=$k/scheduler.conf --leader-elect=false --secure-port=0
   daemon kubelet --config=$k/kubelet.yaml --kubeconfig=$k/kubelet.conf --node-ip=$node
 fi
