@@ -48,7 +48,9 @@ test('the leading controller freezes during scaling: the other takes over, and r
   await happened(from, 'MemberPromoted')
   await plane.fault('thaw', frozen)
   await plane.settled(5)
-  assert.deepEqual((await set().eventsSince(from, ...changes)).map(parseEventOrdinal), [3, 3, 4, 4])
+  // The pods start in parallel, so either may be added first. Each is added and promoted once, before the other.
+  const ordinals = (await set().eventsSince(from, ...changes)).map(parseEventOrdinal)
+  assert.deepEqual(ordinals, ordinals[0] === 4 ? [4, 4, 3, 3] : [3, 3, 4, 4])
   await plane.scale(3)
   await plane.settled(3)
   await journal.waitForWrites(50)
