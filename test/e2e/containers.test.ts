@@ -10,8 +10,9 @@ import { test } from 'node:test'
 import { appliedKey, encodeApplied, RowCounter } from '../../src/storage/engine/applied.ts'
 import { openEngine } from '../../src/storage/engine/open.ts'
 import { methods, TestClient } from '../support/client.ts'
+import { defaultLimitMs } from '../support/deadline.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
-import { container, insideOf, lacksPidNamespaces as skip } from '../support/pid-namespace.ts'
+import { container, pauseContainer, lacksPidNamespaces as skip } from '../support/pid-namespace.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
 /** Lists a directory recursively, with enough metadata to detect any change. */
@@ -34,7 +35,8 @@ for (const engine of ['memory', 'rocksdb'] as const) {
     const args = [`--storage-engine=${engine}`, `--wal-dir=${join(volume.path, 'wal')}`]
     await using first = await KeelsonProcess.start({ dataDir, args, wrapper: container })
     using client = new TestClient(first.endpoint)
-    const put = (key: string) => client.call(methods.put, { key, value: Buffer.from('acknowledged') })
+    const put = (key: string) =>
+      client.call(methods.put, { key, value: Buffer.from('acknowledged') }, { deadlineMs: defaultLimitMs })
     for (let i = 0; i < 20; i++) await put(`before${i}`)
 
     // Simulate a snapshot that was received but not yet installed. Startup has to inspect it and the WAL.
@@ -44,9 +46,10 @@ for (const engine of ['memory', 'rocksdb'] as const) {
     await next.close()
 
     // Stop the first server, so that any change must come from the second.
-    const server = await insideOf(first)
-    process.kill(server, 'SIGSTOP')
+    const resume = await pauseContainer(first)
     const before = await contentOf(volume.path)
+    // If the first server were still running, this write would change its files in every run.
+    const waiting = put('between')
     const seconds = [
       { dataDir, args },
       // A different data directory with the same WAL.
@@ -62,13 +65,14 @@ for (const engine of ['memory', 'rocksdb'] as const) {
       after.filter((line) => !line.startsWith('other')),
       before,
     )
-    process.kill(server, 'SIGCONT')
+    resume()
+    await waiting
 
     for (let i = 0; i < 20; i++) await put(`after${i}`)
     await first.kill()
     await using again = await KeelsonProcess.start({ dataDir, args, wrapper: container })
     using reader = new TestClient(again.endpoint)
     const { count } = await reader.call(methods.range, { key: 'a', rangeEnd: 'c', countOnly: true })
-    assert.equal(count, 40)
+    assert.equal(count, 41)
   })
 }
