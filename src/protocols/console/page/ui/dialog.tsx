@@ -1,7 +1,7 @@
 /** Shows one modal dialog at a time, and a toast with its result. The browser's `<dialog>` traps the focus. */
 import { CircleCheck, X } from 'lucide-preact'
 import { Fragment, type VNode } from 'preact'
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { type FormValues, useSubmit } from './form.tsx'
 import { refresh } from './load.tsx'
 import { Button, type ChildrenProps, Failure } from './parts.tsx'
@@ -10,6 +10,7 @@ import { Store, useStore } from './store.ts'
 const current = new Store<VNode | undefined>(undefined)
 const toast = new Store<{ text: string } | undefined>(undefined)
 const toastMs = 6000
+let toastTimer: ReturnType<typeof setTimeout> | undefined
 let opened = 0
 
 /** Replaces any open dialog. */
@@ -17,7 +18,10 @@ export function openDialog(dialog: VNode): void {
   current.set(<Fragment key={++opened}>{dialog}</Fragment>)
 }
 
+/** Replaces any toast. The timer is not in an effect, whose cleanup waits for a paint and would let the old timer hide the new toast. */
 export function showToast(text: string): void {
+  clearTimeout(toastTimer)
+  toastTimer = setTimeout(() => toast.set(undefined), toastMs)
   toast.set({ text })
 }
 
@@ -27,10 +31,6 @@ function closeDialog(): void {
 
 export function Overlays() {
   const message = useStore(toast)
-  useEffect(() => {
-    const timer = setTimeout(() => toast.set(undefined), toastMs)
-    return () => clearTimeout(timer)
-  }, [message])
   return (
     <>
       {useStore(current)}
