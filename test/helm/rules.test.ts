@@ -1,4 +1,4 @@
-/** How the chart adapts the alert rules to a release. `test/k8s/chart-alerts.test.ts` evaluates the result. */
+/** How the chart adapts the alert rules to a release. `test/k8s/monitoring/chart-alerts.test.ts` evaluates the result. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { at, parseManifests, noHelm as skip, template, valuesFiles } from '../support/kubernetes/chart.ts'

@@ -9,10 +9,10 @@ import { fetchNode, supportedReleases } from '../support/node-releases.mjs'
 
 /** What depends most on the runtime: npm, the native module, backpressure, TLS, V8's flags, and the code that checks Node.js's version. */
 const defaultPaths = [
-  'test/e2e/package-clone.test.ts',
-  'test/e2e/package-git-global.test.ts',
-  'test/e2e/data-transfers.test.ts',
-  'test/e2e/heap-size.test.ts',
+  'test/e2e/packaging/package-clone.test.ts',
+  'test/e2e/packaging/package-git-global.test.ts',
+  'test/e2e/replication/data-transfers.test.ts',
+  'test/e2e/limits/heap-size.test.ts',
   'src/protocols/rpc/dead-connections.test.ts',
   'src/platform/tls/handshake.test.ts',
   'src/server/app/runtime-profile.test.ts',

@@ -12,7 +12,7 @@ const allowedSkips = [
   // Containers often have IPv6 disabled.
   ['src/kubernetes/controller/', 'no IPv6 loopback address'],
   // The clone may be in a directory that only root can read.
-  ['test/e2e/faults.test.ts', 'another user cannot run the program from here'],
+  ['test/e2e/recovery/faults.test.ts', 'another user cannot run the program from here'],
 ]
 
 export function isAllowedSkip({ file, reason }) {

@@ -13,10 +13,10 @@ export const stages = {
     // In addition to every file that no other stage names.
     tests: [
       'test/chaos/rehearsal/',
-      'test/e2e/cluster.test.ts',
-      'test/e2e/lifecycle.test.ts',
-      'test/e2e/npm-start.test.ts',
-      'test/e2e/restart.test.ts',
+      'test/e2e/membership/cluster.test.ts',
+      'test/e2e/process/lifecycle.test.ts',
+      'test/e2e/packaging/npm-start.test.ts',
+      'test/e2e/recovery/restart.test.ts',
     ],
   },
   e2e: {
@@ -32,7 +32,6 @@ export const stages = {
       'src/tools/keelsonctl/completion.test.ts',
       'test/bench/',
       'test/chaos/damage/',
-      'test/client-failover/',
       'test/e2e/',
       'test/rpc/',
     ],
@@ -52,7 +51,12 @@ export const stages = {
   },
   conformance: {
     summary: 'the API, TLS and live moves, compared with etcd',
-    tests: ['test/conformance/', 'test/replica/', 'test/tls/'],
+    tests: [
+      'test/conformance/',
+      'test/e2e/replica/compacted.test.ts',
+      'test/e2e/replica/fragments.test.ts',
+      'test/tls/',
+    ],
     tools: ['etcd', 'older-etcd'],
   },
   simulation: { summary: 'the simulations, with fixed seeds', tests: ['test/sim/'] },
@@ -71,14 +75,14 @@ export const stages = {
   kubernetes: { summary: 'the short form of the Kubernetes tests', tests: ['test/k8s/'], ...controlPlane },
   upgrade: {
     summary: 'the upgrade from the previous release, and the return to it',
-    tests: ['test/e2e/upgrade'],
+    tests: ['test/e2e/upgrade/'],
     tools: ['release', 'release 0.3.0', 'release 0.2.0'],
   },
 
   consumers: {
     summary: 'grpcurl, Patroni, Prometheus, tooz and Vault',
     nightly: true,
-    tests: ['test/consumers/', 'test/e2e/reflection.test.ts'],
+    tests: ['test/consumers/', 'test/e2e/api/reflection.test.ts'],
     tools: ['etcd', 'consumers grpcurl patroni prometheus tooz vault'],
   },
   clients: {
@@ -106,15 +110,15 @@ export const stages = {
     tests: [
       'test/bench/go-client/go-client.test.ts',
       'test/chaos/',
-      'test/client-failover/etcd.test.ts',
+      'test/e2e/client/failover/etcd.test.ts',
       'test/deploy/rocksdb.test.ts',
-      'test/e2e/data-transfers.test.ts',
-      'test/e2e/large-values.test.ts',
-      'test/e2e/log-catch-up.test.ts',
-      'test/e2e/package-',
-      'test/e2e/replica-uncopied-quotas.test.ts',
+      'test/e2e/replication/data-transfers.test.ts',
+      'test/e2e/limits/large-values.test.ts',
+      'test/e2e/replication/log-catch-up.test.ts',
+      'test/e2e/packaging/package-',
+      'test/e2e/replica/replica-uncopied-quotas.test.ts',
       'test/fuzz/',
-      'test/replica/histories.test.ts',
+      'test/e2e/replica/histories.test.ts',
       'test/sim/cluster/rollback/sweep.test.ts',
       'test/sim/regions/availability.test.ts',
       'test/tls/fuzz/',
@@ -132,8 +136,8 @@ export const stages = {
     summary: 'the long forms of the repair tests, and the damage sweep with new seeds',
     nightly: true,
     tests: [
-      'test/e2e/damaged-state.test.ts',
-      'test/e2e/repair.test.ts',
+      'test/e2e/recovery/damaged-state.test.ts',
+      'test/e2e/recovery/repair.test.ts',
       'test/sim/cluster/recovery/sweep.test.ts',
       'test/sim/cluster/repair/mutants.test.ts',
       'test/sim/cluster/repair/sweep.test.ts',

@@ -1,4 +1,4 @@
-/** The cases that are too large or too rare for real clusters. test/e2e/snapshot-retention.test.ts has the others. */
+/** The cases that are too large or too rare for real clusters. test/e2e/backup/snapshot-retention.test.ts has the others. */
 import assert from 'node:assert/strict'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'

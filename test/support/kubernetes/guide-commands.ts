@@ -1,4 +1,4 @@
-/** The examples of the Kubernetes guides, which `test/k8s/guide.test.ts` runs as they are written. */
+/** The examples of the Kubernetes guides, which `test/k8s/packaging/guide.test.ts` runs as they are written. */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 

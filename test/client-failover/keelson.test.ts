@@ -1,4 +1,0 @@
-import { TestServer } from '../../src/testing/index.ts'
-import { defineFailoverTable } from './table.ts'
-
-defineFailoverTable('Keelson', (flags) => TestServer.start({ members: 3, flags }))

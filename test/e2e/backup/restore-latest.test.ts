@@ -1,0 +1,225 @@
+/** `--restore-from=latest` and the archiver's take-over, with the backups of real members that replace each other. */
+import assert from 'node:assert/strict'
+import { mkdir, readdir, truncate, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3'
+import { generateX25519Identity, identityToRecipient } from 'age-encryption'
+import { Client } from '../../../src/client/index.ts'
+import { Archive } from '../../../src/operations/archive/archive.ts'
+import { requestBase } from '../../../src/operations/archive/base-request.ts'
+import { readExtents } from '../../../src/operations/archive/chain.ts'
+import { applyRetention } from '../../../src/operations/archive/retention.ts'
+import { verifyArchive } from '../../../src/operations/archive/verify.ts'
+import { defaultStoreFlags } from '../../../src/operations/backup/snapshot-store.ts'
+import { openBackup, type RestoreConfig } from '../../../src/server/app/open-backup.ts'
+import { defaultRevisionBump as bump } from '../../../src/state/mvcc/revision-bump.ts'
+import { fingerprintArchive, openArchive, startArchiver } from '../../support/archive.ts'
+import { freePorts } from '../../support/free-port.ts'
+import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { testDirectory } from '../../support/temporary-directory.ts'
+import { noS3, S3Server } from './s3-server.ts'
+
+const folder = testDirectory({ after })
+const service = noS3 ? undefined : await S3Server.start()
+after(() => service?.[Symbol.asyncDispose]())
+const env = {
+  AWS_ENDPOINT_URL_S3: service?.url ?? '',
+  AWS_ACCESS_KEY_ID: 'test',
+  AWS_SECRET_ACCESS_KEY: 'test',
+  AWS_EC2_METADATA_DISABLED: 'true',
+}
+Object.assign(process.env, env)
+const identity = await generateX25519Identity()
+const recipient = await identityToRecipient(identity)
+const [keyFile, wrongKeyFile] = [join(folder, 'key'), join(folder, 'wrong-key')]
+before(async () => {
+  await writeFile(keyFile, identity)
+  await writeFile(wrongKeyFile, await generateX25519Identity())
+})
+
+async function snapshot(...words: string[]): Promise<void> {
+  const { status, stderr } = await runKeelsonctl(['snapshot', ...words], { env })
+  assert.equal(status, 0, stderr)
+}
+
+let installations = 0
+
+/** Starts a cluster with IDs of its own, as the controller does. */
+async function install({ from = '', port = 0 } = {}) {
+  const dataDir = join(folder, `cluster-${++installations}`)
+  const token = `--initial-cluster-token=${installations}`
+  if (from !== '')
+    await snapshot('restore', from, `--data-dir=${dataDir}`, token, `--bump-revision=${bump}`, '--mark-compacted')
+  const member = await KeelsonProcess.start({ dataDir, port, args: [token] })
+  const endpoints = [member.endpoint]
+  const client = new Client({ endpoints, dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
+  return {
+    endpoints,
+    client,
+    async put(count: number): Promise<void> {
+      for (let i = 0; i < count; i++) await client.put('key', dataDir)
+    },
+    save: (name: string, ...flags: string[]) => snapshot('save', name, `--endpoints=${member.endpoint}`, ...flags),
+    async [Symbol.asyncDispose](): Promise<void> {
+      client.close()
+      await member[Symbol.asyncDispose]()
+    },
+  }
+}
+
+/** Returns the revision that is restored, and the lowest revision of the new cluster. */
+async function openLatest(target: string, config: Partial<RestoreConfig> = {}) {
+  await using state = await openBackup({
+    restoreFrom: 'latest',
+    restoreSnapshots: `${target}/k-{time}.db`,
+    restoreArchive: `${target}/k-archive`,
+    restoreIdentityFile: keyFile,
+    ...config,
+  })
+  return state && [await state.revision(), state.minRevision]
+}
+
+async function checkLatest(target: string, createTarget: () => Promise<unknown>): Promise<void> {
+  const withoutKey = { restoreIdentityFile: join(folder, 'absent') }
+  for (const config of [{ restoreArchive: '' }, { restoreSnapshots: '' }])
+    await assert.rejects(openLatest(target, config), /failed: .*(NoSuchBucket|no such).*To start empty/)
+  await createTarget()
+  assert.equal(await openLatest(target, withoutKey), undefined)
+
+  await using original = await install()
+  await original.put(1)
+  await original.save(`${target}/k-{time}.db`)
+  assert.deepEqual(await openLatest(target, withoutKey), [2, bump + 2])
+  await original.put(1)
+  await original.save(`${target}/k-{time}.db.age`, `--recipient=${recipient}`)
+  assert.deepEqual(await openLatest(target), [3, bump + 3])
+  await assert.rejects(openLatest(target, withoutKey), /db.age.*absent does not exist.*restore.identitySecret/)
+  await assert.rejects(openLatest(target, { restoreIdentityFile: wrongKeyFile }), /db.age.*restore.identitySecret/)
+
+  const archive = await Archive.open(`${target}/k-archive`, defaultStoreFlags, env)
+  await using archiving = startArchiver(archive, original.endpoints, { recipients: [recipient] })
+  const restoreToTime = new Date(await archiving.markTime()).toISOString()
+  await original.put(1)
+  await archiving.catchUp()
+  await archiving.stop()
+  assert.deepEqual(await openLatest(target), [4, bump + 4])
+  assert.deepEqual(await openLatest(target, { restoreToTime }), [3, bump + 4])
+  await assert.rejects(openLatest(target, withoutKey), /generation 1 .* is encrypted.*restore.identitySecret/)
+
+  await using reinstalled = await install()
+  await reinstalled.put(9)
+  await reinstalled.save(`${target}/k-20900101T000000Z.db`)
+  const takeOver = (await readExtents(archive)).extents[0]?.first.clusterId
+  await using takingOver = startArchiver(archive, reinstalled.endpoints, { recipients: [recipient], takeOver })
+  await takingOver.until('a base is saved', () => takingOver.archiver.totals.baseSnapshots === 1)
+  assert.deepEqual(await openLatest(target), [4, bump + 10])
+
+  await using restored = await install({ from: `${target}/k-20900101T000000Z.db` })
+  await restored.save(`${target}/k-20910101T000000Z.db`)
+  assert.deepEqual(await openLatest(target), [bump + 10, 2 * bump + 10])
+  await archive.store.create(`${target}/k-20920101T000000Z.db`, Buffer.from('damaged'))
+  await assert.rejects(openLatest(target), /k-20920101T000000Z.db may be the backup to restore/)
+}
+
+test('latest finds the newest data of the right installation in a directory', () =>
+  checkLatest(join(folder, 'target'), () => mkdir(join(folder, 'target'))))
+
+test('latest finds the newest data of the right installation in S3', { skip: noS3 }, async (t) => {
+  const client = new S3Client({ endpoint: env.AWS_ENDPOINT_URL_S3, region: 'us-east-1', forcePathStyle: true })
+  t.after(() => client.destroy())
+  await checkLatest('s3://backups/shop', () => client.send(new CreateBucketCommand({ Bucket: 'backups' })))
+})
+
+test('latest does not fall back to a snapshot if the end of the archive is damaged', async (t) => {
+  const target = testDirectory(t)
+  const archive = await openArchive(`${target}/k-archive`)
+  await using original = await install()
+  await using archiving = startArchiver(archive, original.endpoints)
+  await archiving.catchUp()
+  await original.put(1)
+  await archiving.catchUp()
+  await archiving.stop()
+  await original.save(`${target}/k-20900101T000000Z.db`)
+  const last = (await readdir(archive.location)).sort().findLast((name) => name.endsWith('.seg'))
+  await truncate(`${archive.location}${last}`, 10)
+  await assert.rejects(openLatest(target), /generation 1 .* may be the backup to restore.*truncated/)
+})
+
+test('an archiver waits for its cluster, follows it through a restore, and keeps its last state', async (t) => {
+  const [port = 0] = await freePorts(1)
+  const from = join(folder, 'with-auth.db')
+  const archive = await openArchive(testDirectory(t))
+  const connection = { endpoints: [`127.0.0.1:${port}`], credentials: { user: 'root', password: 'secret' } }
+  const retention = { generations: 1 }
+  const options = { takeOverRestored: true, waitForClusterMs: 600_000, silenceMs: 600_000 }
+  await using running = startArchiver(archive, [], { connection, retention, ...options })
+  const { archiver } = running
+  await running.until('it retries', () => archiver.totals.failures > 0)
+  let beforeMs: number
+  {
+    await using original = await install({ port })
+    await original.client.auth.addUser('root', 'secret')
+    await original.client.auth.grantRole('root', 'root')
+    await original.client.auth.enable()
+    await original.save(from, '--user=root:secret')
+    await using root = new Client({ ...connection, requestTimeoutMs: 60_000 })
+    await root.put('only', 'in the archive')
+    beforeMs = await running.markTime()
+  }
+  await using _restored = await install({ from, port })
+  await running.until('the restored cluster is archived', () => archiver.revision > bump)
+  await requestBase(archive, 120_000, t.signal)
+  const afterMs = await running.markTime()
+  await archiver.upkeep.deleteExpired(Date.now())
+  await running.stop()
+  const { extents, damage } = await verifyArchive(archive)
+  assert.deepEqual([extents.map(({ generation }) => generation.id), damage], [[1, 3], []])
+  assert.equal((await fingerprintArchive(archive, { timeMs: beforeMs })).revision, 2)
+  assert.equal((await fingerprintArchive(archive, { timeMs: afterMs })).revision, bump + 1)
+  assert.deepEqual(await applyRetention(archive, retention, Date.now()), [1])
+})
+
+test('a starting archiver takes over only for a restored cluster, and only a silent archive', async (t) => {
+  const from = join(folder, 'second-site.db')
+  const archive = await openArchive(testDirectory(t))
+  await using original = await install()
+  await original.save(from)
+  await using restored = await install({ from })
+  await using empty = await install()
+  const options = { takeOverRestored: true, silenceMs: 10 }
+  await using owner = startArchiver(archive, original.endpoints)
+  await owner.catchUp()
+  // The owner stores a segment between any two listings.
+  const live = await openArchive(archive.location)
+  live.list = async () => {
+    await original.put(1)
+    await owner.catchUp()
+    return archive.list()
+  }
+  const takeOver = async (...args: Parameters<typeof startArchiver>): Promise<void> => {
+    const running = startArchiver(...args)
+    await running.until('a base is saved', () => running.archiver.totals.baseSnapshots === 1)
+    await running.stop()
+  }
+  await assert.rejects(takeOver(live, restored.endpoints, options), /archiver still writes/)
+  await owner.stop()
+  await assert.rejects(takeOver(archive, empty.endpoints, options), /add --take-over/)
+  await assert.rejects(takeOver(archive, restored.endpoints), /add --take-over/)
+  await takeOver(archive, restored.endpoints, options)
+  assert.deepEqual((await verifyArchive(archive)).damage, [])
+
+  const replaced = (await readExtents(archive)).extents[0]?.first.clusterId
+  await using released = startArchiver(archive, restored.endpoints, {
+    ...options,
+    takeOver: replaced,
+    retention: { ms: 1 },
+  })
+  await released.catchUp()
+  await released.archiver.upkeep.deleteExpired(Date.now())
+  assert.deepEqual(
+    (await archive.list()).generations.map(({ id }) => id),
+    [2],
+  )
+})

@@ -1,0 +1,197 @@
+/** `snapshot save`, `status`, `hashkv` and `restore` with S3 objects, and retention with `--keep`. */
+
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import {
+  CreateBucketCommand,
+  GetObjectCommand,
+  ListMultipartUploadsCommand,
+  PutObjectCommand,
+  S3Client,
+} from '@aws-sdk/client-s3'
+import { S3Store } from '../../../src/operations/backup/s3-store.ts'
+import { TestClient } from '../../support/client.ts'
+import type { CommandResult } from '../../support/etcdctl.ts'
+import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { TcpProxy } from '../../support/peer/proxy.ts'
+import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { noS3, S3Server } from './s3-server.ts'
+
+// The SDK's Node version warning is only relevant when updating the SDK.
+process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
+const secret = 'not-to-be-printed'
+const credentials = { accessKeyId: 'tester', secretAccessKey: secret }
+const folder = await temporaryDirectory()
+let keelson: KeelsonProcess
+let service: S3Server | undefined
+let s3: S3Client
+
+before(async () => {
+  keelson = await KeelsonProcess.start({ dataDir: join(folder.path, 'data') })
+  if (noS3 !== false) return
+  service = await S3Server.start()
+  s3 = new S3Client({ endpoint: service.url, region: 'us-east-1', credentials, forcePathStyle: true })
+  await s3.send(new CreateBucketCommand({ Bucket: 'backups' }))
+})
+
+after(async () => {
+  await keelson[Symbol.asyncDispose]()
+  await service?.[Symbol.asyncDispose]()
+  await folder[Symbol.asyncDispose]()
+})
+
+/** Runs with the environment variables that the chart sets. */
+async function run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<CommandResult> {
+  const ran = await runKeelsonctl(['snapshot', ...args], {
+    env: {
+      HOME: folder.path,
+      KEELSONCTL_ENDPOINTS: keelson.endpoint,
+      AWS_ENDPOINT_URL_S3: service?.url ?? '',
+      AWS_ACCESS_KEY_ID: credentials.accessKeyId,
+      AWS_SECRET_ACCESS_KEY: secret,
+      AWS_EC2_METADATA_DISABLED: 'true',
+      ...env,
+    },
+  })
+  assert.ok(!(ran.stdout + ran.stderr).includes(secret), 'credentials are never printed')
+  return ran
+}
+
+async function succeed(args: readonly string[], env?: Readonly<Record<string, string>>): Promise<string> {
+  const { status, stdout, stderr } = await run(args, env)
+  assert.equal(status, 0, `${args.join(' ')}\n${stderr}`)
+  return stdout
+}
+
+function put(Key: string, Body: string | Buffer): Promise<unknown> {
+  return s3.send(new PutObjectCommand({ Bucket: 'backups', Key, Body }))
+}
+
+/** Forwards connections, and breaks one of them when the responses reach `breakAfterBytes`. */
+async function breakingProxy(
+  target: string,
+  breakAfterBytes: number,
+): Promise<{ url: string; broken: () => boolean } & AsyncDisposable> {
+  let bytes = 0
+  const broken = (): boolean => bytes > breakAfterBytes
+  const { hostname, port } = new URL(target)
+  const proxy = await TcpProxy.start({ host: hostname, port: Number(port) })
+  proxy.intercept = (chunk, flow) => {
+    flow.deliver(chunk)
+    if (flow.direction === 'toTarget' || broken()) return
+    bytes += chunk.length
+    if (broken()) proxy.breakAll((head) => head === flow.head)
+  }
+  return { url: `http://127.0.0.1:${proxy.port}`, broken, [Symbol.asyncDispose]: () => proxy.close() }
+}
+
+test('--keep: deletes the oldest matching backups after the new one is verified', async () => {
+  const names = ['k-20250101T000000Z.db', 'k-20250102T000000Z.db', 'k-of-somebody-else.db', 'other-20250101T000000Z.db']
+  const backups = await temporaryDirectory()
+  for (const name of names) await succeed(['save', join(backups.path, name)])
+  const pattern = join(backups.path, 'k-{time}.db')
+  const failed = await run(['save', pattern, '--keep=2'], {
+    KEELSONCTL_ENDPOINTS: 'http://127.0.0.1:1',
+    KEELSONCTL_DIAL_TIMEOUT: '1s',
+  })
+  assert.equal(failed.status, 5, failed.stderr)
+  assert.deepEqual((await readdir(backups.path)).sort(), names)
+  const told = await succeed(['save', pattern, '--keep=2'])
+  const [, name = ''] =
+    /^Snapshot saved at (.+)\nServer version 3.7.0\nRead back: SHA-256 \w{64}, revision 1\nDeleted .*\/k-20250101T000000Z.db\n$/.exec(
+      told,
+    ) ?? []
+  assert.match(name, /\/k-2\d{7}T\d{6}Z\.db$/, told)
+  assert.deepEqual(
+    (await readdir(backups.path)).sort(),
+    [...names.slice(1), name.slice(backups.path.length + 1)].sort(),
+  )
+  await succeed(['status', name])
+  await backups[Symbol.asyncDispose]()
+})
+
+test('S3: a multipart backup is saved, verified despite a broken connection and restored, and old ones are pruned', {
+  skip: noS3,
+}, async () => {
+  const endpoint = service?.url ?? ''
+  using client = new TestClient(keelson.endpoint)
+  await succeed(['save', 's3://backups/keelson/20250101T000000Z.db'])
+  // Enough data for more than one part.
+  for (let i = 0; i < 34; i++) await client.put(`k/${i}`, randomBytes(1 << 20))
+  await put('keelson/by-hand.db', 'kept')
+  await using proxy = await breakingProxy(endpoint, 5 << 20)
+  const told = await succeed(['save', 's3://backups/keelson/{time}.db', '--keep=1', `--s3-endpoint=${proxy.url}`])
+  assert.ok(proxy.broken())
+  const name =
+    /^Snapshot saved at (s3:\S+)\n(?:.*\n)*Deleted s3:\/\/backups\/keelson\/20250101T000000Z.db\n$/.exec(told)?.[1] ??
+    ''
+  assert.match(told, /Read back: SHA-256 \w{64}, revision 35\n/)
+  const { revision, totalKey } = JSON.parse(await succeed(['status', name, '-w', 'json']))
+  assert.deepEqual([revision, totalKey], [35, 34])
+  assert.match(await succeed(['hashkv', name]), /^\d+, 35, -1\n$/)
+  const dataDir = join(folder.path, 'restored')
+  await succeed(['restore', name, `--data-dir=${dataDir}`])
+  await using restored = await KeelsonProcess.start({ dataDir })
+  using other = new TestClient(restored.endpoint)
+  assert.deepEqual(await other.get('k/33'), await client.get('k/33'))
+})
+
+test('S3: a failed upload leaves no object and no parts', { skip: noS3 }, async () => {
+  const environment = { AWS_ENDPOINT_URL: service?.url }
+  const flags = { 's3-endpoint': '', 's3-region': '', 's3-addressing-style': 'auto' } as const
+  process.env['AWS_ACCESS_KEY_ID'] = credentials.accessKeyId
+  process.env['AWS_SECRET_ACCESS_KEY'] = secret
+  const name = 's3://backups/half.db'
+  const pieces = async function* () {
+    for (let i = 0; i < 40; i++) yield Buffer.alloc(1 << 20)
+    throw new Error('the member is gone')
+  }
+  await assert.rejects(S3Store.open(name, flags, environment).write(name, pieces()), /the member is gone/)
+  const { Uploads = [] } = await s3.send(new ListMultipartUploadsCommand({ Bucket: 'backups' }))
+  assert.deepEqual(Uploads, [])
+  await assert.rejects(s3.send(new GetObjectCommand({ Bucket: 'backups', Key: 'half.db' })), /does not exist/)
+})
+
+test('S3: a corrupt object is rejected', { skip: noS3 }, async () => {
+  const path = join(folder.path, 'good.db')
+  await succeed(['save', path])
+  const bytes = await readFile(path)
+  bytes[600] = (bytes[600] ?? 0) ^ 1
+  await put('damaged.db', bytes)
+  const dataDir = join(folder.path, 'never')
+  const ran = await run(['restore', 's3://backups/damaged.db', `--data-dir=${dataDir}`])
+  assert.equal(ran.status, 1)
+  assert.match(ran.stderr, /the snapshot file is damaged/)
+  await assert.rejects(readdir(dataDir), { code: 'ENOENT' })
+})
+
+test('S3: failures report their cause', { skip: noS3 }, async () => {
+  const name = 's3://backups/x.db'
+  const nobody = { AWS_ACCESS_KEY_ID: '', AWS_SECRET_ACCESS_KEY: '' }
+  const nowhere = { AWS_ENDPOINT_URL_S3: 'http://127.0.0.1:1' }
+  const rows = [
+    {
+      words: ['save', 's3://none/x.db'],
+      status: 5,
+      why: /could not save s3:\/\/none\/x\.db: S3 returned NoSuchBucket: /,
+    },
+    {
+      words: ['status', 's3://backups/none'],
+      status: 1,
+      why: /cannot read s3:\/\/backups\/none: S3 returned NoSuchKey: /,
+    },
+    { words: ['save', name], env: nobody, status: 5, why: /no credentials for S3: set AWS_ACCESS_KEY_ID/ },
+    { words: ['save', name], env: nowhere, status: 5, why: /cannot reach S3: .*ECONNREFUSED/ },
+  ]
+  await Promise.all(
+    rows.map(async ({ words, env, status, why }) => {
+      const ran = await run([...words, '--debug'], env)
+      assert.match(ran.stderr, why)
+      assert.equal(ran.status, status)
+    }),
+  )
+})

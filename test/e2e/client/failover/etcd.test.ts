@@ -1,0 +1,5 @@
+import { etcdMissing } from '../../../support/etcd-process.ts'
+import { startFaultyEtcd } from './faulty-etcd.ts'
+import { defineFailoverTable } from './table.ts'
+
+defineFailoverTable('etcd', startFaultyEtcd, etcdMissing() ?? false)

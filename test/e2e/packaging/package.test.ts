@@ -1,0 +1,110 @@
+/** Runs `npm pack` in a fresh clone and installs the tarball without a compiler. */
+
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { cp, mkdir, mkdtemp, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { readFirstSnippet } from '../../support/client-guide.ts'
+import { etcdctl, etcdctlMissing } from '../../support/etcdctl.ts'
+import { freePorts } from '../../support/free-port.ts'
+import {
+  assertProgramsWork,
+  emptyProject,
+  type Machine,
+  machineWithoutCompiler,
+  noPrebuiltRocksDb,
+  projectRoot,
+} from '../../support/installation.ts'
+import { KeelsonProcess } from '../../support/keelson-process.ts'
+
+/** Installed by the test instead of as a development dependency, because only one example uses it. */
+const vitest = 'vitest@4.1.12'
+
+test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, async (t) => {
+  const machine = await machineWithoutCompiler(t)
+  const { home, clone, run } = machine
+  const orphan = 'dist/consensus/raft/source-is-gone.js'
+  await mkdir(join(clone, 'dist/consensus/raft'), { recursive: true })
+  await writeFile(join(clone, orphan), '')
+  const packed = join(home, (await run(clone, 'npm', 'pack', '--silent', '--pack-destination', home)).trim())
+  const project = await emptyProject(machine)
+
+  await t.test('as a dependency, with the console and the client', async () => {
+    await run(project, 'npm', 'install', packed)
+    assert.ok(!existsSync(join(project, 'node_modules/keelson', orphan)), 'output without a source is not packed')
+    await assertProgramsWork(machine, join(project, 'node_modules/.bin'))
+
+    const program = join(project, 'node_modules/.bin/keelson')
+    await using server = await KeelsonProcess.start({ dataDir: join(home, 'data'), program })
+    const served = async (name: string) => (await fetch(`http://${server.endpoint}/ui/${name}`)).text()
+    assert.match(await served('app.js'), /Tree of keys/)
+    assert.match(await served('licenses.txt'), /^preact \d[\s\S]*Permission is hereby granted/m)
+
+    const { code, output } = readFirstSnippet(server.endpoint)
+    await writeFile(join(project, 'example.mjs'), code.replace('keelson-client', 'keelson/client'))
+    assert.equal(await run(project, 'node', 'example.mjs'), output)
+  })
+
+  await t.test('the examples for node:test and Vitest pass', async () => {
+    await cp(join(projectRoot, 'examples'), project, { recursive: true })
+    await run(project, 'node', 'node-test/sessions.test.mjs')
+    await run(project, 'npm', 'install', '--ignore-scripts', vitest)
+    await run(
+      project,
+      'node_modules/.bin/vitest',
+      'run',
+      '--dir=vitest',
+      '--testTimeout=120000',
+      '--hookTimeout=120000',
+    )
+  })
+
+  await t.test('globally', async () => {
+    await run(home, 'npm', 'install', '--global', packed)
+    await assertProgramsWork(machine, machine.globalBin)
+  })
+
+  for (const [size, flags] of [
+    [1, []],
+    [1, ['--enable-c-raft']],
+    [3, ['--enable-fast-path']],
+  ] as const) {
+    await t.test(
+      `the global commands accept Voyager-DB's command lines: ${[`cluster of ${size}`, ...flags].join(' ')}`,
+      (t) => checkVoyagerCluster(t, machine, size, flags),
+    )
+  }
+})
+
+async function checkVoyagerCluster(
+  t: TestContext,
+  machine: Machine,
+  size: number,
+  flags: readonly string[],
+): Promise<void> {
+  const { home, globalBin, run } = machine
+  const ports = await freePorts(2 * size)
+  const [clientPorts, peerPorts] = [ports.slice(0, size), ports.slice(size)]
+  const cluster = peerPorts.map((port, i) => `n${i + 1}=http://127.0.0.1:${port}`).join()
+  const data = await mkdtemp(join(home, 'data-'))
+  const members = clientPorts.map((port, i) => {
+    const words = [
+      '--name',
+      `n${i + 1}`,
+      `--data-dir=${data}/${i}`,
+      `--client-listen=:${port}`,
+      `--peer-listen=:${peerPorts[i]}`,
+    ]
+    return KeelsonProcess.spawnWith([...words, ...flags, '--initial-cluster', cluster], join(globalBin, 'keelson'))
+  })
+  t.after(() => Promise.all(members.map((member) => member.kill())))
+  for (const member of members) await member.waitForLine(({ msg }) => msg === 'ready to serve client requests')
+
+  const keelsonctl = (...args: string[]) => run(home, join(globalBin, 'keelsonctl'), ...args)
+  assert.equal(await keelsonctl(`--endpoints=:${clientPorts[0]}`, 'put', 'foo', 'bar'), 'OK\n')
+  assert.equal(await keelsonctl('--endpoint', `localhost:${clientPorts.at(-1)}`, 'get', 'foo'), 'foo\nbar\n')
+  await t.test('the members also serve etcdctl', { skip: etcdctlMissing() ?? false }, async () => {
+    assert.equal((await etcdctl(`127.0.0.1:${clientPorts.at(-1)}`, ['get', 'foo'])).stdout, 'foo\nbar\n')
+  })
+}

@@ -1,0 +1,267 @@
+/**
+ * Verifies the access tables for the client port in `docs/reference/access-control.md`. Each row is tested against a server
+ * without credentials, as a user without permissions, and with an expired token.
+ */
+
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
+import * as grpc from '@grpc/grpc-js'
+import { Client } from '../../../src/client/index.ts'
+import { DiagnosticsService } from '../../../src/generated/keelson/diagnostics.ts'
+import { ReplicaService } from '../../../src/generated/keelson/replica.ts'
+import { ScrubberService } from '../../../src/generated/keelson/scrub.ts'
+import type { MethodDefinition } from '../../../src/generated/runtime/service.ts'
+import { services } from '../../../src/generated/services.ts'
+import { routes as consoleRoutes } from '../../../src/protocols/console/messages.ts'
+import { meta } from '../../../src/protocols/stores/http/meta.ts'
+import { vault } from '../../../src/protocols/stores/http/vault.ts'
+import { replaceFile, TestCa, writePair } from '../../support/certificates.ts'
+import { TestClient } from '../../support/client.ts'
+import { ConsoleApiClient } from '../../support/console-api-client.ts'
+import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from './auth-setup.ts'
+
+const page = readFileSync(new URL('../../../docs/reference/access-control.md', import.meta.url), 'utf8')
+
+/** Returns the backquoted items in each row of a table, keyed by the first cell. */
+function tableBelow(heading: string): ReadonlyMap<string, readonly string[]> {
+  const [, rest = ''] = page.split(`| Caller | ${heading} |\n|---|---|\n`)
+  const rows = rest.slice(0, rest.indexOf('\n\n')).split('\n')
+  return new Map(
+    rows.map((row) => {
+      const [, who = '', what = ''] = row.split('|').map((cell) => cell.trim())
+      return [who, [...what.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name)]
+    }),
+  )
+}
+
+const key = 'k'
+const leader = { name: key, key, rev: 1, lease: 7n }
+/** Requests by method name. All other methods get an empty message. */
+const requests: Readonly<Record<string, object>> = {
+  Range: { key },
+  RangeStream: { key },
+  Put: { key },
+  DeleteRange: { key },
+  Txn: { success: [{ request: { case: 'requestPut', value: { key } } }] },
+  Watch: { requestUnion: { case: 'createRequest', value: { key } } },
+  MemberAdd: { peerUrls: ['http://127.0.0.1:1'] },
+  UserGet: { name: 'root' },
+  Lock: { name: leader.name, lease: 7n },
+  Unlock: { key: leader.key },
+  Campaign: { name: leader.name, lease: 7n },
+  Leader: { name: leader.name },
+  Observe: { name: leader.name },
+  Proclaim: { leader },
+  Resign: { leader },
+}
+
+type Outcome = 'served' | 'who are you' | 'no right' | 'no such token'
+
+function outcomeOf(text: string): Outcome {
+  if (/user name is empty/.test(text)) return 'who are you'
+  if (/invalid auth token/.test(text)) return 'no such token'
+  return /permission denied/.test(text) ? 'no right' : 'served'
+}
+
+/** Returns the outcome of the first response, or of the call's final status. */
+function ask(client: TestClient, method: MethodDefinition, token: string | undefined): Promise<Outcome> {
+  const metadata = new grpc.Metadata()
+  if (token !== undefined) metadata.set('token', token)
+  const name = method.path.slice(method.path.lastIndexOf('/') + 1)
+  const codec = method.request as { encode(message: object): Buffer }
+  const message = codec.encode(method.path.startsWith('/grpc.health') ? {} : (requests[name] ?? {}))
+  const same = (bytes: Buffer): Buffer => bytes
+  const options = { deadline: Date.now() + 30_000 }
+  return new Promise((resolve) => {
+    const end = (error: grpc.ServiceError | null): void => resolve(outcomeOf(error?.details ?? ''))
+    if (!method.requestStream && !method.responseStream) {
+      client.grpc.makeUnaryRequest(method.path, same, same, message, metadata, options, end)
+      return
+    }
+    const stream = client.grpc.makeBidiStreamRequest(method.path, same, same, metadata, options)
+    stream.on('data', (bytes: Buffer) => {
+      // A watch reports a rejection inside its response.
+      resolve(outcomeOf(bytes.toString('latin1')))
+      stream.cancel()
+    })
+    stream.on('error', end)
+    stream.on('end', () => end(null))
+    stream.write(message)
+    if (!method.requestStream) stream.end()
+  })
+}
+
+/** Outcomes without credentials, as a user without permissions, and with an expired token. */
+const expected: Readonly<Record<string, readonly Outcome[]>> = {
+  'any user': ['who are you', 'served', 'no such token'],
+  'users with permission on the keys': ['who are you', 'no right', 'no such token'],
+  'the root role': ['who are you', 'no right', 'no such token'],
+}
+
+test('gRPC: the table is correct and lists every method', async () => {
+  await using data = await temporaryDirectory()
+  await using server = await KeelsonProcess.start({ dataDir: data.path, args: ['--bcrypt-cost=4', '--enable-pprof'] })
+  await enableTestAuth(server.endpoint)
+  await using root = new Client({ endpoints: [server.endpoint], credentials: rootLogin })
+  using client = new TestClient(server.endpoint)
+  await root.auth.addUser('weak', 'weakpw')
+  await root.auth.addUser('gone', 'gonepw')
+  const weak = await fetchAuthToken(client, 'weak', 'weakpw')
+  const gone = await fetchAuthToken(client, 'gone', 'gonepw')
+  await root.auth.deleteUser('gone')
+
+  const table = tableBelow('gRPC methods')
+  const all = [...new Set([...Object.values(services), DiagnosticsService, ReplicaService, ScrubberService])].flatMap(
+    (service) => Object.values<MethodDefinition>(service.methods),
+  )
+  for (const method of all) {
+    const named = [...table].filter(([, names]) =>
+      names.some((name) => method.path.endsWith(`/${name}`) || method.path.endsWith(`.${name}`)),
+    )
+    assert.equal(named.length, 1, `${method.path} stands in one row`)
+    const [who = ''] = named[0] ?? []
+    const found = [
+      await ask(client, method, undefined),
+      await ask(client, method, weak),
+      await ask(client, method, gone),
+    ]
+    if (who === 'anyone') assert.equal(found[0], 'served', method.path)
+    else assert.deepEqual(found, expected[who], method.path)
+  }
+  const names = [...table.values()].flat()
+  assert.equal(names.length, all.length, 'nothing stands there that is not served')
+
+  const pages = tableBelow('HTTP paths')
+  const get = async (path: string, headers = {}): Promise<number> =>
+    (await fetch(`http://${server.endpoint}${path}`, { headers })).status
+  for (const path of pages.get('anyone') ?? []) assert.equal(await get(path), 200, path)
+  for (const path of pages.get('the root role, with `--enable-pprof`') ?? []) {
+    if (!path.startsWith('/')) continue
+    const statuses = [
+      await get(path),
+      await get(path, { authorization: weak }),
+      await get(path, { authorization: gone }),
+    ]
+    assert.deepEqual(statuses, [401, 403, 403], path)
+    assert.equal(await get(path, { authorization: await fetchAuthToken(client, 'root', 'rootpw') }), 200, path)
+  }
+})
+
+test('console: the table is correct and lists every route', async () => {
+  await using data = await temporaryDirectory()
+  await using server = await KeelsonProcess.start({ dataDir: data.path, args: ['--bcrypt-cost=4'] })
+  await enableTestAuth(server.endpoint)
+  const statuses: Readonly<Record<string, readonly number[]>> = {
+    anyone: [200, 200, 200],
+    'any user': [401, 200, 200],
+    'the root role': [401, 403, 200],
+  }
+  const ask = async (name: string, login?: typeof rootLogin): Promise<number> => {
+    const visitor = await ConsoleApiClient.open(server.endpoint, login)
+    const { memberId } = await visitor.session()
+    return visitor.status(`api/${name}`, { memberId, name: annLogin.user, password: annLogin.password })
+  }
+  const table = tableBelow('Console API, under `/ui/api/`')
+  for (const [who, names] of table) {
+    for (const name of names)
+      assert.deepEqual([await ask(name), await ask(name, annLogin), await ask(name, rootLogin)], statuses[who], name)
+  }
+  const own = Object.values(consoleRoutes).filter((route) => !route.startsWith(consoleRoutes.gateway))
+  assert.deepEqual(
+    [...table.values()]
+      .flat()
+      .map((name) => `api/${name}`)
+      .toSorted(),
+    own.toSorted(),
+  )
+})
+
+/** Request bodies for the `--http-api` routes, whose paths contain a key or a member name. */
+const bodies: Readonly<Record<string, string>> = {
+  'POST /key': '{"k": "v"}',
+  'PUT /key': '{"k": "v"}',
+  'POST /join': '{"id": "7", "addr": "127.0.0.1:1"}',
+  'POST /ID': 'http://127.0.0.1:1',
+  'PUT /KEY': 'v',
+}
+
+test('plain HTTP keys: the table is correct and lists every route', async () => {
+  await using data = await temporaryDirectory()
+  const args = ['--bcrypt-cost=4', '--http-api=vault,meta', '--name=1']
+  await using server = await KeelsonProcess.start({ dataDir: data.path, args })
+  await enableTestAuth(server.endpoint)
+  await using root = new Client({ endpoints: [server.endpoint], credentials: rootLogin })
+  using client = new TestClient(server.endpoint)
+  await root.auth.addUser('weak', 'weakpw')
+  await root.auth.addUser('gone', 'gonepw')
+  const gone = await fetchAuthToken(client, 'gone', 'gonepw')
+  await root.auth.deleteUser('gone')
+  const weak = `Basic ${Buffer.from('weak:weakpw').toString('base64')}`
+
+  const statuses: Readonly<Record<string, readonly number[]>> = {
+    'any user': [401, 200, 401],
+    'users with permission on the keys': [401, 403, 401],
+    'the root role': [401, 403, 401],
+  }
+  const table = tableBelow('HTTP API, with `--http-api`')
+  for (const [who, routes] of table) {
+    for (const route of routes) {
+      const [method = '', path = ''] = route.split(' ')
+      const url = `http://${server.endpoint}${path.replace('KEY', 'k').replace('ID', method === 'POST' ? '7' : '1')}`
+      const ask = async (headers: Readonly<Record<string, string>>): Promise<number> => {
+        const answer = await fetch(url, { method, headers, body: bodies[route] ?? null })
+        await answer.body?.cancel()
+        return answer.status
+      }
+      const found = [await ask({}), await ask({ authorization: weak }), await ask({ authorization: gone })]
+      assert.deepEqual(found, statuses[who], route)
+    }
+  }
+  const named = new Set([...table.values()].flat().map((route) => route.replace('?watch', '')))
+  const served = [vault, vault, vault, vault, meta].flatMap((dialect, i) => {
+    const path = ['/key', '/key/KEY', '/status', '/join', '/KEY'][i] ?? ''
+    return Object.keys(dialect.find(path) ?? {}).map((method) => `${method} ${path}`)
+  })
+  const asMember = (route: string): string => route.replace(/^(POST|DELETE) \/KEY$/, '$1 /ID')
+  assert.deepEqual([...named].toSorted(), served.map(asMember).toSorted())
+})
+
+test('the client port rejects peer certificates and certificates from another CA', async () => {
+  await using directory = await temporaryDirectory()
+  const { path } = directory
+  const [clients, peers, others] = ['clients', 'peers', 'others'].map((name) => new TestCa(name))
+  assert.ok(clients !== undefined && peers !== undefined && others !== undefined)
+  const ca = await replaceFile(`${path}/ca.pem`, clients.cert)
+  const server = await writePair(path, 'server', clients.issue({ cn: 'server', hosts: ['127.0.0.1'] }))
+  const url = 'https://127.0.0.1:0'
+  const tls = [
+    `--cert-file=${server.cert}`,
+    `--key-file=${server.key}`,
+    `--trusted-ca-file=${ca}`,
+    '--client-cert-auth',
+  ]
+  const args = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`, ...tls]
+  await using member = await KeelsonProcess.start({ dataDir: `${path}/data`, args })
+  const read = async (authority: TestCa | undefined): Promise<Outcome | 'no connection'> => {
+    const pair = authority?.issue({ cn: 'root' })
+    const pem = (text: string | undefined): Buffer | null => (text === undefined ? null : Buffer.from(text))
+    const trust = grpc.credentials.createSsl(Buffer.from(clients.cert), pem(pair?.key), pem(pair?.cert))
+    using client = new TestClient(member.endpoint, trust)
+    try {
+      await client.get('k')
+      return 'served'
+    } catch (error) {
+      assert.equal((error as grpc.ServiceError).code, grpc.status.UNAVAILABLE, String(error))
+      return 'no connection'
+    }
+  }
+  assert.deepEqual(await Promise.all([clients, peers, others, undefined].map(read)), [
+    'served',
+    'no connection',
+    'no connection',
+    'no connection',
+  ])
+})

@@ -1,0 +1,121 @@
+/** Mixed clusters of this build and earlier releases. A member whose `program` is undefined runs this build. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { methods, TestClient } from '../../support/client.ts'
+import { type ClusterMember, startCluster } from '../../support/cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { builtProgram } from '../../support/keelson-process.ts'
+import {
+  addLearner,
+  assertCaughtUp,
+  fillStore,
+  installedFormat,
+  shortLogArgs,
+  truncateLog,
+} from '../../support/large-store.ts'
+import { builtRelease, missingRelease, previousProgram, previousRelease, readVersion } from '../../support/releases.ts'
+
+const previous = previousProgram()
+const skip = previous === undefined && missingRelease(previousRelease.version)
+const lastWithRows = builtRelease('0.2.0')
+
+/** The snapshot format that the receiver logs. Releases before 0.3 know only rows, and log no format. */
+function expectedFormat(sender: ClusterMember, receiver: ClusterMember): string | undefined {
+  const knowsOnlyRows = (member: ClusterMember) => /^0\.[12]\./.test(versionOf(member))
+  if (knowsOnlyRows(receiver)) return undefined
+  return knowsOnlyRows(sender) ? 'rows' : 'files'
+}
+
+function versionOf({ program = builtProgram }: ClusterMember): string {
+  return readVersion(program) ?? assert.fail(`${program} is not a Keelson server`)
+}
+
+async function exchangeSnapshots(earlier: string | undefined): Promise<void> {
+  await using cluster = await startCluster({ members: 1, args: shortLogArgs })
+  const sender = cluster.member(0)
+  await fillStore(sender)
+  const receiver = await addLearner(cluster)
+  await receiver.start()
+  const rounds = [
+    { from: undefined, to: earlier },
+    { from: earlier, to: undefined },
+    { from: undefined, to: undefined },
+    { from: earlier, to: earlier },
+  ]
+  for (const [round, { from, to }] of rounds.entries()) {
+    await Promise.all([receiver.stop(), sender.stop()])
+    sender.program = from
+    receiver.program = to
+    await sender.start()
+    await truncateLog(sender)
+    await receiver.start()
+    assert.equal(await installedFormat(receiver), expectedFormat(sender, receiver))
+    await receiver.stop()
+    receiver.program = to === undefined ? earlier : undefined
+    await sender.client.call(methods.put, { key: 'after', value: Buffer.from(`${round}`) })
+    await receiver.start()
+    await assertCaughtUp(receiver, sender)
+  }
+}
+
+test('this build and the previous release exchange snapshots, and read the files that the other wrote', { skip }, () =>
+  exchangeSnapshots(previous),
+)
+
+test(
+  'this build and 0.2 exchange snapshots of rows, and read the files that the other wrote',
+  { skip: lastWithRows === undefined && missingRelease('0.2.0') },
+  () => exchangeSnapshots(lastWithRows),
+)
+
+/** Writes new keys through each member. The returned function stops, and returns the acknowledged keys. */
+function keepWriting(endpoints: readonly string[]): () => Promise<string[]> {
+  let isWanted = true
+  const write = async (endpoint: string): Promise<string[]> => {
+    using client = new TestClient(endpoint)
+    const acknowledged: string[] = []
+    for (let i = 0; isWanted; i++) {
+      const key = `written/${endpoint}/${i}`
+      // The put fails while its member restarts.
+      await eventually(`${key} is written`, () =>
+        isWanted ? client.put(key, key).then(() => acknowledged.push(key)) : 0,
+      )
+    }
+    return acknowledged
+  }
+  const writers = Promise.all(endpoints.map(write))
+  return async () => {
+    isWanted = false
+    return (await writers).flat()
+  }
+}
+
+test('a cluster is rolled forward and back under writes, and each member needs a snapshot', { skip }, async (t) => {
+  await using cluster = await startCluster({
+    args: [...shortLogArgs, '--election-timeout=5000'],
+    prepare: ({ members }) => {
+      for (const member of members) member.program = previous
+    },
+  })
+  await fillStore(await cluster.leader())
+  const stopWriting = keepWriting(cluster.endpoints)
+  t.after(stopWriting)
+  for (const program of [undefined, previous]) {
+    for (const [i, member] of cluster.members.entries()) {
+      const sender = cluster.member((i + 2) % 3)
+      await (await cluster.leader()).client.call(methods.moveLeader, { targetId: sender.id })
+      await member.stop()
+      await truncateLog(sender)
+      member.program = program
+      await member.start()
+      assert.equal(await installedFormat(member), expectedFormat(sender, member))
+      const started = await member.running.waitForLine((line) => 'keelson-version' in line)
+      assert.equal(started['keelson-version'], versionOf(member))
+    }
+  }
+  const acknowledged = await stopWriting()
+  await cluster.assertConsistent()
+  const { kvs } = await cluster.member(0).client.call(methods.range, { key: 'written/', rangeEnd: 'written0' })
+  const stored = new Set(kvs.map(({ value }) => value.toString()))
+  assert.deepEqual([acknowledged.length > 0, acknowledged.filter((key) => !stored.has(key))], [true, []])
+})

@@ -1,0 +1,188 @@
+/**
+ * The alerts and the dashboard, on the series that two releases export. The faults hit the release `keelson`, except
+ * for those of the archiver, which belongs to `keelson-b`. Each test continues from the state of the previous one.
+ */
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { setTimeout as pause } from 'node:timers/promises'
+import { eventually, pollUntil } from '../../support/eventually.ts'
+import { installations } from '../../support/external-programs.ts'
+import { chartFolder, root } from '../../support/kubernetes/chart.ts'
+import { skipLong } from '../../support/kubernetes/control-plane.ts'
+import { dashboard, metricsIn, type Rule, rules } from '../../support/monitoring.ts'
+import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { ChartRelease } from '../chart-release.ts'
+import { type Labels, Prometheus } from '../prometheus.ts'
+
+const skip = skipLong || installations.prometheus.testOptions.skip
+const release = new ChartRelease(skip)
+const jobPrefix = 'keelson/default/'
+const members = `job="${jobPrefix}keelson"`
+const controllers = `job="${jobPrefix}keelson-controller"`
+/** These alerts are true on a busy test machine. */
+const latencyAlerts = /Slow$|Durations$|EventLoopLag|DiskStalled/
+const intervalMs = 1000
+let prometheus: Prometheus
+let directory: Awaited<ReturnType<typeof temporaryDirectory>>
+
+before(async () => {
+  directory = await temporaryDirectory()
+})
+after(async () => {
+  await prometheus?.kill()
+  await directory[Symbol.asyncDispose]()
+})
+
+const kubectl = (...words: string[]) => release.plane.kubectl(...words)
+const values = async (query: string) => (await prometheus.query(query)).map(({ value }) => value)
+const isRelevant = ({ labels }: { labels: Labels }) => !latencyAlerts.test(labels['alertname'] ?? '')
+const describe = (labels: Labels) => `${labels['job']?.replace(jobPrefix, '')}: ${labels['alertname']}`
+
+/** Shortens the wait, and the ranges over which counters grow. Thresholds and selectors stay. */
+function shorten(rule: Rule): Rule {
+  const expr = rule.expr.replaceAll(/(?<=\b(?:rate|increase)\([^[]+)\[\w+\]/g, '[20s]')
+  return { ...rule, expr, ...(rule.for === undefined ? {} : { for: '12s' }) }
+}
+
+async function waitForResult<T>(what: string, read: () => Promise<T>, expected: T): Promise<void> {
+  const check = async () => {
+    await pause(intervalMs)
+    assert.deepEqual(await read(), expected)
+    return true
+  }
+  await eventually(what, check, 150_000)
+}
+
+function waitForValue(query: string, expected: number): Promise<void> {
+  return waitForResult(`${query} is ${expected}`, () => values(query), [expected])
+}
+
+/** Waits until exactly these alerts fire and no other is pending, so that a longer wait would add none. */
+async function waitForAlerts(...expected: string[]): Promise<void> {
+  const startMs = Date.now()
+  await pollUntil('all rules are evaluated', () => prometheus.hasEvaluatedSince(startMs), { intervalMs })
+  const read = async () => {
+    const alerts = (await prometheus.alerts()).filter(isRelevant)
+    return alerts.map(({ labels, state }) => `${describe(labels)} ${state}`).sort()
+  }
+  await waitForResult('the expected alerts fire', read, expected.map((alert) => `${alert} firing`).sort())
+}
+
+/** The alerts that have fired at any time. */
+async function history(selector = ''): Promise<string[]> {
+  const query = `count by (job, alertname) (count_over_time(ALERTS{alertstate="firing", ${selector}}[1h]))`
+  return (await prometheus.query(query)).filter(isRelevant).map(({ labels }) => describe(labels))
+}
+
+async function podOf(query: string): Promise<string> {
+  return eventually(query, async () => (await prometheus.query(query))[0]?.labels['pod'])
+}
+
+/** The values of each query of a panel. `cluster` is the dashboard's variable, and the others are set to All. */
+function panelValues(title: string, cluster: string): Promise<number[][]> {
+  const { targets = [] } = dashboard().panels.find((panel) => panel.title === title) ?? assert.fail(title)
+  const variables: Labels = { $cluster: cluster, $namespace: '.*', $pod: '.*', $__rate_interval: '1m' }
+  return Promise.all(targets.map(({ expr }) => values(expr.replaceAll(/\$\w+/g, (name) => variables[name] ?? name))))
+}
+
+test('two healthy releases raise no alert', { skip }, async () => {
+  const definitions = `--filename=${join(root, 'test/k8s/monitoring-crds.yaml')}`
+  await kubectl('apply', definitions)
+  await kubectl('wait', '--for=condition=Established', definitions)
+  const set = '--set=metrics.auto=true,metrics.serviceMonitor.interval=4s,minReadySeconds=0,resources.requests.cpu=10m'
+  await release.install(set)
+  await release.plane.helm('install', 'keelson-b', chartFolder, set, '--set=backup.archive.enabled=true')
+  await release.rolledOut()
+  prometheus = await Prometheus.start(release.plane, directory.path)
+  await waitForValue('sum(keelson_controller_membership_synced)', 2)
+  await waitForValue('sum(up)', 11)
+  await prometheus.loadRules((rule) => rule)
+  await waitForAlerts()
+})
+
+test('every counter that a rule uses is exported before its first event', { skip }, async () => {
+  const used = new Set(rules().flatMap(({ expr }) => metricsIn(expr).filter((name) => name.endsWith('_total'))))
+  for (const name of used) assert.notDeepEqual(await values(name), [], name)
+  assert.deepEqual(await values('sum by (cause) (keelson_controller_replacements_total)'), [0, 0, 0, 0])
+})
+
+test('the dashboard counts only members, and shows each controller series once', { skip }, async () => {
+  const shows = (title: string, cluster: string, expected: number[][]) =>
+    waitForResult(`${title} of ${cluster}`, () => panelValues(title, cluster), expected)
+  for (const { title } of dashboard().panels) await panelValues(title, '.*')
+  await shows('Members responding', '.*', [[6]])
+  for (const cluster of [`${jobPrefix}keelson`, `${jobPrefix}keelson-b`]) {
+    await shows('Members responding', cluster, [[3]])
+    await shows('Desired and actual members', cluster, [[3], [3], [0], [0], [1]])
+    await shows('Learner lag', cluster, [[0]])
+  }
+})
+
+test('scaling and a rolling upgrade raise no alert', { skip }, async () => {
+  for (const replicas of [5, 3]) {
+    await release.plane.scale(replicas)
+    await release.rolledOut()
+  }
+  await release.upgrade('podAnnotations.revision=second')
+  await release.rolledOut()
+  await waitForValue('sum(up)', 11)
+  // A short range would hide this alert, whose range outlasts its wait.
+  await waitForValue('absent(ALERTS{alertname="etcdHighNumberOfLeaderChanges"})', 1)
+  // A restart takes real time, so the waits are shortened only afterwards.
+  await prometheus.loadRules((rule) => ({ ...rule, expr: shorten(rule).expr }))
+  await waitForAlerts()
+  assert.deepEqual(await history(), [])
+})
+
+test('an unreachable standby controller raises no alert, and the loss of both raises one', { skip }, async () => {
+  await prometheus.loadRules(shorten)
+  const standby = await podOf(`keelson_controller_lease_held{${controllers}} == 0`)
+  await release.plane.fault('cut', standby)
+  await waitForValue(`up{pod="${standby}"}`, 0)
+  await waitForAlerts()
+  await release.plane.fault('heal', standby)
+  await kubectl('scale', 'deployment/keelson-controller', '--replicas=0')
+  await waitForAlerts('keelson-controller: KeelsonControllerDown')
+  await kubectl('scale', 'deployment/keelson-controller', '--replicas=2')
+  await waitForAlerts()
+})
+
+test('an unreachable member puts the quorum at risk', { skip }, async () => {
+  await release.plane.fault('cut', 'keelson-2')
+  await waitForAlerts('keelson: etcdMembersDown', 'keelson-controller: KeelsonQuorumAtRisk')
+  await release.plane.fault('heal', 'keelson-2')
+})
+
+test('the quorum is reported as lost when two pods or all pods are pending', { skip }, async () => {
+  const quorumLost = ['keelson: etcdInsufficientMembers', 'keelson-controller: KeelsonMembershipNotSynced']
+  const nodes = (await kubectl('get', 'nodes', '--output=name')).trim().split('\n')
+  await kubectl('cordon', ...nodes)
+  await kubectl('delete', 'pod', 'keelson-1', 'keelson-2', '--grace-period=1')
+  await waitForAlerts(...quorumLost, 'keelson: etcdMembersDown', 'keelson: etcdNoLeader')
+  await kubectl('delete', 'pod', 'keelson-0', '--grace-period=1')
+  await waitForAlerts(...quorumLost)
+  await kubectl('uncordon', ...nodes)
+  await waitForValue(`sum(etcd_server_has_leader{${members}})`, 3)
+  await waitForAlerts()
+})
+
+test('the first replacement of a member raises its alert', { skip }, async () => {
+  await kubectl('delete', 'pvc/data-keelson-2', 'pod/keelson-2', '--wait=false')
+  const expected = ['keelson-controller: KeelsonMemberReplaced']
+  await waitForResult('the alert has fired', () => history('cause="dataLost"'), expected)
+  await waitForAlerts()
+})
+
+test('none of these faults has raised an alert for the other release', { skip }, async () => {
+  assert.deepEqual(await history(`job=~"${jobPrefix}keelson-b.*"`), [])
+})
+
+test('an archiver that is unreachable or has no pod raises only its own alert', { skip }, async () => {
+  const archiver = await podOf('keelson_archive_lag_seconds')
+  await release.plane.fault('cut', archiver)
+  await waitForAlerts('keelson-b-archive: KeelsonArchiveBehind')
+  await kubectl('scale', 'deployment/keelson-b-archive', '--replicas=0')
+  await waitForValue(`absent(up{pod="${archiver}"})`, 1)
+  await waitForAlerts('keelson-b-archive: KeelsonArchiveBehind')
+})

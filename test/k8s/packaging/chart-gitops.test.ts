@@ -1,0 +1,138 @@
+/** The chart as platform teams install it: with `--wait`, on late-binding storage, and rendered without a cluster. */
+
+import assert from 'node:assert/strict'
+import { cp, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, test } from 'node:test'
+import { eventually } from '../../support/eventually.ts'
+import { at, chartFolder } from '../../support/kubernetes/chart.ts'
+import { skip, skipLong } from '../../support/kubernetes/control-plane.ts'
+import { testDirectory } from '../../support/temporary-directory.ts'
+import { ChartRelease } from '../chart-release.ts'
+
+const release = new ChartRelease(skip)
+const folder = testDirectory({ after })
+const small = 'controller.replicas=1,minReadySeconds=1,probes.startup.periodSeconds=2,probes.readiness.periodSeconds=1'
+const noPeerTls = `${small},tls.peer.mode=off`
+
+async function apply(manifests: string): Promise<void> {
+  await writeFile(join(folder, 'manifests.yaml'), manifests)
+  await release.plane.kubectl('apply', '--filename', join(folder, 'manifests.yaml'))
+}
+
+async function lifecycleSecret(): Promise<string> {
+  return at(await release.plane.json('secret', 'keelson-lifecycle'), 'data', 'secret')
+}
+
+/** A pod becomes ready only if the other members accept its secret. */
+async function restartMember(): Promise<void> {
+  await release.plane.kubectl('delete', 'pod', 'keelson-1')
+  await eventually('keelson-1 is recreated', () => release.plane.json('pod', 'keelson-1'))
+  await release.plane.kubectl('wait', '--for=condition=Ready', 'pod/keelson-1', '--timeout=150s')
+}
+
+test('helm install --wait binds the backup volume on a WaitForFirstConsumer class, and enables authentication', {
+  skip,
+}, async () => {
+  const { plane } = release
+  const storageClass = {
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name: 'late' },
+    provisioner: 'minikubelet/directory',
+    volumeBindingMode: 'WaitForFirstConsumer',
+  }
+  await apply(JSON.stringify(storageClass))
+  await plane.kubectl(
+    'create',
+    'secret',
+    'generic',
+    'root',
+    '--from-literal=username=root',
+    '--from-literal=password=pw',
+  )
+  await release.install(
+    '--wait',
+    '--wait-for-jobs',
+    `${noPeerTls},replicaCount=1,auth.enabled=true,auth.existingSecret=root`,
+    'persistence.storageClass=late,backup.enabled=true,backup.storageClass=late,backup.schedule=@yearly',
+  )
+  assert.match(
+    await plane.kubectl('exec', 'keelson-0', '--', 'keelsonctl', '--dial-timeout=60s', 'auth', 'status'),
+    /Status: true/,
+  )
+})
+
+test('an upgrade replaces the binding Job, and keeps the secret that the controller created', { skip }, async () => {
+  const before = await lifecycleSecret()
+  await release.upgrade('--wait', 'jobPodAnnotations.revision=second')
+  assert.equal(await lifecycleSecret(), before)
+  assert.equal((await release.plane.kubectl('get', 'jobs')).match(/backup-bind/g)?.length, 1)
+})
+
+test('a backup Job that cannot start fails at its deadline, so the next one can run', { skip: skipLong }, async () => {
+  const { plane } = release
+  await release.upgrade('--no-hooks', 'backup.timeoutSeconds=2,auth.existingSecret=missing')
+  await plane.kubectl('create', 'job', '--from=cronjob/keelson-backup', 'stuck')
+  await plane.kubectl('wait', '--for=condition=Failed', 'job/stuck', '--timeout=150s')
+  await release.upgrade('--no-hooks', 'backup.timeoutSeconds=3600,auth.existingSecret=root')
+  // The only member mounts root's Secret, so both upgrades restart it.
+  await release.rolledOut()
+  await plane.kubectl('create', 'job', '--from=cronjob/keelson-backup', 'next')
+  await plane.kubectl('wait', '--for=condition=Complete', 'job/next', '--timeout=150s')
+})
+
+test('helm uninstall removes the secret that the controller created', { skip }, async () => {
+  await release.purge()
+  const left = () => release.plane.kubectl('get', 'secret', 'keelson-lifecycle', '--ignore-not-found')
+  await eventually('the secret is collected', async () => (await left()) === '' || undefined)
+})
+
+test('a secret that an earlier chart generated survives upgrades', { skip: skipLong }, async () => {
+  const earlier = join(folder, 'earlier')
+  await cp(chartFolder, earlier, { recursive: true })
+  const generated = `apiVersion: v1
+kind: Secret
+metadata:
+  name: keelson-lifecycle
+  {{- include "keelson.metadata" (dict "root" . "component" "member") | nindent 2 }}
+data:
+  secret: {{ randAlphaNum 48 | b64enc }}
+`
+  await writeFile(join(earlier, 'templates/lifecycle-secret.yaml'), generated)
+  await release.plane.helm('install', 'keelson', earlier, `--set=${noPeerTls},replicaCount=2`)
+  await release.plane.settled(2)
+  const before = await lifecycleSecret()
+  for (const setting of ['logLevel=info', 'lifecycle.existingSecret=keelson-lifecycle', 'lifecycle.existingSecret=']) {
+    await release.upgrade(setting)
+    assert.equal(await lifecycleSecret(), before, setting)
+  }
+  await restartMember()
+  await release.purge()
+})
+
+test('manifests rendered without a cluster survive a second sync, a deleted secret and a move to peer TLS', {
+  skip: skipLong,
+}, async () => {
+  const { plane } = release
+  const sync = async (tls: string): Promise<void> => {
+    const values = `--set=${small},replicaPolicy=external,updateStrategy=managed,${tls}`
+    await apply(await plane.helm('template', 'keelson', chartFolder, '--kube-version=1.31.0', '--skip-tests', values))
+  }
+  const updated = async (count: number): Promise<void> => {
+    const done = async () => (await plane.events()).filter(({ reason }) => reason === 'PodUpdated').length >= count
+    await eventually(`${count} pods are updated`, async () => (await done()) || undefined, 300_000)
+    await plane.settled(3)
+  }
+  await sync('tls.peer.mode=off')
+  await plane.settled(3)
+  const before = await lifecycleSecret()
+  await sync('tls.peer.mode=off')
+  await plane.kubectl('delete', 'secret', 'keelson-lifecycle')
+  assert.equal(await eventually('the secret is restored', lifecycleSecret, 120_000), before)
+  await restartMember()
+  await sync('tls.peer.transition=true')
+  await updated(3)
+  await sync('tls.peer.transition=false')
+  await updated(6)
+})
