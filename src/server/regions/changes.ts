@@ -6,7 +6,6 @@
 
 import { RequestError, throwIfFailed } from '../../base/errors.ts'
 import type { ConfChangeType } from '../../consensus/raft/conf-state.ts'
-import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import { hasLogForPromotion } from '../../consensus/raft/quorum-guard.ts'
 import { MemberChange, type MemberChangeInit } from '../../generated/keelson/raft.ts'
 import { Placement } from '../../generated/keelson/regions.ts'
@@ -15,6 +14,7 @@ import { memberId } from '../../state/cluster/ids.ts'
 import type { Member, Membership } from '../../state/cluster/membership.ts'
 import { isRegionName, regionNameRule } from '../config/topology.ts'
 import { requestTimeoutMs } from '../member/member-config.ts'
+import { checkQuorumAfter, findVotingMembers } from '../member/members/voting-members.ts'
 import type { RegionsParts } from '../member/regions-port.ts'
 import { initialMemberPlacement, type PlacedMember, type Region } from './layout.ts'
 import type { RegionMember } from './region-member.ts'
@@ -46,20 +46,21 @@ export class RegionChanges {
   async promote(id: bigint): Promise<readonly Member[]> {
     await this.#catchUp()
     throwIfFailed(checkPromote(this.#membership, id))
-    const { member, region } = this.#find(id)
+    const { region } = this.#find(id)
     if (region.role !== 'voter') throw regionChangeError(`the region ${region.name} does not vote: promote the region`)
-    if (!this.#isUp(member)) throwIfFailed('LearnerNotReady')
+    if (!(await this.#findVoting(region)).has(id)) throwIfFailed('LearnerNotReady')
     await this.#promote(id)
     return this.#membership.members()
   }
 
   async remove(id: bigint): Promise<readonly Member[]> {
     await this.#catchUp()
+    const voting = await this.#findVoting(this.#find(id).region)
     const check = (): void => {
       const { region } = this.#find(id)
       const staying = region.members.filter((other) => other.id !== id && other.role === 'voter')
       if (staying.length === 0) throw regionChangeError(`this is the last voter of ${region.name}: remove the region`)
-      if (this.#lacksQuorum(staying, (other) => this.#isUp(other))) throwIfFailed('Unhealthy')
+      if (this.#lacksQuorum(staying, voting)) throwIfFailed('Unhealthy')
     }
     await this.#markLeaving(this.#find(id).member, 'leaving', check)
     await this.#waitUntilRemoved([id])
@@ -108,7 +109,8 @@ export class RegionChanges {
     const check = (): void => {
       const staying = this.#self.regions().filter((other) => other.id !== id && other.role === 'voter')
       if (staying.length === 0) throw regionChangeError(`${name} is the last region that votes`)
-      if (this.#lacksQuorum(staying, (other) => this.#self.recentAnnouncement(other) !== undefined)) {
+      const announced = staying.filter((other) => this.#self.recentAnnouncement(other) !== undefined)
+      if (this.#lacksQuorum(staying, new Set(announced.map((other) => other.id)))) {
         throw regionChangeError(
           `without ${name}, no majority of ${staying.map((other) => other.name).join(', ')} is reachable`,
         )
@@ -199,12 +201,15 @@ export class RegionChanges {
   }
 
   /** A member has client URLs once it has received a snapshot and published itself. */
-  #isUp({ id, row }: PlacedMember): boolean {
-    return row.clientUrls.length > 0 && this.#parts.peers.connectivity.isConnected(id)
+  #findVoting({ members }: Region): Promise<ReadonlySet<bigint>> {
+    const { core, peers, options } = this.#parts
+    const published = members.filter(({ row }) => row.clientUrls.length > 0)
+    return findVotingMembers({ memberId: core.id, peers, logger: options.logger }, published)
   }
 
-  #lacksQuorum<T>(voters: readonly T[], isUp: (voter: T) => boolean): boolean {
-    return this.#parts.options.config.strictReconfigCheck && voters.filter(isUp).length < majoritySize(voters.length)
+  #lacksQuorum(voters: readonly { readonly id: bigint }[], voting: ReadonlySet<bigint>): boolean {
+    const ids = voters.map(({ id }) => id)
+    return this.#parts.options.config.strictReconfigCheck && checkQuorumAfter(ids, voting) !== undefined
   }
 
   #find(id: bigint): { member: PlacedMember; region: Region } {

@@ -13,6 +13,7 @@ import type { MemberChanger } from '../regions-port.ts'
 import { checkQuorumGuard, type LeaderView, leaderView } from './leader-view.ts'
 import type { Leadership } from './leadership.ts'
 import { MemberChanges } from './member-changes.ts'
+import { findVotingMembers } from './voting-members.ts'
 
 function plainChanger(changes: MemberChanges): MemberChanger {
   return {
@@ -50,6 +51,7 @@ export class ClusterMembers implements ClusterPort {
     this.changes = new MemberChanges({
       membership: machine.membership,
       connectivity: parts.peers.connectivity,
+      findVoting: () => findVotingMembers(parts, machine.membership.members()),
       clock,
       logger: parts.logger,
       strict: config.strictReconfigCheck,

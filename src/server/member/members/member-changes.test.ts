@@ -31,6 +31,7 @@ function setUp(options: Partial<MemberChangesOptions> = {}) {
   const changes = new MemberChanges({
     membership,
     connectivity: { isConnected: () => true, isStablyConnected: () => true },
+    findVoting: async () => new Set([1n, 2n, 3n]),
     clock: new SimulatedClock(),
     logger: silentLogger,
     strict: true,
@@ -128,3 +129,29 @@ test('an addition succeeds even if the same batch of entries removes the member 
   const { member, members } = await added
   assert.deepEqual([member.id, member.peerUrls, members.length], [proposed[0]?.nodeId, learner.peerUrls, 3])
 })
+
+const remove = (memberId: bigint) => ({ kind: Kind.REMOVE, memberId })
+const promote = { kind: Kind.PROMOTE, memberId: 5n }
+const secondAway = { isConnected: (id: bigint) => id !== 2n, isStablyConnected: (id: bigint) => id !== 2n }
+const justStarted = { isConnected: () => true, isStablyConnected: (id: bigint) => id !== 3n }
+
+for (const [name, change, voting, want, options] of [
+  ['the removal of another voter', remove(2n), [1n, 2n], 'Unhealthy'],
+  ['a new voter', { ...learner, kind: Kind.ADD_VOTER }, [1n, 2n], 'Unhealthy'],
+  ['its own removal', remove(3n), [1n, 2n], 'proposed', { connectivity: justStarted }],
+  ['its own removal while a second voter is down', remove(3n), [1n], 'Unhealthy', { connectivity: secondAway }],
+  ['the removal of a voter that is down', remove(2n), [1n], 'proposed', { connectivity: secondAway }],
+  ['the removal of a learner', remove(5n), [1n], 'proposed'],
+  ['the promotion of a sound learner', promote, [1n, 2n, 5n], 'proposed'],
+  ['the promotion of a learner that cannot vote either', promote, [1n, 2n], 'Unhealthy'],
+  ['a removal without the strict check', remove(2n), [1n, 2n], 'proposed', { strict: false }],
+  ['a removal that the guard allows', remove(2n), [1n, 2n], 'QuorumAtRisk', { strict: false, guard: () => undefined }],
+] as const) {
+  test(`while a connected voter cannot vote, the result of ${name} is ${want}`, async () => {
+    const { changes, proposed, membership } = setUp({ findVoting: async () => new Set(voting), ...options })
+    membership.add({ id: 5n, name: 'm5', peerUrls: ['http://m5:1'], clientUrls: [], isLearner: true })
+    const rejected = changes.execute(change).catch(({ reason }) => reason)
+    await new Promise((resolve) => setImmediate(resolve))
+    assert.equal(proposed.length > 0 ? 'proposed' : await rejected, want)
+  })
+}

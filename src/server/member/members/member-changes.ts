@@ -40,11 +40,14 @@ import {
 import { memberId } from '../../../state/cluster/ids.ts'
 import type { Member, MemberRow, Membership } from '../../../state/cluster/membership.ts'
 import type { Leadership } from './leadership.ts'
+import { checkQuorumAfter } from './voting-members.ts'
 
 export interface MemberChangesOptions {
   readonly ownId: bigint
   readonly membership: Membership
   readonly connectivity: PeerConnectivity
+  /** See `findVotingMembers`. */
+  readonly findVoting: () => Promise<ReadonlySet<bigint>>
   readonly clock: Clock
   readonly logger: Logger
   readonly strict: boolean
@@ -166,7 +169,7 @@ export class MemberChanges {
     const id = memberId(peerUrls, String(Math.floor(clock.wallMs() / 1000)))
     const member: Member = { id, name: '', peerUrls, clientUrls: [], isLearner }
     throwIfFailed(checkPeerUrls(peerUrls) ?? checkAdd(membership, member, { learnersMax }))
-    this.#checkQuorumRisk({ kind: isLearner ? 'addLearner' : 'addVoter' })
+    await this.#checkQuorumRisk({ kind: isLearner ? 'addLearner' : 'addVoter' })
     const span = await this.#propose(isLearner ? 'addLearnerNode' : 'addNode', member, change)
     logger.info('added member', { 'added-peer-id': hexId(id), 'added-peer-peer-urls': peerUrls, ...traceIds(span) })
     return id
@@ -177,7 +180,7 @@ export class MemberChanges {
     const id = change.memberId
     throwIfFailed(checkRemove(membership, id))
     if (isOnlyVoter(membership, id)) throwIfFailed('MemberNotEnoughStarted')
-    this.#checkQuorumRisk({ kind: 'remove', id })
+    await this.#checkQuorumRisk({ kind: 'remove', id })
     const span = await this.#propose('removeNode', this.#requireMember(id), change)
     logger.info('removed member', { 'removed-remote-peer-id': hexId(id), ...traceIds(span) })
     return id
@@ -198,7 +201,7 @@ export class MemberChanges {
     const id = change.memberId
     throwIfFailed(checkPromote(membership, id))
     if (!isCaughtUp(id)) throw new RequestError('LearnerNotReady')
-    this.#checkQuorumRisk({ kind: 'promote', id })
+    await this.#checkQuorumRisk({ kind: 'promote', id })
     const span = await this.#propose('addNode', { ...this.#requireMember(id), isLearner: false }, change)
     logger.info('promote member', { 'promoted-member-id': hexId(id), ...traceIds(span) })
     return id
@@ -241,15 +244,35 @@ export class MemberChanges {
     return member
   }
 
-  #checkQuorumRisk(change: Reconfiguration): void {
-    const { membership, connectivity, strict, guard } = this.#options
-    const blockReason = guard?.(change)
+  async #checkQuorumRisk(change: Reconfiguration): Promise<void> {
+    const { membership, connectivity, findVoting, strict, guard } = this.#options
+    if (!strict && guard === undefined) return
+    const voting = await findVoting()
+    const blockReason = guard?.(change) ?? this.#checkQuorumAfter(change, voting)
     // The strict check counts a new learner as a voter, so it would never let a cluster grow with one of three members
     // down.
     if (guard !== undefined && blockReason === undefined) return
+    // An etcd member that cannot vote is down, so etcd's rules see such a member as disconnected.
+    const alive: PeerConnectivity = {
+      isConnected: (id) => voting.has(id),
+      isStablyConnected: (id) => voting.has(id) && connectivity.isStablyConnected(id),
+    }
     // If both checks fail, return the error that etcd clients know.
-    if (strict) throwIfFailed(checkStrictReconfig(membership, change, connectivity))
-    if (blockReason !== undefined) throw new RequestError('QuorumAtRisk', { cause: new Error(blockReason) })
+    if (strict) throwIfFailed(checkStrictReconfig(membership, change, alive))
+    if (blockReason !== undefined)
+      throw new RequestError(guard === undefined ? 'Unhealthy' : 'QuorumAtRisk', { cause: new Error(blockReason) })
+  }
+
+  /** A new voter is left to the strict check, which lets a single member grow. */
+  #checkQuorumAfter(change: Reconfiguration, voting: ReadonlySet<bigint>): string | undefined {
+    const { membership, connectivity } = this.#options
+    const voters = membership.members().flatMap(({ id, isLearner }) => (isLearner ? [] : [id]))
+    if (change.kind === 'promote') return checkQuorumAfter([...voters, change.id], voting)
+    // As in etcd, a voter that is down may always go. One that was only slow to respond may be part of the quorum.
+    if (change.kind !== 'remove' || !voters.includes(change.id) || !connectivity.isConnected(change.id))
+      return undefined
+    const staying = voters.filter((id) => id !== change.id)
+    return checkQuorumAfter(staying, voting)
   }
 
   /** Resolves with the change's span once it is applied. */

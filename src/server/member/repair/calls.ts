@@ -1,23 +1,15 @@
 /** The calls that a damaged member makes. `source.ts` serves them. */
 import { RequestError } from '../../../base/errors.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
-import { MemberListRequest, MemberListResponse } from '../../../generated/etcdserverpb/cluster.ts'
-import {
-  ConditionRequest,
-  ConditionResponse,
-  StateRequest,
-  SwapRequest,
-  SwapResponse,
-} from '../../../generated/keelson/repair.ts'
-import { allConditions, type Condition } from '../condition/permits.ts'
+import { StateRequest, SwapRequest, SwapResponse } from '../../../generated/keelson/repair.ts'
 import { boolean, integerFrom, jsonCodec, object } from '../history/json-codec.ts'
 import { historyCalls, isUnknownCall } from '../history/messages.ts'
 import { isMajorityOf } from '../history/vote.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
+import { type ConditionReport, queryTimeoutMs, readCondition, readMembers } from '../peers/queries.ts'
 
 type Caller = Pick<PeerLink, 'call'>
 
-const queryTimeoutMs = 2_000
 /** For the calls that wait for a quorum. */
 const quorumTimeoutMs = 15_000
 const noBody = Buffer.alloc(0)
@@ -35,38 +27,24 @@ export const legacyStatus = jsonCodec(
   object<{ appliedIndex: number; isLeader: boolean }>({ appliedIndex: integerFrom(0), isLeader: boolean }),
 )
 
-export interface PeerReport extends Omit<ConditionResponse, 'condition'> {
+export interface PeerReport extends ConditionReport {
   readonly id: bigint
-  readonly condition: Condition
   /** Release 0.4 sends its state but grants no swap, and 0.3 reports nothing. */
   readonly release: 'current' | '0.4' | '0.3'
 }
 
 /** @throws the error of the call */
 export async function askCondition(peers: Caller, id: bigint, entryIndex: number): Promise<PeerReport> {
-  const ask = (name: 'condition' | 'repairStatus', body: Buffer): Promise<Buffer | undefined> =>
-    peers.call(id, name, body, queryTimeoutMs).catch((error: unknown) => {
-      if (isUnknownCall(error)) return undefined
-      throw error
-    })
-  const current = await ask('condition', ConditionRequest.encode({ entryIndex }))
-  if (current !== undefined) {
-    const response = ConditionResponse.decode(current)
-    // A later release may have more conditions.
-    const condition = allConditions.find((known) => known === response.condition) ?? 'halted'
-    return { ...response, id, condition, release: 'current' }
+  const skipUnknown = (error: unknown): undefined => {
+    if (!isUnknownCall(error)) throw error
   }
-  const legacy = await ask('repairStatus', noBody)
+  const current = await readCondition(peers, id, entryIndex).catch(skipUnknown)
+  if (current !== undefined) return { ...current, id, release: 'current' }
+  const legacy = await peers.call(id, 'repairStatus', noBody, queryTimeoutMs).catch(skipUnknown)
   const assumed = { id, condition: 'healthy', entryTerm: 0, entryChecksum: 0, hasCompared: false } as const
   if (legacy === undefined) return { ...assumed, isLeader: false, lastIndex: Number.POSITIVE_INFINITY, release: '0.3' }
   const { appliedIndex, isLeader } = legacyStatus.decode(legacy)
   return { ...assumed, isLeader, lastIndex: appliedIndex, release: '0.4' }
-}
-
-/** Resolves only if the member follows a leader with a quorum, and has applied what that leader has committed. */
-export async function readMembers(peers: Caller, id: bigint, timeoutMs: number): Promise<MemberListResponse> {
-  const request = MemberListRequest.encode({ linearizable: true })
-  return MemberListResponse.decode(await peers.call(id, 'memberList', request, timeoutMs))
 }
 
 /** Resolves once the leader has confirmed its quorum and its history, and has agreed to send its state. */

@@ -1,6 +1,5 @@
 /** The leader's side of a repair: it supplies the state, and lets one member at a time swap. */
 import { hexId } from '../../../base/bytes.ts'
-import { crc32c } from '../../../base/crc32c.ts'
 import { RequestError } from '../../../base/errors.ts'
 import type { PeerRpc } from '../../../consensus/peer/handlers.ts'
 import { newMessage } from '../../../consensus/raft/message.ts'
@@ -17,7 +16,8 @@ import { toPromise } from '../../../protocols/api/member-port.ts'
 import type { Member } from '../member.ts'
 import type { SwapTime } from '../members/leave-permits.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
-import { legacyStatus, readMembers, repairContext } from './calls.ts'
+import { readMembers, reportEntry } from '../peers/queries.ts'
+import { legacyStatus, repairContext } from './calls.ts'
 
 export interface SourceOptions {
   /** Returns the running member, or throws. */
@@ -59,15 +59,12 @@ export function repairHandlers(options: SourceOptions): Record<RepairCall, PeerR
 
 function reportCondition(member: Member, from: bigint, { entryIndex }: ConditionRequest): Buffer {
   if (member.stopping) throw new RequestError('Stopped')
-  const { condition, consensus, storage, isLeader } = member
-  const entry = consensus.entry(entryIndex)
-  const term = storage.term(entryIndex)
+  const { condition, consensus, isLeader } = member
   return ConditionResponse.encode({
     condition: condition.current,
     isLeader,
     lastIndex: consensus.status().lastIndex,
-    entryTerm: entry?.term ?? (typeof term === 'number' ? term : 0),
-    entryChecksum: entry === undefined ? 0 : crc32c(entry.data),
+    ...reportEntry(member, entryIndex),
     hasCompared: member.history.comparison.comparedPeers.has(from),
   })
 }
