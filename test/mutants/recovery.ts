@@ -24,7 +24,7 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 6: an empty mount point counts as damage', 'host', 'await waitForVolumes(options)', '', lateVolume],
   ['rule 7: a snapshot replaces another history', supervisor, 'await member?.history.requireSameHistory(message.from)', '', supervisor],
   ['rule 7: only one side of a hash difference is suspect', 'history/full-comparison', 'majority.length === 0', 'false', supervisor],
-  ['rule 7: an outvoted member starts again', supervisor, 'if (verdict !== undefined)', 'if (false)', supervisor],
+  ['rule 7: an outvoted member starts again', supervisor, 'if (await history.appeal(verdict))', 'if (true)', supervisor],
   ['rule 7: --force-new-cluster keeps the verdict', supervisor, 'await this.#markers.clearVerdict()', ';', supervisor],
   ['rule 8: a snapshot deletes a disputed state', supervisor, "case 'keepState':", "case 'keepState': break", supervisor],
   ['rule 8: a repair deletes a state that it cannot compare', supervisor, "comparison === 'unknown'", 'false', stateless],

@@ -39,7 +39,10 @@ export interface PeerRejection {
 
 export const clusterMismatch: PeerRejection = { status: 412, text: 'cluster ID mismatch' }
 export const memberMismatch: PeerRejection = { status: 412, text: 'member ID mismatch' }
-const removedMember: PeerRejection = { status: 410, text: 'the member has been permanently removed from the cluster' }
+export const removedMember: PeerRejection = {
+  status: 410,
+  text: 'the member has been permanently removed from the cluster',
+}
 export const duplicateMember: PeerRejection = {
   status: 409,
   text: 'two processes are running as this member: stop this copy, and add a new member with an empty data directory instead',

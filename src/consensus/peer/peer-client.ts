@@ -11,7 +11,7 @@ import { readBody } from '../../platform/io/read-body.ts'
 import { TlsAgent } from '../../platform/tls/connect.ts'
 import type { PeerAuthenticator } from './authenticator.ts'
 import { dial } from './dial.ts'
-import { encodeHandshake, type PeerIdentity } from './handshake.ts'
+import { clusterMismatch, encodeHandshake, type PeerIdentity, removedMember } from './handshake.ts'
 import { peerLimitsDefault } from './peer-limits.ts'
 import type { PeerTls } from './peer-tls.ts'
 import { parsePeerUrl } from './peer-url.ts'
@@ -35,6 +35,11 @@ export class PeerCallError extends Error {
     this.kind = kind
     this.status = status
   }
+}
+
+/** True if the receiver of a failed call belongs to another cluster, is another member, or has removed the caller. */
+export function isRejectedHandshake(error: unknown): boolean {
+  return error instanceof PeerCallError && [clusterMismatch.status, removedMember.status].includes(error.status)
 }
 
 export interface CallOptions {

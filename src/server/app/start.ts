@@ -140,9 +140,11 @@ export async function start(startOptions: StartOptions): Promise<void> {
 async function openHost(startOptions: StartOptions, context: ProcessContext, options: HostOptions): Promise<Host> {
   const { config, started } = startOptions
   const stop = new AbortController()
-  let isDamaged = false
+  let host: Host | undefined
+  /** What the member needs from its peers before it can open. */
+  let awaited: string | undefined
   const probes = new EarlyProbes(context, () =>
-    isDamaged ? "waiting for a healthy peer's state" : 'waiting to be admitted to the cluster',
+    awaited ? `waiting for ${awaited}` : 'waiting to be admitted to the cluster',
   )
   started.push({ name: 'the early probes', stop: () => probes.close() })
   if (config.managed) await probes.open()
@@ -151,18 +153,19 @@ async function openHost(startOptions: StartOptions, context: ProcessContext, opt
     signal: stop.signal,
     onStatus: (status, condition) => {
       options.onStatus?.(status, condition)
-      isDamaged = condition.is('stateless') && status.phase !== 'impossible'
-      if (isDamaged) probes.open().catch(options.onFatal)
+      awaited = undefined
+      if (condition.is('stateless') && status.phase !== 'impossible') awaited = "a healthy peer's state"
+      if (condition.is('abstaining') && host === undefined) awaited = "a majority with this member's history"
+      if (awaited) probes.open().catch(options.onFatal)
     },
   }
-  let host: Host | undefined
   const opening = config.managed ? awaitAdmission(startOptions, observed, stop.signal) : Host.open(observed)
   started.push({
     name: 'the member',
     stop: async () => {
       stop.abort()
       // An interrupted repair must release the data directory, because this process may open it again.
-      if (isDamaged) await Promise.allSettled([opening])
+      if (awaited) await Promise.allSettled([opening])
       await host?.stop()
     },
   })

@@ -38,6 +38,7 @@ import type { LeavePermits } from './members/leave-permits.ts'
 import type { MemberQuotas } from './quotas/member-quotas.ts'
 import type { ReplicaPort } from './replica-port.ts'
 import type { Services } from './services.ts'
+import { bootstrapIndex } from './start/bootstrap.ts'
 import { hasNeverParticipated, type NewcomerOptions, recordParticipation, verifyMemberIsNew } from './start/newcomer.ts'
 import { rejectOlderServer } from './start/startup-error.ts'
 import { checkBlockingAlarm } from './state/alarm-check.ts'
@@ -135,11 +136,14 @@ export class Member implements MemberPort {
   }
 
   /**
-   * If the log is empty, asks the peers whether this member is new or has lost its data. Call it before `start`.
+   * If the log is empty, asks the peers whether this member is new or has lost its data. Otherwise compares its history
+   * with theirs. Call it before `start`.
    * @throws StartupError if this member is not new
    */
   async prepare(tls: NewcomerOptions['tls']): Promise<void> {
-    if (!hasNeverParticipated(this.consensus.status())) return
+    const status = this.consensus.status()
+    if (status.commit > bootstrapIndex) return this.history.checkBeforeStart()
+    if (!hasNeverParticipated(status)) return
     const { memberId, clusterId, logger, log } = this.#parts
     const voters = this.machine.membership.members().filter(({ isLearner }) => !isLearner)
     const stopping = (): boolean => this.#stopping

@@ -49,6 +49,7 @@ export function createServices(parts: MemberParts) {
   const stepDown = (): Promise<void> =>
     regions?.stepDown() ?? leadership.stepDown({ minIndex: consensus.status().commit })
   const history = new HistoryCheck({
+    storage: parts.storage,
     config,
     memberId,
     clock,

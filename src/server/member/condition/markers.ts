@@ -3,19 +3,41 @@
  * contents still counts. Release 0.4 reads both markers, and earlier releases ignore them.
  */
 import { join } from 'node:path'
+import { hexId } from '../../../base/bytes.ts'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
 import { damageMarkerPath, divergenceMarkerPath, memberNames, stateDirectories } from '../data-files.ts'
 import type { Divergence } from './transitions.ts'
 
-/** This member has another history than a majority, and stays down until an operator decides. */
+/** The record of an outvoted member, with what a later comparison must cover. */
+export interface Verdict extends Divergence {
+  /** The member's commit index at the time. Release 0.5 did not record it. */
+  readonly commit: number | undefined
+  /** True if a scrub may have found the difference, so that no sample refutes it. */
+  readonly needsFullHash: boolean
+}
+
+/** This member and its quorum have never held a key, but a peer has. */
+export class StartedEmpty extends Error {
+  override readonly name = 'StartedEmpty'
+
+  constructor(peer: bigint) {
+    super(
+      `this member has started without its data: it has never held a key, but member ${hexId(peer)} has. ` +
+        'Mount its volume or correct --data-dir, and start it again. If the volumes of a majority are lost, recover the quorum from that member',
+    )
+  }
+}
+
+/** This member has another history than a majority, and stays down until an operator decides or a majority has its history. */
 export class HistoryDiverged extends Error {
   override readonly name = 'HistoryDiverged'
 
   constructor({ reason, majority }: Divergence) {
     const advice =
       '. The members were probably restored from copies of different ages, and this data directory may hold writes that the others lack. ' +
-      'Keep a copy of it, then remove this member from the cluster and add it again with an empty data directory'
+      'Keep a copy of it, then remove this member from the cluster and add it again with an empty data directory. ' +
+      'If the others have started without their volumes instead, restart them on their own data, and then this member'
     // Without a majority, the reason is the message of `LogDiverged`, which has this advice.
     super(majority.length === 0 ? reason : reason + advice)
   }
@@ -54,21 +76,31 @@ export class Markers {
   }
 
   /** Returns the verdict that keeps this member down, if there is one. */
-  async readVerdict(): Promise<Divergence | undefined> {
-    const { reason, majority, outvoted } = (await readFields(this.#files, this.#divergence)) ?? {}
+  async readVerdict(): Promise<Verdict | undefined> {
+    const { reason, majority, outvoted, commit, needsFullHash } =
+      (await readFields(this.#files, this.#divergence)) ?? {}
     const ids = Array.isArray(majority) ? majority.filter((id) => /^\d+$/.test(id)).map(BigInt) : []
-    if (outvoted === true || ids.length > 0) return { reason: String(reason), majority: ids }
+    const scope = { commit: typeof commit === 'number' ? commit : undefined, needsFullHash: needsFullHash !== false }
+    if (outvoted === true || ids.length > 0) return { reason: String(reason), majority: ids, ...scope }
     if ((await this.#files.stat(this.#legacyDivergence)) === undefined) return undefined
-    return { reason: (await this.#files.readFile(this.#legacyDivergence)).toString().trim(), majority: [] }
+    return { reason: (await this.#files.readFile(this.#legacyDivergence)).toString().trim(), majority: [], ...scope }
   }
 
-  async markOutvoted({ reason, majority }: Divergence): Promise<void> {
+  async markOutvoted(verdict: Verdict): Promise<void> {
     await this.#files.makeDirectory(this.#state)
-    await this.#write(this.#divergence, { reason, majority: majority.map(String), outvoted: true })
+    await this.#write(this.#divergence, { ...verdict, majority: verdict.majority.map(String), outvoted: true })
+  }
+
+  /** A majority has this state's history after all. The state stays protected until `releaseState`. */
+  async liftVerdict({ reason }: Verdict): Promise<void> {
+    await this.#write(this.#divergence, { reason, majority: [], undecided: true })
+    await this.#files.remove(this.#legacyDivergence)
   }
 
   /** Protects the state from deletion until `releaseState`. */
   async keepState(reason: string, otherHash = false): Promise<void> {
+    // A verdict protects the state too, and must outlast the findings of an appeal.
+    if ((await this.readVerdict()) !== undefined) return
     const earlier = await readFields(this.#files, this.#divergence)
     // A marker of release 0.4 does not say when it may be removed.
     const undecided = earlier?.['reason'] === undefined || earlier['undecided'] === true

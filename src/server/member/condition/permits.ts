@@ -31,6 +31,7 @@ const _ = false
  *
  *   outvoted      a majority agrees on another history
  *   stateless     the state does not open, so nothing shows whether the log is complete
+ *   abstaining    the member has not joined Raft, and waits for a majority with its history
  *   halted        damage keeps the member from applying its log
  *   haltedAlone   the same for the only voter, whose clients have no other member
  *   diskFailed    a write or a sync has failed
@@ -46,6 +47,7 @@ const _ = false
 export const conditionTable = {
   outvoted:    { votes: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
   stateless:   { votes: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  abstaining:  { votes: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
   halted:      { votes: Y, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
   haltedAlone: { votes: Y, leads: Y, reads: Y, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
   diskFailed:  { votes: _, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'DiskFailed' },

@@ -12,6 +12,8 @@ const findings = {
   haltedAlone: { kind: 'halted', damage: 'x', isSoleVoter: true },
   diskFailed: { kind: 'diskFailed', cause, isSoleVoter: false },
   diskFailedAlone: { kind: 'diskFailed', cause, isSoleVoter: true },
+  abstained: { kind: 'abstained' },
+  admitted: { kind: 'admitted' },
   agreed: { kind: 'agreed' },
   inconclusive: { kind: 'inconclusive' },
   disputed: { kind: 'disputed', reason: 'x' },
@@ -49,6 +51,7 @@ for (const [script, condition, permits, actions] of [
   ['agreed halted damaged', 'halted', 'votes', ''],
   ['stateless', 'stateless', '', 'reportDamage waitForFiles'],
   ['agreed outvoted', 'outvoted', '', 'quarantine'],
+  ['abstained inconclusive', 'abstaining', '', ''],
   ['outvoted agreed', 'outvoted', '', ''],
 ] as const) {
   test(`after the findings "${script}", a member is ${condition}`, () => {
@@ -81,7 +84,7 @@ test('in no reachable combination does a member with any doubt supply a state', 
     const { sendsSnapshot, repairs } = permitsOf(conditionsOf(facts))
     const isSound = facts.state === 'intact' && !facts.hasOtherHash && !facts.hasCorruptAlarm && !facts.hasDiskFailed
     assert.equal(repairs, isSound && facts.history === 'agreed')
-    assert.equal(sendsSnapshot, isSound && facts.history !== 'disputed' && facts.history !== 'outvoted')
+    assert.equal(sendsSnapshot, isSound && !['abstaining', 'disputed', 'outvoted'].includes(facts.history))
     for (const finding of Object.values(findings)) {
       try {
         const next = step(facts, finding).facts

@@ -20,6 +20,8 @@ export type Finding =
   | { readonly kind: 'diskFailed'; readonly cause: Error; readonly isSoleVoter: boolean }
   /** The results of a comparison of histories. */
   | { readonly kind: 'agreed' | 'inconclusive' }
+  /** The start and the end of a wait before the member joins Raft. */
+  | { readonly kind: 'abstained' | 'admitted' }
   | { readonly kind: 'disputed'; readonly reason: string }
   | { readonly kind: 'outvoted'; readonly divergence: Divergence }
   /** The result of a scrub's comparison. */
@@ -44,7 +46,7 @@ export interface Facts {
   readonly state: 'intact' | 'damaged' | 'halted' | 'haltedAlone' | 'stateless'
   /** The damage that was found, or '' while the state is intact. */
   readonly damage: string
-  readonly history: 'uncompared' | 'unconfirmed' | 'agreed' | 'disputed' | 'outvoted'
+  readonly history: 'uncompared' | 'abstaining' | 'unconfirmed' | 'agreed' | 'disputed' | 'outvoted'
   readonly hasOtherHash: boolean
   readonly hasCorruptAlarm: boolean
   readonly hasDiskFailed: boolean
@@ -70,7 +72,8 @@ const stateTransitions: Transitions<Facts['state']> = {
 }
 
 const historyTransitions: Transitions<Facts['history']> = {
-  uncompared: ['unconfirmed', 'agreed', 'disputed', 'outvoted'],
+  abstaining: ['uncompared', 'outvoted'],
+  uncompared: ['abstaining', 'unconfirmed', 'agreed', 'disputed', 'outvoted'],
   unconfirmed: ['agreed', 'disputed', 'outvoted'],
   agreed: ['disputed', 'outvoted'],
   disputed: ['agreed', 'outvoted'],
@@ -118,6 +121,10 @@ function changesOf(before: Facts, finding: Finding): Partial<Facts> {
     case 'inconclusive':
       // The absence of a voter changes no verdict.
       return before.history === 'uncompared' ? { history: 'unconfirmed' } : {}
+    case 'abstained':
+      return before.history === 'uncompared' ? { history: 'abstaining' } : {}
+    case 'admitted':
+      return { history: 'uncompared' }
     case 'agreed':
     case 'disputed':
     case 'outvoted':

@@ -80,7 +80,7 @@ async function connect(...logs: string[]) {
     const comparison = new Comparison(options)
     const handlers = historyHandlers(() => ({
       machine: options.machine,
-      history: { comparison, onDoubt: () => undefined, serveTally: never },
+      history: { comparison, onDoubt: () => undefined, onPeerHasKeys: () => undefined, serveTally: never },
     }))
     return { comparison, handlers, fixture, options }
   })
@@ -245,4 +245,28 @@ test('with C-Raft, a tally waits for all connected voters, but not for a disconn
   } as unknown as ComparisonOptions)
   const { old } = await withDeadline('the tally', comparison.tally({ keys: [], withValues: true }))
   assert.deepEqual(old, [2n, 3n, 4n])
+})
+
+test('a majority that has never held a key outvotes nobody, whatever it claims', async () => {
+  for (const [log, want] of [
+    ['noop noop', undefined],
+    ['b=1 noop', [2n, 3n]],
+  ] as const) {
+    const { comparison, member } = await connect('a=1 noop', log, log)
+    member(2n).handlers.historyTally = { from: 'members', handle: async () => Buffer.from('["2","3"]') }
+    assert.deepEqual(await comparison.findOtherMajority([2n], sample), want)
+  }
+})
+
+test('a member that has never held a key names no majority', async () => {
+  const { member } = await connect('noop', 'noop', 'a=1')
+  const options = { ...member(1n).options, condition: new MemberCondition() } as HistoryCheckOptions
+  assert.deepEqual(await new HistoryCheck(options).serveTally(sample), [])
+})
+
+test('a comparison of all pages finds a wrong value beyond the first page', async () => {
+  const filler = 'c=1 '.repeat(1_100)
+  const { comparison } = await connect(`${filler}a=1`, `${filler}a=2`, `${filler}a=1 b=1`)
+  assert.equal(await comparison.hasMajorityForAllPages([2n]), false)
+  assert.equal(await comparison.hasMajorityForAllPages([3n]), true)
 })

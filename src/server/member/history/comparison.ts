@@ -7,12 +7,12 @@
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { sleep } from '../../../platform/io/clock.ts'
-import { type PageHash, type PageRequest, readPageKeys } from '../../../state/mvcc/hash-page.ts'
+import { firstPage, type PageHash, type PageRequest, readPageKeys } from '../../../state/mvcc/hash-page.ts'
 import { hashSample, type KeySample } from '../../../state/mvcc/key-sample.ts'
 import { memberRequestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { findContradiction, readCounters } from './counters.ts'
-import { describeFork, type EvidenceRequest, type EvidenceSource, gatherEvidence } from './evidence.ts'
+import { describeFork, type EvidenceRequest, type EvidenceSource, gatherEvidence, isEmpty } from './evidence.ts'
 import { type HistoryCall, historyCalls, isUnknownCall, type RequestOf, type ResponseOf } from './messages.ts'
 import { Readings } from './readings.ts'
 import { isMajorityOf, Vote } from './vote.ts'
@@ -54,15 +54,15 @@ export class Comparison {
   }
 
   get otherVoters(): bigint[] {
-    return this.#voters.filter((id) => id !== this.#options.memberId)
+    return this.voters.filter((id) => id !== this.#options.memberId)
   }
 
-  get #voters(): bigint[] {
+  get voters(): bigint[] {
     return this.#options.machine.membership.members().flatMap(({ id, isLearner }) => (isLearner ? [] : [id]))
   }
 
   isMajority(ids: readonly bigint[]): boolean {
-    return isMajorityOf(this.#voters, ids)
+    return isMajorityOf(this.voters, ids)
   }
 
   /**
@@ -82,6 +82,13 @@ export class Comparison {
     }
   }
 
+  /** Reads this member's state and a peer's as they are. @throws the error of a call */
+  gatherEvidence(id: bigint, withValues: boolean): ReturnType<typeof gatherEvidence> {
+    const { machine, memberId } = this.#options
+    const request = { keys: [], withValues, revision: machine.store.revision }
+    return gatherEvidence(this.#sourceOf(memberId), this.#sourceOf(id), request)
+  }
+
   /**
    * Compares the sample with all voters. Resolves as soon as a majority agrees with this member. If that majority needs
    * voters that cannot compare, it waits for the connected voters only. So it does with C-Raft, whose quorum can be a
@@ -90,7 +97,7 @@ export class Comparison {
    */
   async tally(sample: KeySample, opponents: readonly bigint[] = []): Promise<Tally> {
     const { memberId, regions, peers } = this.#options
-    const vote = new Vote<Opinion>(this.#voters)
+    const vote = new Vote<Opinion>(this.voters)
     const hasWon = (): boolean => vote.majority === 'agrees'
     const isUnopposed = (): boolean => {
       const { agreeing, differing, old } = toTally(vote)
@@ -102,20 +109,53 @@ export class Comparison {
       this.#compareWith(id, sample).catch((error: unknown) => (isUnknownCall(error) ? 'old' : this.skip(error, id))),
     )
     const responded = vote.wait(() => hasWon() || isUnopposed())
-    await this.#waitBriefly(responded)
+    await this.waitBriefly(responded)
     if (hasWon()) return toTally(vote)
     const counted = this.#countWitnesses(vote, sample, opponents)
     await Promise.race([counted, responded.then(() => (hasWon() ? undefined : counted))])
     return toTally(vote)
   }
 
-  /** Asks each of `ids` for its own tally, and returns a majority that agrees without this member. */
+  /**
+   * Asks each of `ids` for its own tally, and returns a majority that agrees without this member. Members that have never
+   * held a key are no such majority, because empty mount points look the same.
+   */
   async findOtherMajority(ids: readonly bigint[], sample: KeySample): Promise<bigint[] | undefined> {
     const timeoutMs = 2 * memberRequestTimeoutMs(this.#options)
-    const ask = (id: bigint) =>
-      this.#call(id, 'historyTally', sample, timeoutMs).catch((error: unknown) => this.skip(error, id))
+    const readTally = async (id: bigint) =>
+      (await this.#isEmpty(id)) ? [] : this.#call(id, 'historyTally', sample, timeoutMs)
+    const ask = (id: bigint) => readTally(id).catch((error: unknown) => this.skip(error, id))
     const groups = (await Promise.all(ids.map(ask))).map((group = []) => [...group])
     return groups.find((group) => this.isMajority(group) && !group.includes(this.#options.memberId))
+  }
+
+  /** Release 0.4 gives no evidence, and its other reading needs a leader. */
+  async #isEmpty(id: bigint): Promise<boolean> {
+    const request = { keys: [], withValues: false, revision: 0 }
+    const reading = await this.#call(id, 'historyEvidence', request).catch((error: unknown) => {
+      if (!isUnknownCall(error)) throw error
+      return this.#call(id, 'historySample', request)
+    })
+    return isEmpty(reading)
+  }
+
+  /** Tells peers that this member has held keys, if it has. See `HistoryCheck.onPeerHasKeys`. */
+  async warnEmptyPeers(ids: readonly bigint[]): Promise<void> {
+    if (isEmpty(this.#options.machine.store)) return
+    await Promise.all(
+      ids.map((id) => this.#call(id, 'historyHasKeys', {}).catch((error: unknown) => this.skip(error, id))),
+    )
+  }
+
+  /** True if enough of `others` have all of this member's revisions. It needs no leader, and nothing may be applied meanwhile. */
+  async hasMajorityForAllPages(others: readonly bigint[]): Promise<boolean> {
+    const { revision } = this.#options.machine.store
+    for (let from: PageHash['next'] = firstPage; from !== undefined; ) {
+      const { groups, next } = await this.groupByPage(others, { from, revision })
+      if (!this.isMajority(groups[0] ?? [])) return false
+      from = next
+    }
+    return true
   }
 
   /** Tells peers that their hash differs from this member's, and that no majority has decided. */
@@ -142,7 +182,7 @@ export class Comparison {
   ): Promise<{ readonly groups: bigint[][]; readonly next: PageHash['next'] }> {
     const { machine, memberId } = this.#options
     const request = { ...page, compactRevision: machine.store.compactRevision }
-    const vote = new Vote<string>(this.#voters)
+    const vote = new Vote<string>(this.voters)
     const isDecided = (): boolean => vote.majority !== undefined
     vote.ask(others, (id) =>
       this.#call(id, 'historyHash', request).then(formatPage, (error: unknown) => this.skip(error, id)),
@@ -150,7 +190,7 @@ export class Comparison {
     const own = await this.readings.hashPage(request)
     vote.cast(memberId, formatPage(own))
     await vote.wait(() => isDecided() || vote.groups.size > 1)
-    await this.#waitBriefly(vote.wait(isDecided))
+    await this.waitBriefly(vote.wait(isDecided))
     const witnesses = this.#findWitnesses(vote, others)
     if (!isDecided() && vote.groups.size > 1 && witnesses.length > 0) {
       const keys = await readPageKeys(machine.store.state, request)
@@ -179,11 +219,11 @@ export class Comparison {
     return difference === undefined ? 'agrees' : `member ${hexId(id)} ${difference}`
   }
 
-  /** Waits for at most an election timeout, because a voter that cannot catch up fails only at its request timeout. */
-  async #waitBriefly(responded: Promise<void>): Promise<void> {
+  /** By default for an election timeout, because a voter that cannot catch up fails only at its request timeout. */
+  async waitBriefly(responded: Promise<void>, timeoutMs?: number): Promise<void> {
     const { clock, config, regions } = this.#options
     const finished = new AbortController()
-    const timeout = sleep(clock, (regions ?? config).electionTimeoutMs, finished.signal)
+    const timeout = sleep(clock, timeoutMs ?? (regions ?? config).electionTimeoutMs, finished.signal)
     await Promise.race([responded, timeout]).finally(() => finished.abort())
   }
 
@@ -240,7 +280,7 @@ export class Comparison {
   async #hear(witness: bigint, other: bigint, request: EvidenceRequest): Promise<Testimony> {
     const { own, peer } = await gatherEvidence(this.#sourceOf(other), this.#sourceOf(witness), request)
     const fork = describeFork(own, peer)
-    return { fork: fork === undefined ? undefined : `member ${hexId(witness)} ${fork}`, isEmpty: peer.revision <= 1 }
+    return { fork: fork === undefined ? undefined : `member ${hexId(witness)} ${fork}`, isEmpty: isEmpty(peer) }
   }
 
   #sourceOf(id: bigint): EvidenceSource {
@@ -257,6 +297,10 @@ export class Comparison {
     const codecs = historyCalls[name]
     return codecs.response.decode(await this.#options.peers.call(id, name, codecs.request.encode(request), timeoutMs))
   }
+}
+
+export function describeDifferences(differing: Tally['differing']): string {
+  return `this member's history differs from its peers': ${[...differing.values()].join('; ')}`
 }
 
 function toTally(vote: Vote<Opinion>): Tally {

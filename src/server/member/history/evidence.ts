@@ -21,6 +21,11 @@ export interface Evidence extends SampledRows {
 
 export type EvidenceSource = (request: EvidenceRequest) => Promise<Evidence>
 
+/** True if the store has never held a key. */
+export function isEmpty({ revision }: { readonly revision: number }): boolean {
+  return revision <= 1
+}
+
 /** Reads two members in turn, until both have reported the keys that either has near their latest common revision. */
 export async function gatherEvidence(
   readOwn: EvidenceSource,

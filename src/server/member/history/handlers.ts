@@ -6,7 +6,7 @@ import type { HistoryCheck } from './history-check.ts'
 import { type HistoryCall, historyCalls, type RequestOf, type ResponseOf } from './messages.ts'
 
 interface Responder {
-  readonly history: Pick<HistoryCheck, 'comparison' | 'serveTally' | 'onDoubt'>
+  readonly history: Pick<HistoryCheck, 'comparison' | 'serveTally' | 'onDoubt' | 'onPeerHasKeys'>
   readonly machine: Pick<StateMachine, 'membership'>
 }
 
@@ -37,6 +37,10 @@ export function historyHandlers(member: () => Responder): Record<HistoryCall, Pe
     historyHash: serve('historyHash', ({ comparison }, page) => comparison.readings.hashPage(page)),
     historyDoubt: serve('historyDoubt', async (history, _request, from) => {
       history.onDoubt(from)
+      return {}
+    }),
+    historyHasKeys: serve('historyHasKeys', async (history, _request, from) => {
+      history.onPeerHasKeys(from)
       return {}
     }),
     historyEvidence: serve('historyEvidence', ({ comparison }, request) => comparison.readings.readEvidence(request)),

@@ -10,10 +10,13 @@ import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { sleep } from '../../../platform/io/clock.ts'
 import { type KeySample, sampleKeys } from '../../../state/mvcc/key-sample.ts'
+import { StartedEmpty, type Verdict } from '../condition/markers.ts'
 import type { Divergence } from '../condition/transitions.ts'
 import type { MemberParts } from '../member-parts.ts'
-import { Comparison, type ComparisonOptions } from './comparison.ts'
+import { Comparison, type ComparisonOptions, describeDifferences } from './comparison.ts'
+import { isEmpty } from './evidence.ts'
 import { compareAllPages, type FullComparisonOptions } from './full-comparison.ts'
+import { StartCheck } from './start-check.ts'
 
 /** Starts every log message about a difference. */
 export const differenceMessage = "this member's data differs"
@@ -23,7 +26,8 @@ const maxRetryMs = 10_000
 /** A member with a quorum serves after this many rounds, even if too few peers could be compared. */
 const roundsBeforeServing = 3
 
-export type HistoryCheckOptions = ComparisonOptions & Pick<MemberParts, 'condition' | 'consensus' | 'onFatal'>
+export type HistoryCheckOptions = ComparisonOptions &
+  Pick<MemberParts, 'condition' | 'consensus' | 'storage' | 'onFatal'>
 
 export class HistoryCheck {
   readonly comparison: Comparison
@@ -33,6 +37,7 @@ export class HistoryCheck {
     this.#onChecked = resolve
   })
   readonly #options: HistoryCheckOptions
+  readonly #startCheck: StartCheck
   /** An unreachable voter stays here, because its absence does not show which history is the right one. */
   readonly #differing = new Map<bigint, string>()
   /** The sample that showed a difference. It is kept until that difference is settled. */
@@ -44,12 +49,28 @@ export class HistoryCheck {
   #rounds = 0
   /** Aborted when a later check supersedes the running one. */
   #current = new AbortController()
-  #isStopped = false
+  readonly #stopped = new AbortController()
 
   constructor(options: HistoryCheckOptions) {
     this.#options = options
     this.comparison = new Comparison(options)
+    this.#startCheck = new StartCheck({ ...options, comparison: this.comparison, signal: this.#stopped.signal })
     this.#seamRevision = options.machine.store.revision
+  }
+
+  get #isStopped(): boolean {
+    return this.#stopped.signal.aborted
+  }
+
+  /** Call it before Raft starts, which it must not if the member is outvoted afterwards. */
+  async checkBeforeStart(): Promise<void> {
+    const divergence = await this.#startCheck.findDivergence()
+    if (divergence !== undefined && !this.#isStopped) this.#onOutvoted(divergence)
+  }
+
+  /** See `StartCheck.appeal`. */
+  appeal(verdict: Verdict): Promise<boolean> {
+    return this.#startCheck.appeal(verdict)
   }
 
   /** Call it whenever the member learns of a leader, because only a leader can bring another history. */
@@ -71,7 +92,7 @@ export class HistoryCheck {
   }
 
   stop(): void {
-    this.#isStopped = true
+    this.#stopped.abort()
     this.#current.abort()
   }
 
@@ -95,6 +116,8 @@ export class HistoryCheck {
 
   /** Returns the members that agree with this one, to a peer that has found a difference in `sample`. */
   async serveTally(sample: KeySample): Promise<readonly bigint[]> {
+    // A peer of release 0.5 would let an empty majority outvote it.
+    if (isEmpty(this.#options.machine.store)) return []
     const { agreeing, differing } = await this.#tally(sample)
     if (this.comparison.isMajority(agreeing)) return (await this.#settleSuspect()) ? agreeing : []
     if (differing.size > 0 && this.#suspect === undefined) {
@@ -112,7 +135,7 @@ export class HistoryCheck {
     if (this.#suspect === undefined) return true
     const { signal } = this.#current
     const { agreeing } = await this.#tally(this.#suspect)
-    if (signal.aborted || !this.comparison.isMajority(agreeing)) return false
+    if (signal.aborted || this.#options.condition.is('abstaining') || !this.comparison.isMajority(agreeing)) return false
     this.#supersede()
     this.#onAgreed()
     return true
@@ -127,6 +150,30 @@ export class HistoryCheck {
   onDoubt(from: bigint): void {
     if (this.comparison.otherVoters.includes(from))
       this.#options.condition.report({ kind: 'hashCompared', differs: true })
+  }
+
+  /**
+   * A peer has applied a write. If a later linearizable read finds that this store has never held a key, this member's
+   * quorum has lost its data. The member then exits, as it would have at its start if that peer had been running.
+   */
+  onPeerHasKeys(from: bigint): void {
+    const { machine, consensus, onFatal } = this.#options
+    if (machine.membership.member(from) !== undefined && consensus.leader !== 0n) this.#exitIfEmpty(from).catch(onFatal)
+  }
+
+  async #exitIfEmpty(peer: bigint): Promise<void> {
+    const { machine, linearize, condition, config, clock } = this.#options
+    const lacksKeys = await linearize().then(
+      () => isEmpty(machine.store),
+      (error: unknown) => this.comparison.skip(error),
+    )
+    if (!lacksKeys || this.#isStopped) return
+    const failure = new StartedEmpty(peer)
+    this.stop()
+    condition.report({ kind: 'disputed', reason: failure.message })
+    // The other empty members need this one for their own read.
+    await sleep(clock, config.electionTimeoutMs)
+    throw failure
   }
 
   /** The last step of a scrub. Returns a description if this member's full hash differs and is not a majority's. */
@@ -216,7 +263,11 @@ export class HistoryCheck {
     }
     this.#suspect = sample
     condition.report({ kind: 'disputed', reason: this.#describe() })
-    const majority = await this.comparison.findOtherMajority([...this.#differing.keys()], sample)
+    const differing = [...this.#differing.keys()]
+    const [majority] = await Promise.all([
+      this.comparison.findOtherMajority(differing, sample),
+      this.comparison.warnEmptyPeers(differing),
+    ])
     signal.throwIfAborted()
     if (majority === undefined) this.#onChecked()
     else this.#onOutvoted({ reason: this.#describe(), majority })
@@ -244,6 +295,6 @@ export class HistoryCheck {
   }
 
   #describe(): string {
-    return `this member's history differs from its peers': ${[...this.#differing.values()].join('; ')}`
+    return describeDifferences(this.#differing)
   }
 }

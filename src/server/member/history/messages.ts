@@ -28,6 +28,8 @@ interface Messages {
   historyHash: { request: PageRequest; response: PageHash }
   historyEvidence: { request: EvidenceRequest; response: Evidence }
   historyDoubt: { request: object; response: object }
+  /** Release 0.5 does not serve it. */
+  historyHasKeys: { request: object; response: object }
 }
 
 export type HistoryCall = keyof Messages
@@ -79,6 +81,7 @@ export const historyCalls: {
     response: jsonCodec('Evidence', evidence),
   },
   historyDoubt: { request: empty, response: empty },
+  historyHasKeys: { request: empty, response: empty },
 }
 
 /** True if the peer's release does not serve the call that failed. */

@@ -181,6 +181,11 @@ export class Consensus {
     this.#schedule()
   }
 
+  /** Forgets the messages received before `start`, which may come from members with another history. */
+  dropEarlyMessages(): void {
+    this.#early?.splice(0)
+  }
+
   /** See `Proposer.propose`. */
   propose(request: CommandRequest, finish: Finish, caller?: Caller, parent?: Span): void {
     this.proposer.propose(request, finish, caller, parent)

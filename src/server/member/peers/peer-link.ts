@@ -56,6 +56,7 @@ export type PeerCall =
   | 'historyHash'
   | 'historyEvidence'
   | 'historyDoubt'
+  | 'historyHasKeys'
   /** ReplicaLeaderRequest -> ReplicaLeaderResponse; to the leader. */
   | 'replica'
 

@@ -5,7 +5,7 @@ import type { MemberIdentity } from '../start/bootstrap.ts'
 import type { HostOptions } from './options.ts'
 import { Peers, type PeersOptions } from './peers.ts'
 
-type Receivers = Pick<PeersOptions, 'member' | 'onSnapshot' | 'onSnapshotOffer'> & {
+type Receivers = Pick<PeersOptions, 'member' | 'onSnapshot' | 'onSnapshotOffer' | 'onRemoved'> & {
   readonly clusterVersion: () => string | undefined
 }
 
@@ -46,8 +46,8 @@ export class PeerPort {
   }
 
   #create(identity: MemberIdentity): Peers {
-    const { config, clock, entropy, logger, tls, tracer, peerSecret, observePeers, onRemoved } = this.#options
-    const { member, clusterVersion, onSnapshot, onSnapshotOffer } = this.#receivers
+    const { config, clock, entropy, logger, tls, tracer, peerSecret, observePeers } = this.#options
+    const { member, clusterVersion, onSnapshot, onSnapshotOffer, onRemoved } = this.#receivers
     return new Peers({
       identity,
       version: config.serverVersion,

@@ -15,6 +15,8 @@ const shortLog = { snapshotCount: 5, snapshotCatchupEntries: 1, retainedLogBytes
 async function fork(member: TestHost): Promise<void> {
   member.host.member.machine.store.applyPut(PutRequest.create({ key: 'only copy', value: Buffer.from('v') }))
   await member.put('flush')
+  await member.host.member.machine.drain()
+  await member.host.member.machine.sync()
 }
 
 async function truncatePast(leader: TestHost, index: number): Promise<void> {

@@ -23,7 +23,7 @@ import { readLog } from '../../../storage/wal/reader.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
 import type { BulkJobs } from '../bulk/bulk-jobs.ts'
 import type { StateCopies } from '../bulk/state-copies.ts'
-import { HistoryDiverged, Markers } from '../condition/markers.ts'
+import { HistoryDiverged, Markers, type Verdict } from '../condition/markers.ts'
 import { MemberCondition } from '../condition/member-condition.ts'
 import { type Action, mayDiffer } from '../condition/transitions.ts'
 import { stateDirectories } from '../data-files.ts'
@@ -85,6 +85,8 @@ export class Supervisor {
   readonly #markers: Markers
   #generation: Generation | undefined
   #history = noRepairs
+  /** The verdict of an earlier process, until it is lifted. */
+  #verdict: Verdict | undefined
   /** Settles `open`. Undefined once the first member has opened. */
   #opening: { readonly resolve: () => void; readonly reject: (error: unknown) => void } | undefined
   /** The latest run of steps 2 and 3, and the latest write of a marker. Neither rejects. */
@@ -106,6 +108,9 @@ export class Supervisor {
     this.port = new PeerPort(options, {
       member: () =>
         this.#isStopping || !this.#generation?.closed.signal.aborted ? this.#generation?.member : undefined,
+      // The advice for a removed member is to delete its data, which an outvoted member must keep.
+      onRemoved: () =>
+        this.#verdict ? this.#opening?.reject(new HistoryDiverged(this.#verdict)) : options.onRemoved(),
       clusterVersion: () => this.view.latest?.clusterVersion(),
       onSnapshotOffer: (offer) => this.#onOffer(offer),
       onSnapshot: (message, chunks) => this.#onSnapshot(message, chunks),
@@ -131,27 +136,64 @@ export class Supervisor {
   }
 
   /**
-   * Resolves once a member is open. If the state does not open, that takes a leader, and may take indefinitely long.
+   * Resolves once a member is open. If the state does not open or was outvoted, that takes peers, and may take indefinitely long.
    * @throws RepairImpossible, HistoryDiverged, the signal's reason, or any error of the start other than damage
    */
   async open(): Promise<void> {
-    const { config, files, directory, signal } = this.#options
+    const { config, files, directory } = this.#options
     this.#history = await readHistory(files, directory.member)
     const verdict = config.forceNewCluster === false ? await this.#markers.readVerdict() : undefined
-    if (verdict !== undefined) throw new HistoryDiverged(verdict)
+    await (verdict === undefined ? this.#openFirst() : this.#appeal(verdict))
+  }
+
+  #openFirst(): Promise<void> {
+    const { signal } = this.#options
     signal?.throwIfAborted()
-    await new Promise<void>((resolve, reject) => {
+    return new Promise((resolve, reject) => {
       this.#opening = { resolve, reject }
       signal?.addEventListener('abort', () => reject(signal.reason), { once: true })
       this.#switch(async () => undefined).catch(reject)
     })
   }
 
+  /** Opens an outvoted member. Any failure upholds the verdict, because other errors may get the member replaced. */
+  async #appeal(verdict: Verdict): Promise<void> {
+    const { logger, signal } = this.#options
+    this.#verdict = verdict
+    try {
+      await this.#openFirst()
+      // A repair has set the state aside, together with its marker.
+      if (this.#verdict === undefined) return
+      const { history } = defined(this.#current.member, 'a member is open')
+      signal?.throwIfAborted()
+      signal?.addEventListener('abort', () => this.#verdict && history.stop(), { once: true })
+      await this.port.listen()
+      if (await history.appeal(verdict)) return await this.#liftVerdict(verdict)
+    } catch (error) {
+      if (!signal?.aborted) logger.warn('cannot compare this outvoted member again', { error })
+    }
+    // A clean stop would truncate the entries by which the next start compares.
+    await this.#switching
+    if (this.#generation?.member?.stopping === false) await this.#generation.member.abandon(() => this.#marking)
+    signal?.throwIfAborted()
+    throw new HistoryDiverged(verdict)
+  }
+
+  async #liftVerdict(verdict: Verdict): Promise<void> {
+    await this.#marking
+    await this.#markers.liftVerdict(verdict)
+    this.#verdict = undefined
+  }
+
   /** Runs the member, and every member that replaces it. */
   async start(): Promise<void> {
-    await this.#current.member?.prepare(this.#options.tls)
+    // A halted member may reopen its state while it waits for its peers.
+    for (let prepared: Generation | undefined; prepared !== this.#current; await this.#switching) {
+      prepared = this.#current
+      await prepared.member?.prepare(this.#options.tls)
+    }
     this.#isStarted = true
-    if (!this.#isStopping) this.#run(this.#current)
+    if (!this.#isStopping && !this.condition.is('outvoted')) this.#run(this.#current)
   }
 
   /** @throws Error if the engine cannot be closed */
@@ -201,6 +243,8 @@ export class Supervisor {
       await this.#openMember(condition)
     } catch (error) {
       if (!isStateDamage(error) || forceNewCluster !== false || !(await Wal.exists(files, directory.wal))) throw error
+      // The wait has no end, and the controller must learn of an outvoted pod.
+      if (this.#verdict !== undefined && config.managed) throw error
       await this.#waitForState(condition, error.message)
     }
   }
@@ -317,10 +361,12 @@ export class Supervisor {
       case 'releaseState':
         this.#mark(() => this.#markers.releaseState())
         break
-      case 'quarantine':
-        this.#mark(() => this.#markers.markOutvoted(action.divergence))
+      case 'quarantine': {
+        const scope = { commit: member?.consensus.status().commit, needsFullHash: condition.facts.hasOtherHash }
+        this.#mark(() => this.#markers.markOutvoted(this.#verdict ?? { ...action.divergence, ...scope }))
         void this.#marking.then(() => this.#fail(new HistoryDiverged(action.divergence)))
         break
+      }
       case 'waitForFiles':
         this.#reopenWhenFilesReturn(generation).catch(this.#fail)
         break
@@ -483,8 +529,8 @@ export class Supervisor {
   ): Promise<void> {
     const { files, directory, openRegions } = this.#options
     const snapshot = defined(message.snapshot, 'an accepted message has a snapshot')
-    const comparison = compareLogs(target.log, snapshot, leader)
-    if (comparison === 'differs') {
+    const comparison = compareLogs(target.log, snapshot, this.#verdict ? { ...leader, hasCompared: false } : leader)
+    if (comparison === 'differs' || (comparison === 'unknown' && this.#verdict !== undefined)) {
       const reason = `this member's state does not open, and the leader ${hexId(leader.id)} lacks the entry that it committed at index ${target.entryIndex}`
       this.condition.report({ kind: 'outvoted', divergence: { reason, majority: [leader.id] } })
       throw new RequestError('HistoryDiffers')
@@ -504,6 +550,7 @@ export class Supervisor {
         this.#history = { ...this.#history, uncheckedIndex: snapshot.index }
         await writeHistory(files, directory.member, this.#history)
       }
+      if (this.#verdict !== undefined) await this.#liftVerdict(this.#verdict)
       await target.writeLog(walOptions(this.#options), snapshot, plan)
       return this.#swapStates(snapshot.index, plan.keepsEntries)
     }

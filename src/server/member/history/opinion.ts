@@ -1,0 +1,60 @@
+/** Judges whether a peer has the history of a member that has not yet joined Raft. Pure. */
+import type { EntryReport } from '../peers/queries.ts'
+import { describeFork, type Evidence, isEmpty } from './evidence.ts'
+
+/** What two members have shown of their states and logs. */
+export interface Hearing {
+  /** The last entry that this member must not lose. */
+  readonly commit: number
+  /** The entry that both report: `commit`, or the end of the peer's log if that is earlier. */
+  readonly index: number
+  readonly own: Evidence & EntryReport
+  readonly peer: Evidence & EntryReport
+  /** True if the peer served a linearizable read first, and so has every entry that its cluster has committed. */
+  readonly isCurrent: boolean
+}
+
+export type Opinion =
+  /** `undecided`: the peer is behind, and what it applies next may decide. `unproven`: waiting will not help. */
+  | { readonly kind: 'same' | 'undecided' | 'unproven' }
+  /** A healthy member would stop for a false alarm, so this takes proof. The peer is the subject of the reason. */
+  | { readonly kind: 'differs'; readonly reason: string }
+
+export function judge(hearing: Hearing): Opinion {
+  const { commit, index, own, peer, isCurrent } = hearing
+  const fork = describeFork(own, peer)
+  if (fork !== undefined) return { kind: 'differs', reason: fork }
+  if (isCurrent && index < commit)
+    return {
+      kind: 'differs',
+      reason: `has a quorum, but lacks the entry that this member committed at index ${commit}`,
+    }
+  const entries = compareEntries(hearing)
+  const isApplied = index <= peer.appliedIndex
+  if (isApplied && entries === 'otherData') return { kind: 'differs', reason: `has another entry at index ${index}` }
+  // With the fast path, one entry can have two terms.
+  if (isApplied && entries === 'otherTerm') return { kind: 'unproven' }
+  if (peer.appliedIndex >= commit) return { kind: 'same' }
+  // An empty store fits every history, and a cluster that was bootstrapped again uses the same terms again.
+  return { kind: entries === 'sameData' || (entries === 'sameTerm' && !isEmpty(peer)) ? 'same' : 'undecided' }
+}
+
+/**
+ * True if the hearing would have shown a write that only this member has. The absence of a difference does not lift a
+ * verdict otherwise: if only this member wrote `k=1`, a peer that has overwritten and compacted `k` still fits.
+ * @param isLogVerdict true if the verdict rests on the leader's log alone, so that an equal entry refutes it
+ */
+export function isConclusive(hearing: Hearing, isLogVerdict: boolean): boolean {
+  const { commit, own, peer } = hearing
+  const hasSameEntry = compareEntries(hearing) === 'sameData'
+  if (own.appliedIndex < commit && !hasSameEntry) return false
+  if (peer.readRevision <= own.revision || (isLogVerdict && hasSameEntry)) return true
+  return peer.rows.some(({ modRevision }) => modRevision === own.revision)
+}
+
+function compareEntries({ own, peer }: Hearing): 'sameData' | 'otherData' | 'sameTerm' | 'otherTerm' | 'unknown' {
+  if (own.entryChecksum !== 0 && peer.entryChecksum !== 0)
+    return own.entryChecksum === peer.entryChecksum ? 'sameData' : 'otherData'
+  if (own.entryTerm === 0 || peer.entryTerm === 0) return 'unknown'
+  return own.entryTerm === peer.entryTerm ? 'sameTerm' : 'otherTerm'
+}
