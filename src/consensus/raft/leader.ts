@@ -174,3 +174,9 @@ export function onSnapshotReport(core: Core, id: MemberId, arrived: boolean): vo
   // sending more.
   progress.pause()
 }
+
+/** The application has delivered its state at `index` to `id` on its own, as for a repair. */
+export function onStateSent(core: Core, id: MemberId, index: Index): void {
+  assert(index <= core.log.committed, 'a state contains only committed entries', index, core.log.committed)
+  core.tracker.get(id)?.skipTo(index)
+}

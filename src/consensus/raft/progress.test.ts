@@ -199,3 +199,20 @@ test('a match index that is not below next fails an assertion', () => {
   assert.throws(() => progress({ match: 5, next: 5 }), BrokenInvariant)
   assert.throws(() => progress().reset({ match: 5, next: 5 }), BrokenInvariant)
 })
+
+for (const [at, next, index, want] of [
+  ['probe', 6, 20, ['probe', 21]],
+  ['probe', 30, 20, ['probe', 30]],
+  ['replicate', 30, 20, ['probe', 21]],
+  ['replicate', 30, 5, ['replicate', 30]],
+] as const) {
+  test(`a state at ${index} takes a follower from ${at} at ${next} to ${want.join(' at ')}, and acknowledges nothing`, () => {
+    const progress = new Progress({ match: 5, next, limits, isLearner: false, recentActive: true })
+    if (at === 'replicate') {
+      progress.becomeReplicate()
+      progress.sentEntries(next - progress.next, 0)
+    }
+    progress.skipTo(index)
+    assert.deepEqual([progress.state.at, progress.next, progress.match], [...want, 5])
+  })
+}

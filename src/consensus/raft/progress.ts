@@ -106,6 +106,15 @@ export class Progress {
     this.#probeFrom(this.#match + 1)
   }
 
+  /**
+   * The follower has received a state with last index `index`, which this leader did not ask to send. Probing continues
+   * after that state, because the entries after `match` may be truncated. `match` waits for an acknowledgement.
+   */
+  skipTo(index: Index): void {
+    const probed = this.#state.at === 'probe' ? this.#next - 1 : this.#match
+    if (index > probed) this.#probeFrom(index + 1)
+  }
+
   /** Switches to pipelined replication, starting after `match`. */
   becomeReplicate(): void {
     this.#state = { at: 'replicate', paused: false, inflights: new Inflights(this.#limits) }

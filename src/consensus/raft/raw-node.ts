@@ -20,7 +20,7 @@ import { onLeaderGone, startElection } from './election.ts'
 import { type Entry, type Index, isLocalThread, type MemberId, noMember, totalEntryBytes } from './entry.ts'
 import type { FastStatus } from './fast/options.ts'
 import { needsSnapshot } from './follower.ts'
-import { onSnapshotReport, onUnreachable } from './leader.ts'
+import { onSnapshotReport, onStateSent, onUnreachable } from './leader.ts'
 import { applyConfChange, restoreConfiguration } from './membership.ts'
 import { isResponse, isStorageMessage, type Message, newMessage } from './message.ts'
 import { forwardProposal, proposeData, proposeEntries } from './proposals.ts'
@@ -265,6 +265,11 @@ export class RawNode {
    */
   reportSnapshot(id: MemberId, ok: boolean): void {
     if (this.#core.role === 'leader') onSnapshotReport(this.#core, id, ok)
+  }
+
+  /** Reports that `id` has received the state at `index`, although the core did not ask to send a snapshot. */
+  reportStateSent(id: MemberId, index: Index): void {
+    if (this.#core.role === 'leader') onStateSent(this.#core, id, index)
   }
 
   /** Reports that `RaftConfig.readOldEntries` has finished a read. */

@@ -415,6 +415,10 @@ export class Consensus {
     this.#schedule()
   }
 
+  reportStateSent(id: bigint, index: number): void {
+    if (!this.#stopped) this.#node.reportStateSent(id, index)
+  }
+
   resumeReplication(): void {
     if (this.#stopped) return
     this.#node.resumeReplication()

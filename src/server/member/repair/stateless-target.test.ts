@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { flipBit } from '../../../../test/support/flip-bit.ts'
 import { startHosts, type TestHost, until } from '../../../../test/support/host-cluster.ts'
 import { keysOf } from '../../../../test/support/starts/member-on-disk.ts'
+import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { realClock } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
@@ -36,6 +37,41 @@ test('a state that does not open is deleted if the leader has seen its history',
   await breakState(b)
   await b.start()
   assert.deepEqual([b.host.repairStatus.repairs, existsSync(b.path('state.diverged.1'))], [1, false])
+})
+
+test("one transfer repairs a member that is behind the leader's log, while clients write", async () => {
+  const shortLog = { snapshotCount: 5, snapshotCatchupEntries: 1, retainedLogBytes: 0 }
+  await using cluster = await startHosts(['a', 'b', 'c'], shortLog)
+  const { a, b } = cluster
+  await b.loseState()
+  const { lastIndex } = a.host.member.consensus.status()
+  await until('the log is truncated', () => a.put('filler').then(() => a.host.member.logFirstIndex > lastIndex + 10))
+  const starting = b.start()
+  const transfer = b.hold('transfer')
+  await transfer.reached()
+  for (let i = 0; i < 20; i++) await a.put('during the transfer')
+  transfer.release()
+  await starting
+  assert.equal(b.log.match(/receiving database snapshot/g)?.length, 1)
+})
+
+test("an outvoted member whose state does not open is repaired only if the leader's log proves its history", async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { a, b } = cluster
+  const stopOutvoted = async (): Promise<void> => {
+    await b.host.recordFailure(new LogDiverged(7, 2, 3))
+    await b.stop()
+    await breakState(b)
+  }
+  for (let i = 0; i < 3; i++) await b.put('k')
+  // Unlike a clean stop, this keeps the entries.
+  await b.host.member.abandon(async () => undefined)
+  await stopOutvoted()
+  await b.start()
+  assert.ok(existsSync(b.path('state.diverged.1/state.dump')))
+  assert.ok(a.host.member.history.comparison.comparedPeers.has(b.host.memberId))
+  await stopOutvoted()
+  await assert.rejects(b.start(), { name: 'HistoryDiverged' })
 })
 
 for (const knowsEntry of [true, false]) {

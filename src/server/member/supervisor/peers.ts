@@ -248,11 +248,11 @@ export class Peers implements PeerLink {
     }
     const logFields = { 'to-peer': hexId(message.to), 'raft-index': message.snapshot?.index }
     this.#options.logger.info('sending database snapshot', logFields)
-    let hasStarted = false
+    let sentIndex: number | undefined
     member
       .sendState(traced, (snapshot, chunks) => {
-        hasStarted = true
-        span?.set('keelson.raft.snapshot.index', snapshot.snapshot?.index ?? 0)
+        sentIndex = snapshot.snapshot?.index ?? 0
+        span?.set('keelson.raft.snapshot.index', sentIndex)
         // A repair needs a term that is at least as recent as the state, which has only now been chosen.
         const term = isRepairSnapshot(message) ? member.raftTerm : message.term
         return this.transport.sendSnapshot(snapshot.to, {
@@ -264,9 +264,10 @@ export class Peers implements PeerLink {
         () => {
           this.#options.logger.info('sent database snapshot', logFields)
           report(true)
+          if (isRepairSnapshot(message)) member.consensus.reportStateSent(message.to, sentIndex ?? 0)
         },
         (error: unknown) => {
-          if (!hasStarted) this.transport.countUnsentSnapshot(message.to)
+          if (sentIndex === undefined) this.transport.countUnsentSnapshot(message.to)
           this.#options.logger.warn('failed to send database snapshot', { ...logFields, error })
           report(false, toError(error))
         },
