@@ -6,10 +6,12 @@ import type { PeerAuthenticator } from './authenticator.ts'
 import {
   checkHandshake,
   clusterMismatch,
+  type ExpectedProcess,
   type Handshake,
   memberMismatch,
   type PeerIdentity,
   type PeerRejection,
+  processMismatch,
 } from './handshake.ts'
 import type { PeerStats } from './peer-stats.ts'
 
@@ -19,6 +21,7 @@ export interface PeerAdmissionOptions {
   readonly log: Logger
   readonly unidentified: PeerStats
   readonly isRemoved: (id: bigint) => boolean
+  readonly isThisProcess: (expected: ExpectedProcess) => boolean
 }
 
 export class PeerAdmission {
@@ -30,7 +33,9 @@ export class PeerAdmission {
 
   /** Returns the reason to reject a member, or undefined if it is admitted. */
   #checkMember(handshake: Handshake): PeerRejection | undefined {
-    const { self, log, unidentified, isRemoved } = this.#options
+    const { self, log, unidentified, isRemoved, isThisProcess } = this.#options
+    // This is routine after a restart. It comes first, because a process of another cluster must not report a removal.
+    if (handshake.expected !== undefined && !isThisProcess(handshake.expected)) return processMismatch
     const rejection = checkHandshake(handshake, self, isRemoved)
     if (rejection === undefined) return undefined
     unidentified.receiveFailures++

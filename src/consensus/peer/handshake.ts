@@ -20,6 +20,9 @@ export interface PeerIdentity {
   readonly version: string
 }
 
+/** A process by its instance ID or, if a report of release 0.5 lacks that, by a process that it has a stream with. */
+export type ExpectedProcess = { readonly instance: string } | { readonly peerOf: string }
+
 export interface Handshake extends PeerIdentity {
   /** The intended receiver, or 0n for any member. */
   readonly to: bigint
@@ -29,6 +32,8 @@ export interface Handshake extends PeerIdentity {
   readonly movedUrls?: readonly string[]
   /** Identifies the caller's process, see `duplicate-members.ts`. Release 0.1 sends none. */
   readonly instance?: string
+  /** The receiver, if its address was learned (`learned-address.ts`). Release 0.5 ignores it. */
+  readonly expected?: ExpectedProcess | undefined
 }
 
 /** A rejected request: an HTTP status and a message for the caller's log. */
@@ -39,6 +44,7 @@ export interface PeerRejection {
 
 export const clusterMismatch: PeerRejection = { status: 412, text: 'cluster ID mismatch' }
 export const memberMismatch: PeerRejection = { status: 412, text: 'member ID mismatch' }
+export const processMismatch: PeerRejection = { status: 421, text: 'another process has this address now' }
 export const removedMember: PeerRejection = {
   status: 410,
   text: 'the member has been permanently removed from the cluster',
@@ -53,7 +59,7 @@ export function encodeHandshake(
   self: PeerIdentity,
   to: bigint,
   peerUrls: readonly string[] = [],
-  { movedUrls = [], instance }: Pick<Handshake, 'movedUrls' | 'instance'> = {},
+  { movedUrls = [], instance, expected }: Pick<Handshake, 'movedUrls' | 'instance' | 'expected'> = {},
 ): string {
   const query = new URLSearchParams({ version: self.version })
   if (self.memberId !== 0n) query.set('from', hexId(self.memberId))
@@ -62,6 +68,8 @@ export function encodeHandshake(
   if (peerUrls.length > 0) query.set('urls', peerUrls.join(','))
   if (movedUrls.length > 0) query.set('moved', movedUrls.join(','))
   if (instance !== undefined) query.set('instance', instance)
+  if (expected && 'instance' in expected) query.set('to-instance', expected.instance)
+  else if (expected) query.set('to-peer-of', expected.peerOf)
   return query.toString()
 }
 
@@ -76,6 +84,9 @@ export function parseHandshake(query: URLSearchParams): Handshake | undefined {
   }
   const urls = query.get('urls') ?? ''
   const [moved, instance] = [query.get('moved'), query.get('instance')]
+  // Other members are told the instance, in a header.
+  if (parseHexId(instance) === undefined) return undefined
+  const [toInstance, peerOf] = [query.get('to-instance'), query.get('to-peer-of')]
   return {
     memberId,
     to,
@@ -84,6 +95,8 @@ export function parseHandshake(query: URLSearchParams): Handshake | undefined {
     peerUrls: urls === '' ? [] : urls.split(','),
     ...(moved === null ? {} : { movedUrls: moved.split(',') }),
     ...(instance === null ? {} : { instance }),
+    ...(peerOf === null ? {} : { expected: { peerOf } }),
+    ...(toInstance === null ? {} : { expected: { instance: toInstance } }),
   }
 }
 

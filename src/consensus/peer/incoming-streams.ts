@@ -83,6 +83,10 @@ export class IncomingStreams<M> {
     return this.#streams.size
   }
 
+  hasStreamFrom(id: bigint): boolean {
+    return streamKinds.some((kind) => this.#streams.has(streamName(id, kind)))
+  }
+
   onProbe(nowMs: number, wasPaused: boolean): void {
     for (const stream of this.#streams.values()) stream.onProbe(nowMs, wasPaused, this.#options.limits.silenceMs)
   }

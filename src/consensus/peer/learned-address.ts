@@ -11,58 +11,105 @@
  *  2. Calls and snapshots use the candidate only while a stream is open there.
  *  3. Once DNS has led to the peer, the candidate is dropped until the peer connects again.
  *
+ * An address outlives its process, and the next process there may belong to another cluster with the same IDs. So:
+ *  4. A request to a candidate names the process that it was learned from, and any other process rejects it.
+ *  5. A candidate is dropped once its process is gone, or has been out of contact for a minute.
+ *
  * Two pods that were replaced in quick succession cannot reach each other at all. A member therefore reports the sources
- * that it has seen whenever it accepts a stream.
+ * of its open streams whenever it accepts a stream.
  */
 import { isIP } from 'node:net'
 import { hexId } from '../../base/bytes.ts'
-import { parseHexId } from './handshake.ts'
+import { type ExpectedProcess, parseHexId } from './handshake.ts'
 import { hasHostName } from './peer-url.ts'
 
-export class LearnedAddress {
-  #source: string | undefined
-  #candidate: string | undefined
+/** Twice the time for which DNS caches keep an old address. */
+export const candidateTtlMs = 60_000
 
-  /** The address that the peer's latest stream came from. */
-  get source(): string | undefined {
-    return this.#source
+/** The address that a process's stream came from. */
+export interface Source {
+  readonly address: string
+  readonly instance: string
+}
+
+export interface Candidate {
+  readonly address: string
+  readonly expected: ExpectedProcess
+}
+
+export class LearnedAddress {
+  readonly #nowMs: () => number
+  readonly #hasIncomingStream: () => boolean
+  #source: Source | undefined
+  #candidate: Candidate | undefined
+  #contactMs = 0
+
+  constructor(nowMs: () => number, hasIncomingStream: () => boolean) {
+    this.#nowMs = nowMs
+    this.#hasIncomingStream = hasIncomingStream
   }
 
-  candidateFor(url: string): string | undefined {
+  /** The source of the peer's latest stream, while it has one open. */
+  get source(): Source | undefined {
+    return this.#hasIncomingStream() ? this.#source : undefined
+  }
+
+  candidateFor(url: string): Candidate | undefined {
     return hasHostName(url) ? this.#candidate : undefined
   }
 
-  /** Records the source of an admitted stream. Returns true if the peer's previous stream had a different source. */
-  onStreamFrom(address: string, isConnected: boolean): boolean {
-    const hasMoved = this.#source !== undefined && this.#source !== address
-    this.#source = address
-    // After a move, a connection that still appears open may lead to a host that no longer exists.
-    if (hasMoved || !isConnected) this.#candidate = address
+  /** Records the source of an admitted stream. Returns true if the peer's previous stream had a different address. */
+  onStreamFrom({ address, instance }: Source, isConnected: boolean): boolean {
+    const previous = this.#source ?? { address, instance }
+    const hasMoved = previous.address !== address
+    this.#source = { address, instance }
+    // A connection that still appears open may lead to a process that no longer exists.
+    if (hasMoved || previous.instance !== instance || !isConnected) this.#learn({ address, expected: { instance } })
     return hasMoved
   }
 
   /** Records a source that another member has seen. This member's own observation takes precedence. */
-  onReported(address: string): void {
-    if (this.#source === undefined) this.#candidate = address
+  onReported(candidate: Candidate): void {
+    if (this.source === undefined) this.#learn(candidate)
   }
 
   onReachedThroughDns(): void {
     this.#candidate = undefined
   }
+
+  /** No process, or another one, listens at the candidate. A starting peer opens its own streams before it listens. */
+  onAbsent(candidate: Candidate): void {
+    if (candidate === this.#candidate && !this.#hasIncomingStream()) this.#candidate = undefined
+  }
+
+  /** Call it periodically. */
+  expire(isConnected: boolean): void {
+    if (isConnected || this.#hasIncomingStream()) this.#contactMs = this.#nowMs()
+    else if (this.#nowMs() - this.#contactMs > candidateTtlMs) this.#candidate = undefined
+  }
+
+  #learn(candidate: Candidate): void {
+    this.#candidate = candidate
+    this.#contactMs = this.#nowMs()
+  }
 }
 
-export type Sources = readonly (readonly [id: bigint, address: string])[]
+export type Sources = readonly (readonly [id: bigint, source: Source])[]
 
-/** Returns `ID=ADDRESS,ID=ADDRESS`. */
+/** Returns `ID=ADDRESS=INSTANCE,ID=ADDRESS=INSTANCE`. Release 0.5 neither sends nor reads the instances. */
 export function encodeSources(sources: Sources): string {
-  return sources.map(([id, address]) => `${hexId(id)}=${address}`).join()
+  return sources.map(([id, { address, instance }]) => `${hexId(id)}=${address}=${instance}`).join()
 }
 
-/** Skips malformed elements. */
-export function parseSources(text: string): Sources {
+/**
+ * Skips malformed elements.
+ * @param reporter the instance ID of the process that sent `text`
+ */
+export function parseSources(text: string, reporter: string): (readonly [id: bigint, candidate: Candidate])[] {
   return text.split(',').flatMap((element) => {
-    const [idText = '', address = ''] = element.split('=')
+    const [idText = '', address = '', instance] = element.split('=')
     const id = parseHexId(idText)
-    return id === undefined || isIP(address) === 0 ? [] : [[id, address] as const]
+    const expected = instance === undefined ? { peerOf: reporter } : { instance }
+    return id === undefined || isIP(address) === 0 ? [] : [[id, { address, expected }] as const]
   })
 }

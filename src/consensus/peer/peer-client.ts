@@ -11,7 +11,7 @@ import { readBody } from '../../platform/io/read-body.ts'
 import { TlsAgent } from '../../platform/tls/connect.ts'
 import type { PeerAuthenticator } from './authenticator.ts'
 import { dial } from './dial.ts'
-import { clusterMismatch, encodeHandshake, type PeerIdentity, removedMember } from './handshake.ts'
+import { clusterMismatch, type ExpectedProcess, encodeHandshake, type PeerIdentity, removedMember } from './handshake.ts'
 import { peerLimitsDefault } from './peer-limits.ts'
 import type { PeerTls } from './peer-tls.ts'
 import { parsePeerUrl } from './peer-url.ts'
@@ -59,6 +59,8 @@ export interface PeerClientOptions {
   readonly tls?: PeerTls | undefined
   /** Overrides the DNS address of a URL's host. The peer's certificate must still match the host name. */
   readonly addressOf?: (host: string, url: string) => string | undefined
+  /** The process that must respond at that address, if the address was learned. */
+  readonly expectedAt?: (url: string) => ExpectedProcess | undefined
   /** The caller's identity. Defaults to a non-member. */
   readonly identity?: PeerIdentity
   /** If set, each call carries a proof that the caller knows the cluster secret. */
@@ -98,7 +100,9 @@ export class PeerClient {
    * @throws RequestError if the remote handler threw one, and PeerCallError for every other failure
    */
   async call(url: string, name: string, body: Buffer, options: CallOptions): Promise<Buffer> {
-    const path = `${callPath}${encodeURIComponent(name)}?${encodeHandshake(this.#identity, options.to ?? 0n)}`
+    const expected = this.#options.expectedAt?.(url)
+    const handshake = encodeHandshake(this.#identity, options.to ?? 0n, [], { expected })
+    const path = `${callPath}${encodeURIComponent(name)}?${handshake}`
     const outgoing: OutgoingRequest = { method: 'POST', path, body, keepAlive: options.idempotent === true, options }
     const reply = await this.#send(url, outgoing)
     return reply.body

@@ -5,8 +5,8 @@ import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { BackOff } from './back-off.ts'
-import { clusterMismatch } from './handshake.ts'
-import { LearnedAddress } from './learned-address.ts'
+import { clusterMismatch, processMismatch, removedMember } from './handshake.ts'
+import { type Candidate, LearnedAddress, type Source } from './learned-address.ts'
 import { type DialFailure, OutgoingStream, type StreamKind, streamKinds } from './outgoing-stream.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import type { PeerStats } from './peer-stats.ts'
@@ -19,11 +19,12 @@ export interface PeerOptions {
   readonly log: Logger
   readonly limits: PeerLimits
   readonly stats: PeerStats
-  /** `address` replaces the DNS lookup. */
-  readonly dial: (url: string, kind: StreamKind, address: string | undefined) => ClientRequest
+  /** `learned` replaces the DNS lookup. */
+  readonly dial: (url: string, kind: StreamKind, learned: Candidate | undefined) => ClientRequest
+  readonly hasIncomingStream: () => boolean
   /** Called with each response from a URL. See the `recordChallenge` option of an outgoing stream. */
   readonly recordChallenge: (response: IncomingMessage, url: string) => boolean
-  readonly checkUpgrade: (response: IncomingMessage) => string | undefined
+  readonly checkUpgrade: (response: IncomingMessage, learned: Candidate | undefined) => string | undefined
   /**
    * Called when log messages were dropped or may have been lost. Losses are coalesced into one call, made in a
    * microtask.
@@ -36,7 +37,6 @@ export interface PeerOptions {
   readonly onRemoved: () => void
 }
 
-const removedStatus = 410
 /** A full queue may drop thousands of messages per second. */
 const dropWarningIntervalMs = 5_000
 
@@ -48,9 +48,9 @@ export class Peer {
   #movedUrls: readonly string[] = []
   /** The index of the URL that each stream uses. A failure advances it. */
   readonly #urlIndex: Record<StreamKind, number> = { control: 0, log: 0 }
-  readonly #learned = new LearnedAddress()
+  readonly #learned: LearnedAddress
   /** The learned address that each stream uses or will try next. Undefined if the stream uses DNS. */
-  readonly #address: Record<StreamKind, string | undefined> = { control: undefined, log: undefined }
+  readonly #candidate: Record<StreamKind, Candidate | undefined> = { control: undefined, log: undefined }
   #activeSinceMs: number | undefined
   #lastFailure = ''
   #nextDropWarningMs = 0
@@ -62,7 +62,8 @@ export class Peer {
   constructor(options: PeerOptions, urls: readonly string[]) {
     this.#options = options
     this.#urls = urls
-    const { limits } = options
+    const { limits, clock, hasIncomingStream } = options
+    this.#learned = new LearnedAddress(() => clock.monotonicMs(), hasIncomingStream)
     const control = new SendQueue({ messagesMax: limits.controlQueueMessages, bytesMax: limits.controlQueueBytes })
     const log = new SendQueue({ messagesMax: limits.logQueueMessages, bytesMax: limits.logQueueBytes })
     this.#queues = { control, log }
@@ -87,30 +88,30 @@ export class Peer {
   }
 
   /** The learned address at which the log stream is open, if that stream uses `url`. */
-  verifiedAddress(url: string): string | undefined {
-    return this.#streams.log.isOpen && this.urlFor('log') === url ? this.#address.log : undefined
+  verifiedCandidate(url: string): Candidate | undefined {
+    return this.#streams.log.isOpen && this.urlFor('log') === url ? this.#candidate.log : undefined
   }
 
-  /** The address that the peer's latest stream came from. */
-  get source(): string | undefined {
+  /** See `LearnedAddress.source`. */
+  get source(): Source | undefined {
     return this.#learned.source
   }
 
   /** Call when a stream from this peer has been admitted. */
-  onStreamFrom(source: string): void {
+  onStreamFrom(source: Source): void {
     if (!this.#learned.onStreamFrom(source, this.#activeSinceMs !== undefined)) return
     for (const kind of streamKinds) {
       const stream = this.#streams[kind]
       const candidate = this.#learned.candidateFor(this.urlFor(kind))
-      if (candidate === undefined || (stream.isOpen && this.#address[kind] === undefined)) continue
+      if (candidate === undefined || (stream.isOpen && this.#candidate[kind] === undefined)) continue
       // A stream that is open at an earlier source may lead to a clone of the peer, so DNS decides between the two.
-      this.#address[kind] = stream.isOpen ? undefined : candidate
+      this.#candidate[kind] = stream.isOpen ? undefined : candidate
       stream.reconnect('the peer has connected from a new address')
     }
   }
 
   /** Call when another member reports where this peer's streams come from. */
-  onSourceReported(source: string): void {
+  onSourceReported(source: Candidate): void {
     if (this.#activeSinceMs === undefined) this.#learned.onReported(source)
   }
 
@@ -148,7 +149,7 @@ export class Peer {
     if (urls.join() === this.#urls.join()) return
     this.#urls = urls
     this.#movedUrls = []
-    for (const kind of streamKinds) this.#address[kind] = undefined
+    for (const kind of streamKinds) this.#candidate[kind] = undefined
     this.reconnect('the addresses of the peer have changed')
   }
 
@@ -174,6 +175,7 @@ export class Peer {
   }
 
   onProbe(nowMs: number, wasPaused: boolean): void {
+    this.#learned.expire(this.#activeSinceMs !== undefined)
     for (const kind of streamKinds) this.#streams[kind].onProbe(nowMs, wasPaused)
   }
 
@@ -192,9 +194,13 @@ export class Peer {
       queue,
       stats,
       backOff: new BackOff({ entropy, minMs: limits.backOffMinMs, maxMs: limits.backOffMaxMs }),
-      dial: () => dial(this.urlFor(kind), kind, this.#address[kind]),
+      dial: () => {
+        // The candidate may have been dropped or replaced since this stream chose it.
+        this.#candidate[kind] &&= this.#learned.candidateFor(this.urlFor(kind))
+        return dial(this.urlFor(kind), kind, this.#candidate[kind])
+      },
       recordChallenge: (response) => recordChallenge(response, this.urlFor(kind)),
-      checkUpgrade,
+      checkUpgrade: (response) => checkUpgrade(response, this.#candidate[kind]),
       onOpen: () => this.#onOpen(kind),
       onClosed: (reason) => this.#onClosed(kind, reason),
       onFailed: (failure) => this.#onFailed(kind, failure),
@@ -213,12 +219,12 @@ export class Peer {
     log.info('established TCP streaming connection with remote peer', {
       ...this.#logFields(),
       'stream-writer-type': kind,
-      'learned-address': this.#address[kind],
+      'learned-address': this.#candidate[kind]?.address,
     })
     if (this.#activeSinceMs !== undefined || !streamKinds.every((each) => this.#streams[each].isOpen)) return
     this.#activeSinceMs = clock.monotonicMs()
     stats.active = true
-    if (streamKinds.every((each) => this.#address[each] === undefined)) this.#learned.onReachedThroughDns()
+    if (streamKinds.every((each) => this.#candidate[each] === undefined)) this.#learned.onReachedThroughDns()
     log.info('peer became active', this.#logFields())
   }
 
@@ -237,13 +243,15 @@ export class Peer {
   /** Logs a repeated failure only once, not on every attempt. */
   #onFailed(kind: StreamKind, { reason, status, connectionRefused }: DialFailure): void {
     const { log, onRemoved } = this.#options
-    const learned = this.#address[kind]
-    this.#address[kind] = learned === undefined ? this.#learned.candidateFor(this.urlFor(kind)) : undefined
-    if (this.#address[kind] === undefined) this.#urlIndex[kind]++
+    const learned = this.#candidate[kind]
+    this.#candidate[kind] = learned === undefined ? this.#learned.candidateFor(this.urlFor(kind)) : undefined
+    if (this.#candidate[kind] === undefined) this.#urlIndex[kind]++
     // Another process may hold a learned address by now.
     if (kind === 'control' && learned === undefined) this.#countRefusedConnection(connectionRefused)
     if (learned !== undefined) {
-      log.debug('failed to connect to a learned address', { ...this.#logFields(), address: learned, error: reason })
+      const { address } = learned
+      log.debug('failed to connect to a learned address', { ...this.#logFields(), address, error: reason })
+      if (connectionRefused || status === processMismatch.status) this.#learned.onAbsent(learned)
     } else if (reason !== this.#lastFailure) {
       this.#lastFailure = reason
       log.warn('failed to connect to remote peer', {
@@ -256,7 +264,8 @@ export class Peer {
       if (status === clusterMismatch.status && reason.endsWith(clusterMismatch.text))
         log.error('request sent was ignored due to cluster ID mismatch', this.#logFields())
     }
-    if (status === removedStatus) onRemoved()
+    // At a learned address, the response may come from another cluster that runs release 0.5.
+    if (status === removedMember.status && learned === undefined) onRemoved()
   }
 
   #countRefusedConnection(connectionRefused: boolean): void {

@@ -21,9 +21,9 @@ import { dial } from './dial.ts'
 import { DuplicateMembers } from './duplicate-members.ts'
 import { frameHeaderBytes } from './frame.ts'
 import type { MessageCodec, PeerHandlers } from './handlers.ts'
-import { encodeHandshake, type Handshake, type PeerIdentity } from './handshake.ts'
+import { type ExpectedProcess, encodeHandshake, type Handshake, type PeerIdentity, processMismatch } from './handshake.ts'
 import { IncomingStreams } from './incoming-streams.ts'
-import { parseSources } from './learned-address.ts'
+import { type Candidate, parseSources } from './learned-address.ts'
 import type { StreamKind } from './outgoing-stream.ts'
 import { Peer } from './peer.ts'
 import { type CallOptions, PeerCallError, PeerClient } from './peer-client.ts'
@@ -90,7 +90,7 @@ export class PeerTransport<M> {
     const { unidentified } = statsTable
     const proofs = new PeerAuthenticator({ secret, entropy })
     this.#proofs = proofs
-    const admission = new PeerAdmission({ self, proofs, log, unidentified, isRemoved: (id) => handlers.isRemoved(id) })
+    const admission = new PeerAdmission({ self, proofs, log, unidentified, isRemoved: (id) => handlers.isRemoved(id), isThisProcess: (expected) => this.#isThisProcess(expected) })
     const shared = { clusterId: self.clusterId, admission, proofs, clock, log, limits, statsTable }
     this.#requests = new PeerRequests({ ...shared, handlers })
     this.#incoming = new IncomingStreams({
@@ -112,6 +112,7 @@ export class PeerTransport<M> {
       proofs,
       identity: self,
       addressOf: (_host, url) => this.addressOf(url),
+      expectedAt: (url) => this.#verifiedCandidate(url)?.expected,
       maxResponseBytes: limits.callBytesMax,
     })
     this.#server = new PeerServer({
@@ -136,11 +137,20 @@ export class PeerTransport<M> {
 
   /** The address to use instead of DNS for a peer URL, if a stream is open at one (`learned-address.ts`). */
   addressOf(url: string): string | undefined {
+    return this.#verifiedCandidate(url)?.address
+  }
+
+  #verifiedCandidate(url: string): Candidate | undefined {
     for (const peer of this.#peers.values()) {
-      const address = peer.verifiedAddress(url)
-      if (address !== undefined) return address
+      const candidate = peer.verifiedCandidate(url)
+      if (candidate !== undefined) return candidate
     }
     return undefined
+  }
+
+  #isThisProcess(expected: ExpectedProcess): boolean {
+    if ('instance' in expected) return expected.instance === this.#instance
+    return this.#duplicates.hasReached(expected.peerOf)
   }
 
   /** Adds URLs to dial if a peer's registered ones fail. The handshake verifies which member responds there. */
@@ -341,9 +351,10 @@ export class PeerTransport<M> {
         log,
         limits: this.#limits,
         stats: this.#statsTable.of(id),
-        dial: (url, kind, address) => this.#dialStream(id, url, kind, address),
+        dial: (url, kind, learned) => this.#dialStream(id, url, kind, learned),
+        hasIncomingStream: () => this.#incoming.hasStreamFrom(id),
         recordChallenge: (reply, url) => this.#proofs.recordChallenge(url, reply, id),
-        checkUpgrade: (reply) => this.#checkUpgradeResponse(id, reply),
+        checkUpgrade: (reply, learned) => this.#checkUpgradeResponse(id, reply, learned?.expected),
         onUnreachable: () => handlers.onUnreachable(id),
         onGone: () => handlers.onGone?.(id),
         onRoundTrip: (seconds) => handlers.onRoundTrip?.(id, seconds),
@@ -354,37 +365,42 @@ export class PeerTransport<M> {
     this.#peers.set(id, peer)
   }
 
-  #dialStream(to: bigint, url: string, kind: StreamKind, address: string | undefined): ReturnType<typeof dial> {
+  #dialStream(to: bigint, url: string, kind: StreamKind, learned: Candidate | undefined): ReturnType<typeof dial> {
     const { self, tls } = this.#options
     const handshake = encodeHandshake(self, to, self.peerUrls(), {
       movedUrls: this.#movedUrls,
       instance: this.#instance,
+      expected: learned?.expected,
     })
     const path = `${streamPath}?kind=${kind}&${handshake}`
     const proof = this.#proofs.requestHeaders(url, path)
     const headers = { connection: 'Upgrade', upgrade: streamProtocol, [progressHeader]: '1', ...proof }
-    return dial(parsePeerUrl(url), { method: 'GET', path, headers, tls, address })
+    return dial(parsePeerUrl(url), { method: 'GET', path, headers, tls, address: learned?.address })
   }
 
   #dialSnapshot(to: bigint, url: string): ReturnType<typeof dial> {
     const { self, tls } = this.#options
-    const path = `${snapshotPath}?${encodeHandshake(self, to)}`
+    const { address, expected } = this.#verifiedCandidate(url) ?? {}
+    const path = `${snapshotPath}?${encodeHandshake(self, to, [], { expected })}`
     const headers = this.#proofs.requestHeaders(url, path)
-    return dial(parsePeerUrl(url), { method: 'POST', path, headers, tls, address: this.addressOf(url) })
+    return dial(parsePeerUrl(url), { method: 'POST', path, headers, tls, address })
   }
 
   /**
    * Checks that an upgrade response comes from a member of this cluster. The peer has already checked this member's
    * handshake.
    */
-  #checkUpgradeResponse(id: bigint, { headers }: IncomingMessage): string | undefined {
+  #checkUpgradeResponse(id: bigint, { headers }: IncomingMessage, expected?: ExpectedProcess): string | undefined {
     if (headers.upgrade !== streamProtocol)
       return `unexpected upgrade protocol in the response: ${headers.upgrade ?? 'none'}`
-    this.#duplicates.onReached(id, String(headers[instanceHeader]))
+    const instance = String(headers[instanceHeader])
+    // Release 0.5 accepts a stream that is meant for another process.
+    if (expected && 'instance' in expected && expected.instance !== instance) return processMismatch.text
+    this.#duplicates.onReached(id, instance)
     const cluster = headers[clusterHeader]
     if (cluster !== hexId(this.#options.self.clusterId))
       return `the response comes from another cluster: ${String(cluster)}`
-    for (const [other, source] of parseSources(String(headers[sourcesHeader] ?? '')))
+    for (const [other, source] of parseSources(String(headers[sourcesHeader] ?? ''), instance))
       this.#peers.get(other)?.onSourceReported(source)
     return undefined
   }
@@ -429,8 +445,10 @@ export class PeerTransport<M> {
    */
   #dialBack(handshake: Handshake, remoteAddress: string | undefined): void {
     this.#addUnknownPeer(handshake)
-    const peer = this.#peers.get(handshake.memberId)
-    if (remoteAddress !== undefined) peer?.onStreamFrom(unmapIpv4(remoteAddress))
+    const { memberId, instance } = handshake
+    const peer = this.#peers.get(memberId)
+    if (remoteAddress !== undefined && instance !== undefined)
+      peer?.onStreamFrom({ address: unmapIpv4(remoteAddress), instance })
     peer?.connectNow()
   }
 
