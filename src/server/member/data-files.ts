@@ -36,6 +36,8 @@ export const memberNames = {
   diskProbe: 'disk-probe.tmp',
   /** One of these exists while `--force-new-cluster` changes the data. */
   forcingMarkers: { keepRevisions: 'going-alone', skipRevisions: 'going-alone.skipping' },
+  /** Exists if the previous start had `--force-new-cluster`. */
+  forceRecord: 'force-new-cluster.done',
   /** A pod of release 0.4 wrote it in addition to the state's marker. This release only reads it. */
   legacyDivergenceMarker: 'DIVERGED',
 } as const

@@ -7,6 +7,7 @@ import { methods } from '../../support/client.ts'
 import type { ClusterMember } from '../../support/cluster.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 
 const put = (member: ClusterMember, key: string) => eventually('a put succeeds', () => member.client.put(key, 'v'))
@@ -107,6 +108,11 @@ test('--force-new-cluster is rejected while the cluster runs without the member'
   const stillMember = forced.spawn(['--force-new-cluster'])
   assert.equal((await forced.ended()).code, 2)
   assert.match(stillMember.transcript(), /the cluster still has a quorum/)
+
+  // Some installers drop the --initial-* flags after the first start.
+  await using withoutUrl = KeelsonProcess.spawn({ dataDir: forced.dataDir, args: ['--force-new-cluster'] })
+  await withoutUrl.waitForLine((line) => JSON.stringify(line).includes('the cluster still has a quorum'))
+  await withoutUrl.stop()
 
   await eventually('the removal', () => leader.client.call(methods.memberRemove, { id: forced.id }))
   const removedWhileDown = forced.spawn(['--force-new-cluster'])

@@ -9,7 +9,7 @@
  * 3. The log restarts after the resulting state. The cluster keeps its id.
  *
  * Once these steps have changed any data, the member cannot rejoin its old peers. If they are interrupted, the next
- * start therefore completes them, even without the flag. Starting again with the flag has no further effect.
+ * start therefore completes them, even without the flag. A later start ignores the flag: see `force-record.ts`.
  */
 
 import { join } from 'node:path'
@@ -28,7 +28,7 @@ import { decodeIdentity, loadStorage, type OpenedLog } from './bootstrap.ts'
 import { skipRevisions } from './import-backup.ts'
 import type { JoinOptions } from './join.ts'
 import { openOfflineMachine } from './offline-machine.ts'
-import { checkClusterIsDown } from './running-cluster.ts'
+import { checkClusterIsDown, type OwnUrls } from './running-cluster.ts'
 
 /** `skipRevisions` bumps the revision, so that clients cannot mistake new revisions for lost ones. */
 export type ForceNewClusterMode = 'keepRevisions' | 'skipRevisions'
@@ -45,7 +45,7 @@ export async function findInterruptedForceNewCluster(
 }
 
 interface ForceNewClusterOptions extends StartOptions, Pick<JoinOptions, 'tls'> {
-  readonly config: StartOptions['config'] & Pick<JoinOptions['config'], 'advertisePeerUrls'>
+  readonly config: StartOptions['config'] & OwnUrls
 }
 
 /** This member's state and WAL must be closed, and are closed again on return. */
@@ -62,8 +62,7 @@ export async function runForceNewCluster(options: ForceNewClusterOptions, mode: 
   const knowsOwnRemoval = membership.isRemoved(memberId) || committed.some((entry) => isRemovalOf(memberId, entry))
   // An interrupted attempt has already changed the state and must be finished.
   if (knowsOwnRemoval || (await findInterruptedForceNewCluster(files, directory.member)) === undefined) {
-    const { advertisePeerUrls } = options.config
-    await checkClusterIsDown({ ...options, membership, memberId, advertisePeerUrls, knowsOwnRemoval })
+    await checkClusterIsDown({ ...options, membership, memberId, knowsOwnRemoval })
   }
   const marker = join(directory.member, memberNames.forcingMarkers[mode])
   await files.makeDirectory(marker)

@@ -51,6 +51,7 @@ export interface StartConfig {
   /** Peer URLs of a cluster to join as a learner. If empty, `initialCluster` is used. */
   readonly join: readonly string[]
   readonly advertisePeerUrls: readonly string[]
+  readonly listenPeerUrls: readonly string[]
   /** The value of `--follow`, if it is given. */
   readonly follow?: readonly string[] | undefined
   /**

@@ -1,5 +1,8 @@
 /** Keeps `--force-new-cluster` from starting a second cluster with the ID of a cluster that is still running. */
 
+import { formatHostPort } from '../../../base/address.ts'
+import { parsePeerUrl } from '../../../consensus/peer/peer-url.ts'
+import { lookupAll } from '../../../platform/io/dns/lookup.ts'
 import { PeerClient } from '../../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
 import { canonicalUrl } from '../../../platform/io/canonical-url.ts'
@@ -12,6 +15,13 @@ import { StartupError } from './startup-error.ts'
 
 /** The timeout is short, because every recovery has to wait it out for the lost peers. */
 const timeoutMs = 3_000
+/** The default of `--initial-advertise-peer-urls`. Configuration templates also spell it out. */
+const unsetUrl = 'http://localhost:2380'
+
+export interface OwnUrls {
+  readonly advertisePeerUrls: readonly string[]
+  readonly listenPeerUrls: readonly string[]
+}
 
 export interface RunningClusterOptions {
   readonly clock: Clock
@@ -19,19 +29,19 @@ export interface RunningClusterOptions {
   readonly logger: Logger
   readonly membership: Membership
   readonly memberId: bigint
-  readonly advertisePeerUrls: readonly string[]
+  readonly config: OwnUrls
   /** This member's own state or log contains its removal. */
   readonly knowsOwnRemoval: boolean
 }
 
 /**
- * Checks that the old cluster is no longer running. A member that advertises different peer URLs only gets a warning:
- * it is a deliberate copy, and the running cluster never contacts it.
+ * Checks that the old cluster is no longer running. A deliberate copy only gets a warning, because the running cluster
+ * never contacts it.
  * @throws StartupError if this member was removed and a former peer responds, or if the other members have a quorum
  * without it
  */
 export async function checkClusterIsDown(options: RunningClusterOptions): Promise<void> {
-  const { clock, tls, logger, membership, memberId, advertisePeerUrls, knowsOwnRemoval } = options
+  const { clock, tls, logger, membership, memberId, config, knowsOwnRemoval } = options
   const peerUrls = membership.members().flatMap(({ id, peerUrls }) => (id === memberId ? [] : peerUrls))
   const client = new PeerClient({ clock, tls })
   const queryPeers = (linearizable: boolean) =>
@@ -62,13 +72,35 @@ export async function checkClusterIsDown(options: RunningClusterOptions): Promis
       throw new StartupError('removed', `this member was removed, and its cluster still runs at ${url}: ${advice}`)
     }
     if (withQuorum === undefined) return
-    const registered = listed.peerUrls.map(canonicalUrl)
-    if (advertisePeerUrls.some((own) => registered.includes(canonicalUrl(own)))) {
-      const advice = 'start this member without the flag, or stop all other members first'
+    if (!(await isDeliberateCopy(config, listed.peerUrls, logger))) {
+      const advice =
+        'start this member without the flag, or stop all other members first. To run a copy next to that cluster, give it ' +
+        `--listen-peer-urls and --initial-advertise-peer-urls of its own, other than the default ${unsetUrl}`
       throw new StartupError('badFlags', `--force-new-cluster: the cluster still has a quorum at ${url}: ${advice}`)
     }
     logger.warn('the original cluster is still running: this copy will have the same cluster ID', { 'peer-url': url })
   } finally {
     client.close()
   }
+}
+
+/** True if the operator has given this process a peer URL, and none of its URLs is the member's under another spelling. */
+export async function isDeliberateCopy(own: OwnUrls, registered: readonly string[], logger: Logger): Promise<boolean> {
+  if (own.advertisePeerUrls.includes(unsetUrl)) return false
+  const resolveAll = async (urls: readonly string[]): Promise<string[]> =>
+    (await Promise.all(urls.map((url) => resolveEndpoints(url, logger)))).flat()
+  const taken = await resolveAll(registered)
+  const used = await resolveAll([...own.advertisePeerUrls, ...own.listenPeerUrls])
+  return !used.some((endpoint) => taken.includes(endpoint))
+}
+
+/** Returns the URL's socket path, or its port with its host and with each address of that host. */
+async function resolveEndpoints(url: string, logger: Logger): Promise<string[]> {
+  const { address } = parsePeerUrl(canonicalUrl(url))
+  if ('path' in address) return [address.path]
+  const found = await lookupAll(address.host, {}).catch((error: unknown) => {
+    logger.warn('cannot look up a peer URL, so only its spelling is compared', { 'peer-url': url, error })
+    return []
+  })
+  return [address.host, ...found.map((each) => each.address)].map((host) => formatHostPort({ ...address, host }))
 }

@@ -10,7 +10,6 @@ export interface HostConfig extends StartConfig {
   readonly dataDir: string
   /** If empty, the WAL is inside the data directory. */
   readonly walDir: string
-  readonly listenPeerUrls: readonly string[]
   readonly autoRepair: boolean
 }
 

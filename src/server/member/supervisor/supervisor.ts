@@ -40,7 +40,8 @@ import { StatelessTarget } from '../repair/stateless-target.ts'
 import { RepairImpossible, type RepairStatus } from '../repair/status.ts'
 import { decodeIdentity } from '../start/bootstrap.ts'
 import type { LockedDataDirectory } from '../start/data-directory.ts'
-import { prepareStart } from '../start/prepare-start.ts'
+import { recordForceFlag, resolveForceFlag } from '../start/force-record.ts'
+import { prepareStart, type StartConfig } from '../start/prepare-start.ts'
 import { walOptions } from '../start-options.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
 import { chooseFormat } from '../transfer/file-offer.ts'
@@ -85,6 +86,7 @@ export class Supervisor {
   readonly #markers: Markers
   #generation: Generation | undefined
   #history = noRepairs
+  #forceNewCluster: StartConfig['forceNewCluster'] = false
   /** The verdict of an earlier process, until it is lifted. */
   #verdict: Verdict | undefined
   /** Settles `open`. Undefined once the first member has opened. */
@@ -140,9 +142,10 @@ export class Supervisor {
    * @throws RepairImpossible, HistoryDiverged, the signal's reason, or any error of the start other than damage
    */
   async open(): Promise<void> {
-    const { config, files, directory } = this.#options
+    const { files, directory } = this.#options
     this.#history = await readHistory(files, directory.member)
-    const verdict = config.forceNewCluster === false ? await this.#markers.readVerdict() : undefined
+    this.#forceNewCluster = await resolveForceFlag(this.#options)
+    const verdict = this.#forceNewCluster === false ? await this.#markers.readVerdict() : undefined
     await (verdict === undefined ? this.#openFirst() : this.#appeal(verdict))
   }
 
@@ -232,14 +235,17 @@ export class Supervisor {
   async #open(needsPreparing: boolean): Promise<void> {
     const { config, files, directory } = this.#options
     // Forcing a new cluster again would remove the members that were added since.
-    const forceNewCluster = this.#generation === undefined && config.forceNewCluster
+    const forceNewCluster = this.#generation === undefined && this.#forceNewCluster
     const condition = new MemberCondition()
     try {
       if (needsPreparing) {
         const { bootstrapped } = await prepareStart({ ...this.#options, config: { ...config, forceNewCluster } })
         this.hasBootstrapped ||= bootstrapped
       }
-      if (forceNewCluster !== false) await this.#markers.clearVerdict()
+      if (forceNewCluster !== false) {
+        await this.#markers.clearVerdict()
+        await recordForceFlag(this.#options)
+      }
       await this.#openMember(condition)
     } catch (error) {
       if (!isStateDamage(error) || forceNewCluster !== false || !(await Wal.exists(files, directory.wal))) throw error

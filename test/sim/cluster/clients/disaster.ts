@@ -1,4 +1,5 @@
 /** A fault: all members but one are lost permanently, and the survivor continues with `--force-new-cluster`. */
+import { memberDirectory, memberNames } from '../../../../src/server/member/data-files.ts'
 import type { FaultContext } from '../faults.ts'
 import type { Machine } from '../machine.ts'
 import type { World } from '../world.ts'
@@ -13,6 +14,8 @@ export async function forceNewCluster(strike: FaultContext): Promise<void> {
   world.runLog.count('new clusters forced')
   for (const machine of world.machines) if (machine !== survivor) machine.scrap()
   survivor.crash('power')
+  // The survivor may have been forced before, and not restarted since.
+  survivor.drive.disk.drop(`${memberDirectory('/data')}/${memberNames.forceRecord}`)
   survivor.forcesNewCluster = true
   if (random.chance(0.5)) survivor.crashAtFileCall('power', random.between(1, 80))
   await world.outside.sleep(forMs)

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict'
+import { rm } from 'node:fs/promises'
+import { test } from 'node:test'
+import { startHosts, type TestHost } from '../../../../test/support/host-cluster.ts'
+import { LogDiverged } from '../../../consensus/raft/divergence.ts'
+import type { StartConfig } from './prepare-start.ts'
+
+/** Returns the number of members after the restart. */
+async function restart(member: TestHost, forceNewCluster: StartConfig['forceNewCluster']): Promise<number> {
+  await member.stop()
+  await member.start({ config: { forceNewCluster } })
+  return member.host.cluster.members().length
+}
+
+test('a forgotten --force-new-cluster removes no member, until its file is deleted or a start lacks the flag', async () => {
+  await using cluster = await startHosts(['a'])
+  const { a } = cluster
+  const add = (name: string) => a.host.member.cluster.addMember([`unix://${a.path(name)}`], true, undefined)
+  await restart(a, true)
+  await add('b')
+  assert.deepEqual([await restart(a, true), await restart(a, true)], [2, 2])
+  await rm(/ignoring --force-new-cluster.*"path":"(.*?)".*delete this file/.exec(a.log)?.[1] ?? assert.fail(a.log))
+  assert.equal(await restart(a, true), 1)
+  await add('c')
+  assert.deepEqual([await restart(a, false), await restart(a, true)], [2, 1])
+  for (const name of ['d', 'e']) {
+    await add(name)
+    assert.equal(await restart(a, 'skipRevisions'), 1)
+  }
+})
+
+test('a flag that was there from the first start neither splits the cluster nor lifts a verdict', async () => {
+  await using cluster = await startHosts(['a', 'b'], { forceNewCluster: true })
+  const { a, b } = cluster
+  await b.host.recordFailure(new LogDiverged(7, 2, 3))
+  await Promise.all([a.stop(), b.stop()])
+  const starting = b.start()
+  await b.logs('it was outvoted')
+  await Promise.all([a.start(), starting])
+  assert.deepEqual([a.host.cluster.members().length, b.host.cluster.members().length], [2, 2])
+})
