@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Hearing, isConclusive, judge } from './opinion.ts'
+import { type Hearing, judge, judgeAppeal } from './opinion.ts'
 
 type Side = Partial<Hearing['own']>
 type Change = Partial<Omit<Hearing, 'own' | 'peer'>> & { readonly own?: Side; readonly peer?: Side }
@@ -28,7 +28,7 @@ const opinions: readonly (readonly [string, Change, string])[] = [
   ['has stored an unknown entry of another term', behind({ appliedIndex: 7, entryTerm: 3, entryChecksum: 0 }), 'undecided'],
   ['is behind in the same log', behind(), 'same'],
   ['is behind in the same term', behind({ entryChecksum: 0 }), 'same'],
-  ['is behind in the same term, and empty', behind({ entryChecksum: 0, revision: 1, rows: [] }), 'undecided'],
+  ['is behind in the same log, and empty', behind({ revision: 1, rows: [] }), 'undecided'],
   ['is behind the start of this log', { ...behind(), own: truncated }, 'undecided'],
   ['is behind although it has a quorum', { ...behind(), isCurrent: true }, 'differs'],
 ]
@@ -48,6 +48,14 @@ const proofs: readonly (readonly [string, Change, isLogVerdict: boolean, want: b
   ['an unapplied entry cannot be compared', { own: { appliedIndex: 9 }, peer: truncated }, false, false],
 ]
 for (const [name, change, isLogVerdict, want] of proofs) {
-  test(`a hearing ${want ? 'can' : 'cannot'} lift a verdict if ${name}`, () =>
-    assert.equal(isConclusive(hearing(change), isLogVerdict), want))
+  test(`a hearing ${want ? 'can' : 'cannot'} lift a verdict if ${name}`, () => {
+    const verdict = { majority: isLogVerdict ? [] : [2n, 3n], needsFullHash: false }
+    assert.equal(judgeAppeal(hearing(change), verdict).kind, want ? 'same' : 'unproven')
+  })
 }
+
+test("a scrub's verdict waits for a peer that has all revisions", () => {
+  const lagging = hearing(behind({ revision: 4 }))
+  const kinds = [true, false].map((needsFullHash) => judgeAppeal(lagging, { majority: [], needsFullHash }).kind)
+  assert.deepEqual(kinds, ['undecided', 'same'])
+})

@@ -1,4 +1,5 @@
 /** Judges whether a peer has the history of a member that has not yet joined Raft. Pure. */
+import type { Verdict } from '../condition/markers.ts'
 import type { EntryReport } from '../peers/queries.ts'
 import { describeFork, type Evidence, isEmpty } from './evidence.ts'
 
@@ -20,6 +21,14 @@ export type Opinion =
   /** A healthy member would stop for a false alarm, so this takes proof. The peer is the subject of the reason. */
   | { readonly kind: 'differs'; readonly reason: string }
 
+/** Like `judge` for an outvoted member, which needs proof of the same history. */
+export function judgeAppeal(hearing: Hearing, verdict: Pick<Verdict, 'majority' | 'needsFullHash'>): Opinion {
+  const opinion = judge(hearing)
+  if (opinion.kind !== 'same') return opinion
+  if (verdict.needsFullHash && hearing.peer.revision < hearing.own.revision) return { kind: 'undecided' }
+  return isConclusive(hearing, verdict.majority.length === 0) ? opinion : { kind: 'unproven' }
+}
+
 export function judge(hearing: Hearing): Opinion {
   const { commit, index, own, peer, isCurrent } = hearing
   const fork = describeFork(own, peer)
@@ -35,8 +44,8 @@ export function judge(hearing: Hearing): Opinion {
   // With the fast path, one entry can have two terms.
   if (isApplied && entries === 'otherTerm') return { kind: 'unproven' }
   if (peer.appliedIndex >= commit) return { kind: 'same' }
-  // An empty store fits every history, and a cluster that was bootstrapped again uses the same terms again.
-  return { kind: entries === 'sameData' || (entries === 'sameTerm' && !isEmpty(peer)) ? 'same' : 'undecided' }
+  // An empty store fits every history, and a cluster that was bootstrapped again can repeat its first entries.
+  return { kind: !isEmpty(peer) && (entries === 'sameData' || entries === 'sameTerm') ? 'same' : 'undecided' }
 }
 
 /**
@@ -44,10 +53,10 @@ export function judge(hearing: Hearing): Opinion {
  * verdict otherwise: if only this member wrote `k=1`, a peer that has overwritten and compacted `k` still fits.
  * @param isLogVerdict true if the verdict rests on the leader's log alone, so that an equal entry refutes it
  */
-export function isConclusive(hearing: Hearing, isLogVerdict: boolean): boolean {
-  const { commit, own, peer } = hearing
+function isConclusive(hearing: Hearing, isLogVerdict: boolean): boolean {
+  const { index, own, peer } = hearing
   const hasSameEntry = compareEntries(hearing) === 'sameData'
-  if (own.appliedIndex < commit && !hasSameEntry) return false
+  if (own.appliedIndex < index && !hasSameEntry) return false
   if (peer.readRevision <= own.revision || (isLogVerdict && hasSameEntry)) return true
   return peer.rows.some(({ modRevision }) => modRevision === own.revision)
 }

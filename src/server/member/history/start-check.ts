@@ -17,7 +17,7 @@ import { queryTimeoutMs, readCondition, readMembers, reportEntry } from '../peer
 import { type Comparison, describeDifferences } from './comparison.ts'
 import { isEmpty } from './evidence.ts'
 import { isUnknownCall } from './messages.ts'
-import { type Hearing, isConclusive, judge, type Opinion } from './opinion.ts'
+import { type Hearing, judge, judgeAppeal, type Opinion } from './opinion.ts'
 import { Vote } from './vote.ts'
 
 const firstRetryMs = 100
@@ -57,7 +57,7 @@ export class StartCheck {
   }
 
   /**
-   * For a member without a verdict. It waits for more than `queryTimeoutMs` only if a voter has another history.
+   * For a member without a verdict. It waits for more than `queryTimeoutMs` only if it finds signs of another history.
    * @returns the majority that outvotes this member, or undefined if it may start
    */
   async findDivergence(): Promise<Divergence | undefined> {
@@ -65,7 +65,9 @@ export class StartCheck {
     const question = { commit: consensus.status().commit, withValues: false, isThorough: true }
     const first = this.#ask({ ...question, isThorough: false })
     await comparison.waitBriefly(waitForMajority(first), queryTimeoutMs)
-    if (first.differences.size === 0 || first.vote.majority === 'same') return undefined
+    // A majority that is behind a committed entry can elect a leader, which then shows whether it has lost that entry.
+    const hasDoubt = first.differences.size > 0 || first.vote.majority === 'undecided'
+    if (!hasDoubt || first.vote.majority === 'same') return undefined
     for (let retries = 0; !signal.aborted; retries++) {
       const round = this.#ask(question)
       await waitForMajority(round)
@@ -148,11 +150,10 @@ export class StartCheck {
     const { comparison, memberId } = this.#options
     const round: Round = { vote: new Vote(comparison.voters), differences: new Map(), empty: new Set() }
     const count = (id: bigint, hearing: Hearing): Opinion['kind'] => {
-      const opinion = judge(hearing)
+      const opinion = verdict === undefined ? judge(hearing) : judgeAppeal(hearing, verdict)
       if (isEmpty(hearing.peer)) round.empty.add(id)
       if (opinion.kind === 'differs') round.differences.set(id, `member ${hexId(id)} ${opinion.reason}`)
-      const lacksProof = verdict !== undefined && !isConclusive(hearing, verdict.majority.length === 0)
-      return opinion.kind === 'same' && lacksProof ? 'unproven' : opinion.kind
+      return opinion.kind
     }
     round.vote.cast(memberId, 'same')
     round.vote.ask(comparison.otherVoters, (id) =>
