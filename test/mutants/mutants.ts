@@ -217,6 +217,21 @@ export const mutants: readonly Mutant[] = [
   ...mutate('server/member/bulk/bulk-jobs.ts', {
     'a stopped job keeps its memory': ['reservation.release()', ''],
   }),
+  ...mutate('server/member/start/force-record.ts', {
+    'a forgotten flag forces again': ['return false', 'return true'],
+    'a start without the flag keeps the record': ['await files.remove(path)', ''],
+  }),
+  ...mutate('server/member/start/running-cluster.ts', {
+    'an unset peer URL means a copy': ['own.advertisePeerUrls.includes(unsetUrl)', 'false'],
+  }),
+  ...mutate(
+    'consensus/peer/transport.ts',
+    {
+      'any process accepts a stream to a learned address': ['expected.instance === this.#instance', 'true'],
+      'any process of release 0.5 is trusted there': ['expected.instance !== instance', 'false'],
+    },
+    'test/peer/learned-address.test.ts',
+  ),
   ...mutate('server/member/history/comparison.ts', {
     'a witness that fits both sides counts': ['if (await this.#contradictsAll(id, opponents, request)) ', ''],
     'a witness that fits both page hashes counts': [' && more.length === 0', ''],

@@ -5,6 +5,8 @@ const running = 'repair/running-target'
 const stateless = 'repair/stateless-target'
 const source = 'repair/source'
 const supervisor = 'supervisor/supervisor'
+const startCheck = 'history/start-check'
+const opinion = 'history/opinion'
 const lateVolume = 'supervisor/late-volume'
 
 // biome-ignore format: one row per fault
@@ -21,13 +23,21 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 4: a CORRUPT alarm is ignored', 'dispatch-event', 'member.onAlarms()', '', source],
   ['rule 5: the state may lack an acknowledged entry', source, 'if (hasCheckedLog)', 'if (true)', source],
   ['rule 5: the member may vote again in the same term', 'repair/log-plan', 'vote : leader.id', 'vote : 0n', 'repair/log-plan'],
+  ['rule 5: a member without a state counts for a membership change', 'members/voting-members', 'isUnknownCall(error)', 'true', 'members/voting-members'],
+  ['rule 5: a promotion costs the quorum', 'members/member-changes', ' ?? this.#checkQuorumAfter(change, voting)', '', 'members/member-changes'],
+  ['rule 5: a second snapshot follows the repair', 'loop/consensus', 'this.#node.reportStateSent(id, index)', ';', stateless],
   ['rule 6: an empty mount point counts as damage', 'host', 'await waitForVolumes(options)', '', lateVolume],
   ['rule 7: a snapshot replaces another history', supervisor, 'await member?.history.requireSameHistory(message.from)', '', supervisor],
   ['rule 7: only one side of a hash difference is suspect', 'history/full-comparison', 'majority.length === 0', 'false', supervisor],
   ['rule 7: an outvoted member starts again', supervisor, 'if (await history.appeal(verdict))', 'if (true)', supervisor],
+  ['rule 7: a member joins Raft before it compares', 'member', 'status.commit > bootstrapIndex', 'false', startCheck],
+  ['rule 7: empty members outvote', 'history/comparison', '(await this.#isEmpty(id))', 'false', 'history/comparison'],
+  ['rule 7: a compaction lifts a verdict', opinion, 'modRevision === own.revision', 'true', opinion],
+  ["rule 7: a sample lifts a scrub's verdict", startCheck, 'verdict.needsFullHash &&', 'false &&', supervisor],
+  ['rule 7: a repair lifts a verdict without proof', supervisor, 'hasCompared: false', 'hasCompared: true', stateless],
   ['rule 7: --force-new-cluster keeps the verdict', supervisor, 'await this.#markers.clearVerdict()', ';', supervisor],
   ['rule 8: a snapshot deletes a disputed state', supervisor, "case 'keepState':", "case 'keepState': break", supervisor],
-  ['rule 8: a repair deletes a state that it cannot compare', supervisor, "comparison === 'unknown'", 'false', stateless],
+  ['rule 8: a repair deletes a state that it cannot compare', supervisor, "comparison === 'unknown' && hasFiles", 'false', stateless],
   ['rule 9: clients see the member go back', 'supervisor/client-view', 'earlier?.appliedIndex ?? 0', '0', 'supervisor/client-view'],
   ['rule 9: a swap drops acknowledged entries', running, "swap(fit === 'keep')", 'swap(false)', running],
 ]

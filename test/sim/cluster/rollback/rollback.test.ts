@@ -8,7 +8,12 @@ import { Simulator } from '../runner/simulator.ts'
 
 const mutant = 'histories-always-agree'
 const find = 'difference === undefined ?'
-const patches = { [mutant]: [patch('server/member/history/comparison.ts', find, `BROKEN || ${find}`)] }
+const patches = {
+  [mutant]: [
+    patch('server/member/history/comparison.ts', find, `BROKEN || ${find}`),
+    patch('server/member/history/start-check.ts', '!hasDoubt', 'BROKEN || !hasDoubt'),
+  ],
+}
 const worker = new URL('worker.ts', import.meta.url)
 const simulator: Simulator = await Simulator.openWorker(worker, patchesOf([mutant], patches))
 after(() => simulator[Symbol.dispose]())
