@@ -5,9 +5,9 @@ import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, createServer } from 'node:net'
 import { describe, type TestContext, test } from 'node:test'
 import { PeerClient } from '../../src/consensus/peer/peer-client.ts'
+import type { PeerTls } from '../../src/consensus/peer/peer-tls.ts'
 import { clusterHeader, instanceHeader, streamProtocol } from '../../src/consensus/peer/wire-names.ts'
 import { realClock } from '../../src/platform/io/clock.ts'
-import type { PeerTls } from '../../src/consensus/peer/peer-tls.ts'
 import { resolver } from '../../src/platform/io/dns/lookup.ts'
 import { TestCa } from '../support/certificates.ts'
 import { type MemberOptions, TestMember, testCluster } from './transport-harness.ts'
@@ -148,7 +148,10 @@ describe('a learned address', { skip, timeout: 120_000 }, () => {
     const upgrade = status === 101 ? `connection: Upgrade\r\nupgrade: ${streamProtocol}` : 'content-length: 0'
     const headers = `${upgrade}\r\n${clusterHeader}: ${testCluster.toString(16)}\r\n${instanceHeader}: f0`
     const server = createHttpServer().on('upgrade', (_request, socket) => {
-      socket.resume().on('error', () => socket.destroy()).on('end', () => socket.end())
+      socket
+        .resume()
+        .on('error', () => socket.destroy())
+        .on('end', () => socket.end())
       socket.write(`HTTP/1.1 ${status} Status\r\n${headers}\r\n\r\n`)
     })
     t.after(() => server.close())

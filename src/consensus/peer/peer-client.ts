@@ -11,7 +11,13 @@ import { readBody } from '../../platform/io/read-body.ts'
 import { TlsAgent } from '../../platform/tls/connect.ts'
 import type { PeerAuthenticator } from './authenticator.ts'
 import { dial } from './dial.ts'
-import { clusterMismatch, type ExpectedProcess, encodeHandshake, type PeerIdentity, removedMember } from './handshake.ts'
+import {
+  clusterMismatch,
+  type ExpectedProcess,
+  encodeHandshake,
+  type PeerIdentity,
+  removedMember,
+} from './handshake.ts'
 import { peerLimitsDefault } from './peer-limits.ts'
 import type { PeerTls } from './peer-tls.ts'
 import { parsePeerUrl } from './peer-url.ts'

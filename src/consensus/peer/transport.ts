@@ -21,7 +21,13 @@ import { dial } from './dial.ts'
 import { DuplicateMembers } from './duplicate-members.ts'
 import { frameHeaderBytes } from './frame.ts'
 import type { MessageCodec, PeerHandlers } from './handlers.ts'
-import { type ExpectedProcess, encodeHandshake, type Handshake, type PeerIdentity, processMismatch } from './handshake.ts'
+import {
+  type ExpectedProcess,
+  encodeHandshake,
+  type Handshake,
+  type PeerIdentity,
+  processMismatch,
+} from './handshake.ts'
 import { IncomingStreams } from './incoming-streams.ts'
 import { type Candidate, parseSources } from './learned-address.ts'
 import type { StreamKind } from './outgoing-stream.ts'
@@ -90,7 +96,14 @@ export class PeerTransport<M> {
     const { unidentified } = statsTable
     const proofs = new PeerAuthenticator({ secret, entropy })
     this.#proofs = proofs
-    const admission = new PeerAdmission({ self, proofs, log, unidentified, isRemoved: (id) => handlers.isRemoved(id), isThisProcess: (expected) => this.#isThisProcess(expected) })
+    const admission = new PeerAdmission({
+      self,
+      proofs,
+      log,
+      unidentified,
+      isRemoved: (id) => handlers.isRemoved(id),
+      isThisProcess: (expected) => this.#isThisProcess(expected),
+    })
     const shared = { clusterId: self.clusterId, admission, proofs, clock, log, limits, statsTable }
     this.#requests = new PeerRequests({ ...shared, handlers })
     this.#incoming = new IncomingStreams({

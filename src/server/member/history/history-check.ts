@@ -135,7 +135,8 @@ export class HistoryCheck {
     if (this.#suspect === undefined) return true
     const { signal } = this.#current
     const { agreeing } = await this.#tally(this.#suspect)
-    if (signal.aborted || this.#options.condition.is('abstaining') || !this.comparison.isMajority(agreeing)) return false
+    if (signal.aborted || this.#options.condition.is('abstaining') || !this.comparison.isMajority(agreeing))
+      return false
     this.#supersede()
     this.#onAgreed()
     return true

@@ -25,7 +25,11 @@ const opinions: readonly (readonly [string, Change, string])[] = [
   ['has applied another entry', { peer: { entryChecksum: 8 } }, 'differs'],
   ['has another entry that it may yet drop', { peer: { entryChecksum: 8, appliedIndex: 9 } }, 'undecided'],
   ['has applied an unknown entry of another term', { peer: { entryTerm: 3, entryChecksum: 0 } }, 'unproven'],
-  ['has stored an unknown entry of another term', behind({ appliedIndex: 7, entryTerm: 3, entryChecksum: 0 }), 'undecided'],
+  [
+    'has stored an unknown entry of another term',
+    behind({ appliedIndex: 7, entryTerm: 3, entryChecksum: 0 }),
+    'undecided',
+  ],
   ['is behind in the same log', behind(), 'same'],
   ['is behind in the same term', behind({ entryChecksum: 0 }), 'same'],
   ['is behind in the same log, and empty', behind({ revision: 1, rows: [] }), 'undecided'],

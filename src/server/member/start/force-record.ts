@@ -14,7 +14,8 @@ interface RecordOptions extends Pick<StartOptions, 'files' | 'directory' | 'logg
   readonly config: Pick<StartConfig, 'forceNewCluster'>
 }
 
-const advice = 'remove the flag. To force a new cluster again, stop all members, delete this file, and start with the flag'
+const advice =
+  'remove the flag. To force a new cluster again, stop all members, delete this file, and start with the flag'
 
 /** Returns the setting that this start acts on. The controller's `skipRevisions` is a new request each time. */
 export async function resolveForceFlag(options: RecordOptions): Promise<StartConfig['forceNewCluster']> {

@@ -1,12 +1,12 @@
 /** Keeps `--force-new-cluster` from starting a second cluster with the ID of a cluster that is still running. */
 
 import { formatHostPort } from '../../../base/address.ts'
-import { parsePeerUrl } from '../../../consensus/peer/peer-url.ts'
-import { lookupAll } from '../../../platform/io/dns/lookup.ts'
 import { PeerClient } from '../../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
+import { parsePeerUrl } from '../../../consensus/peer/peer-url.ts'
 import { canonicalUrl } from '../../../platform/io/canonical-url.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
+import { lookupAll } from '../../../platform/io/dns/lookup.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { hedgedRequest } from './hedged-request.ts'
