@@ -24,12 +24,12 @@ export class SmallDisk implements Disposable {
     return status === 0 ? new SmallDisk(path) : `no file system can be mounted here: ${error?.message ?? stderr}`
   }
 
-  /** Leaves no free blocks. Concurrent writes may force a retry. */
-  fill(): void {
+  /** Leaves only `freeBytes`. Concurrent writes may force a retry. */
+  fill(freeBytes = 0): void {
     let problem = ''
     for (let tries = 0; tries < 100; tries++) {
       const { blocks, bfree, bsize } = statfsSync(this.#path)
-      problem = this.#resize((blocks - bfree) * bsize)
+      problem = this.#resize((blocks - bfree) * bsize + freeBytes)
       if (problem === '') return
     }
     throw new Error(`${this.#path} does not get full: ${problem}`)

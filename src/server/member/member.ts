@@ -22,6 +22,7 @@ import type { KeyReads } from './access/key-reads.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
 import type { LogTruncator } from './background/log-truncator.ts'
 import type { MemberCondition } from './condition/member-condition.ts'
+import { mayDiffer } from './condition/transitions.ts'
 import type { HistoryCheck } from './history/history-check.ts'
 import type { MemberLeases } from './leases/member-leases.ts'
 import type { Consensus } from './loop/consensus.ts'
@@ -193,19 +194,31 @@ export class Member implements MemberPort {
     if (this.condition.needsRepair) return this.#close({ willReopen: false })
     if (!this.isReadOnly()) {
       await machine.drain()
-      await truncator.truncate(0)
+      // Without a flush, the Raft log keeps the entries.
+      await truncator.truncate(0, { flush: (await machine.engine.memtables?.hasRoomToFlush()) !== false })
     }
     await this.#close({ willReopen: true })
   }
 
   /**
-   * Stops without flushing, because a snapshot replaces this member's state.
+   * Stops without truncating the log, because a snapshot replaces this member's state.
    * @param replaceLog called after all writes have stopped, while the log is still open
    */
   async abandon(replaceLog: (log: Log) => Promise<void>): Promise<void> {
     await this.#stopWork()
+    if (mayDiffer(this.condition.facts)) await this.#flushKeptState()
     await replaceLog(this.#parts.log)
     await this.#close({ willReopen: false })
+  }
+
+  /** A state whose history is in doubt outlives its Raft log. After a failure, it still has the engine's own log. */
+  async #flushKeptState(): Promise<void> {
+    try {
+      await this.machine.drain()
+      await this.machine.engine.memtables?.flush()
+    } catch (error) {
+      this.#logger.warn('failed to flush the state that is kept', { error, advice: 'do not delete its *.log files' })
+    }
   }
 
   async #stopWork(): Promise<void> {

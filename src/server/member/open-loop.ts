@@ -144,6 +144,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
       snapshotCount: config.snapshotCount,
       keepEntries: config.snapshotCatchupEntries,
       damage: machine.engine.damage,
+      memtables: machine.engine.memtables,
       // Regions read the log to supply their own members, which the Raft core does not track.
       replicatedIndex: options.openRegions === undefined ? () => consensus.replicatedIndex : undefined,
       isFollower: () => consensus.role !== 'leader',

@@ -77,7 +77,7 @@ async function placeInitialMembers({ machine, core, options }: RegionsParts, con
     for (const id of ids) membership.setPlacement(id, initialMemberPlacement(region, ids, formatTopology(topology)))
   }
   await engine.write(membership.takeOps(), { sync: true })
-  await engine.sync()
+  await engine.memtables?.flush()
   if (isImplicit) {
     const advice = 'add more with `keelsonctl region add NAME --members name=peerURL,...`'
     options.logger.info(`no --c-raft-initial-topology: all initial members form one region; ${advice}`, {

@@ -20,16 +20,19 @@ const valueFor = (key: string): string => createHash('shake256', { outputLength:
 // With RocksDB, the first half of the keys is in a table file, and the second half in RocksDB's log.
 before(async () => {
   for (const storageEngine of ['rocksdb', 'memory'] as const) {
+    const [dataDir, copy] = [join(root, `running-${storageEngine}`), join(root, storageEngine)]
     for (const keys of [allKeys.slice(0, 20), allKeys.slice(20)]) {
       await withRunningMember(
         realFiles,
-        { config: { dataDir: join(root, storageEngine), storageEngine } },
+        { config: { dataDir, storageEngine } },
         async (host) => {
           for (const key of keys) {
             await put(host, key, valueFor(key))
             await host.member.machine.drain()
           }
           await host.member.machine.sync()
+          // A clean stop would flush RocksDB's log.
+          if (keys.at(-1) === allKeys.at(-1)) await cp(dataDir, copy, { recursive: true })
         },
       )
     }

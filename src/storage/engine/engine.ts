@@ -108,6 +108,22 @@ export interface LiveFiles {
 }
 
 /**
+ * Until a write is in a table file, the engine's only copy on disk is in a file named `*.log`, which cleanup scripts
+ * delete or empty. A write that the Raft log cannot repeat must therefore be flushed, and not only synced.
+ */
+export interface Memtables {
+  /** Resolves when all completed writes are in table files. Much slower than `Engine.sync`. */
+  flush(): Promise<void>
+  /** False if the disk is so full that a flush might fail the engine. */
+  hasRoomToFlush(): Promise<boolean>
+  /**
+   * Returns a cheap check of whether the writes completed so far have reached table files. Each write and `flush`
+   * updates its result.
+   */
+  track(): () => boolean
+}
+
+/**
  * Keys must not be empty, but values may be. Buffers passed in must not be modified until the promise resolves.
  * Returned Buffers belong to the caller. After `close`, every call rejects with StorageError `Closed`.
  */
@@ -171,6 +187,9 @@ export interface Engine extends AsyncDisposable {
 
   /** Resolves when all earlier writes are durable. */
   sync(): Promise<void>
+
+  /** Provided by engines whose `sync` relies on a log of their own. */
+  readonly memtables?: Memtables
 
   /** Reclaims the space of overwritten and deleted rows in `range` (by default all keys). May take seconds. */
   compact(range?: KeyRange): Promise<void>

@@ -16,6 +16,10 @@ export function isManifestName(name: string): boolean {
   return /^MANIFEST-\d{6,15}$/.test(name)
 }
 
+export function parseManifestNumber(name: string): number {
+  return Number(name.slice('MANIFEST-'.length))
+}
+
 export function tableName(number: number): string {
   return `${String(number).padStart(6, '0')}.sst`
 }
@@ -39,7 +43,7 @@ export function isCopiedFileName(name: string): boolean {
  */
 export function findOverriddenManifest(names: readonly string[], current: string): string | undefined {
   if (!names.includes(current)) return undefined
-  const numberOf = (name: string): number => Number(name.slice('MANIFEST-'.length))
   const lastLog = names.reduce((last, name) => Math.max(last, parseLogNumber(name) ?? 0), 0)
-  return names.find((name) => isManifestName(name) && numberOf(name) > numberOf(current) && numberOf(name) < lastLog)
+  const isOverridden = (number: number): boolean => number > parseManifestNumber(current) && number < lastLog
+  return names.find((name) => isManifestName(name) && isOverridden(parseManifestNumber(name)))
 }

@@ -2,6 +2,7 @@
  * Compares the files of an open database with what RocksDB has in memory. RocksDB keeps using a deleted file through its
  * descriptor, and reads its MANIFEST and its log only at the next start.
  */
+import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { deviceReader } from '../../platform/io/device-reader.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
@@ -9,7 +10,7 @@ import { type DamageLatch, damageError, findFault } from './damage.ts'
 import type { LiveFiles } from './engine.ts'
 import { findDatabaseFile, tableName } from './rocksdb-files.ts'
 import type { RocksDbHandle } from './rocksdb-handle.ts'
-import { findHole, liveLogs } from './rocksdb-log.ts'
+import { findHole, hasFirstRecord, liveLogs } from './rocksdb-log.ts'
 import { readManifest } from './rocksdb-manifest.ts'
 import { checkTable, sizeOf } from './rocksdb-verify.ts'
 import type { StorageError } from './storage-error.ts'
@@ -63,6 +64,16 @@ export class RocksDbLiveFiles implements LiveFiles {
     const logFault = (await check()) && (await pauseWrites(async () => (await check()) && check()))
     if (logFault !== undefined) await flush()
     return logFault
+  }
+
+  /** True if the log of a memtable was deleted or emptied. Reads only a few bytes. Writes must be paused. */
+  async lacksLog(): Promise<boolean> {
+    const { directory, handle } = this.#database
+    let logs = 0
+    for (const name of liveLogs(await realFiles.list(directory), handle.property('min-log-number-to-keep')))
+      if (await hasFirstRecord(join(directory, name))) logs++
+    const activeMemtables = handle.property('num-entries-active-mem-table') > 0 ? 1 : 0
+    return logs < activeMemtables + handle.property('num-immutable-mem-table')
   }
 
   /** Reads all table files on this thread, a megabyte at a time. Reports and returns the first damage. */

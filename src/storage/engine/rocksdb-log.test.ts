@@ -151,3 +151,19 @@ for (const { name, logs, file, keeps, later } of holes) {
     assert.equal(await findHole(directory, await readManifest(directory)), undefined)
   })
 }
+
+// A crash during a flush leaves two logs. An edit records the newest sequence number, which can be in the second.
+for (const [name, manifest, edits] of [
+  ['a flush', 'MANIFEST-000004', [edit(300)]],
+  ['a merge before the first flush', 'MANIFEST-000299', [edit(298), Buffer.of(4, 20)]],
+] as const) {
+  test(`a deleted older log is a hole although ${name} has recorded its last sequence number`, async (t) => {
+    const directory = testDirectory(t)
+    await writeFile(join(directory, 'CURRENT'), `${manifest}\n`)
+    await writeFile(join(directory, manifest), logOf(edits))
+    const read = await readManifest(directory)
+    const file = join(directory, '000301.log')
+    await writeFile(file, logOf([batch(read.lastSequence + 1, 1)]))
+    assert.deepEqual(await findHole(directory, read), { file, offset: 0, later: [] })
+  })
+}

@@ -16,7 +16,7 @@
  */
 import { join } from 'node:path'
 import { crc32c } from '../../base/crc32c.ts'
-import type { FileReader } from '../../platform/io/files.ts'
+import { errorCode, type FileReader } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { parseLogNumber } from './rocksdb-files.ts'
 
@@ -117,23 +117,31 @@ export interface LogHole {
   readonly later: readonly string[]
 }
 
-/**
- * Finds the first corruption or gap in a database's live logs. Undefined if they are intact.
- * @param manifest the live logs must continue from its `lastSequence` at the latest
- */
+/** Where the live logs must begin, according to the MANIFEST. */
+export interface LogStart {
+  readonly firstLiveLog: number
+  /** True if `firstLiveLog` is the number of a file, and not only a lower bound. */
+  readonly namesFirstLog: boolean
+  /** The logs continue from this sequence number at the latest. */
+  readonly flushedSequenceMax: number
+}
+
+/** Finds the first corruption or gap in a database's live logs. Undefined if they are intact. */
 export async function findHole(
   directory: string,
-  manifest: { readonly firstLiveLog: number; readonly lastSequence: number },
+  start: LogStart,
   reader: FileReader = realFiles,
 ): Promise<LogHole | undefined> {
-  const logs = liveLogs(await realFiles.list(directory), manifest.firstLiveLog).map((name) => join(directory, name))
+  const names = liveLogs(await realFiles.list(directory), start.firstLiveLog)
+  const lacksFirstLog = start.namesFirstLog && !names.some((name) => parseLogNumber(name) === start.firstLiveLog)
+  const logs = names.map((name) => join(directory, name))
   let next: bigint | undefined
   for (const [i, file] of logs.entries()) {
     const bytes = await reader.readFile(file)
     const found = findContiguousEnd(bytes, next)
     // RocksDB starts another log only after it has written to the current one, so the oldest write is in the oldest log.
     const lacksStart =
-      next === undefined && found.first !== undefined && (i > 0 || found.first > manifest.lastSequence + 1)
+      next === undefined && found.first !== undefined && (i > 0 || lacksFirstLog || found.first > start.flushedSequenceMax + 1)
     const offset = lacksStart ? 0 : found.end
     if (offset < bytes.length) return { file, offset, later: logs.slice(i + 1) }
     next = found.next
@@ -152,6 +160,18 @@ export async function findFirstWrite(
     if (first !== undefined) return { log, sequence: first.data.readBigUInt64LE(0) }
   }
   return undefined
+}
+
+/** False if the log is missing or empty, or was emptied. RocksDB keeps its offset then, so the file starts with zeros. */
+export async function hasFirstRecord(path: string): Promise<boolean> {
+  const header = Buffer.alloc(headerBytes)
+  try {
+    const file = await realFiles.open(path, { mode: 'read' })
+    await file.read(header, 0).finally(() => file.close())
+  } catch (error) {
+    if (errorCode(error) !== 'ENOENT') throw error
+  }
+  return header.some((byte) => byte !== 0)
 }
 
 /** Oldest first. */

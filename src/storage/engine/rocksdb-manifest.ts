@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { FileReader } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { FieldReader } from './rocksdb-coding.ts'
-import { isManifestName, tableName } from './rocksdb-files.ts'
+import { isManifestName, parseManifestNumber, tableName } from './rocksdb-files.ts'
 import { logBlockBytes, readLog } from './rocksdb-log.ts'
 import { newerFormatError } from './storage-error.ts'
 
@@ -56,6 +56,7 @@ export class Manifest {
   tableNumberMax = 0
   /** The offset after the last edit that has been read. */
   bytes = 0
+  #hasSequence = false
   readonly #directory: string
   readonly #reader: FileReader
   readonly #sequences = new Map<string, { readonly first: number; readonly last: number }>()
@@ -91,6 +92,11 @@ export class Manifest {
     }
   }
 
+  /** A flush records the number of the next log. An open records only a bound, below the number of its new MANIFEST. */
+  get namesFirstLog(): boolean {
+    return this.firstLiveLog > parseManifestNumber(this.name)
+  }
+
   /** The lowest and the highest sequence number in a table file. Unbounded if the file is not live. */
   sequencesOf(table: string): { readonly first: number; readonly last: number } {
     return this.#sequences.get(table) ?? { first: 0, last: Number.POSITIVE_INFINITY }
@@ -112,7 +118,9 @@ export class Manifest {
           // This field follows the log number.
           const sequence = edit.varint()
           this.lastSequence = Math.max(this.lastSequence, sequence)
-          if (isFlush) this.flushedSequenceMax = sequence
+          // An open that finds no log records its sequence number without a log number.
+          if (isFlush || !this.#hasSequence) this.flushedSequenceMax = sequence
+          this.#hasSequence = true
           break
         }
         case tags.nextFileNumber:

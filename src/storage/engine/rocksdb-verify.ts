@@ -31,10 +31,11 @@ export async function verifyDatabaseFiles(directory: string, { verifyTables, sig
     if (!isListed && !['CURRENT', manifest.name, checkpointFileName].includes(name))
       throw new Error(`${name} is not part of the database`)
   }
-  // The start of the logs is checked below, with a tighter bound.
+  // The start of the logs is checked below, with its own message.
   const hole = await findHole(directory, {
     firstLiveLog: manifest.firstLiveLog,
-    lastSequence: Number.POSITIVE_INFINITY,
+    namesFirstLog: false,
+    flushedSequenceMax: Number.POSITIVE_INFINITY,
   })
   if (hole !== undefined) throw new Error(`${basename(hole.file)} is damaged at offset ${hole.offset}`)
   // A copy taken during a flush has two logs. The applied record is in the newer one, and the row counts would not reveal

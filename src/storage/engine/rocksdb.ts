@@ -5,7 +5,8 @@
  * database (`rocksdb-handle.ts`), writes stay in order, and errors include a remedy.
  *
  * RocksDB's own log is not synced on every write. After a power loss, the state may be an older prefix of the writes
- * (`rocksdb-log.ts` ensures this), and the Raft log is replayed from its applied index.
+ * (`rocksdb-log.ts` ensures this), and the Raft log is replayed from its applied index. The same happens if that log is
+ * deleted, because the Raft log keeps every entry that is not in a table file (`rocksdb-memtables.ts`).
  */
 
 import { join } from 'node:path'
@@ -45,6 +46,7 @@ import { findDatabaseFile } from './rocksdb-files.ts'
 import { type Cursor, RocksDbHandle } from './rocksdb-handle.ts'
 import { RocksDbLiveFiles } from './rocksdb-live-files.ts'
 import { loadRocksDb } from './rocksdb-loader.ts'
+import { RocksDbMemtables } from './rocksdb-memtables.ts'
 import { forgetUncleanStarts, recoverDatabase } from './rocksdb-recovery.ts'
 import { chunkBytes, countAll, RocksDbView, scanAll, viewChunkBytes } from './rocksdb-scan.ts'
 import { readStats } from './rocksdb-stats.ts'
@@ -131,7 +133,8 @@ export async function openRocksDb(directory: string, tuning: Partial<RocksDbTuni
   try {
     // RocksDB assigns each database a unique id on creation.
     const name = await realFiles.readFile(join(directory, 'IDENTITY'))
-    return new RocksDbEngine(handle, directory, name, cleanStop, await realFiles.identify?.(directory))
+    const identity = await realFiles.identify?.(directory)
+    return new RocksDbEngine({ handle, directory, options, name, cleanStop, identity })
   } catch (error) {
     await handle.close()
     throw translateOpenError(toError(error), directory)
@@ -149,7 +152,8 @@ const scanTuning: RocksDbTuning = { ...defaultTuning, cacheBytes: MiB, openFiles
 export async function openRocksDbCopy(directory: string, verify: VerifyOptions): Promise<Engine> {
   await verifyDatabaseFiles(directory, verify)
   const options = { ...openOptions(scanTuning), createIfMissing: false, readOnly: true }
-  return new RocksDbEngine(await RocksDbHandle.open(loadRocksDb(), directory, options), directory, Buffer.alloc(0))
+  const handle = await RocksDbHandle.open(loadRocksDb(), directory, options)
+  return new RocksDbEngine({ handle, directory, options, name: Buffer.alloc(0) })
 }
 
 async function prepareDirectory(directory: string): Promise<{ readonly isNew: boolean }> {
@@ -170,6 +174,11 @@ async function makeAndList(directory: string): Promise<readonly string[]> {
   }
 }
 
+/** Unknown counts as plenty. The write that follows reports a directory that is gone, or a disk that fails. */
+async function readFreeBytes(directory: string): Promise<number> {
+  return (await realFiles.freeBytes?.(directory).catch(() => undefined)) ?? Number.POSITIVE_INFINITY
+}
+
 function openOptions(tuning: RocksDbTuning): OpenOptions {
   const { infoLogLevel } = tuning
   return {
@@ -185,6 +194,15 @@ function openOptions(tuning: RocksDbTuning): OpenOptions {
   }
 }
 
+interface OpenedDatabase {
+  readonly handle: RocksDbHandle
+  readonly directory: string
+  readonly options: OpenOptions
+  readonly name: Buffer
+  readonly cleanStop?: CleanStop
+  readonly identity?: string | undefined
+}
+
 class RocksDbEngine implements Engine {
   readonly damage = new DamageLatch()
   readonly kind = 'rocksdb'
@@ -192,6 +210,7 @@ class RocksDbEngine implements Engine {
   readonly checkpointStorage: CheckpointStorage
   readonly lastStop: LastStop
   readonly liveFiles: RocksDbLiveFiles
+  readonly memtables: RocksDbMemtables
   readonly #backgroundErrors: BackgroundErrors
   /** Undefined for a read-only copy. */
   readonly #cleanStop: CleanStop | undefined
@@ -213,7 +232,7 @@ class RocksDbEngine implements Engine {
   /** The key immediately after the last packed row written. No row ever has this key. */
   #keyAfterLastRow: Buffer | undefined
 
-  constructor(handle: RocksDbHandle, directory: string, name: Buffer, cleanStop?: CleanStop, identity?: string) {
+  constructor({ handle, directory, options, name, cleanStop, identity }: OpenedDatabase) {
     this.#handle = handle
     this.#files = guardDirectory(realFiles, directory, identity)
     this.#cleanStop = cleanStop
@@ -231,10 +250,20 @@ class RocksDbEngine implements Engine {
       fail,
       damage: this.damage,
       pauseWrites: (work) => this.#runBetweenWrites(work),
-      flush: () => this.#flush(),
+      flush: () => this.#replaceLog(),
     })
     const findDamagedTable = () => this.liveFiles.findDamagedTable()
     this.#backgroundErrors = new BackgroundErrors({ directory, handle, findDamagedTable, fail })
+    this.memtables = new RocksDbMemtables({
+      handle,
+      writeBufferBytes: options.writeBufferSize,
+      freeDiskBytes: () => readFreeBytes(directory),
+      backgroundErrors: this.#backgroundErrors,
+      unusedKey: () => this.#keyAfterLastRow ?? syncMarkerKey,
+      writeNoOps: (ops) => this.#write(ops, { sync: false, changesData: false }),
+      compact: (key) => this.#raceWithFailure(() => handle.compactRange(key, key)),
+      throwIfFailed: () => this.#throwIfFailed(),
+    })
     this.checkpointStorage = new CheckpointFile(this.#files, directory, {
       owner: name,
       onSyncFailed: (error) => this.#fail(writeFailedError(directory, error.message, error)),
@@ -265,7 +294,14 @@ class RocksDbEngine implements Engine {
   write(ops: readonly EngineWrite[], options: { readonly sync?: boolean } = {}): Promise<void> {
     const last = ops.at(-1)?.packed
     if (last !== undefined) this.#keyAfterLastRow = Buffer.concat([getPackedKey(last), Buffer.of(0)])
-    return this.#enqueueWrite(() => this.#handle.write(ops, this.#sealer, options.sync === true))
+    return this.#write(ops, { sync: options.sync === true, changesData: true })
+  }
+
+  #write(ops: readonly EngineWrite[], how: { readonly sync: boolean; readonly changesData: boolean }): Promise<void> {
+    return this.#enqueueWrite(async () => {
+      await this.#handle.write(ops, this.#sealer, how.sync)
+      this.memtables.onWritten(ops.length, how)
+    })
   }
 
   async get(key: Buffer): Promise<Buffer | undefined> {
@@ -323,8 +359,10 @@ class RocksDbEngine implements Engine {
     return new RocksDbView(this.#cursor({ ...range, columns: 'values' }, viewChunkBytes), range, this.#readErrors)
   }
 
-  deleteRange({ from, to }: KeyRange): Promise<void> {
-    return this.#enqueueWrite(() => this.#handle.clear(from, to))
+  async deleteRange({ from, to }: KeyRange): Promise<void> {
+    const cleared = this.#enqueueWrite(() => this.#handle.clear(from, to))
+    // The number of deletions is unknown, so `memtables` tracks them through the write that follows.
+    await Promise.all([cleared, this.write([{ key: syncMarkerKey, value: undefined }])])
   }
 
   /**
@@ -335,7 +373,7 @@ class RocksDbEngine implements Engine {
   sync(): Promise<void> {
     const key = this.#keyAfterLastRow
     const op = key === undefined ? { key: syncMarkerKey, value: Buffer.alloc(0) } : { key, value: undefined }
-    return this.write([op], { sync: true })
+    return this.#write([op], { sync: true, changesData: false })
   }
 
   async compact({ from, to }: KeyRange = allKeys): Promise<void> {
@@ -347,13 +385,14 @@ class RocksDbEngine implements Engine {
     if (this.#backgroundErrors.count > errorsBefore) throw await this.#backgroundErrors.diagnosis
   }
 
-  /** The package has no call for this, but RocksDB flushes before it compacts a range that a memtable overlaps. */
-  async #flush(): Promise<void> {
+  /** RocksDB starts a new log only if it has something to flush. */
+  async #replaceLog(): Promise<void> {
     await this.write([{ key: syncMarkerKey, value: Buffer.alloc(0) }])
-    await this.compact({ from: syncMarkerKey, to: syncMarkerKey })
+    await this.memtables.flush()
   }
 
   async copyFiles<T>(directory: string, readState: () => Promise<T>): Promise<T> {
+    if (await this.#runBetweenWrites(() => this.liveFiles.lacksLog())) await this.#replaceLog()
     const pauseWrites = <R>(work: () => Promise<R>): Promise<R> => this.#runBetweenWrites(work)
     const state = await copyDatabase({ from: this.directory, to: directory, pauseWrites, readState })
     // After a close, another database may have taken over this directory and its file names.

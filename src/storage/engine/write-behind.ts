@@ -9,7 +9,7 @@
  *
  * The caller provides backpressure: it checks `full` before applying more, and waits for `onCapacity`.
  *
- *   pushed ... | in flight | ... flushedIndex (in the engine) ... syncedIndex (on disk; the log may be truncated up to here)
+ *   pushed ... | in flight | ... flushedIndex (in the engine) ... syncedIndex (on disk)
  */
 import { assert } from '../../base/assert.ts'
 import { assertQueue } from '../../base/bookkeeping.ts'
@@ -195,7 +195,7 @@ export class WriteBehind implements AsyncDisposable {
   }
 
   /**
-   * Makes the engine's current contents durable and returns their applied index, up to which the log may be truncated.
+   * Makes the engine's current contents durable and returns their applied index.
    * Like a failed write, a failed sync is permanent.
    */
   async sync(): Promise<number> {

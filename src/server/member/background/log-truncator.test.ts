@@ -282,3 +282,60 @@ test('a repair holds the marker up to its memory limit, and a stopped truncator 
   assert.equal(await markAfter(50, 0), 40)
   await log.close()
 })
+
+/** A member that syncs every ten entries, and whose engine has flushed up to `tables.index`. */
+async function memberWithMemtables(overrides: Partial<LogTruncatorOptions> = {}) {
+  const tables = { index: 0 }
+  const memtables = {
+    flush: async (): Promise<void> => {
+      tables.index = machine.appliedIndex
+    },
+    track: (): (() => boolean) => {
+      const { appliedIndex } = machine
+      return () => tables.index >= appliedIndex
+    },
+  }
+  const member = await memberOfSixty({ snapshotCount: 10, replicatedIndex: () => 0, memtables, ...overrides })
+  const { machine, truncator } = member
+  machine.sync = async () => machine.appliedIndex
+  /** Returns the marked index after each step. */
+  const apply = async (...indexes: number[]): Promise<number[]> => {
+    const marked: number[] = []
+    for (const index of indexes) {
+      machine.appliedIndex = index
+      truncator.onApplied()
+      await truncator.waitUntilIdle()
+      marked.push(truncator.markedIndex)
+    }
+    return marked
+  }
+  return { ...member, tables, apply }
+}
+
+test('the log on disk is kept back to the last entry in a table file, but the log in memory is not', async () => {
+  const { options, log, storage, tables, apply } = await memberWithMemtables()
+  assert.deepEqual(await apply(10, 20, 30, 40), [10, 10, 10, 10])
+  assert.equal(storage.firstIndex(), 41)
+  const { segmentCount } = log
+  tables.index = 39
+  assert.deepEqual(await apply(41), [30])
+  assert.ok(log.segmentCount < segmentCount)
+  await log.close()
+  assert.equal((await Wal.open(options)).entries[0]?.index, 31)
+})
+
+test('entries that never fill a memtable cause a flush before a restart would load too many', async () => {
+  const { log, apply } = await memberWithMemtables({ appliedBytesMax: () => 2_000 })
+  assert.deepEqual(await apply(10, 20, 30, 40, 50), [10, 10, 10, 40, 40])
+  await log.close()
+})
+
+test('a repair holds a waiting marker, and a clean stop writes it without a new entry', async () => {
+  const { log, truncator, tables, apply } = await memberWithMemtables()
+  await apply(10, 20, 30)
+  tables.index = 20
+  await truncator.holdMarker(async () => assert.deepEqual(await apply(30), [10]))
+  await truncator.truncate(0)
+  assert.deepEqual([truncator.markedIndex, tables.index], [30, 30])
+  await log.close()
+})

@@ -1,10 +1,13 @@
 /**
  * Truncates the head of the Raft log.
  *
- * After every `snapshotCount` entries or `limits.logInMemory` bytes, whichever comes first, the engine is synced and a
- * snapshot marker is written to the WAL. Entries more than `keepEntries` before the marker are then dropped from memory
- * and disk, and so are those beyond half of that limit in bytes. The log is never truncated past the engine's synced
- * index, because a restart replays from there.
+ * After every `snapshotCount` entries or `limits.logInMemory` bytes, whichever comes first, the engine is synced. Entries
+ * more than `keepEntries` before the synced index are then dropped from memory, and so are those beyond half of that
+ * limit in bytes.
+ *
+ * A restart replays from the WAL's last snapshot marker, and only segments before that marker are deleted. The marker of
+ * a sync is written once the synced rows are in table files, so that the engine's own log is never their only copy.
+ * Markers normally wait until the engine flushes by itself, because a flush at every sync would multiply its merges.
  *
  * A member also drops entries from memory as soon as the engine and all other members have them. On a leader, most
  * entries then die before the garbage collector promotes them. The WAL keeps them until the next marker.
@@ -20,11 +23,14 @@
  * out of memory.
  */
 import { assert, BrokenInvariant, throwToProcess } from '../../../base/assert.ts'
+import { assertQueue } from '../../../base/bookkeeping.ts'
 import { noData } from '../../../consensus/raft/entry.ts'
 import type { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import type { DamageLatch } from '../../../storage/engine/damage.ts'
+import type { Memtables } from '../../../storage/engine/engine.ts'
+import type { SnapshotMarker } from '../../../storage/wal/entry.ts'
 import { limits } from '../limits.ts'
 import { overheadBytes } from '../loop/catch-up-appends.ts'
 import type { Log } from '../loop/log.ts'
@@ -37,6 +43,15 @@ const droppedEntriesMin = 32
 const followerEntriesMax = 1000
 /** Replaces a lower `snapshotCount` while the state is damaged. The limit in bytes ignores each entry's overhead. */
 const damagedSnapshotCount = 100_000
+/** The log behind waiting markers, as a multiple of `limits.logInMemory`, that forces a flush. It exceeds a memtable. */
+const waitingLogFactor = 2
+
+interface WaitingMarker {
+  readonly marker: SnapshotMarker
+  /** The memory that a restart needs for the entries since the previous sync. */
+  readonly bytes: number
+  readonly isInTables: () => boolean
+}
 
 export interface LogTruncatorOptions {
   readonly machine: Pick<
@@ -49,6 +64,7 @@ export interface LogTruncatorOptions {
   readonly snapshotCount: number
   readonly keepEntries: number
   readonly damage?: Pick<DamageLatch, 'first'>
+  readonly memtables?: Pick<Memtables, 'flush' | 'track'> | undefined
   /** The highest index that this member has applied and all members have stored, or 0 if that is unknown. */
   readonly replicatedIndex?: (() => number) | undefined
   readonly isFollower?: () => boolean
@@ -68,6 +84,13 @@ export interface LogTruncatorOptions {
 export class LogTruncator {
   readonly #options: LogTruncatorOptions
   #markedIndex: number
+  #syncedIndex: number
+  /** Oldest first. */
+  readonly #waiting: WaitingMarker[] = []
+  #waitingBytes = 0
+  #hasMarked = false
+  /** The last sync dropped the entries up to this index from memory. */
+  #compactedIndex = 0
   #running: Promise<void> | undefined
   /** Set while the disk retains entries up to this index only for members that are behind. */
   #retainedIndex: number | undefined
@@ -76,12 +99,13 @@ export class LogTruncator {
   #isStopped = false
   #isHeld = false
   readonly #pins = new Set<{ readonly index: number }>()
-  /** The markers that are still in the log, oldest first, each with the number and size of the entries since the previous one. */
-  #markers: { readonly index: number; readonly entries: number; readonly bytes: number }[] = []
+  /** The syncs whose entries are still in memory, oldest first, each with the number and size of the entries since the previous one. */
+  #syncs: { readonly index: number; readonly entries: number; readonly bytes: number }[] = []
 
   constructor(options: LogTruncatorOptions, markedIndex: number) {
     this.#options = options
     this.#markedIndex = markedIndex
+    this.#syncedIndex = markedIndex
   }
 
   /** The number of entries kept before a snapshot marker. */
@@ -102,7 +126,7 @@ export class LogTruncator {
   get pinnedBytes(): number {
     let lowest = Number.POSITIVE_INFINITY
     for (const { index } of this.#pins) lowest = Math.min(lowest, index)
-    return this.#markers.reduce((sum, { index, bytes }) => (index > lowest ? sum + bytes : sum), 0)
+    return this.#syncs.reduce((sum, { index, bytes }) => (index > lowest ? sum + bytes : sum), 0)
   }
 
   /** Called after each applied batch, and periodically. */
@@ -110,15 +134,25 @@ export class LogTruncator {
     const { machine, log } = this.#options
     if (this.#running !== undefined || this.#failed || this.#isStopped) return
     this.#dropReplicatedEntries()
-    const entries = machine.appliedIndex - this.#markedIndex
+    const entries = machine.appliedIndex - this.#syncedIndex
     const { retiredIndex } = log
     const retained = this.#retainedIndex
     if (this.#isMarkerDue(entries, machine.appliedBytes)) {
-      this.#run(this.truncate(this.#options.keepEntries))
+      this.#run(this.truncate(this.#options.keepEntries, { flush: this.#isFlushDue }))
     } else if (retiredIndex !== undefined && retiredIndex <= machine.appliedIndex) {
       const isCovered = retiredIndex <= this.#markedIndex
       this.#run(isCovered ? log.release(retiredIndex).then(() => undefined) : this.truncate(this.#options.keepEntries))
+    } else if (this.#waiting[0]?.isInTables() && !this.#isHeld && this.#options.damage?.first === undefined) {
+      this.#run(this.#writeMarker().then(() => this.#release(this.#compactedIndex)))
     } else if (retained !== undefined && retained <= this.#unneededIndex()) this.#run(this.#release(retained))
+  }
+
+  /**
+   * Bounds the log that a restart loads. Entries that write no rows never fill a memtable, and a member that keeps
+   * crashing forgets its waiting markers.
+   */
+  get #isFlushDue(): boolean {
+    return !this.#hasMarked || this.#waitingBytes >= waitingLogFactor * this.#bytesMax
   }
 
   #isMarkerDue(entries: number, bytes: number): boolean {
@@ -132,15 +166,15 @@ export class LogTruncator {
     return Math.min(limits.logInMemory.bound, this.#options.appliedBytesMax?.() ?? Number.POSITIVE_INFINITY)
   }
 
-  /** Estimates how many entries before the last marker fit in half of the limit, from the average size between markers. */
+  /** Estimates how many entries before the last sync fit in half of the limit, from the average size between syncs. */
   #countEntriesThatFit(): number {
     let freeBytes = this.#bytesMax / 2
     let count = 0
-    for (const marker of this.#markers.toReversed()) {
-      const bytes = Math.max(marker.bytes, marker.entries * overheadBytes)
-      if (bytes > freeBytes) return count + Math.floor((marker.entries * freeBytes) / bytes)
+    for (const sync of this.#syncs.toReversed()) {
+      const bytes = Math.max(sync.bytes, sync.entries * overheadBytes)
+      if (bytes > freeBytes) return count + Math.floor((sync.entries * freeBytes) / bytes)
       freeBytes -= bytes
-      count += marker.entries
+      count += sync.entries
     }
     return count
   }
@@ -192,14 +226,19 @@ export class LogTruncator {
     await this.#running
   }
 
-  /** Syncs the engine, writes a snapshot marker, and truncates the log to at most `keepEntries` before the marker. */
-  async truncate(keepEntries: number): Promise<void> {
-    const { machine, storage, log, logger, retention, nowMs = () => 0 } = this.#options
+  /**
+   * Syncs the engine, writes a snapshot marker, and truncates the log to at most `keepEntries` before the marker.
+   * @param flush if false, the marker and the truncation on disk wait until the engine flushes by itself
+   */
+  async truncate(keepEntries: number, { flush = true } = {}): Promise<void> {
+    const { machine, storage, memtables, logger, retention } = this.#options
     const pinnedBytesMax = this.#options.pinnedBytesMax?.() ?? Number.POSITIVE_INFINITY
     const bytes = machine.appliedBytes
     machine.appliedBytes = 0
     const confState = machine.confStateRecord
     const synced = await machine.sync()
+    const isInTables = memtables?.track() ?? (() => true)
+    if (flush) await memtables?.flush()
     await retention?.refresh(this.#pins.size > 0 ? pinnedBytesMax : 0)
     if (synced <= this.#markedIndex) return
     assert(
@@ -216,11 +255,15 @@ export class LogTruncator {
     )
     const term = storage.term(synced)
     if (typeof term !== 'number') return
-    const startMs = nowMs()
-    await log.markSnapshot({ index: synced, term, data: confState })
-    this.#options.onSnapshotMarked?.((nowMs() - startMs) / 1000)
-    this.#markers.push({ index: synced, entries: synced - this.#markedIndex, bytes })
-    this.#markedIndex = synced
+    if (synced > this.#syncedIndex) {
+      const entries = synced - this.#syncedIndex
+      const memoryBytes = bytes + entries * overheadBytes
+      this.#waiting.push({ marker: { index: synced, term, data: confState }, bytes: memoryBytes, isInTables })
+      this.#waitingBytes += memoryBytes
+      this.#syncs.push({ index: synced, entries, bytes })
+      this.#syncedIndex = synced
+    }
+    await this.#writeMarker()
     this.#advanceSnapshot(synced, confState)
     this.#dropPinsIfTooLarge(pinnedBytesMax)
     let releaseTo = synced - Math.min(keepEntries, this.#countEntriesThatFit())
@@ -229,13 +272,32 @@ export class LogTruncator {
       const needsMemory = retention === undefined || (isInMemory && !retention.keeps(index, pinnedBytesMax))
       if (needsMemory) releaseTo = Math.min(releaseTo, index)
     }
-    assert(releaseTo <= this.#markedIndex, 'only entries below a durable snapshot marker are released', releaseTo)
+    assert(releaseTo <= this.#syncedIndex, 'only synced entries are dropped from memory', releaseTo)
     storage.compact(releaseTo)
-    this.#markers = this.#markers.filter(({ index }) => index > releaseTo)
+    this.#compactedIndex = releaseTo
+    this.#syncs = this.#syncs.filter(({ index }) => index > releaseTo)
     await this.#release(releaseTo)
     logger.info('saved snapshot to disk', { 'snapshot-index': synced, 'log-first-index': storage.firstIndex() })
   }
 
+  /** Writes the newest waiting marker whose rows are in table files, if there is one. */
+  async #writeMarker(): Promise<void> {
+    const { log, onSnapshotMarked, nowMs = () => 0 } = this.#options
+    const firstUnflushed = this.#waiting.findIndex(({ isInTables }) => !isInTables())
+    const flushed = this.#waiting.splice(0, firstUnflushed < 0 ? this.#waiting.length : firstUnflushed)
+    for (const { bytes } of flushed) this.#waitingBytes -= bytes
+    assertQueue('log behind waiting markers', this.#waiting.length, this.#waitingBytes)
+    const newest = flushed.at(-1)
+    if (newest === undefined) return
+    assert(newest.isInTables(), 'a snapshot marker covers only rows in table files', newest.marker.index)
+    const startMs = nowMs()
+    await log.markSnapshot(newest.marker)
+    onSnapshotMarked?.((nowMs() - startMs) / 1000)
+    this.#markedIndex = newest.marker.index
+    this.#hasMarked = true
+  }
+
+  /** The WAL keeps the entries after its marker in any case. */
   async #release(index: number): Promise<void> {
     const { log, retention } = this.#options
     retention?.freeCache()

@@ -98,6 +98,7 @@ async function forceNewCluster(
   const removed = machine.removeOtherMembers(memberId, confState, config.advertisePeerUrls)
   await machine.drain()
   await machine.sync()
+  await machine.engine.memtables?.flush()
   const { appliedIndex: index, appliedTerm } = machine
   await log.wal.append({
     entries: [],

@@ -70,6 +70,7 @@ export async function skipRevisions(engine: Engine, revision: number): Promise<v
   const marker = await compactionMarkerRow(engine, counts, revision + defaultRevisionBump)
   const record = encodeApplied({ ...applied, rows: counts.toRowCounts() })
   await engine.write([marker, { key: appliedKey, value: record }], { sync: true })
+  await engine.memtables?.flush()
 }
 
 /** Returns a marker that makes the next start compact up to `revision`, which becomes the latest revision. */

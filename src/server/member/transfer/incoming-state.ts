@@ -2,7 +2,7 @@
  * Installs a snapshot crash-safely. The new state is built next to the old one and swapped in by steps that the next
  * start can complete or undo:
  *
- * 1. The new state is written to `state.incoming`, verified, synced and closed.
+ * 1. The new state is written to `state.incoming`, verified, flushed to table files and closed.
  * 2. `state.incoming` is renamed to `state.next`, which marks it as complete.
  * 3. The WAL is durably replaced by a snapshot marker at the state's index. This is the commit point.
  * 4. `state` is renamed to `state.old`, `state.next` is renamed to `state`, and `state.old` is removed.
@@ -59,6 +59,7 @@ export async function buildNextState<T>(options: {
     try {
       await engine.write([{ key: hasWalMarkerKey, value: Buffer.alloc(0) }])
       filled = await fill(engine)
+      await engine.memtables?.flush()
       await close?.(engine)
     } finally {
       await engine.close()
