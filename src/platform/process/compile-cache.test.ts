@@ -38,3 +38,8 @@ test('the cache directory is not used if another user owns it', async () => {
   await using root = await temporaryDirectory()
   assert.equal(openPrivateDirectory(root.path, uid + 1), undefined)
 })
+
+test('the cache directory is not used if its disk is nearly full', async () => {
+  await using root = await temporaryDirectory()
+  assert.equal(openPrivateDirectory(root.path, uid, Number.POSITIVE_INFINITY), undefined)
+})

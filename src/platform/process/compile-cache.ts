@@ -4,7 +4,7 @@
  * The cache holds executable code. Node.js's default directory is shared by all users and is not checked, so each user
  * gets a private directory instead. Without one, as on a read-only file system, the program runs without a cache.
  */
-import { lstatSync, mkdirSync, realpathSync } from 'node:fs'
+import { lstatSync, mkdirSync, realpathSync, statfsSync } from 'node:fs'
 import nodeModule from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -13,6 +13,8 @@ const cache = nodeModule as { enableCompileCache?: (directory: string) => unknow
 
 const writableByOthers = 0o022
 const sticky = 0o1000
+/** Node.js leaves a temporary file behind for each entry that it fails to write, at every start. */
+const cacheBytesMax = 16 << 20
 
 /** Caches the modules that are imported after this call. Node.js's own variables take precedence. */
 export function enableCompileCache(): void {
@@ -27,11 +29,15 @@ export function flushCompileCache(): void {
   cache.flushCompileCache?.()
 }
 
-/** Creates the user's cache directory. Returns undefined if that fails, or if another user could change or replace it. */
-export function openPrivateDirectory(parent: string, uid: number): string | undefined {
+/**
+ * Creates the user's cache directory. Returns undefined if that fails, if the disk is nearly full, or if another user
+ * could change or replace the directory.
+ */
+export function openPrivateDirectory(parent: string, uid: number, freeBytesMin = cacheBytesMax): string | undefined {
   try {
     const realParent = realpathSync.native(parent)
-    if (!protectsEntries(realParent, uid)) return undefined
+    const { bavail, bsize } = statfsSync(realParent)
+    if (bavail * bsize < freeBytesMin || !protectsEntries(realParent, uid)) return undefined
     const directory = join(realParent, `keelson-compile-cache-${uid}`)
     mkdirSync(directory, { recursive: true, mode: 0o700 })
     const stats = lstatSync(directory)
