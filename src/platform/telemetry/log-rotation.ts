@@ -14,7 +14,6 @@ import {
   writeSync,
 } from 'node:fs'
 import { dirname } from 'node:path'
-import { errorMessage } from '../../base/error-message.ts'
 import { createLoggerTo, type Logger, type LoggerOptions } from './log.ts'
 import { chooseBackupPath, cleanUpBackups, copyPermissions, type LogRotation } from './log-backups.ts'
 import { DescriptorSink, type LogSink, openFile, openOutputs } from './log-sink.ts'
@@ -83,8 +82,8 @@ class RotatingLogFile {
   #keepPermissions(original: Stats): void {
     try {
       copyPermissions(original, this.#descriptor)
-    } catch (cause) {
-      this.#onError(new Error(`the new file has another owner or group: ${errorMessage(cause)}`, { cause }))
+    } catch (error) {
+      this.#onError(error)
     }
   }
 

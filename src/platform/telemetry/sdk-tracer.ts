@@ -34,6 +34,7 @@ export function createTracer(ended: EndedSpans, { ratio, followsCaller }: Sampli
       if (caller !== undefined && isSampled(caller)) {
         return new SampledSpan(ended, withState(caller, options.tracestate), name, options)
       }
+      // A new trace has no ID to sample by, and generating one for every request would be too slow.
       const sampled = always || (caller === undefined && Math.random() < ratio)
       return sampled ? new SampledSpan(ended, undefined, name, options) : undefined
     },
