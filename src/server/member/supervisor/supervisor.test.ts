@@ -141,3 +141,11 @@ test("a conflict with the leader's log keeps a member down, and so does either m
   await a.start({ config: { forceNewCluster: true } })
   assert.equal(existsSync(a.path('DIVERGED')), false)
 })
+
+test('a repair is counted before its swap, which the next start would complete after a crash', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const swap = cluster.b.hold('swap')
+  cluster.b.findDamage()
+  await swap.reached()
+  assert.ok(existsSync(cluster.b.path('repairs.json')))
+})

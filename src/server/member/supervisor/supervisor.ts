@@ -565,15 +565,17 @@ export class Supervisor {
 
   async #swapStates(index: number, keepsLog: boolean): Promise<'swapped'> {
     const { files, directory, access, clock, logger } = this.#options
-    await swapInNextState(files, directory.member)
-    // This member never applies the entries that the state covers, and they may have invalidated any token.
-    access.tokens.invalidateAll()
-    if (this.condition.needsRepair) {
+    const { needsRepair } = this.condition
+    // The count comes first, because the next start completes a swap that a crash has interrupted.
+    if (needsRepair) {
       this.#history = addRepair(this.#history, clock.wallMs())
       this.#mark(() => writeHistory(files, directory.member, this.#history))
       await this.#marking
-      logger.info('repaired the state from a peer', { 'snapshot-index': index, 'kept-log': keepsLog })
     }
+    await swapInNextState(files, directory.member)
+    // This member never applies the entries that the state covers, and they may have invalidated any token.
+    access.tokens.invalidateAll()
+    if (needsRepair) logger.info('repaired the state from a peer', { 'snapshot-index': index, 'kept-log': keepsLog })
     return 'swapped'
   }
 }
