@@ -5,6 +5,10 @@
 import { type Mutant, mutate } from './mutate.ts'
 import { recoveryMutants } from './recovery.ts'
 
+function chunkIdWithout(field: string): [find: string, put: string] {
+  return ['JSON.stringify(this.#runs)', `JSON.stringify(this.#runs.map((run) => ({ ...run, ${field}: 0 })))`]
+}
+
 export const mutants: readonly Mutant[] = [
   ...recoveryMutants,
   ...mutate(
@@ -31,8 +35,49 @@ export const mutants: readonly Mutant[] = [
   }),
   ...mutate(
     'state/mvcc/event-plan.ts',
-    { 'the pin is one revision late': ['kv.modRevision - 1', 'kv.modRevision'] },
+    {
+      'the pin is one revision late': ['kv.modRevision - 1', 'kv.modRevision'],
+      'watchers with and without prev_kv share chunks': chunkIdWithout('hasPrevious'),
+      'different revisions share chunks': chunkIdWithout('main'),
+      'different keys share chunks': chunkIdWithout('sub'),
+      'chunks of different lengths are shared': chunkIdWithout('count'),
+      'a run mixes new and old keys': [' && run.hasPrevious === hasPrevious', ''],
+      'every watcher gets previous values': ['watcher.prevKv && isKept', 'isKept'],
+    },
     'src/protocols/api/event-transfer.test.ts',
+  ),
+  ...mutate('operations/retention/retention.ts', {
+    'a deletion follows a partial comparison': ['mayDelete ? undefined : countedRows', 'countedRows'],
+    'a deletion after denials follows a partial comparison': ['(mayDelete ? await', '(true ? await'],
+    'an unreadable snapshot is deleted': ['signal.throwIfAborted()', 'return undefined'],
+    'an unreadable snapshot is counted': ['if (kept === undefined) count++', 'if (++count && !kept) continue'],
+    'one snapshot too few is kept': ['let count = 1', 'let count = 2'],
+    'the oldest snapshots are kept': ['names.pop()', 'names.shift()'],
+    'the new snapshot is deleted': ['name !== newest', 'true'],
+  }),
+  ...mutate('server/member/background/log-truncator.ts', {
+    'a marker does not wait for a flush': ['memtables?.track() ?? ', ''],
+    'waiting markers have no bound': ['waitingLogFactor * this.#bytesMax', 'Infinity'],
+    'a requested marker is not flushed': ['{ flush = true }', '{ flush = false }'],
+  }),
+  ...mutate('storage/engine/rocksdb-memtables.ts', {
+    'a running flush counts as finished': [" - handle.property('num-entries-imm-mem-tables')", ''],
+  }),
+  ...mutate(
+    'storage/engine/rocksdb.ts',
+    { 'a copy lacks the writes of a lost log': ['this.liveFiles.lacksLog()', 'false'] },
+    'src/storage/engine/rocksdb-memtables.test.ts',
+  ),
+  ...mutate('storage/engine/rocksdb-log.ts', { 'a lost log before a flush is no hole': ['lacksFirstLog || ', ''] }),
+  ...mutate(
+    'server/member/transfer/incoming-state.ts',
+    { 'a new state is not flushed': ['await engine.memtables?.flush()', ''] },
+    'src/server/member/log-cleanup.test.ts',
+  ),
+  ...mutate(
+    'server/member/member.ts',
+    { 'a kept state is not flushed': ['await this.machine.engine.memtables?.flush()', ''] },
+    'src/server/member/log-cleanup.test.ts',
   ),
   ...mutate(
     'kubernetes/controller/rolling-update.ts',

@@ -304,3 +304,48 @@ test('a watcher pays for one turn per chunk, also if it reads the chunk from dis
   const weights = turn.mock.calls.map((call) => call.arguments[2])
   assert.deepEqual(weights, Array(stream.parts.length - 1).fill(1))
 })
+
+/** Each event as its key, its revision and the length of its previous value. */
+function summarize({ written }: WholeStream): string[] {
+  return written
+    .flatMap(({ events = [] }) => events)
+    .map(({ kv, prevKv }) => `${kv?.key}@${kv?.modRevision} ${prevKv?.value?.length}`)
+}
+
+// With one event per chunk, the chunks of different watchers have equal boundaries. With many, they have equal starts.
+for (const [name, count, valueBytes] of [
+  ['one event', 4, 200_000],
+  ['many events', 100, 5_000],
+] as const) {
+  test(`watchers share no chunk that differs in prev_kv, keys or revision, with ${name} per chunk`, async () => {
+    const { fixture, store, hub, keys: oldKeys, watch } = await scene({ count, valueBytes: 7, valueCacheBytes: 16 * MiB })
+    // The new key has no previous value, unlike its neighbors.
+    const keys = [...oldKeys, 'k10001 new'].sort()
+    // A stalled transfer keeps all chunks available to the others.
+    const holder = watch(stalled())
+    const requests: WatchCreateRequestInit[] = [
+      { prevKv: true },
+      { prevKv: false },
+      { prevKv: false, key: 'k10001' },
+      { prevKv: false, rangeEnd: keys.at(-1) },
+    ]
+    const watchers = requests.map((request) => ({ ...request, stream: watch(new PartStream(), request) }))
+    for (const round of [1, 2]) {
+      const success = keys.map((key) => ({
+        request: { case: 'requestPut' as const, value: putOf(key, 'v'.repeat(valueBytes)) },
+      }))
+      await fixture.apply(store.applyTxn({ compare: [], success, failure: [] }))
+      hub.flush()
+      const previousBytes = (key: string) => (round === 2 ? valueBytes : oldKeys.includes(key) ? 7 : undefined)
+      for (const { stream, prevKv, key: from = 'k', rangeEnd = 'l' } of watchers) {
+        await until(() => stream.written.length === round + 1)
+        const expected = keys
+          .filter((key) => from <= key && key < rangeEnd)
+          .map((key) => `${key}@${store.revision} ${prevKv ? previousBytes(key) : undefined}`)
+        assert.deepEqual(summarize(stream).slice((round - 1) * expected.length), expected)
+        assert.ok(stream.parts.length > 2, 'the message is sent in chunks')
+      }
+    }
+    holder.continue()
+  })
+}

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict'
+import { copyFileSync, existsSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { after, type TestContext, test } from 'node:test'
+import { runKeelsonctl } from '../../../test/support/run-keelsonctl.ts'
+import { testDirectory } from '../../../test/support/temporary-directory.ts'
+import { TestServer } from '../../testing/index.ts'
+import { defaultStoreFlags, openSnapshotStore, type SnapshotStore } from '../backup/snapshot-store.ts'
+import { nameSnapshot, openHistory } from './catalog.ts'
+import type { History } from './history.ts'
+import { applyRetention } from './retention.ts'
+
+const lastRevision = 251
+const snapshot = join(testDirectory({ after }), 'snapshot.db')
+{
+  await using server = await TestServer.start()
+  const client = server.client()
+  for (let revision = 2; revision <= lastRevision; revision++) await client.put(`key ${revision}`, 'value')
+  const { status, stderr } = await runKeelsonctl(['snapshot', 'save', snapshot, `--endpoints=${server.endpoints}`])
+  assert.equal(status, 0, stderr)
+}
+
+interface Series {
+  /** The older files, oldest first. */
+  readonly files: readonly ('intact' | 'damaged')[]
+  readonly keep: number
+  /** The revision at which the new snapshot has another value than the older ones. */
+  readonly differsAt?: number
+  /** The store forbids the deletion of this many of the oldest files. */
+  readonly locked?: number
+}
+
+/** Returns the positions of the older files that remain. */
+async function prune(t: TestContext, { files, keep, differsAt, locked = 0 }: Series): Promise<number[]> {
+  const pattern = join(testDirectory(t), '{time}.db')
+  const older = files.map((_, i) => nameSnapshot(pattern, 1000 * i))
+  const newest = nameSnapshot(pattern, 1000 * files.length)
+  for (const [i, name] of [...older, newest].entries()) {
+    if (files[i] === 'damaged') writeFileSync(name, 'damaged')
+    else copyFileSync(snapshot, name)
+  }
+  const local = await openSnapshotStore(pattern, defaultStoreFlags, {})
+  const denial = Object.assign(new Error('locked'), { code: 'EACCES' })
+  const store: SnapshotStore = {
+    ...local,
+    remove: (name) => (older.slice(0, locked).includes(name) ? Promise.reject(denial) : local.remove(name)),
+  }
+  await using saved = await openHistory(store, newest, [])
+  const history: History = {
+    ...saved,
+    async *changes() {
+      for await (const changes of saved.changes())
+        yield changes.map((change) => (change.main === differsAt ? { ...change, rowHash: ~change.rowHash } : change))
+    },
+  }
+  for await (const { name, outcome } of applyRetention(store, { pattern, newest, history, keep, signal: t.signal }))
+    assert.equal(existsSync(name), outcome !== 'deleted')
+  assert.ok(existsSync(newest))
+  return [...older.keys()].filter((i) => existsSync(older[i] ?? ''))
+}
+
+const four = ['intact', 'intact', 'intact', 'intact'] as const
+
+// biome-ignore format: one row per case
+const cases: readonly (readonly [name: string, series: Series, remaining: readonly number[]])[] = [
+  ['the oldest snapshots beyond the count are deleted', { files: four, keep: 3 }, [2, 3]],
+  ['the new snapshot is never deleted', { files: four, keep: 1 }, []],
+  ['a snapshot that differs only in its last row is kept', { files: four, keep: 2, differsAt: lastRevision }, [0, 1, 2, 3]],
+  ['an unreadable snapshot is neither deleted nor counted', { files: ['damaged', 'intact', 'intact', 'damaged'], keep: 2 }, [0, 2, 3]],
+  ['a locked snapshot does not protect newer ones', { files: four, keep: 1, locked: 2 }, [0, 1]],
+  ['after three denials, a snapshot is compared in part and kept', { files: four, keep: 1, locked: 3 }, [0, 1, 2, 3]],
+]
+for (const [name, series, remaining] of cases) test(name, async (t) => assert.deepEqual(await prune(t, series), remaining))
