@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import fs, { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { ca, toPem } from '../../../test/support/issue-certificate.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { parseCertificate } from './certificate.ts'
-import { readSystemTrust } from './system-trust.ts'
+import { readSystemTrust, systemTrustStore } from './system-trust.ts'
 
 test("the system's CAs are the first readable bundle and every file in its directories", (t) => {
   const root = testDirectory(t)
@@ -41,4 +42,16 @@ test("the system's CAs are the first readable bundle and every file in its direc
   assert.deepEqual(trustedWith({ SSL_CERT_FILE: at('own/ca') }), [...inDirectories, 'own/ca'])
   assert.deepEqual(trustedWith({ SSL_CERT_DIR: `${at('missing')}:${at('own')}` }), ['bundle', 'own/ca'])
   assert.ok(readSystemTrust(locations, { SSL_CERT_FILE: at('missing'), SSL_CERT_DIR: at('missing') }).isEmpty)
+})
+
+test("the system's CAs are read again after a lack of descriptors, and then only once", (t) => {
+  const failing = t.mock.method(fs, 'readdirSync', () => {
+    throw Object.assign(new Error('too many open files'), { code: 'EMFILE' })
+  })
+  syncBuiltinESMExports()
+  const duringShortage = systemTrustStore()
+  failing.mock.restore()
+  syncBuiltinESMExports()
+  assert.deepEqual([duringShortage.isEmpty, systemTrustStore().isEmpty], [true, false])
+  assert.equal(systemTrustStore(), systemTrustStore())
 })
