@@ -3,7 +3,7 @@
  * how they encode a batch, and in how they give it to their host.
  *
  * - Turns: each chunk costs its client one turn. Values in memory are encoded in that turn, directly into the
- *   buffer that the host sends.
+ *   buffer that the host sends. A list's first chunk from disk costs two turns, one before its read and one after.
  * - Memory: a chunk is read under the read's reservation, or else waits for one of its own. Larger chunks and read-ahead
  *   are charged in addition, and used only while the pool can spare them.
  * - Read-ahead hides the storage engine's latency, so it starts only after a batch was read asynchronously.
@@ -74,8 +74,8 @@ export class Transfer<Item, Chunk> implements TransferStatus {
     this.#read = read
     this.#encode = encode
     this.#remainingBytes = plan.rows.memoryBytes
-    this.#isSmall = plan.rows.source === undefined && plan.rows.memoryBytes <= smallBytes
     this.#shared = plan.rows.source && SharedChunks.join(plan.rows.source)
+    this.#isSmall = !this.#isShared && plan.rows.memoryBytes <= smallBytes
   }
 
   /** True if `next` has nothing more to return. */
@@ -104,19 +104,18 @@ export class Transfer<Item, Chunk> implements TransferStatus {
     }
     const queued = defined(this.#queue[0], 'a batch is queued')
     const { batch } = queued
-    const isShared = this.#shared !== undefined
     const cost = costOf(batch) * (this.#isJson ? jsonCostFactor : 1)
-    const readsInTurn = isShared || !this.#readsFromDisk
+    const readsInTurn = this.#isShared || !this.#readsFromDisk
     if (readsInTurn) await this.#waitForTurn(cost)
     const needsMemory = this.#read.reservedBytes + queued.extraBytes === 0
     if (needsMemory) await this.#read.acquire(batch.memoryBytes, 'responses')
     this.#throwIfClosed()
     const reading = this.#startReading(queued)
     // One revision starts a transfer to every watcher, including those that have stopped reading.
-    if (!isShared || !queued.startsList) this.#readAhead()
+    if (!this.#isShared || !queued.startsList) this.#readAhead()
     const chunk = await reading
     // The reads of many lists may complete together.
-    if (!isShared && this.#readsFromDisk) await this.#waitForTurn(cost)
+    if (!this.#isShared && this.#readsFromDisk) await this.#waitForTurn(cost)
     this.#throwIfClosed()
     this.#queue.shift()
     this.#remainingBytes -= batch.memoryBytes
@@ -150,6 +149,11 @@ export class Transfer<Item, Chunk> implements TransferStatus {
     }
     this.#shared?.leave()
     this.#closePlanIfRead()
+  }
+
+  /** True for a watch message, whose chunks other watchers may send too. */
+  get #isShared(): boolean {
+    return this.#shared !== undefined
   }
 
   get #hasMoreBatches(): boolean {
@@ -206,7 +210,7 @@ export class Transfer<Item, Chunk> implements TransferStatus {
     if (queued.chunk !== undefined) return queued.chunk
     const read = (): Promise<Chunk> => this.#readAndEncode(queued)
     // Of the transfers that share chunks, only the one in front reads ahead.
-    if (this.#shared !== undefined) this.#readsFromDisk = false
+    if (this.#isShared) this.#readsFromDisk = false
     queued.chunk = this.#shared?.getOrRead(queued.batch, read) ?? read()
     const onSettled = (): void => {
       this.#unreadBatches--
@@ -228,7 +232,7 @@ export class Transfer<Item, Chunk> implements TransferStatus {
   }
 
   async #waitForTurn(cost: number): Promise<void> {
-    if (!this.#isSmall) await this.#read.turn(cost, this.#shared === undefined ? listWeight : 1)
+    if (!this.#isSmall) await this.#read.turn(cost, this.#isShared ? 1 : listWeight)
     this.#throwIfClosed()
   }
 
