@@ -8,7 +8,7 @@ import { Button, type ChildrenProps, Failure } from './parts.tsx'
 import { Store, useStore } from './store.ts'
 
 const current = new Store<VNode | undefined>(undefined)
-const toast = new Store<{ text: string } | undefined>(undefined)
+const toast = new Store<string | undefined>(undefined)
 const toastMs = 6000
 let toastTimer: ReturnType<typeof setTimeout> | undefined
 let opened = 0
@@ -22,7 +22,7 @@ export function openDialog(dialog: VNode): void {
 export function showToast(text: string): void {
   clearTimeout(toastTimer)
   toastTimer = setTimeout(() => toast.set(undefined), toastMs)
-  toast.set({ text })
+  toast.set(text)
 }
 
 function closeDialog(): void {
@@ -38,7 +38,7 @@ export function Overlays() {
         {message && (
           <p class="toast">
             <CircleCheck />
-            {message.text}
+            {message}
           </p>
         )}
       </div>
