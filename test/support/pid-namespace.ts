@@ -37,7 +37,7 @@ export async function pauseContainer(unshare: { readonly pid: number }): Promise
   }
 }
 
-async function childrenOf(pid: number): Promise<number[]> {
+export async function childrenOf(pid: number): Promise<number[]> {
   const children = await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8')
   return children.match(/\d+/g)?.map(Number) ?? []
 }

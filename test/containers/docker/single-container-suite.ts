@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
+import { childrenOf } from '../../support/pid-namespace.ts'
 import { documentedCommands, run, startShell } from '../kit/commands.ts'
 
 test("the installation guide's `docker run` serves clients, and stops on SIGTERM", async () => {
@@ -22,8 +23,8 @@ const starts = {
 }
 
 /** True once the process or its child is the Node.js that the member starts with its own heap settings. */
-function hasRestarted(pid: number): boolean {
-  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []
+async function hasRestarted(pid: number): Promise<boolean> {
+  const children = await childrenOf(pid)
   return [pid, ...children].some((each) => readFileSync(`/proc/${each}/environ`, 'utf8').includes('_KEELSON_RESTARTED'))
 }
 
@@ -34,7 +35,7 @@ for (const [name, args] of Object.entries(starts)) {
     const id = await run('docker', 'run', '--detach', '--no-healthcheck', '--memory=384m', '--cpus=0.15', ...args)
     t.after(() => run('docker', 'rm', '--force', '--volumes', id))
     const pid = Number(await run('docker', 'inspect', '--format={{.State.Pid}}', id))
-    await eventually('the member starts Node.js again', () => hasRestarted(pid) || undefined)
+    await eventually('the member starts Node.js again', async () => (await hasRestarted(pid)) || undefined)
     process.kill(pid, 'SIGTERM')
 
     await using waiting = startShell(`docker wait ${id}`)
