@@ -70,4 +70,5 @@ const cases: readonly (readonly [name: string, series: Series, remaining: readon
   ['a locked snapshot does not protect newer ones', { files: four, keep: 1, locked: 2 }, [0, 1]],
   ['after three denials, a snapshot is compared in part and kept', { files: four, keep: 1, locked: 3 }, [0, 1, 2, 3]],
 ]
-for (const [name, series, remaining] of cases) test(name, async (t) => assert.deepEqual(await prune(t, series), remaining))
+for (const [name, series, remaining] of cases)
+  test(name, async (t) => assert.deepEqual(await prune(t, series), remaining))

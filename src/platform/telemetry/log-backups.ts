@@ -41,15 +41,15 @@ export function chooseBackupPath(path: string, { localTime }: LogRotation, nowMs
 /** Gives a new file the group, mode and owner of the file that it replaces, so that a log shipper can still read it. */
 export function copyPermissions({ uid, gid, mode }: Stats, descriptor: number): void {
   const created = fstatSync(descriptor)
-try {
-  if (created.gid !== gid) fchownSync(descriptor, -1, gid)
-  // The umask may have removed bits.
-  if (created.mode !== mode) fchmodSync(descriptor, mode)
-  // The owner comes last, because only a privileged process may change it.
-  if (created.uid !== uid) fchownSync(descriptor, uid, -1)
-} catch (cause) {
-throw new Error(`the new file has another owner or group: ${errorMessage(cause)}`, { cause })
-}
+  try {
+    if (created.gid !== gid) fchownSync(descriptor, -1, gid)
+    // The umask may have removed bits.
+    if (created.mode !== mode) fchmodSync(descriptor, mode)
+    // The owner comes last, because only a privileged process may change it.
+    if (created.uid !== uid) fchownSync(descriptor, uid, -1)
+  } catch (cause) {
+    throw new Error(`the new file has another owner or group: ${errorMessage(cause)}`, { cause })
+  }
 }
 
 /** Applies the limits and the compression to the backups of `path`. Calls must not overlap. */

@@ -314,11 +314,17 @@ function summarize({ written }: WholeStream): string[] {
 
 // With one event per chunk, the chunks of different watchers have equal boundaries. With many, they have equal starts.
 for (const [name, count, valueBytes] of [
-  ['one event', 4, 200_000],
-  ['many events', 100, 5_000],
+  ['one event', 6, 200_000],
+  ['many events', 230, 5_000],
 ] as const) {
   test(`watchers share no chunk that differs in prev_kv, keys or revision, with ${name} per chunk`, async () => {
-    const { fixture, store, hub, keys: oldKeys, watch } = await scene({ count, valueBytes: 7, valueCacheBytes: 16 * MiB })
+    const {
+      fixture,
+      store,
+      hub,
+      keys: oldKeys,
+      watch,
+    } = await scene({ count, valueBytes: 7, valueCacheBytes: 16 * MiB })
     // The new key has no previous value, unlike its neighbors.
     const keys = [...oldKeys, 'k10001 new'].sort()
     // A stalled transfer keeps all chunks available to the others.

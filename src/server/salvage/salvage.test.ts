@@ -22,19 +22,15 @@ before(async () => {
   for (const storageEngine of ['rocksdb', 'memory'] as const) {
     const [dataDir, copy] = [join(root, `running-${storageEngine}`), join(root, storageEngine)]
     for (const keys of [allKeys.slice(0, 20), allKeys.slice(20)]) {
-      await withRunningMember(
-        realFiles,
-        { config: { dataDir, storageEngine } },
-        async (host) => {
-          for (const key of keys) {
-            await put(host, key, valueFor(key))
-            await host.member.machine.drain()
-          }
-          await host.member.machine.sync()
-          // A clean stop would flush RocksDB's log.
-          if (keys.at(-1) === allKeys.at(-1)) await cp(dataDir, copy, { recursive: true })
-        },
-      )
+      await withRunningMember(realFiles, { config: { dataDir, storageEngine } }, async (host) => {
+        for (const key of keys) {
+          await put(host, key, valueFor(key))
+          await host.member.machine.drain()
+        }
+        await host.member.machine.sync()
+        // A clean stop would flush RocksDB's log.
+        if (keys.at(-1) === allKeys.at(-1)) await cp(dataDir, copy, { recursive: true })
+      })
     }
   }
 })

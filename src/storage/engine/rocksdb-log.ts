@@ -141,7 +141,9 @@ export async function findHole(
     const found = findContiguousEnd(bytes, next)
     // RocksDB starts another log only after it has written to the current one, so the oldest write is in the oldest log.
     const lacksStart =
-      next === undefined && found.first !== undefined && (i > 0 || lacksFirstLog || found.first > start.flushedSequenceMax + 1)
+      next === undefined &&
+      found.first !== undefined &&
+      (i > 0 || lacksFirstLog || found.first > start.flushedSequenceMax + 1)
     const offset = lacksStart ? 0 : found.end
     if (offset < bytes.length) return { file, offset, later: logs.slice(i + 1) }
     next = found.next
