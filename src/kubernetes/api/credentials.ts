@@ -10,6 +10,7 @@
 import { readFileSync } from 'node:fs'
 import { type Cluster, KubeConfig } from '@kubernetes/client-node'
 import type { Clock } from '../../platform/io/clock.ts'
+import { readText } from '../../platform/io/text-file.ts'
 import { type ExecConfig, type ExecOptions, runExecPlugin } from './exec-plugin.ts'
 import type { KubeContext } from './kubeconfig.ts'
 
@@ -84,7 +85,7 @@ export class KubeCredentials {
 
   #readTokenFile(path: string): Credential {
     try {
-      const token = readFileSync(path, 'utf8').trim()
+      const token = readText(path).trim()
       if (token === '') throw new Error('the file is empty')
       return { token, expiresMs: this.#clock.monotonicMs() + tokenFileTtlMs }
     } catch (cause) {

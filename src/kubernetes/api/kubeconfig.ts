@@ -2,11 +2,12 @@
  * Selects the cluster, user and namespace as kubectl does. The library parses each file, but its own merge would address
  * another cluster than kubectl: it takes the last file's current context instead of the first.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { type Cluster, KubeConfig, loadYaml, type User } from '@kubernetes/client-node'
 import { errorMessage } from '../../base/error-message.ts'
+import { readText } from '../../platform/io/text-file.ts'
 
 export interface KubeContext {
   readonly cluster: Cluster
@@ -57,9 +58,11 @@ export function loadContext(files: readonly string[], name = ''): KubeContext {
 /** kubectl accepts an empty file, and invalid entries that the selected context does not use. */
 function readKubeconfig(file: string): { file: string; config: KubeConfig }[] {
   try {
-    if (!/^\s*[^\s#]/m.test(readFileSync(file, 'utf8'))) return []
+    const text = readText(file)
+    if (!/^\s*[^\s#]/m.test(text)) return []
     const config = new KubeConfig()
-    config.loadFromFile(file, { onInvalidEntry: 'filter' })
+    config.loadFromString(text, { onInvalidEntry: 'filter' })
+    config.makePathsAbsolute(dirname(file))
     return [{ file, config }]
   } catch (error) {
     // The parser's further lines quote the file, which holds credentials.
@@ -87,7 +90,7 @@ function serviceAccountContext(): KubeContext {
 /** The library ignores `tokenFile`. A relative path is resolved against the kubeconfig's directory. */
 function findTokenFile(file: string, userName: string): string | undefined {
   type Users = { users?: readonly { name: string; user?: { tokenFile?: string } }[] }
-  const { users } = loadYaml<Users>(readFileSync(file, 'utf8'))
+  const { users } = loadYaml<Users>(readText(file))
   const path = users?.find(({ name }) => name === userName)?.user?.tokenFile
   return path ? resolve(dirname(file), path) : undefined
 }

@@ -1,16 +1,17 @@
 /** Reads age keys, and wraps file keys with the `age-encryption` library, which is slow to load. */
-import { readFile } from 'node:fs/promises'
-import { buffer } from 'node:stream/consumers'
 import { Decrypter, Encrypter, Stanza } from 'age-encryption'
 import { defined } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
+import { readInputFile, readInputStream } from '../../platform/io/input-file.ts'
+import { decodeAscii } from '../../platform/io/text-file.ts'
 
 /** Standard input can be read only once, and a command may open several files. */
 let standardInput: Promise<Buffer> | undefined
 
-function readStandardInput(): Promise<Buffer> {
-  standardInput ??= buffer(process.stdin)
+async function readIdentityFile(path: string): Promise<Buffer> {
+  if (path !== '-') return readInputFile(path)
+  standardInput ??= readInputStream(process.stdin)
   return standardInput
 }
 
@@ -51,13 +52,11 @@ export async function readIdentities(paths: readonly string[]): Promise<Decrypte
 export async function readIdentityKeys(paths: readonly string[]): Promise<string[]> {
   const checked: string[] = []
   for (const path of paths) {
-    const content = await (path === '-' ? readStandardInput() : readFile(path)).catch((error: unknown) => {
+    const content = await readIdentityFile(path).catch((error: unknown) => {
       if (/AGE-SECRET-KEY-/i.test(path)) throw badArguments('the identity is a private key: give the path of its file')
       throw badArguments(`cannot read the identity file ${JSON.stringify(path)}: ${errorMessage(error)}`)
     })
-    // Windows PowerShell writes UTF-16 when output is redirected.
-    const isUtf16 = content[0] === 0xff && content[1] === 0xfe
-    const keys = listKeyLines(content.toString(isUtf16 ? 'utf16le' : 'utf8'))
+    const keys = listKeyLines(decodeAscii(content))
     const remedy = 'give an unencrypted file from age-keygen, whose keys begin with AGE-SECRET-KEY-'
     if (keys.length === 0) throw badArguments(`the identity file ${path} has no key: ${remedy}`)
     for (const { key, line } of keys) {

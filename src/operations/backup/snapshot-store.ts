@@ -173,8 +173,12 @@ export async function openLocalCopy(
 ): Promise<LocalCopy> {
   const store = await openSnapshotStore(name, flags, environment)
   const original = { path: name, [Symbol.asyncDispose]: async () => {} }
-  // A pipe has no size, and opening it could block.
-  if (!isS3(name) && (await stat(name)).size === 0) return original
+  if (!isS3(name)) {
+    const stats = await stat(name)
+    if (!stats.isFile())
+      throw new Error('a snapshot must be a regular file, because it is not read in order: save it to a file first')
+    if (stats.size === 0) return original
+  }
   const stored = await store.open(name)
   try {
     const head = await readHead(stored)

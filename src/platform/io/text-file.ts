@@ -6,10 +6,11 @@
 import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
 import { errorCode } from './files.ts'
+import { checkInputSize, readInputFile } from './input-file.ts'
 
 /** @throws Error naming the encoding or the first line that is not UTF-8 */
-export function readText(path: string): string {
-  return decodeTextFile(readFileSync(path))
+export function readText(path: string, bytesMax?: number): string {
+  return decodeTextFile(readInputFile(path, bytesMax))
 }
 
 export function decodeTextFile(bytes: Buffer): string {
@@ -35,8 +36,19 @@ function isUtf16(bytes: Buffer): boolean {
   return ['fffe', 'feff'].includes(bytes.toString('hex', 0, 2))
 }
 
+/**
+ * Returns the text of a file in which only ASCII matters, such as a key, without byte order marks and zero bytes. That covers UTF-8,
+ * UTF-16, and the mixture that results from appending one to the other. Other bytes are read as Latin-1.
+ */
+export function decodeAscii(file: Buffer | string): string {
+  return file.toString('latin1').replace(/\0+|\xef\xbb\xbf|\xff\xfe|\xfe\xff/g, '')
+}
+
 /** Yields the lines of a stream as they arrive, without line endings. Throws if the input is not UTF-8. */
-export async function* textLines(input: AsyncIterable<Buffer | string>): AsyncGenerator<string> {
+export async function* textLines(
+  input: AsyncIterable<Buffer | string>,
+  lineBytesMax = Number.POSITIVE_INFINITY,
+): AsyncGenerator<string> {
   let rest: Buffer = Buffer.alloc(0)
   let number = 0
   const take = (bytes: Buffer): string => {
@@ -53,6 +65,7 @@ export async function* textLines(input: AsyncIterable<Buffer | string>): AsyncGe
       rest = rest.subarray(end + 1)
       yield take(line)
     }
+    checkInputSize(rest.length, lineBytesMax)
   }
   if (rest.length > 0) yield take(rest)
 }

@@ -10,6 +10,7 @@ import { BrokenInvariant } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { AuthUserAddRequest } from '../../generated/etcdserverpb/auth.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
+import { findPasswordProblem, findPasswordWarning, passwordFileBytesMax } from '../../platform/io/password-text.ts'
 import type { Passwords } from '../../platform/io/passwords.ts'
 import { readText } from '../../platform/io/text-file.ts'
 import { trimSecret } from '../../platform/kubernetes/member-pod.ts'
@@ -69,14 +70,17 @@ export async function enableInitialAuth(options: InitialAuthOptions): Promise<vo
   }
 }
 
-async function takeSteps(member: Member, { config, passwords, recording }: InitialAuthOptions): Promise<void> {
-  const password = trimSecret(readText(config.initialRootPasswordFile))
+async function takeSteps(member: Member, { config, passwords, recording, logger }: InitialAuthOptions): Promise<void> {
+  const password = trimSecret(readText(config.initialRootPasswordFile, passwordFileBytesMax))
   if (password === '') throw new Error('the password file is empty')
   const { auth } = member.machine
   const requester = { client: memberItself, isWanted: () => true }
   const change = (request: AccessRequest): Promise<unknown> => changeAccess(member, request, memberItself, recording)
   const root = auth.user(rootName)
   if (root === undefined) {
+    const [problem, warning] = [findPasswordProblem(password), findPasswordWarning(password)]
+    if (problem !== undefined) throw new Error(`the password ${problem}`)
+    if (warning !== undefined) logger.warn(`the password of root ${warning}`, { file: config.initialRootPasswordFile })
     const hashedPassword = Buffer.from(await passwords.hash(password, requester)).toString('base64')
     if (auth.user(rootName) !== undefined) return
     await change({ case: 'authUserAdd', value: AuthUserAddRequest.create({ name: rootName, hashedPassword }) })

@@ -7,7 +7,9 @@ import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { errorMessage } from '../../../base/error-message.ts'
-import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { defaultKubeconfigs } from '../../../kubernetes/api/kubeconfig.ts'
+import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { isSharedFile } from '../../../platform/io/input-file.ts'
 import type { Session } from '../shared/session.ts'
 
 export interface RunOptions {
@@ -43,6 +45,13 @@ export class Runner {
     }: Record<'namespace' | 'pod' | 'container', string> & { program?: string },
   ): Runner {
     const { kubeconfig, context } = session.globals
+    const pipe = (kubeconfig === '' ? defaultKubeconfigs(session.environment) : [kubeconfig]).find(
+      (path) => !isSharedFile(path),
+    )
+    if (pipe !== undefined)
+      throw badArguments(
+        `the kubeconfig ${pipe} must be a regular file, because this command also runs kubectl: save it to a file first`,
+      )
     const flags = Object.entries({ kubeconfig, context, namespace, container }).flatMap(([flag, value]) =>
       value === '' ? [] : [`--${flag}=${value}`],
     )

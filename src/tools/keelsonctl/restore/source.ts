@@ -5,6 +5,7 @@ import { formatTime } from '../../../base/human-time.ts'
 import type { RestorePoint } from '../../../operations/archive/choose-generation.ts'
 import { isS3 } from '../../../operations/backup/snapshot-store.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { isSharedFile } from '../../../platform/io/input-file.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import type { VerifiedSnapshot } from './agent.ts'
 import { listTargetArchive, listTargetSnapshots } from './listings.ts'
@@ -56,6 +57,10 @@ export class SourceOpener implements AsyncDisposable {
     if ('point' in selection) return this.#openArchive(selection)
     const { name } = selection
     if ((await realFiles.stat(name))?.isDirectory === false) {
+      if (!isSharedFile(name))
+        throw badArguments(
+          `the snapshot ${name} must be a regular file, because it is read several times: save it to a file first`,
+        )
       const { session, signal } = this.#site
       return this.#verify(Runner.local(session, signal), [resolve(name)], `the local file ${name}`)
     }
