@@ -27,6 +27,11 @@ export function formatKey(key: string): string {
   return `"${escapeKey(key)}"`
 }
 
+/** Formats a name for a sentence. A name that could hide text, or pass for several words, is quoted like a key. */
+export function formatName(name: string): string {
+  return /^[^\p{C}\p{Z}"]+$/u.test(name) ? name : formatKey(keyFromBytes(Buffer.from(name)))
+}
+
 function escapeBytes(key: string): string {
   return key.replace(unprintableByte, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)
 }

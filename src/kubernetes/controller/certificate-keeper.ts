@@ -124,7 +124,7 @@ export class CertificateKeeper {
   #issueCa(side: CertificateSide): Promise<KeyPair> {
     const { statefulSet, clock, entropy, lifetimes } = this.#options
     // Each CA needs a unique subject, because two CAs are trusted at the same time during a rotation.
-    const subject = `CN=${statefulSet} ${side} authority ${entropy.bytes(4).toString('hex')}`
+    const subject = { CN: `${statefulSet} ${side} authority ${entropy.bytes(4).toString('hex')}` }
     return issueKeyPair({ subject, ...validity(clock.wallMs(), lifetimes.authorityMs), purposes: ['authority'] })
   }
 
@@ -132,7 +132,7 @@ export class CertificateKeeper {
     const { statefulSet, clock, lifetimes } = this.#options
     const purposes = ['server', 'client'] as const
     return issueKeyPair({
-      subject: `CN=${statefulSet}-${side}`,
+      subject: { CN: `${statefulSet}-${side}` },
       ...validity(clock.wallMs(), lifetimes.certificateMs),
       purposes,
       hosts,

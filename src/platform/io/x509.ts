@@ -18,8 +18,8 @@ export interface KeyPair {
 }
 
 export interface IssueOptions {
-  /** An RFC 4514 name such as `CN=…`, or its attributes, whose values need no escaping. */
-  readonly subject: string | Record<string, string[]>[]
+  /** The common name or the organization. The certificate has exactly this text. */
+  readonly subject: { readonly CN: string } | { readonly O: string }
   readonly notBefore: Date
   readonly notAfter: Date
   /** `authority` makes a CA, which only signs certificates. `server` and `client` set the extended key usage. */
@@ -34,8 +34,12 @@ const keyKind = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
 
 /** Generates a key and its certificate. Throws if the issuer's certificate or key is unusable. */
 export async function issueKeyPair(options: IssueOptions): Promise<KeyPair> {
-  const { subject, notBefore, notAfter, purposes, hosts = [], issuer } = options
+  const { notBefore, notAfter, purposes, hosts = [], issuer } = options
   const x509 = await loadX509()
+  // The library interprets quotes, backslashes and a leading # in a value, unless the value names its string type.
+  const subject = new x509.Name(
+    Object.entries(options.subject).map(([type, utf8String]) => ({ [type]: [{ utf8String }] })),
+  )
   const keys: webcrypto.CryptoKeyPair = await crypto.subtle.generateKey(keyKind, true, ['sign', 'verify'])
   const signer = issuer && new x509.X509Certificate(issuer.cert)
   const usageOf = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.ExtendedKeyUsage.clientAuth }
@@ -44,7 +48,7 @@ export async function issueKeyPair(options: IssueOptions): Promise<KeyPair> {
   const isCa = purposes.includes('authority')
   const certificate = await x509.X509CertificateGenerator.create({
     subject,
-    issuer: signer?.subject ?? subject,
+    issuer: signer?.subjectName ?? subject,
     publicKey: keys.publicKey,
     signingKey: issuer === undefined ? keys.privateKey : await signingKey(issuer.key),
     signingAlgorithm: keyKind,

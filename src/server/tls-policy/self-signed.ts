@@ -46,7 +46,7 @@ export async function ensureSelfSignedCertificate(options: SelfSignedOptions): P
       'certificate-validity-bound-not-after': notAfter.toISOString(),
     })
     const pair = await issueKeyPair({
-      subject: 'O=keelson',
+      subject: { O: 'keelson' },
       notBefore: new Date(wallMs()),
       notAfter,
       purposes: forClient ? ['server', 'client'] : ['server'],

@@ -5,6 +5,7 @@
  * controller restores the password that it last read. If it has restarted since, it waits for the operator.
  */
 import { X509Certificate } from 'node:crypto'
+import { formatName } from '../../../base/format-key.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
 import { issueKeyPair, type KeyPair } from '../../../platform/io/x509.ts'
@@ -64,7 +65,7 @@ export class UserSecrets {
     if (usesCertificate) return undefined
     const { data } = await this.#require(secret.name)
     const username = trimSecret(data['username'] ?? name)
-    if (username !== name) throw new Error(`the key username of the Secret ${secret.name} is not ${name}`)
+    if (username !== name) throw new Error(`the key username of the Secret ${secret.name} is not ${formatName(name)}`)
     const password = trimSecret(data[secret.key] ?? '')
     if (password === '') throw new Error(`the Secret ${secret.name} has no value for the key ${secret.key}`)
     if (secret.copyTo !== undefined) await this.#copy(password, secret.copyTo, await shared())
@@ -144,7 +145,7 @@ export class UserSecrets {
       (!isRenewalDue(usable, nowMs) || (!isIssuerTrusted && Date.parse(usable.validTo) - nowMs > certificateMs / 6))
     )
       return current
-    const subject = [commonName === undefined ? { O: [owner.name] } : { CN: [commonName] }]
+    const subject = commonName === undefined ? { O: owner.name } : { CN: commonName }
     return issueKeyPair({ subject, ...validity(nowMs, certificateMs), purposes: ['client'], issuer })
   }
 }
