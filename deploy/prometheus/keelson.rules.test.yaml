@@ -222,6 +222,17 @@ tests:
     promql_expr_test:
       - { expr: ALERTS, eval_time: 14m, exp_samples: [] }
 
+  - name: unusable TLS files are reported, but not the moment between a new certificate and its key
+    interval: 1m
+    input_series:
+      - { series: 'keelson_tls_unusable_updates_count{job="keelson",instance="a"}', values: 1x10 }
+      - { series: 'keelson_tls_unusable_updates_count{job="keelson",instance="b"}', values: 0x5 1 0x3 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="KeelsonTlsFilesUnusable", instance="a"}', value: 1 }
+
   - name: only the leading controller reports backups that the cluster does not continue
     interval: 1m
     input_series:

@@ -45,6 +45,7 @@ export const checks: readonly DoctorCheck[] = [
   fastPath,
   clocks,
   certificates,
+  tlsFiles,
   files,
   connections,
   hashes,
@@ -361,6 +362,16 @@ function certificates({ certificates: presented, nowMs }: Evidence): readonly Fi
   if (findings.length > 0 || presented.length === 0) return findings
   const soonest = Math.min(...presented.map(({ validToMs }) => validToMs ?? Number.POSITIVE_INFINITY))
   return [clusterFinding(check, 'ok', `no certificate expires within ${Math.floor((soonest - nowMs) / dayMs)} days`)]
+}
+
+function tlsFiles({ view: { members } }: Evidence): readonly Finding[] {
+  const finding =
+    'has changed TLS files that are unusable, so it still uses its previous certificate, CAs and revocation list'
+  const advice =
+    'correct the file that its log names in "changed TLS files are unusable". Do not restart it before that: it may not start'
+  return members
+    .filter(({ metrics }) => (metrics?.sum(checkedMetrics.tlsUnusableUpdates) ?? 0) > 0)
+    .map(({ member }) => memberFinding('tls-files', 'critical', member, finding, advice))
 }
 
 function files({ view: { members } }: Evidence): readonly Finding[] {

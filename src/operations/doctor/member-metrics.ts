@@ -16,6 +16,7 @@ export const checkedMetrics = {
   openFilesMax: 'process_max_fds',
   connections: 'keelson_connections_open_count',
   connectionsLimit: 'keelson_connections_limit_count',
+  tlsUnusableUpdates: 'keelson_tls_unusable_updates_count',
   stateDamaged: 'keelson_state_damaged_count',
   condition: 'keelson_member_condition_info',
   keptData: 'keelson_kept_data_count',

@@ -449,6 +449,10 @@ const keelson = {
     'Unix time at which a certificate presented by this member expires.',
     ['file'],
   ),
+  tlsUnusableUpdates: gauge(
+    'keelson_tls_unusable_updates_count',
+    'Sets of TLS files (client, peer) with a changed certificate, key, CA or revocation list that cannot be used. The previous files stay in effect.',
+  ),
   raftTerm: gauge('keelson_raft_term', 'The Raft term of this member.'),
   raftElections: counter('keelson_raft_elections_total', 'Elections started by this member, excluding pre-votes.'),
   raftFirstIndex: gauge('keelson_raft_log_first_index', 'Index of the first Raft log entry held in memory.'),
@@ -689,4 +693,4 @@ export const metricTable = {
 }
 
 /** The metrics that `keelson grpc-proxy` exports. */
-export const proxyMetricTable = { ...proxy, ...grpc }
+export const proxyMetricTable = { ...proxy, ...grpc, tlsUnusableUpdates: keelson.tlsUnusableUpdates }

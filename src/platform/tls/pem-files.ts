@@ -6,7 +6,7 @@ import type { NamedFile } from './watched-files.ts'
 /** Returns the contents in the form that OpenSSL reads, or undefined if no file was given. */
 export function parsePemFile({ flag, path }: NamedFile, bytes: Buffer | undefined, kind: PemKind): Buffer | undefined {
   if (bytes === undefined) return undefined
-  const problem = pemProblem(bytes, kind) ?? (bytes.includes('-----END ') ? undefined : 'is truncated')
+  const problem = pemProblem(bytes, kind)
   if (problem !== undefined) throw new Error(`${flag} ${path} ${problem}`)
   return normalizePem(bytes)
 }

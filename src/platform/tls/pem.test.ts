@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { createSecureContext } from 'node:tls'
 import { TestCa } from '../../../test/support/certificates.ts'
 import { normalizePem, pemProblem } from './pem.ts'
+import { TrustStore } from './trust-store.ts'
 
 const one = new TestCa('one')
 const two = new TestCa('two')
@@ -18,6 +19,7 @@ const rows = [
   { name: 'a certificate', file: pair.cert, kind: 'certificate', want: undefined },
   { name: 'a key', file: pair.key, kind: 'private key', want: undefined },
   { name: 'certificate and key in one file', file: pair.cert + pair.key, kind: 'private key', want: undefined },
+  { name: 'half a key', file: pair.cert + pair.key.slice(0, 60), kind: 'private key', want: 'is truncated' },
   { name: 'nothing', file: '', kind: 'private key', want: 'is empty, where a private key in PEM belongs' },
   {
     name: 'the certificate instead of the key',
@@ -48,7 +50,7 @@ const rows = [
     name: 'UTF-16',
     file: Buffer.from(`\ufeff${pair.cert}`, 'utf16le'),
     kind: 'certificate',
-    want: 'is saved as UTF-16, where a certificate in PEM belongs',
+    want: undefined,
   },
 ] as const
 for (const { name, file, kind, want } of rows) {
@@ -71,12 +73,20 @@ test('OpenSSL reads every block of concatenated files, with or without newlines 
 const edits: Record<string, (pem: string) => string> = {
   'blank lines': (pem) => pem.replaceAll('\n', '\n\n'),
   'blank lines with CRLF': (pem) => pem.replaceAll('\n', '\r\n \r\n'),
+  indentation: (pem) => pem.replace(/^/gm, '    '),
+  'spaces for line breaks': (pem) => pem.replaceAll('\n', ' '),
+  'UTF-16': (pem) => Buffer.from(pem, 'utf16le').toString(),
   'a header': (pem) => pem.replace('-----\n', '-----\nComment: my-cert\n\n'),
 }
 for (const [name, edit] of Object.entries(edits)) {
-  test(`OpenSSL reads blocks that contain ${name}, as Go does`, () => {
+  test(`OpenSSL reads blocks that contain ${name}`, () => {
     const read = (pem: string) => normalizePem(Buffer.from(edit(pem)))
     createSecureContext({ cert: read(pair.cert), key: read(pair.key) })
     assert.deepEqual(new X509Certificate(read(pair.cert)).raw, new X509Certificate(pair.cert).raw)
   })
 }
+
+test('a certificate that is commented out is not trusted', () => {
+  const file = Buffer.from(one.cert.replace(/.+/g, '# $&'))
+  for (const pem of [file, normalizePem(file)]) assert.ok(new TrustStore(pem).isEmpty)
+})

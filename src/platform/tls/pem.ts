@@ -1,29 +1,82 @@
-/** Normalizes and diagnoses certificate and key files (PEM, RFC 7468), which are often malformed or mixed up. */
+/** Reads, normalizes and diagnoses certificate and key files (PEM, RFC 7468), which are often malformed or mixed up. */
 import { X509Certificate } from 'node:crypto'
+import { decodeAscii } from '../io/text-file.ts'
 
 /** The expected content of a file. */
 export type PemKind = 'certificate' | 'private key'
 
-const begin = '-----BEGIN '
-/** The lines between a BEGIN line and its END line. */
-const blockBody = /(?<=-----BEGIN [A-Z0-9 ]+-----[ \t\r]*\n)(?:(?!-----)[^\n]*\n)+(?=-----END )/g
+export interface PemPart {
+  /** The number of the part's first line in the file. */
+  readonly line: number
+  /** Includes the markers of a block. */
+  readonly text: string
+  /** Undefined for the text outside blocks. */
+  readonly label?: string
+  /** The content of a block. Undefined if the block is not valid base64. */
+  readonly bytes?: Buffer | undefined
+}
+
+const marker = /-----(BEGIN|END) ([^\r\n-]+)-----/g
+const encryptionHeader = 'Proc-Type: 4,ENCRYPTED'
+
+/**
+ * Splits a file into its blocks and the text around them, and drops nothing: each caller decides what that text means. The first and
+ * the last part are text. A block that lacks a marker, or is commented out, is text too.
+ */
+export function readPem(file: Buffer | string): PemPart[] {
+  const whole = decodeAscii(file).replace(/\r\n?/g, '\n')
+  const parts: PemPart[] = []
+  let [offset, line] = [0, 1]
+  const takeUntil = (end: number): PemPart => {
+    const part = { line, text: whole.slice(offset, end) }
+    line += part.text.split('\n').length - 1
+    offset = end
+    return part
+  }
+  let begin: RegExpExecArray | undefined
+  for (const found of whole.matchAll(marker)) {
+    const [{ length }, side, label = ''] = found
+    if (side === 'END' && begin?.[2] === label) {
+      const body = whole.slice(begin.index + begin[0].length, found.index)
+      const isCommentedOut = body.includes('#', body.lastIndexOf('\n'))
+      if (!isCommentedOut)
+        parts.push(takeUntil(begin.index), {
+          ...takeUntil(found.index + length),
+          label,
+          bytes: decodeBase64(body.replace(/^.*:.*$/gm, '')),
+        })
+    }
+    begin = side === 'BEGIN' ? found : undefined
+  }
+  return [...parts, takeUntil(whole.length)]
+}
+
+/** Returns undefined unless the text has only base64 and white space. */
+export function decodeBase64(text: string): Buffer | undefined {
+  if (/[^\sA-Za-z0-9+/=]/.test(text)) return undefined
+  // Node.js stops decoding at the first padding, which concatenated values have in the middle.
+  return Buffer.concat(text.split(/=+/).map((part) => Buffer.from(part, 'base64')))
+}
+
+/** Empties the lines that start with `#`. */
+export function removeComments(text: string): string {
+  return text.replace(/^[ \t]*#.*/gm, '')
+}
 
 /**
  * Rewrites a PEM file into the form that OpenSSL reads.
  *
- * Each block starts on a new line: OpenSSL silently skips a block that follows a byte order mark, or another block
+ * Each block gets its own lines: OpenSSL silently skips a block that follows a byte order mark, or another block
  * without a newline. Blank lines and headers inside a block are removed: Go ignores them, and OpenSSL rejects them. An
  * encrypted block keeps its headers.
  */
 export function normalizePem(file: Buffer): Buffer {
-  const text = file.toString('latin1')
-  if (!text.includes(begin)) return file
-  const separated = text.replace(/(?<!^|[\r\n])-----BEGIN /g, `\n${begin}`)
-  return Buffer.from(separated.replace(blockBody, withoutIgnoredLines), 'latin1')
-}
-
-function withoutIgnoredLines(body: string): string {
-  return body.includes('Proc-Type:') ? body : body.replace(/(?<=^|\n)(?:[ \t\r]*|[^\n:]*:[^\n]*)\n/g, '')
+  const parts = readPem(file).map(({ text, label, bytes }) => {
+    if (label === undefined) return text.replace(/^\n/, '').replace(/[^\n]$/, '$&\n')
+    if (bytes === undefined || text.includes(encryptionHeader)) return `${text}\n`
+    return `-----BEGIN ${label}-----\n${bytes.toString('base64').replace(/.{1,64}/g, '$&\n')}-----END ${label}-----\n`
+  })
+  return Buffer.from(parts.join(''), 'latin1')
 }
 
 /**
@@ -31,12 +84,15 @@ function withoutIgnoredLines(body: string): string {
  * file is valid.
  */
 export function pemProblem(file: Buffer, kind: PemKind): string | undefined {
-  const labels = [...file.toString('latin1').matchAll(/-----BEGIN ([A-Z0-9 ]+)-----/g)].map(([, label = '']) => label)
-  const found = labels.filter((label) => kindOf(label) === kind)
-  if (kind === 'private key' && (found.includes('ENCRYPTED PRIVATE KEY') || file.includes('Proc-Type: 4,ENCRYPTED'))) {
+  const parts = readPem(file)
+  const labels = parts.flatMap(({ label }) => label ?? [])
+  const isEncrypted =
+    labels.includes('ENCRYPTED PRIVATE KEY') || parts.some(({ text }) => text.includes(encryptionHeader))
+  if (kind === 'private key' && isEncrypted) {
     return 'holds a private key with a passphrase: save it without one (openssl pkey -in FILE -out NEW)'
   }
-  if (found.length > 0) return undefined
+  if (labels.some((label) => kindOf(label) === kind)) return undefined
+  if (hasOpenBlock(file)) return 'is truncated'
   const [other] = labels
   if (other !== undefined) return `holds a ${kindOf(other)}, where a ${kind} belongs`
   return `${describeFormat(file)}, where a ${kind} in PEM belongs`
@@ -48,17 +104,18 @@ export function pemProblem(file: Buffer, kind: PemKind): string | undefined {
  * @throws Error if a complete block is not a certificate
  */
 export function certificatesIn(file: Buffer | string): X509Certificate[] {
-  const blocks = file.toString('latin1').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
-  return blocks.map((block) => new X509Certificate(block))
+  return readPem(file).flatMap(({ label, bytes, text }) =>
+    label === 'CERTIFICATE' ? [new X509Certificate(bytes ?? text)] : [],
+  )
 }
 
 /** True if the file ends inside a block. */
 export function hasOpenBlock(file: Buffer): boolean {
-  const last = file.lastIndexOf(begin)
-  return last !== -1 && !/-----END [^-]+-----/.test(file.toString('latin1', last))
+  return removeComments(readPem(file).at(-1)?.text ?? '').includes('-----BEGIN ')
 }
 
-function kindOf(label: string): string {
+/** Returns the `PemKind` of a block's label, or else the label in lower case. */
+export function kindOf(label: string): string {
   if (label.endsWith('PRIVATE KEY')) return 'private key'
   return /^(X509 |TRUSTED )?CERTIFICATE$/.test(label) ? 'certificate' : label.toLowerCase()
 }
@@ -66,7 +123,6 @@ function kindOf(label: string): string {
 /** Describes a file that is not in PEM, as a phrase to follow the file's name. */
 export function describeFormat(file: Buffer): string {
   if (file.length === 0) return 'is empty'
-  if (['fffe', 'feff'].includes(file.toString('hex', 0, 2))) return 'is saved as UTF-16'
   // DER starts with a SEQUENCE tag and two more length bytes. In PKCS#12 the version follows, which is 3 (RFC 7292).
   if (file[0] !== 0x30) return 'holds something else'
   return file.toString('hex', 4, 7) === '020103' ? 'is a PKCS#12 file' : 'is in DER'

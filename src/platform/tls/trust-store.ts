@@ -1,6 +1,7 @@
 /** Trust anchors. As in Go, every certificate in a trust file is one, even if it is not self-signed or not a CA. */
 import { type Certificate, parseCertificate } from './certificate.ts'
-import { CertificateError, DerReader } from './der.ts'
+import { CertificateError, DerReader, malformed } from './der.ts'
+import { kindOf, readPem } from './pem.ts'
 
 export class TrustStore {
   /** The parse error of each certificate that was skipped. Go cannot parse these certificates either. */
@@ -9,12 +10,13 @@ export class TrustStore {
 
   constructor(pem: Buffer | string) {
     const skipped: string[] = []
-    const blocks = pem.toString('latin1').matchAll(/-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----([^-]+)-----END /g)
+    const blocks = readPem(pem).filter(({ label = '' }) => kindOf(label) === 'certificate')
     // The system's directories repeat the certificates of its bundle, and parsing one takes much longer than comparing it.
-    for (const base64 of new Set([...blocks].map(([, text = '']) => text))) {
+    for (const bytes of new Map(blocks.map(({ text, bytes }) => [text, bytes])).values()) {
       try {
+        if (bytes === undefined) throw malformed('certificate')
         // A TRUSTED CERTIFICATE block has OpenSSL's settings after the certificate.
-        const anchor = parseCertificate(new DerReader(Buffer.from(base64, 'base64')).element().encoded)
+        const anchor = parseCertificate(new DerReader(bytes).element().encoded)
         if (!this.has(anchor)) this.#bySubject.set(anchor.subject, [...this.withSubject(anchor.subject), anchor])
       } catch (error) {
         if (!(error instanceof CertificateError)) throw error

@@ -7,9 +7,10 @@
  * replaced, but its key has not.
  */
 
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { errorMessage } from '../../base/error-message.ts'
 import { isResourceShortage } from '../io/files.ts'
+import { readInputFile } from '../io/input-file.ts'
 import { hasOpenBlock } from './pem.ts'
 
 /** The part of a logger that reloads need. The client library has no logger. */
@@ -22,6 +23,8 @@ export interface NamedFile {
   /** The flag that names the file, including its dashes. */
   readonly flag: string
   readonly path: string
+  /** Replaces the default limit of input files. */
+  readonly bytesMax?: number
 }
 
 export interface WatchedFilesOptions<Value> {
@@ -41,6 +44,7 @@ export class WatchedFiles<Value> {
   #lastFingerprint: string
   /** The files that ended with a whole block when the value was built. */
   #completeFiles: readonly NamedFile[] = []
+  #hasFailed = false
 
   /** @throws Error that names the flag and the unusable file */
   constructor(options: WatchedFilesOptions<Value>) {
@@ -52,13 +56,25 @@ export class WatchedFiles<Value> {
 
   /** The value built from the current files, or from the last usable ones. It is the same object until they change. */
   get current(): Value {
+    return this.#refresh()
+  }
+
+  /** Checks the files, and returns true if they are unusable, so that `current` comes from earlier ones. */
+  isStale(): boolean {
+    this.#refresh()
+    return this.#hasFailed
+  }
+
+  #refresh(): Value {
     const fingerprint = this.#fingerprint()
     if (fingerprint === this.#lastFingerprint) return this.#value
     const { files, log } = this.#options
     try {
       this.#value = this.#read()
+      this.#hasFailed = false
       log.info('read changed TLS files', { files: files.map(({ path }) => path) })
     } catch (error) {
+      this.#hasFailed = true
       log.warn('changed TLS files are unusable; keeping the previous ones', { error })
       if (isResourceShortage(error)) return this.#value
     }
@@ -73,7 +89,7 @@ export class WatchedFiles<Value> {
   /** Rejects a file that was complete and now ends inside a block. At startup, such a file is accepted, as in Go. */
   #read(): Value {
     const { files, build } = this.#options
-    const read = files.map((file) => ({ file, bytes: readNamed(file) }))
+    const read = files.map((file) => ({ file, bytes: readNamedFile(file) }))
     const complete = read.filter(({ bytes }) => !hasOpenBlock(bytes)).map(({ file }) => file)
     const truncated = this.#completeFiles.find((file) => !complete.includes(file))
     if (truncated !== undefined) throw new Error(`${truncated.flag} ${truncated.path} is truncated`)
@@ -87,7 +103,7 @@ function fileFingerprint(path: string): string {
   try {
     const stats = statSync(path, { bigint: true })
     // A pipe, as in `--key <(command)`, can be read only once.
-    if (stats.isFIFO()) return 'pipe'
+    if (!stats.isFile()) return 'pipe'
     const { dev, ino, size, mtimeNs, ctimeNs } = stats
     return `${dev} ${ino} ${size} ${mtimeNs} ${ctimeNs}`
   } catch (error) {
@@ -96,9 +112,10 @@ function fileFingerprint(path: string): string {
   }
 }
 
-function readNamed({ flag, path }: NamedFile): Buffer {
+/** @throws Error that names the flag and the file */
+export function readNamedFile({ flag, path, bytesMax }: NamedFile): Buffer {
   try {
-    return readFileSync(path)
+    return readInputFile(path, bytesMax)
   } catch (cause) {
     const error = new Error(`${flag} ${path} cannot be read: ${errorMessage(cause)}`)
     throw Object.assign(error, { code: (cause as NodeJS.ErrnoException).code })

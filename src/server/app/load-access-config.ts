@@ -2,10 +2,11 @@
  * Builds the non-replicated parts of authentication from the flags: the token provider and the password hashing
  * threads.
  */
-import { readFile } from 'node:fs/promises'
 import type { Entropy } from '../../platform/io/entropy.ts'
+import { readInputFile } from '../../platform/io/input-file.ts'
 import { PasswordThreads } from '../../platform/io/passwords.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import { normalizePem } from '../../platform/tls/pem.ts'
 import { JwtTokens } from '../../state/auth/jwt-tokens.ts'
 import { SimpleTokens } from '../../state/auth/simple-tokens.ts'
 import { noTokens, type TokenProvider } from '../../state/auth/tokens.ts'
@@ -17,13 +18,13 @@ import { limits } from '../member/limits.ts'
 /** @throws Error that names the unusable key */
 export async function loadAccessConfig(config: Config, entropy: Entropy, logger: Logger): Promise<AccessConfig> {
   return {
-    tokens: await openTokens(config.authToken, entropy, logger),
+    tokens: openTokens(config.authToken, entropy, logger),
     passwords: new PasswordThreads({ cost: config.bcryptCost, waitingMax: limits.passwords.bound }),
     clientCertAuth: config.clientTls.clientCertAuth,
   }
 }
 
-async function openTokens(config: AuthTokenConfig, entropy: Entropy, logger: Logger): Promise<TokenProvider> {
+function openTokens(config: AuthTokenConfig, entropy: Entropy, logger: Logger): TokenProvider {
   switch (config.type) {
     case 'none':
       return noTokens
@@ -33,17 +34,23 @@ async function openTokens(config: AuthTokenConfig, entropy: Entropy, logger: Log
     case 'jwt':
       return new JwtTokens({
         signMethod: config.signMethod,
-        publicKey: await readKey('pub-key', config.pubKey),
-        privateKey: await readKey('priv-key', config.privKey),
+        publicKey: readPemKey('pub-key', config.pubKey),
+        // The secret of an HMAC is the file's exact bytes.
+        privateKey: (config.signMethod.startsWith('HS') ? readKey : readPemKey)('priv-key', config.privKey),
         ttlSeconds: config.ttlSeconds,
       })
   }
 }
 
-async function readKey(option: string, path: string): Promise<Buffer | undefined> {
+function readPemKey(option: string, path: string): Buffer | undefined {
+  const file = readKey(option, path)
+  return file && normalizePem(file)
+}
+
+function readKey(option: string, path: string): Buffer | undefined {
   if (path === '') return undefined
   try {
-    return await readFile(path)
+    return readInputFile(path)
   } catch (cause) {
     throw new Error(`auth: invalid auth options: ${option} of --auth-token: ${String(cause)}`, { cause })
   }

@@ -57,6 +57,7 @@ export async function openProcessContext(
   const tls = await openTls(config, realClock, logger, (file, notAfterMs) => {
     metrics.certificateNotAfter.with(file).value = notAfterMs / 1000
   })
+  metrics.connect({ tlsUnusableUpdates: () => [tls.client, tls.peer].filter((side) => side?.isStale()).length })
   const access = await loadAccessConfig(config, realEntropy, logger.child('access/access.ts'))
   started.push({ name: 'the password hashing threads', stop: () => access.passwords.close() })
   const regions = config.cRaft && new (await import('./regions.ts')).CRaftRuntime(config.cRaft, metrics)

@@ -25,7 +25,9 @@ export interface TlsDeps {
   readonly onCertificate?: OnCertificate | undefined
 }
 
-export type ClientTls = ListenTls
+export type ReloadStatus = Pick<WatchedFiles<Credentials>, 'isStale'>
+
+export type ClientTls = ListenTls & ReloadStatus
 
 /** The TLS settings of a client port or a peer port. */
 export interface PortTls {
@@ -49,9 +51,9 @@ export function openClientTls(config: Config, deps: TlsDeps): Promise<ClientTls>
 /** @throws Error that names the flag and the unusable file */
 export async function openPortTls(port: PortTls, deps: TlsDeps): Promise<ClientTls> {
   const credentials = await openPortCredentials('client', port, deps)
-  const options = () => credentials.current.server
-  if (!requiresClientCertificate(port.files)) return { options }
-  return { options, verifyClient: (presented) => credentials.current.verifyClient(presented) }
+  const settings = { options: () => credentials.current.server, isStale: () => credentials.isStale() }
+  if (!requiresClientCertificate(port.files)) return settings
+  return { ...settings, verifyClient: (presented) => credentials.current.verifyClient(presented) }
 }
 
 /** Loads the TLS files of a client port or a peer port. With automatic TLS, first generates any that are missing. */

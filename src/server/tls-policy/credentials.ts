@@ -12,7 +12,7 @@ import { TrustStore } from '../../platform/tls/trust-store.ts'
 import { type NamedFile, WatchedFiles } from '../../platform/tls/watched-files.ts'
 import type { SharedTlsSettings, TlsConfig } from '../config/tls.ts'
 import { checkAllowLists } from './allowed.ts'
-import { checkRevocation, parseRevocationList } from './revocation-list.ts'
+import { checkRevocation, parseRevocationList, revocationFileBytesMax } from './revocation-list.ts'
 
 export interface Credentials {
   readonly server: TlsOptions
@@ -61,7 +61,7 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
     clientCert: { flag: `--${prefix}client-cert-file`, path: files.clientCertFile },
     clientKey: { flag: `--${prefix}client-key-file`, path: files.clientKeyFile },
     ca: { flag: `--${prefix}trusted-ca-file`, path: files.trustedCaFile },
-    crl: { flag: crlFlag, path: files.crlFile },
+    crl: { flag: crlFlag, path: files.crlFile, bytesMax: revocationFileBytesMax },
   } as const satisfies Record<string, NamedFile>
   if ((files.clientCertFile === '') !== (files.clientKeyFile === '')) {
     throw new Error(`${named.clientCert.flag} and ${named.clientKey.flag} must both be given, or neither`)
@@ -84,17 +84,16 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
     const trusted = ca === undefined ? {} : { ca }
     const pair = { cert: readPem(named.cert, 'certificate'), key: readPem(named.key, 'private key') }
     checkKeyPair(named.cert, named.key, { ...shared, ...trusted, ...pair })
-    reportExpiry(named.cert, pair.cert, options)
     const clientPair =
       files.clientCertFile === ''
         ? pair
         : { cert: readPem(named.clientCert, 'certificate'), key: readPem(named.clientKey, 'private key') }
-    if (clientPair !== pair) {
-      checkKeyPair(named.clientCert, named.clientKey, { ...shared, ...clientPair })
-      reportExpiry(named.clientCert, clientPair.cert, options)
-    }
+    if (clientPair !== pair) checkKeyPair(named.clientCert, named.clientKey, { ...shared, ...clientPair })
     const crl = read(named.crl)
     const revoked = crl && parseWith(named.crl, () => parseRevocationList(crl))
+    // Only now is it certain that these certificates replace the previous ones.
+    reportExpiry(named.cert, pair.cert, options)
+    if (clientPair !== pair) reportExpiry(named.clientCert, clientPair.cert, options)
     const trust = () => ({ anchors: store ?? systemTrustStore(), nowMs: wallMs() })
     const verifyServer: NonNullable<DialTlsOptions['verifyServer']> = (presented, serverHost) =>
       checkChain(presented, { ...trust(), serverHost }, ([leaf]) => checkAllowLists(leaf, files))

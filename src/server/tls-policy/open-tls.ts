@@ -5,14 +5,14 @@ import type { Clock } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Config } from '../config/config.ts'
 import { urlStrings } from '../config/urls.ts'
-import { type ClientTls, clientSideUrls, metricsTls, openClientTls } from './client-tls.ts'
+import { type ClientTls, clientSideUrls, metricsTls, openClientTls, type ReloadStatus } from './client-tls.ts'
 import type { OnCertificate } from './credentials.ts'
 import { openPeerTls } from './peer-tls.ts'
 
 export interface Tls {
   readonly client: ClientTls | undefined
   readonly metrics: ClientTls | undefined
-  readonly peer: PeerTls | undefined
+  readonly peer: (PeerTls & ReloadStatus) | undefined
 }
 
 /** @throws Error that names the flag and the unusable file */

@@ -8,18 +8,19 @@ import { resolver } from '../../platform/io/dns/lookup.ts'
 import type { Config } from '../config/config.ts'
 import { dataNames } from '../member/data-files.ts'
 import { checkCertificateAddress } from './address-check.ts'
-import { openPortCredentials, type TlsDeps, urlHosts } from './client-tls.ts'
+import { openPortCredentials, type ReloadStatus, type TlsDeps, urlHosts } from './client-tls.ts'
 import { requiresClientCertificate } from './credentials.ts'
 import { selectLocalAddress } from './local-address.ts'
 
 /** @throws Error that names the flag and the unusable file */
-export async function openPeerTls(config: Config, deps: TlsDeps): Promise<PeerTls> {
+export async function openPeerTls(config: Config, deps: TlsDeps): Promise<PeerTls & ReloadStatus> {
   const { peerTls: files, tls: limits, dataDir, listenPeerUrls, advertisePeerUrls } = config
   const hosts = urlHosts([...listenPeerUrls, ...advertisePeerUrls])
   const selfSigned = { directory: join(dataDir, dataNames.certificates, 'peer'), hosts }
   const credentials = await openPortCredentials('peer', { files, limits, selfSigned }, deps)
   const localAddress = chooseLocalAddress(config, deps.log)
-  const settings: PeerTls = {
+  const settings: PeerTls & ReloadStatus = {
+    isStale: () => credentials.isStale(),
     server: () => credentials.current.server,
     client: () => ({ ...credentials.current.client, ...(localAddress === undefined ? {} : { localAddress }) }),
   }

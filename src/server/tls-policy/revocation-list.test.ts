@@ -47,7 +47,7 @@ test('a list may be empty, have thousands of entries, end with a newline, or be 
 test('a certificate or a truncated list is not taken for an empty list', () => {
   const authority = new TestCa('a')
   for (const file of [new X509Certificate(authority.cert).raw, authority.revoke(['10']).subarray(0, -1)])
-    assert.throws(() => parseRevocationList(file), /x509: malformed/)
+    assert.throws(() => parseRevocationList(file), /the list at byte 0 is damaged/)
 })
 
 const [begin, end] = ['-----BEGIN X509 CRL-----\n', '-----END X509 CRL-----\n']
@@ -66,6 +66,16 @@ const complete: Record<string, string> = {
   'a third list that is commented out': first + (begin + base64Of('12') + end).replace(/.+/g, '# $&') + second,
   'no markers between them': begin + base64Of('10') + base64Of('11') + end,
   'no markers at all': base64Of('10') + base64Of('11'),
+  'a newline between lists in DER': `${derOf('10')}\r\n${derOf('11')}\n0 more to come\n`,
+  'PEM after DER': derOf('10') + second,
+  'the label CRL': first + second.replaceAll('X509 CRL', 'CRL'),
+  'the label of a certificate': first + second.replaceAll('X509 CRL', 'CERTIFICATE'),
+  'a long path': `${first}==> pki/production/intermediate/clients/revocation/lists/current/list.pem <==\n${second}`,
+  'a ruler and a checksum': `${first}-----\n${btoa('a checksum'.repeat(6))}\n${second}`,
+  'the text form of a list before it': `${first}Serial Number: 11\n  Revocation Date: Jan 1\n${second}`,
+  'UTF-16 encoding': Buffer.from(`\ufeff${first}${second}`, 'utf16le').toString('latin1'),
+  'UTF-16 appended': first + Buffer.from(second, 'utf16le').toString('latin1'),
+  'markers around only one': first + base64Of('11'),
   'DER encoding': derOf('10') + derOf('11'),
 }
 for (const [name, file] of Object.entries(complete))
@@ -73,17 +83,46 @@ for (const [name, file] of Object.entries(complete))
 
 const secondLine = first.split('\n').length
 const damaged: Record<string, readonly [file: string, line: number]> = {
-  'lacks its END line': [first.replace(end, '') + second, 2],
+  'lacks its END line': [first.replace(end, '') + second, 1],
   'lacks its BEGIN line': [first + second.replace(begin, ''), secondLine],
-  'lacks both markers': [first + base64Of('11'), secondLine],
   'has markers with four dashes': [first + second.replaceAll('-----', '----'), secondLine + 1],
-  'is quoted': [first + second.replace(/.+/g, '> $&'), secondLine + 1],
-  'continues with the end of another list': [`${begin}${base64Of('10')}AAAA\n${end}`, 1],
+  'is quoted': [first + second.replace(/.+/g, '> $&'), secondLine],
+  'continues with the end of another list': [`${begin}${base64Of('10')}q83v\n${end}`, 1],
   'is cut in its BEGIN line': [first + second.slice(0, 14), secondLine],
-  'is in UTF-16': [first + Buffer.from(second, 'utf16le').toString('latin1'), secondLine + 1],
+  'is cut in its first line': [`${first.slice(0, 30)}\n${second}`, 1],
+  'follows a field name': [`${first}crl: ${btoa(derOf('11'))}`, secondLine],
+  'is in hex after a note': [`${first}second:\n${issuer.revoke(['11']).toString('hex')}`, secondLine + 1],
+  'is encoded twice': [first + btoa(second), secondLine],
+  'is only described': [`${first}Serial Number: 11\n  Revocation Date: Jan 1\n`, secondLine],
+  'is inside another structure': [
+    `${first}-----BEGIN PKCS7-----\n${btoa(`\xa1\x80${derOf('11')}`)}\n-----END PKCS7-----`,
+    secondLine,
+  ],
   'is in DER next to one in PEM': [`${first}${derOf('11').replaceAll('\n', '')}`, secondLine],
 }
 for (const [name, [file, line]] of Object.entries(damaged)) {
   test(`a file is rejected if one list ${name}`, () =>
     assert.throws(() => serialsIn(file), new RegExp(`the list at line ${line} is damaged`)))
 }
+
+test('no combination of encodings, separators and a truncated neighbor hides a list', () => {
+  const encode = (serial: string) => [
+    derOf(serial),
+    base64Of(serial),
+    issuer.revoke([serial]).toString('hex'),
+    begin + base64Of(serial) + end,
+  ]
+  const heads = encode('10').flatMap((head) => [0, 1, 2, 7, 30, 90].map((cut) => head.slice(0, head.length - cut)))
+  const tails = encode('11').flatMap((tail) =>
+    ['', '\n', '\0', ',', 'next', '\n# next\n', '\xef\xbb\xbf'].map((gap) => gap + tail),
+  )
+  for (const file of heads.flatMap((head) => tails.map((tail) => head + tail))) {
+    let outcome: string
+    try {
+      outcome = serialsIn(file).join()
+    } catch (error) {
+      outcome = String(error)
+    }
+    assert.match(outcome, /^10,11$|the list at (line|byte) \d/, JSON.stringify(file))
+  }
+})

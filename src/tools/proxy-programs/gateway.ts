@@ -1,12 +1,12 @@
 /** `keelson gateway start`: a TCP proxy in front of the members, for clients that know only one address. */
 
 import { lookup } from 'node:dns/promises'
-import { readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { everyInterface, formatHostPort, isWildcardHost, localhost } from '../../base/address.ts'
 import { duration, text } from '../../platform/command-line/flags.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { normalizePem } from '../../platform/tls/pem.ts'
+import { readNamedFile } from '../../platform/tls/watched-files.ts'
 import type { Target } from '../proxy/gateway/targets.ts'
 import { TcpGateway } from '../proxy/gateway/tcp-gateway.ts'
 import { type MemberFlags, memberFlags, membersFromDns } from './members.ts'
@@ -24,7 +24,11 @@ export const gateway = proxyCommand({
     const listenAddress = flags['listen-addr']
     const listen = parseHostPort(listenAddress, everyInterface, `failed to validate listen address: ${listenAddress}`)
     const caFile = flags['trusted-ca-file']
-    const targets = await resolveTargets(flags, caFile === '' ? undefined : normalizePem(readFileSync(caFile)), logger)
+    const targets = await resolveTargets(
+      flags,
+      caFile === '' ? undefined : normalizePem(readNamedFile({ flag: '--trusted-ca-file', path: caFile })),
+      logger,
+    )
     await rejectSelfEndpoint(listen, targets)
     const log = logger.child('tools/proxy/gateway/tcp-gateway.ts')
     const proxy = new TcpGateway({ targets, retryDelayMs: flags['retry-delay'], timers, log })

@@ -65,7 +65,7 @@ export const grpcProxy = proxyCommand({
     const registry = register(flags, client, logger)
     const self = { name: hostname(), address: advertisedAddress(flags) }
     const log = logger.child('tools/proxy/services.ts')
-    const metrics = createProxyMetrics(flags['experimental-enable-grpc-logging'] ? log : undefined)
+    const metrics = createProxyMetrics(flags['experimental-enable-grpc-logging'] ? log : undefined, tls)
     const { observer } = metrics
     const { hosted, watchedRanges } = createProxyServices({
       transport,

@@ -7,6 +7,7 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import { proxyMetricTable } from '../../platform/telemetry/metric-table.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import type { Observer } from '../../protocols/api/service.ts'
+import type { ReloadStatus } from '../../server/tls-policy/client-tls.ts'
 import type { WatchedRanges } from '../proxy/watch/watched-ranges.ts'
 
 export interface ProxyMetrics {
@@ -15,7 +16,7 @@ export interface ProxyMetrics {
 }
 
 /** @param log receives one line per call (`--experimental-enable-grpc-logging`) */
-export function createProxyMetrics(log: Logger | undefined): ProxyMetrics {
+export function createProxyMetrics(log: Logger | undefined, tls: ReloadStatus | undefined): ProxyMetrics {
   const { cells, render } = createMetricSet(proxyMetricTable)
   const methods = new Map<string, GrpcMethodCells>()
   for (const service of Object.values(services)) {
@@ -41,6 +42,7 @@ export function createProxyMetrics(log: Logger | undefined): ProxyMetrics {
       const { watches, watchers } = ranges.counts
       cells.proxyWatchersCoalescing.value = watchers - watches
       cells.proxyEventsCoalescing.value = ranges.batchesShared
+      cells.tlsUnusableUpdates.value = tls?.isStale() ? 1 : 0
       return render()
     },
   }
