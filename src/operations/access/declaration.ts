@@ -10,6 +10,8 @@ export interface Declaration {
   readonly users: ReadonlyMap<string, DeclaredUser>
   readonly roles: ReadonlyMap<string, readonly Permission[]>
   readonly quotas: ReadonlyMap<string, QuotaLimits>
+  /** What is valid, but probably not what its author meant. */
+  readonly warnings: readonly string[]
 }
 
 export interface DeclaredUser {

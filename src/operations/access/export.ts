@@ -1,8 +1,11 @@
 /** Describes a cluster's users, roles and quotas as a declaration. The API reveals neither a password nor whether a user has one. */
+
+import { Document, visit } from 'yaml'
 import { keyToBytes } from '../../base/bytes.ts'
 import { escapeKey } from '../../base/format-key.ts'
 import type { Permission } from '../../generated/authpb/auth.ts'
 import type { QuotaLimits } from '../../generated/keelson/quota.ts'
+import type { FileFormat } from '../key-files/documents.ts'
 import { ledgerRolePrefix, ownRolePrefix, rootName } from './declaration.ts'
 import { accessOf, mergeByRange, prefixOf } from './permissions.ts'
 import type { AccessState, UserState } from './state.ts'
@@ -29,6 +32,27 @@ export function exportDeclaration({ enabled, users, roles, quotas }: AccessState
     },
     quotas: Object.fromEntries([...quotas].map(([prefix, limits]) => exportQuota(prefix, limits))),
   }
+}
+
+/** Every name is written so that Helm and `parseDeclaration` read it back unchanged, and a terminal shows it as text. */
+export function formatDeclaration(declaration: object, format: FileFormat): string {
+  const text = format === 'json' ? `${JSON.stringify(declaration, null, 2)}\n` : formatYaml(declaration)
+  // Both writers leave these characters as they are, within double quotes.
+  return text.replace(
+    /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff\p{Bidi_Control}]/gu,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+}
+
+function formatYaml(declaration: object): string {
+  // Helm reads YAML 1.1, in which words such as `no` need quotes.
+  const document = new Document(declaration, { compat: 'yaml-1.1' })
+  visit(document, {
+    Scalar(_, node) {
+      if (typeof node.value === 'string' && /[\p{C}\p{Z}<]/u.test(node.value)) node.type = 'QUOTE_DOUBLE'
+    },
+  })
+  return document.toString({ doubleQuotedAsJSON: true })
 }
 
 function exportPermissions(held: readonly Permission[]): object {

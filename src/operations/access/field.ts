@@ -1,13 +1,18 @@
 /** A place in a declaration, which may be absent. Its errors give its path and its position. */
+
+import { formatName } from '../../base/format-key.ts'
 import { suggestName } from '../../platform/command-line/suggest-name.ts'
 import { PositionError, type SyntaxNode } from '../key-files/syntax.ts'
 
 export class Field {
   readonly at: number
+  /** Shared by all fields of a declaration. */
+  readonly warnings: string[]
   readonly #node: SyntaxNode
   readonly #path: string
 
-  constructor(node: SyntaxNode, path = '', at = node.at) {
+  constructor(node: SyntaxNode, path = '', at = node.at, warnings: string[] = []) {
+    this.warnings = warnings
     this.#node = node
     this.#path = path
     this.at = at
@@ -17,6 +22,19 @@ export class Field {
     return new PositionError(this.at, `${this.#path || 'the declaration'} ${problem}.`)
   }
 
+  warn(doubt: string): void {
+    this.warnings.push(`${this.#path} ${doubt}`)
+  }
+
+  /** The entries that are not null. As in Helm's values, null removes an entry. */
+  declaredEntries(): [name: string, value: Field][] {
+    return this.entries().filter(([, field]) => {
+      if (field.#node.kind === 'null')
+        field.warn('is null, so it is not declared. Remove it, or give it a value such as {}')
+      return field.#node.kind !== 'null'
+    })
+  }
+
   /** The entries of a mapping with any names. */
   entries(): [name: string, value: Field][] {
     const node = this.#node
@@ -24,7 +42,8 @@ export class Field {
     if (node.kind !== 'mapping') throw this.error('must be a mapping of names to values')
     const names = new Set<string>()
     return node.fields.map(([{ text: name, at }, value]) => {
-      const field = new Field(value, this.#childPath(name), at)
+      const field = new Field(value, this.#childPath(name), at, this.warnings)
+      if (/\p{Cs}/u.test(name)) throw field.error('has an unpaired surrogate escape. Remove it')
       if (names.has(name)) throw field.error('appears twice')
       names.add(name)
       return [name, field]
@@ -47,7 +66,7 @@ export class Field {
     const node = this.#node
     if (node.kind === 'null') return []
     if (node.kind !== 'list') throw this.error('must be a list, such as [a, b]')
-    return node.items.map((item, index) => new Field(item, `${this.#path}[${index}]`))
+    return node.items.map((item, index) => new Field(item, `${this.#path}[${index}]`, item.at, this.warnings))
   }
 
   text(): string | undefined {
@@ -60,12 +79,12 @@ export class Field {
   /** Also accepts the spellings of YAML 1.1, as Helm does. An absent field is false. */
   boolean(): boolean {
     const text = this.text() ?? 'false'
-    if (!/^(true|yes|on|false|no|off)$/i.test(text))
+    if (!/^(true|yes|y|on|false|no|n|off)$/i.test(text))
       throw this.error(`must be true or false, got ${JSON.stringify(text)}`)
-    return /^(true|yes|on)$/i.test(text)
+    return /^(true|yes|y|on)$/i.test(text)
   }
 
   #childPath(name: string): string {
-    return this.#path === '' ? name : `${this.#path}.${name}`
+    return this.#path === '' ? formatName(name) : `${this.#path}.${formatName(name)}`
   }
 }

@@ -1,14 +1,14 @@
 /** Reads a declaration from YAML or JSON. docs/reference/access-control.md describes the format. */
 import { keyFromBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { unescapeKey } from '../../base/format-key.ts'
+import { formatKey, unescapeKey } from '../../base/format-key.ts'
 import { parseByteLimit, parseCountLimit } from '../../base/parse-limit.ts'
 import type { Permission } from '../../generated/authpb/auth.ts'
 import { QuotaLimits, QuotaSetRequest } from '../../generated/keelson/quota.ts'
 import { isGrantable } from '../../state/auth/grants.ts'
 import { checkQuota } from '../../state/quota/quota-check.ts'
 import { type FileFormat, parseDocuments } from '../key-files/documents.ts'
-import { PositionError } from '../key-files/syntax.ts'
+import { type ParseOptions, PositionError } from '../key-files/syntax.ts'
 import {
   accessTypes,
   type Declaration,
@@ -20,16 +20,19 @@ import {
 } from './declaration.ts'
 import { Field } from './field.ts'
 
+export const declarationLimits: ParseOptions = { bytesMax: 4 << 20, valuesMax: { json: 100_000, yaml: 100_000 } }
+
 /** @throws PositionError that names the field */
 export function parseDeclaration(text: string, format: FileFormat | undefined): Declaration {
-  const [document, second] = parseDocuments(text, format)
+  const [document, second] = parseDocuments(text, format, { ...declarationLimits, allowsMerge: true })
   // Applying an empty declaration can remove users, so an empty file must not be taken for one.
   if (document === undefined) throw new PositionError(0, 'the file is empty. Write {} to declare nothing.')
   if (second !== undefined)
     throw new PositionError(second.at, 'a second document starts here. Merge it into the first.')
-  const { owner, auth, quotas } = new Field(document).fields('owner', 'auth', 'quotas')
+  const top = new Field(document)
+  const { owner, auth, quotas } = top.fields('owner', 'auth', 'quotas')
   const { enabled, users, roles } = auth.fields('enabled', 'users', 'roles')
-  const declaredUsers = new Map(users.entries().map(([name, user]) => [name, readUser(name, user)]))
+  const declaredUsers = new Map(users.declaredEntries().map(([name, user]) => [name, readUser(name, user)]))
   const enablesAuth = enabled.boolean()
   if (enablesAuth && !declaredUsers.has(rootName)) {
     declaredUsers.set(rootName, { at: enabled.at, login: undefined, roles: [], permissions: [] })
@@ -38,8 +41,9 @@ export function parseDeclaration(text: string, format: FileFormat | undefined): 
     owner: owner.text() ?? defaultOwner,
     enablesAuth,
     users: declaredUsers,
-    roles: new Map(roles.entries().map(([name, role]) => [name, readRole(name, role)])),
-    quotas: new Map(quotas.entries().map(([prefix, quota]) => readQuota(prefix, quota))),
+    roles: new Map(roles.declaredEntries().map(([name, role]) => [name, readRole(name, role)])),
+    quotas: new Map(quotas.declaredEntries().map(([prefix, quota]) => readQuota(prefix, quota))),
+    warnings: top.warnings,
   }
 }
 
@@ -87,6 +91,7 @@ function readPermission(permission: Field): Permission {
   const permType = Object.entries(accessTypes).find(([name]) => name === access)?.[1]
   if (permType === undefined)
     throw fields.access.error(`must be read, write or readwrite, got ${JSON.stringify(access)}`)
+  warnAboutWildcard(prefix ?? key ?? '', permission)
   if (prefix !== undefined && key === undefined && end === undefined) {
     return { permType, key: prefix || openEnd, rangeEnd: prefixEnd(prefix) }
   }
@@ -101,7 +106,7 @@ function readPermission(permission: Field): Permission {
 function readQuota(name: string, quota: Field): [string, QuotaLimits] {
   const fields = quota.fields('bytes', 'keys', 'writeBytesPerSecond', 'escaped')
   // Kubernetes writes decimal units without the B.
-  const parseSize = (text: string): number => parseByteLimit(text.replace(/[kMGT]$/, '$&B'))
+  const parseSize = (text: string): number => parseByteLimit(text.replace(/[kKMGT]$/, '$&B'))
   const limits = QuotaLimits.create({
     bytes: readLimit(fields.bytes, parseSize),
     keys: readLimit(fields.keys, parseCountLimit),
@@ -110,15 +115,30 @@ function readQuota(name: string, quota: Field): [string, QuotaLimits] {
   if (Object.values(limits).every((limit) => limit === 0))
     throw quota.error('needs one of bytes, keys and writeBytesPerSecond')
   const prefix = toBytes(name, quota, fields.escaped.boolean())
+  warnAboutWildcard(prefix, quota)
   const problem = checkQuota(QuotaSetRequest.create({ prefix, limits }))
   if (problem !== undefined) throw quota.error(`is invalid: ${problem}`)
   return [prefix, limits]
 }
 
+function warnAboutWildcard(key: string, field: Field): void {
+  if (key.endsWith('*'))
+    field.warn(
+      `ends in *, which is not a wildcard. Write the prefix ${formatKey(key.replace(/\*+$/, ''))} to cover the keys that start with it`,
+    )
+}
+
+/** Rewrites the other spellings of a number that Helm reads, such as `1e6`, `10_000` and `0x10`. */
+function toDecimal(text: string): string {
+  return /^\+?(\d[\d_]*(\.\d*)?(e\+?\d+)?|0x[\da-f]+)$/i.test(text) ? String(Number(text.replaceAll('_', ''))) : text
+}
+
 function readLimit(field: Field, parse: (text: string) => number): number {
   const text = field.text()
+  if (text === undefined) return 0
+  if (/^0\d+$/.test(text)) field.warn('is read as decimal, but Helm reads it as octal. Remove the leading 0')
   try {
-    return text === undefined ? 0 : parse(text)
+    return parse(toDecimal(text))
   } catch (error) {
     throw field.error(`is ${JSON.stringify(text)}: ${errorMessage(error)}`)
   }

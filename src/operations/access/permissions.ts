@@ -18,12 +18,14 @@ export function diffPermissions(role: string, held: readonly Permission[], wante
     case: 'authRoleRevokePermission',
     value: { role, key, rangeEnd },
   })
+  const countByKey = new Map<string, number>()
+  for (const { key } of [...held, ...wantedByRange.values()]) countByKey.set(key, (countByKey.get(key) ?? 0) + 1)
   const grants = [...wantedByRange].flatMap(([range, perm]): Edit[] => {
     const before = heldByRange.get(range)
     if (before?.permType === perm.permType) return []
     const grant: AccessCommand = { case: 'authRoleGrantPermission', value: { name: role, perm } }
     // As in etcd, a grant replaces only the first permission with its key. Any other must be revoked in order to narrow it.
-    const sharesKey = [...held, ...wantedByRange.values()].filter(({ key }) => key === perm.key).length > 2
+    const sharesKey = (countByKey.get(perm.key) ?? 0) > 2
     const mustRevoke = before !== undefined && perm.permType !== PermissionType.READWRITE && sharesKey
     return [{ text: `grant ${describePermission(perm)}`, commands: mustRevoke ? [revoke(perm), grant] : [grant] }]
   })

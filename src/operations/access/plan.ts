@@ -9,7 +9,7 @@
  *  5. The user root is never deleted, never loses a role, and never loses a password that could not be checked.
  *  6. After any prefix of the commands, planning again leads to the same result.
  */
-import { formatKey } from '../../base/format-key.ts'
+import { formatKey, formatName } from '../../base/format-key.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
 import type { Permission } from '../../generated/authpb/auth.ts'
 import type { QuotaLimits } from '../../generated/keelson/quota.ts'
@@ -106,7 +106,7 @@ function findProblem(
     return 'it exists with a password that cannot be checked while authentication is off: run `auth enable` to keep that password, or `user delete root` to replace it'
   }
   const unknown = user.roles.find((role) => role !== rootName && !declaration.roles.has(role) && !state.roles.has(role))
-  return unknown === undefined ? undefined : `its role ${unknown} is not declared, and does not exist`
+  return unknown === undefined ? undefined : `its role ${formatName(unknown)} is not declared, and does not exist`
 }
 
 /** Whether a user accepts a password is fixed when the user is created. */
@@ -158,12 +158,15 @@ function changeUser(
   const wanted = rolesOf(name, user)
   for (const role of wanted.filter((each) => !held.includes(each))) {
     edits.push({
-      text: role === ownRole ? '' : `grant role ${role}`,
+      text: role === ownRole ? '' : `grant role ${formatName(role)}`,
       commands: [{ case: 'authUserGrantRole', value: { user: name, role } }],
     })
   }
   for (const role of name === rootName ? [] : held.filter((each) => !wanted.includes(each))) {
-    edits.push({ text: `revoke role ${role}`, commands: [{ case: 'authUserRevokeRole', value: { name, role } }] })
+    edits.push({
+      text: `revoke role ${formatName(role)}`,
+      commands: [{ case: 'authUserRevokeRole', value: { name, role } }],
+    })
   }
   if (exists && !recreates && (check === 'differs' || (check === 'unchecked' && enables))) {
     edits.push({ text: 'set the password', commands: [{ case: 'authUserChangePassword', value: { name } }] })
@@ -262,13 +265,19 @@ function planLeftovers(
     const subject = { kind, name: showName(kind, name), details: [] }
     if (!exists || leftovers === 'release')
       changes.push({ ...subject, action: 'release', commands: [ledger.remove(kind, name)] })
-    else if (leftovers === 'keep') kept.push(`${kind} ${subject.name} is no longer declared`)
-    else if (holder !== undefined) kept.push(`role ${name} is no longer declared, but user ${holder} holds it`)
+    else if (leftovers === 'keep') kept.push(`${describeObject(subject)} is no longer declared`)
+    else if (holder !== undefined)
+      kept.push(`${describeObject(subject)} is no longer declared, but user ${formatName(holder)} holds it`)
     else changes.push({ ...subject, action: 'remove', commands: [remove, ledger.remove(kind, name)] })
   }
   return { changes, kept }
 }
 
+export function describeObject({ kind, name }: Pick<Change, 'kind' | 'name'>): string {
+  if (kind === 'authentication') return kind
+  return `${kind} ${kind === 'quota' ? name : formatName(name)}`
+}
+
 export function describeChange({ action, kind, name, details }: Change): string {
-  return `${[action, kind, name].join(' ').trimEnd()}${details.length > 0 ? `: ${details.join('; ')}` : ''}`
+  return `${action} ${describeObject({ kind, name })}${details.length > 0 ? `: ${details.join('; ')}` : ''}`
 }

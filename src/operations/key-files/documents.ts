@@ -1,6 +1,6 @@
 /** Decodes a file and parses it as JSON or YAML. A malformed file is never retried in the other format. */
 import { JsonParser } from './json-parser.ts'
-import { PositionError, type SyntaxNode } from './syntax.ts'
+import { type ParseOptions, PositionError, type SyntaxNode } from './syntax.ts'
 import { parseYaml } from './yaml-parser.ts'
 
 export type FileFormat = 'json' | 'yaml'
@@ -43,7 +43,7 @@ export function findFormat(fileName: string): FileFormat | undefined {
  * @param format if undefined, text that starts with a bracket or a JavaScript comment is JSON, and other text is YAML
  * @throws PositionError
  */
-export function parseDocuments(text: string, format: FileFormat | undefined): SyntaxNode[] {
+export function parseDocuments(text: string, format: FileFormat | undefined, options: ParseOptions): SyntaxNode[] {
   const isJson = format === undefined ? /^\s*([{[]|\/[/*]\s)/.test(text) : format === 'json'
-  return isJson ? new JsonParser(text).parseDocuments() : parseYaml(text)
+  return isJson ? new JsonParser(text, options.valuesMax.json).parseDocuments() : parseYaml(text, options)
 }

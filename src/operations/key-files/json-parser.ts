@@ -2,7 +2,7 @@
  * A strict JSON parser (RFC 8259). `JSON.parse` is not enough: it rounds large numbers, drops duplicate fields, and
  * reports positions differently or not at all, depending on the engine.
  */
-import { maxDepth, PositionError, type SyntaxNode, type TextNode } from './syntax.ts'
+import { maxDepth, PositionError, type SyntaxNode, type TextNode, tooDeep, tooManyValues } from './syntax.ts'
 
 const whitespace = /[ \t\r\n]*/y
 const literal = /(?:-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)(?![\w.])/y
@@ -11,9 +11,12 @@ const escapeSequence = /\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y
 
 export class JsonParser {
   readonly #text: string
+  readonly #valuesMax: number
   #at = 0
+  #values = 0
 
-  constructor(text: string) {
+  constructor(text: string, valuesMax = Number.POSITIVE_INFINITY) {
+    this.#valuesMax = valuesMax
     this.#text = text
   }
 
@@ -37,7 +40,8 @@ export class JsonParser {
   #parseValue(depth: number): SyntaxNode {
     const first = this.#peek()
     const at = this.#at
-    if (depth > maxDepth) throw new PositionError(at, `the document is nested more than ${maxDepth} levels deep.`)
+    if (depth > maxDepth) throw tooDeep(at)
+    if (this.#values++ > this.#valuesMax) throw tooManyValues(at, this.#valuesMax)
     if (first === '"') return this.#parseString()
     if (first === '[') return { kind: 'list', at, items: this.#parseItems(']', () => this.#parseValue(depth + 1)) }
     if (first === '{') return { kind: 'mapping', at, fields: this.#parseItems('}', () => this.#parseField(depth + 1)) }

@@ -6,7 +6,7 @@
 import { stringify } from 'yaml'
 import { type Bytes, encodeText, escapeBytes, tryDecodePrintable } from './bytes.ts'
 import { decodeFile, type FileFormat, parseDocuments } from './documents.ts'
-import { type MappingNode, maxDepth, PositionError, type SyntaxNode } from './syntax.ts'
+import { type MappingNode, maxDepth, type ParseOptions, PositionError, type SyntaxNode } from './syntax.ts'
 
 export interface Pair {
   readonly key: Bytes
@@ -25,7 +25,10 @@ interface Entry extends Pair {
 }
 type FieldsByName = ReadonlyMap<string, SyntaxNode>
 
-/** A few lines of nested YAML aliases can expand to billions of keys. */
+/** JSON has room for the largest export. YAML takes about ten times the time to parse, and several times the memory. */
+export const keyFileLimits: ParseOptions = { bytesMax: 256 << 20, valuesMax: { json: 12_000_000, yaml: 500_000 } }
+
+/** Flattening repeats a name in every key below it. */
 const maxFlattenedKeys = 1_000_000
 const maxFlattenedBytes = 256 << 20
 
@@ -186,7 +189,7 @@ function checkKeys(entries: readonly Entry[]): Pair[] {
 export function readKeyFile(file: Uint8Array, { format, flatten = false }: ReadOptions = {}): Pair[] {
   const text = decodeFile(file)
   try {
-    const documents = parseDocuments(text, format)
+    const documents = parseDocuments(text, format, keyFileLimits)
     if (documents.length === 0) throw new Error('The file is empty.')
     const isEntry = holdsEntries(documents, text, flatten)
     return checkKeys(documents.flatMap((document) => readDocument(document, { flatten, isEntry })))

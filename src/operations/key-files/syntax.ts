@@ -21,6 +21,26 @@ export type SyntaxNode =
 /** Bounds recursion. */
 export const maxDepth = 200
 
+/** Bounds the memory and time that a file costs. A YAML alias counts as a copy of its anchor. */
+export interface ParseOptions {
+  readonly bytesMax: number
+  /** The number of fields and list items, by format. */
+  readonly valuesMax: { readonly json: number; readonly yaml: number }
+  /** Accepts YAML's merge key, `<<`. */
+  readonly allowsMerge?: boolean
+}
+
+export function tooManyValues(at: number, valuesMax: number): PositionError {
+  return new PositionError(
+    at,
+    `the file exceeds the limit of ${valuesMax.toLocaleString('en-US')} fields and list items. Split it.`,
+  )
+}
+
+export function tooDeep(at: number): PositionError {
+  return new PositionError(at, `the document is nested more than ${maxDepth} levels deep.`)
+}
+
 /** An error at an offset in a file's text. */
 export class PositionError extends Error {
   override readonly name = 'PositionError'

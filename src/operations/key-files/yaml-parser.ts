@@ -1,17 +1,45 @@
 /** Parses YAML, and rejects the constructs that YAML would probably read differently than their author intended. */
-import { isAlias, isMap, isScalar, type Pair, type ParsedNode, parseAllDocuments, type Scalar } from 'yaml'
-import { PositionError, type SyntaxNode, type TextNode } from './syntax.ts'
+import { isAlias, isMap, isScalar, Lexer, type Pair, type ParsedNode, parseAllDocuments, type Scalar } from 'yaml'
+import {
+  type MappingNode,
+  maxDepth,
+  type ParseOptions,
+  PositionError,
+  type SyntaxNode,
+  type TextNode,
+  tooDeep,
+  tooManyValues,
+} from './syntax.ts'
 
-/** Converts one document. An alias shares the node of its anchor, so aliases cannot multiply memory here. */
+/** The size of a node with its aliases expanded. */
+interface Size {
+  values: number
+  characters: number
+}
+
+/** Converts the documents of one file. An alias shares the node of its anchor, but counts in full, because readers expand it. */
 class Converter {
-  readonly #anchors = new Map<string, SyntaxNode>()
+  readonly #options: ParseOptions
+  readonly #anchors = new Map<string, Size & { readonly node: SyntaxNode }>()
+  readonly #total: Size = { values: 0, characters: 0 }
 
-  convert(node: ParsedNode, inFlow: boolean): SyntaxNode {
+  constructor(options: ParseOptions) {
+    this.#options = options
+  }
+
+  convertDocument(contents: ParsedNode): SyntaxNode {
+    this.#anchors.clear()
+    return this.#convert(contents, false)
+  }
+
+  #convert(node: ParsedNode, inFlow: boolean): SyntaxNode {
     const [at] = node.range
     if (isAlias(node)) {
       const target = this.#anchors.get(node.source)
-      if (target !== undefined) return target
-      throw new PositionError(at, `the alias *${node.source} has no earlier anchor. Put text in quotes.`)
+      if (target === undefined)
+        throw new PositionError(at, `the alias *${node.source} has no earlier anchor. Put text in quotes.`)
+      this.#count(at, target)
+      return target.node
     }
     if (node.tag !== undefined && !(isScalar(node) && node.tag === 'tag:yaml.org,2002:str')) {
       throw new PositionError(
@@ -19,28 +47,68 @@ class Converter {
         `the YAML tag ${node.tag} is not supported. Put text in quotes, and bytes in "valueBase64".`,
       )
     }
+    const before = { ...this.#total }
+    this.#count(
+      at,
+      isScalar(node)
+        ? { values: 0, characters: String(node.value).length }
+        : { values: node.items.length, characters: 0 },
+    )
     let converted: SyntaxNode
     if (isScalar(node)) converted = convertScalar(node, inFlow)
-    else if (isMap(node)) {
-      converted = {
-        kind: 'mapping',
-        at,
-        fields: node.items.map((pair) => this.#convertField(pair, node.flow === true)),
-      }
-    } else converted = { kind: 'list', at, items: node.items.map((item) => this.convert(item, node.flow === true)) }
-    if (node.anchor !== undefined) this.#anchors.set(node.anchor, converted)
+    else if (isMap(node))
+      converted = { kind: 'mapping', at, fields: this.#convertFields(node.items, node.flow === true) }
+    else converted = { kind: 'list', at, items: node.items.map((item) => this.#convert(item, node.flow === true)) }
+    if (node.anchor !== undefined) {
+      const { values, characters } = this.#total
+      this.#anchors.set(node.anchor, {
+        node: converted,
+        values: values - before.values,
+        characters: characters - before.characters,
+      })
+    }
     return converted
+  }
+
+  #count(at: number, { values, characters }: Size): void {
+    const { valuesMax, bytesMax } = this.#options
+    this.#total.values += values
+    this.#total.characters += characters
+    if (this.#total.values <= valuesMax.yaml && this.#total.characters <= bytesMax) return
+    const limit = `${valuesMax.yaml.toLocaleString('en-US')} fields and list items, or ${bytesMax >> 20} MiB`
+    throw new PositionError(at, `with its aliases expanded, the file exceeds the limit of ${limit}. Split it.`)
+  }
+
+  /** A mapping's own fields override merged ones, and an earlier merged mapping overrides a later one. */
+  #convertFields(pairs: readonly Pair<ParsedNode, ParsedNode | null>[], inFlow: boolean): MappingNode['fields'] {
+    const merged = new Map<string, MappingNode['fields'][number]>()
+    const own: [TextNode, SyntaxNode][] = []
+    for (const pair of pairs) {
+      const [name, value] = this.#convertField(pair, inFlow)
+      if (!(isScalar(pair.key) && pair.key.type === 'PLAIN' && name.text === '<<')) {
+        own.push([name, value])
+        merged.delete(name.text)
+        continue
+      }
+      if (!this.#options.allowsMerge)
+        throw new PositionError(name.at, 'YAML merge keys (<<) are not supported. Write out the merged fields.')
+      for (const source of value.kind === 'list' ? value.items.toReversed() : [value]) {
+        if (source.kind !== 'mapping') throw new PositionError(name.at, '<< needs a mapping, or a list of mappings.')
+        for (const field of source.fields) merged.set(field[0].text, field)
+      }
+      // Helm lets the merge override an earlier field, and the YAML specification does not.
+      if (own.some(([{ text }]) => merged.has(text)))
+        throw new PositionError(name.at, '<< repeats an earlier field. Move it to the top of its mapping.')
+    }
+    return [...merged.values(), ...own]
   }
 
   #convertField({ key, value }: Pair<ParsedNode, ParsedNode | null>, inFlow: boolean): [TextNode, SyntaxNode] {
     const [at] = key.range
-    const name = this.convert(key, inFlow)
+    const name = this.#convert(key, inFlow)
     if (name.kind !== 'text')
       throw new PositionError(at, 'a name must be text. Put it in quotes, or render the template first.')
-    if (isScalar(key) && key.type === 'PLAIN' && name.text === '<<') {
-      throw new PositionError(at, 'YAML merge keys (<<) are not supported. Write out the merged fields.')
-    }
-    return [name, value === null ? { kind: 'null', at } : this.convert(value, inFlow)]
+    return [name, value === null ? { kind: 'null', at } : this.#convert(value, inFlow)]
   }
 }
 
@@ -59,14 +127,35 @@ function convertScalar({ range: [at], type, tag, value }: Scalar.Parsed, inFlow:
   return { kind: 'text', at, text }
 }
 
+/** Room for the punctuation, white space and comments around a value. */
+const tokensPerValueMax = 20
+
+/** Counts values without building them, because the library's tree takes over a kilobyte for each. */
+function checkSize(text: string, valuesMax: number): void {
+  const brackets: string[] = []
+  let [at, tokens, values] = [0, 0, 0]
+  for (const token of new Lexer().lex(text)) {
+    if (token === '[' || token === '{') brackets.push(token)
+    else if (token === ']' || token === '}') brackets.pop()
+    else if (token === ':' || token === '-' || token === '---' || (token === ',' && brackets.at(-1) === '[')) values++
+    if (brackets.length > maxDepth) throw tooDeep(at)
+    if (values > valuesMax || ++tokens > tokensPerValueMax * valuesMax) throw tooManyValues(at, valuesMax)
+    // The lexer also yields control characters that are not in the text.
+    if (text.startsWith(token, at)) at += token.length
+  }
+}
+
 /** Empty documents are omitted. @throws PositionError */
-export function parseYaml(text: string): SyntaxNode[] {
-  // Disable the library's check for duplicate keys, which takes quadratic time. Also convert each lone CR to LF,
-  // because the library does not treat CR as a line break.
-  const options = { schema: 'failsafe', logLevel: 'error', uniqueKeys: false, prettyErrors: false } as const
-  return parseAllDocuments(text.replace(/\r(?!\n)/g, '\n'), options).flatMap(({ errors: [error], contents }) => {
+export function parseYaml(file: string, options: ParseOptions): SyntaxNode[] {
+  // The library does not treat a lone CR as a line break.
+  const text = file.replace(/\r(?!\n)/g, '\n')
+  checkSize(text, options.valuesMax.yaml)
+  const converter = new Converter(options)
+  // The library's check for duplicate keys takes quadratic time.
+  const settings = { schema: 'failsafe', logLevel: 'error', uniqueKeys: false, prettyErrors: false } as const
+  return parseAllDocuments(text, settings).flatMap(({ errors: [error], contents }) => {
     if (error !== undefined) throw new PositionError(error.pos[0], `not valid YAML: ${error.message}.`)
-    const node = contents && new Converter().convert(contents, false)
+    const node = contents && converter.convertDocument(contents)
     return node === null || node.kind === 'null' ? [] : [node]
   })
 }

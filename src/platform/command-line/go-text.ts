@@ -24,6 +24,11 @@ export function escapeForTerminal(text: string): string {
   return plain.replace(/\p{Bidi_Control}/gu, escapeRune)
 }
 
+/** Like `escapeForTerminal`, for a message that has its own line breaks and tabs. */
+export function escapeLines(message: string): string {
+  return message.replace(/[^\n\t]+/g, escapeForTerminal)
+}
+
 const shortEscapes: { readonly [rune: string]: string } = {
   '\x07': '\\a',
   '\b': '\\b',

@@ -3,6 +3,7 @@ import { hexId } from '../../base/bytes.ts'
 import type { Client } from '../../client/index.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool } from '../../platform/command-line/flags.ts'
+import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
 import { nextStep } from './defrag/rolling.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
@@ -76,7 +77,7 @@ async function defragmentRolling(session: Session, client: Client): Promise<void
         if (performance.now() - lastHealthyMs >= (globals['command-timeout'] || Number.POSITIVE_INFINITY)) {
           throw stopped(step.reason)
         }
-        if (step.reason !== lastReason) session.printStderr(`waiting: ${step.reason}`)
+        if (step.reason !== lastReason) session.printStderr(`waiting: ${escapeForTerminal(step.reason)}`)
         lastReason = step.reason
         await pause(pollIntervalMs)
         continue

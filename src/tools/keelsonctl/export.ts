@@ -32,7 +32,10 @@ valueBase64. The import command and the web console read this format.`,
     const revision = checkFlagRange('rev', flags.rev, 0, Number.MAX_SAFE_INTEGER)
     const pairs = await collectPages(readPages(session, parseKeyArgument(prefix), revision))
     // Loaded here, so that other commands do not load the YAML library.
-    const { writeKeyFile } = await import('../../operations/key-files/key-files.ts')
+    const { keyFileLimits, writeKeyFile } = await import('../../operations/key-files/key-files.ts')
+    // Each key is a list item with two fields.
+    if (3 * pairs.length > keyFileLimits.valuesMax[format])
+      session.printStderr(`Warning: import cannot read ${pairs.length} keys from one YAML file: use --format json`)
     await session.out(writeKeyFile(pairs, format))
   },
 })

@@ -1,6 +1,5 @@
 /** `import`: writes the keys of a JSON or YAML file, as the console's import does. */
 
-import { readFile } from 'node:fs/promises'
 import { keyToBytes } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { type EditResponse, ExplorerService } from '../../generated/keelson/explorer.ts'
@@ -64,10 +63,10 @@ file is validated before anything is written. Existing keys are overwritten and 
 
 async function readPairs(session: Session, path: string, { format, flatten }: Required<ReadOptions>): Promise<Pair[]> {
   // Loaded here, so that other commands do not load the YAML library.
-  const { readKeyFile } = await import('../../operations/key-files/key-files.ts')
+  const { keyFileLimits, readKeyFile } = await import('../../operations/key-files/key-files.ts')
   const { findFormat } = await import('../../operations/key-files/documents.ts')
   try {
-    const file = path === '-' ? await session.readStdin() : await readFile(path)
+    const file = await session.readInput(path, keyFileLimits.bytesMax)
     return readKeyFile(file, { format: format ?? findFormat(path), flatten })
   } catch (error) {
     throw new Failure(ExitCode.InvalidInput, `cannot import ${path === '-' ? 'stdin' : path}: ${errorMessage(error)}`)

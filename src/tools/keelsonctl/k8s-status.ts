@@ -3,6 +3,7 @@ import { ApiError } from '../../kubernetes/api/api-error.ts'
 import type { MembershipStatus } from '../../kubernetes/controller/membership-map.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { describeFlags } from '../../platform/command-line/flags.ts'
+import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { formatSeconds } from '../../platform/command-line/progress.ts'
 import type { KubeNamespace } from './kubernetes/namespace.ts'
 import { command } from './shared/command.ts'
@@ -117,6 +118,6 @@ function formatStatus(report: StatefulSetReport): string {
       return [type, status, lastTransitionTime.replace(/\.\d+/, ''), reason, message]
     }),
   }
-  const head = `${namespace}/${name}: ${summary}\ncontroller: ${controller}\n`
+  const head = `${namespace}/${name}: ${escapeForTerminal(summary)}\ncontroller: ${escapeForTerminal(controller)}\n`
   return `${head}\n${formatColumns(members)}\n${formatColumns(states)}`
 }

@@ -13,7 +13,7 @@ import {
 import type { ResponseHeader } from '../../generated/etcdserverpb/header.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, text } from '../../platform/command-line/flags.ts'
-import { escapeForTerminal, parseMemberId } from '../../platform/command-line/go-text.ts'
+import { escapeForTerminal, parseMemberId, quote } from '../../platform/command-line/go-text.ts'
 import { parseUrl } from '../../server/config/urls.ts'
 import { getFlags, isSerializable } from './get.ts'
 import { memberIdRemedy, parseArgument, singleArgument } from './shared/arguments.ts'
@@ -54,9 +54,9 @@ const add = command({
     })
     const sentence = [
       describeChange(id, flags.learner ? 'added as learner to' : 'added to', response),
-      `ETCD_NAME="${name}"`,
-      `ETCD_INITIAL_CLUSTER="${peers.join(',')}"`,
-      `ETCD_INITIAL_ADVERTISE_PEER_URLS="${(response.member?.peerUrls ?? []).join(',')}"`,
+      `ETCD_NAME=${quote(name)}`,
+      `ETCD_INITIAL_CLUSTER=${quote(peers.join(','))}`,
+      `ETCD_INITIAL_ADVERTISE_PEER_URLS=${quote((response.member?.peerUrls ?? []).join(','))}`,
       `ETCD_INITIAL_CLUSTER_STATE="existing"`,
       '',
     ].join('\n')

@@ -6,7 +6,7 @@ import { type Permission, PermissionType, PermissionTypeName } from '../../gener
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { bool } from '../../platform/command-line/flags.ts'
-import { quote } from '../../platform/command-line/go-text.ts'
+import { escapeForTerminal, quote } from '../../platform/command-line/go-text.ts'
 import { parseRangeFlags } from './get.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'
@@ -74,7 +74,7 @@ const list = command({
     if (args.length > 0) throw badArguments('role list command requires no arguments')
     const response = await session.call(methods.roleList, {})
     const { roles } = response
-    const lines = roles.map((name) => `${name}\n`)
+    const lines = roles.map((name) => `${escapeForTerminal(name)}\n`)
     await session.print({
       ...messageReport(methods.roleList, response, lines, { roles }),
       fields: (hex) =>
@@ -151,7 +151,12 @@ export function formatPermissions(role: string, permissions: readonly Permission
     permissions
       .filter(({ permType }) => permType === type || permType === PermissionType.READWRITE)
       .flatMap(({ key, rangeEnd }) => ['\t', ...formatRange(key, rangeEnd), '\n'])
-  return [`Role ${role}\nKV Read:\n`, ...section(PermissionType.READ), 'KV Write:\n', ...section(PermissionType.WRITE)]
+  return [
+    `Role ${escapeForTerminal(role)}\nKV Read:\n`,
+    ...section(PermissionType.READ),
+    'KV Write:\n',
+    ...section(PermissionType.WRITE),
+  ]
 }
 
 function formatRange(key: string, rangeEnd: string): OutputChunk[] {

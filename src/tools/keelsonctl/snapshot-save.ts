@@ -11,6 +11,7 @@ import { formatRetentionReport, type RetentionReport } from '../../operations/re
 import type { RetentionStep } from '../../operations/retention/retention.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { integer, list, text } from '../../platform/command-line/flags.ts'
+import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
@@ -131,10 +132,10 @@ function saveFailure(message: string, options?: ErrorOptions): Failure {
 async function printRetention(steps: AsyncIterable<RetentionStep>, session: Session): Promise<RetentionReport> {
   let report: RetentionReport = { notContinued: 0, example: '', reason: '' }
   for await (const step of steps) {
-    if (step.outcome === 'deleted') await session.out(`Deleted ${step.name}\n`)
+    if (step.outcome === 'deleted') await session.out(`Deleted ${escapeForTerminal(step.name)}\n`)
     else if (step.outcome === 'denied') session.printStderr(`Warning: could not delete ${step.name}: ${step.reason}`)
     else {
-      await session.out(`Kept ${step.name}, because ${step.reason}\n`)
+      await session.out(`Kept ${escapeForTerminal(step.name)}, because ${escapeForTerminal(step.reason)}\n`)
       const newest = step.name > report.example ? { example: step.name, reason: step.reason } : report
       report = { ...newest, notContinued: report.notContinued + 1 }
     }

@@ -2,6 +2,7 @@
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { bool, text } from '../../platform/command-line/flags.ts'
+import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { formatPermissions } from './role.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'
@@ -54,10 +55,13 @@ const get = command({
     const response = await client.call(methods.userGet, { name })
     const { roles } = response
     if (!flags.detail || session.format !== 'simple') {
-      const sentence = [`User: ${name}\n`, `Roles:${roles.map((role) => ` ${role}`).join('')}\n`]
+      const sentence = [
+        `User: ${escapeForTerminal(name)}\n`,
+        `Roles:${roles.map((role) => ` ${escapeForTerminal(role)}`).join('')}\n`,
+      ]
       return session.print(messageReport(methods.userGet, response, sentence, { roles }))
     }
-    await session.out(`User: ${name}\n`)
+    await session.out(`User: ${escapeForTerminal(name)}\n`)
     for (const role of roles) {
       const { perm } = await client.call(methods.roleGet, { role })
       await session.out('\n', ...formatPermissions(role, perm))
@@ -74,7 +78,7 @@ const list = command({
     if (args.length > 0) throw badArguments('user list command requires no arguments')
     const response = await session.call(methods.userList, {})
     const { users } = response
-    const lines = users.map((name) => `${name}\n`)
+    const lines = users.map((name) => `${escapeForTerminal(name)}\n`)
     await session.print(messageReport(methods.userList, response, lines, { users }))
   },
 })
@@ -138,9 +142,9 @@ function splitUser(given: string, flag: string): [name: string, password: string
 /** Reads a password from stdin. In interactive mode, it must not be empty and must be entered twice. */
 async function readPassword(session: Session, name: string, isInteractive: boolean): Promise<string> {
   if (!isInteractive) return session.promptSecret('')
-  const first = await session.promptSecret(`Password of ${name}: `)
+  const first = await session.promptSecret(`Password of ${escapeForTerminal(name)}: `)
   if (first === '') throw badArguments('empty password')
-  const second = await session.promptSecret(`Type password of ${name} again for confirmation: `)
+  const second = await session.promptSecret(`Type password of ${escapeForTerminal(name)} again for confirmation: `)
   if (first !== second) throw badArguments('given passwords are different')
   return first
 }

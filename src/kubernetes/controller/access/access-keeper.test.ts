@@ -296,3 +296,17 @@ test('a certificate names only a user without a password, and is renewed after t
     assert.equal(certificateOf('a,b').serialNumber === first.serialNumber, isSame)
   }
 })
+
+test('a password of several lines is not set, but a user who already has it keeps it', async () => {
+  const release = new Release()
+  release.declare({ shop })
+  await release.install()
+  const password = 'sesame\nlogin: shop'
+  release.setSecret('k-shop', { password })
+  assert.match(await release.pass(), /^False NotApplied user shop: the password in its Secret has several lines/)
+  release.cluster.apply({
+    case: 'authUserChangePassword',
+    value: { name: 'shop', hashedPassword: btoa(hashOf(password)) },
+  })
+  assert.match(await release.pass(), /^True Synced user shop: .*several lines/)
+})

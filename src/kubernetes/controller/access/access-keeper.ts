@@ -6,13 +6,21 @@
 import { createHash } from 'node:crypto'
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { errorMessage } from '../../../base/error-message.ts'
+import { formatName } from '../../../base/format-key.ts'
 import type { AccessClient } from '../../../consensus/peer/access-client.ts'
 import type { LifecycleAccessResponse } from '../../../generated/keelson/lifecycle.ts'
 import { QuotaLimits } from '../../../generated/keelson/quota.ts'
 import { applyPlan } from '../../../operations/access/apply.ts'
 import { isEmpty, rootName } from '../../../operations/access/declaration.ts'
-import { type Change, describeChange, type PasswordCheck, planAccess } from '../../../operations/access/plan.ts'
+import {
+  type Change,
+  describeChange,
+  describeObject,
+  type PasswordCheck,
+  planAccess,
+} from '../../../operations/access/plan.ts'
 import { type AccessCommand, type AccessState, needsPasswordOf } from '../../../operations/access/state.ts'
+import { findPasswordProblem, findPasswordWarning } from '../../../platform/io/password-text.ts'
 import { type Passwords, passwordBytesMax } from '../../../platform/io/passwords.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { memberItself } from '../../../resources/clients.ts'
@@ -145,7 +153,7 @@ export class AccessKeeper {
     record = await save({ ...record, generated })
     if (leaderUrl === undefined) {
       const problems = [...logins].flatMap(([user, login]) =>
-        typeof login === 'string' ? [] : [`user ${user}: ${login.problem}`],
+        typeof login === 'string' ? [] : [`user ${formatName(user)}: ${login.problem}`],
       )
       return problems.length > 0
         ? this.#report('False', 'NotApplied', problems.join('; '))
@@ -160,7 +168,11 @@ export class AccessKeeper {
     for (const [user, login] of logins) {
       const hash = hashes.get(user)
       if (typeof login !== 'string') passwords.set(user, login)
-      else passwords.set(user, hash && (await threads.matches(login, hash, requester)) ? 'matches' : 'differs')
+      else
+        passwords.set(
+          user,
+          hash && (await threads.matches(login, hash, requester)) ? 'matches' : checkNewPassword(login),
+        )
     }
     const password = logins.get(rootName)
     if (typeof password === 'string') {
@@ -186,7 +198,7 @@ export class AccessKeeper {
     if (inherited.length > 0) {
       const { failures } = await applyPlan({ ...plan, setup: [], changes: inherited }, execute)
       if (failures.length > 0) throw new Error(failures.join('; '))
-      const list = inherited.map(({ kind, name }) => `${kind} ${name}`).join(', ')
+      const list = inherited.map(describeObject).join(', ')
       this.#postEvent(
         'Warning',
         'AccessApplied',
@@ -204,10 +216,10 @@ export class AccessKeeper {
     const isFirstFailure = failures.length > 0 && !this.#hasFailed
     this.#hasFailed = failures.length > 0
     if (isFirstFailure) return this.#options.logger.info('cannot apply a declared change; retrying', { failures })
-    const problems = [...plan.problems.map(({ user, text }) => `user ${user}: ${text}`), ...failures]
+    const problems = [...plan.problems.map(({ user, text }) => `user ${formatName(user)}: ${text}`), ...failures]
     this.#synced = problems.length === 0 ? inputs : undefined
     if (problems.length > 0) this.#report('False', 'NotApplied', problems.join('; '))
-    else this.#report('True', 'Synced', plan.kept.join('; '))
+    else this.#report('True', 'Synced', [...plan.kept, ...listWarnings(release, logins)].join('; '))
   }
 
   async #readLogins(
@@ -269,6 +281,19 @@ export class AccessKeeper {
     this.#options.logger[type === 'Warning' ? 'warn' : 'info'](message, { reason })
     this.#options.kube.postEvent({ type, reason, message })
   }
+}
+
+function checkNewPassword(password: string): PasswordCheck {
+  const problem = findPasswordProblem(password)
+  return problem === undefined ? 'differs' : { problem: `the password in its Secret ${problem}` }
+}
+
+function listWarnings({ declaration }: ReleaseAccess, logins: ReadonlyMap<string, Login>): string[] {
+  const ofPasswords = [...logins].flatMap(([user, login]) => {
+    const warning = typeof login === 'string' ? findPasswordWarning(login) : undefined
+    return warning === undefined ? [] : [`user ${formatName(user)}: the password in its Secret ${warning}`]
+  })
+  return [...declaration.warnings, ...ofPasswords]
 }
 
 function checkPassword(password: string, secret: string): Login {

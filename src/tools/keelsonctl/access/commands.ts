@@ -1,8 +1,10 @@
 /** The `access` commands: `diff`, `apply` and `export`. They load the planner and the parsers only when they run. */
 import { RequestError } from '../../../base/errors.ts'
+import { formatName } from '../../../base/format-key.ts'
 import type { AccessPlan, Change } from '../../../operations/access/plan.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { bool, type FlagValues, text } from '../../../platform/command-line/flags.ts'
+import { findPasswordProblem, findPasswordWarning } from '../../../platform/io/password-text.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command, type Group } from '../shared/command.ts'
 import type { Session } from '../shared/session.ts'
@@ -28,7 +30,9 @@ const diff = command({
   name: 'diff',
   usage: 'access diff [options] <file>',
   summary: 'Shows what access apply would change',
-  description: `Compares a declaration of users, roles and quotas with the cluster, and exits with 1 if they differ. ${format}`,
+  description: `Compares a declaration of users, roles and quotas with the cluster. Exits with 1 if they differ, and with 2 or more if it
+cannot compare them. ${format}`,
+  errorExitCode: ExitCode.BadConnection,
   takesFile: true,
   flags,
   async run({ session, flags, args }) {
@@ -66,18 +70,12 @@ const exportAccess = command({
   async run({ session, args }) {
     session.rejectFormats('fields', 'protobuf', 'table')
     if (args.length > 0) throw badArguments('access export accepts no arguments: redirect its output to a file')
-    const [{ exportDeclaration }, { readAccessState }] = [
+    const [{ exportDeclaration, formatDeclaration }, { readAccessState }] = [
       await import('../../../operations/access/export.ts'),
       await import('./cluster.ts'),
     ]
     const declaration = exportDeclaration(await readAccessState(await session.client(), false))
-    const { stringify } = await import('yaml')
-    // YAML 1.1 quotes more, such as `no`, so Helm reads the file in the same way.
-    await session.out(
-      session.format === 'json'
-        ? `${JSON.stringify(declaration, null, 2)}\n`
-        : stringify(declaration, { version: '1.1' }),
-    )
+    await session.out(formatDeclaration(declaration, session.format === 'json' ? 'json' : 'yaml'))
   },
 })
 
@@ -107,6 +105,11 @@ async function prepare(
     throw needsLogin ? badArguments('authentication is on: pass --user root and --password-file') : error
   })
   const { state, checks } = await checkLogins(client, declaration, found, passwords)
+  for (const [user, password] of passwords) {
+    const [problem, warning] = [findPasswordProblem(password), findPasswordWarning(password)]
+    if (problem !== undefined && checks.get(user) !== 'matches') throw reject(user, `the password ${problem}`)
+    if (warning !== undefined) session.printStderr(`Warning: the password of user ${formatName(user)} ${warning}`)
+  }
   const plan = planAccess({ declaration, state, passwords: checks, leftovers: values.prune ? 'remove' : 'keep' })
   const [problem] = plan.problems
   if (problem !== undefined) {
@@ -121,7 +124,7 @@ async function prepare(
   const unchecked = [...checks.keys()].filter((user) => state.users.has(user))
   if (!state.enabled && !declaration.enablesAuth && unchecked.length > 0) {
     session.printStderr(
-      `Warning: authentication is off, so these users' passwords are not checked or changed: ${unchecked.join(', ')}`,
+      `Warning: authentication is off, so these users' passwords are not checked or changed: ${unchecked.map(formatName).join(', ')}`,
     )
   }
   return { plan, passwords }

@@ -29,6 +29,8 @@ export interface CommandDefinition<F extends FlagSpecs> {
   readonly choices?: readonly string[]
   /** True if the argument is a file path. */
   readonly takesFile?: boolean
+  /** Replaces the exit code 1 of errors, for a command that reports a result with that code and no message. */
+  readonly errorExitCode?: number
   run(invocation: Invocation<F>): Promise<void>
 }
 

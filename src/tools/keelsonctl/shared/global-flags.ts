@@ -41,7 +41,7 @@ export const connectionFlags = {
   'insecure-skip-tls-verify': bool('skip server certificate verification (for testing only)'),
   user: text('name[:password]; prompts if the password is omitted'),
   password: text('password, if --user does not include one'),
-  'password-file': text('file with the password, read at each login; takes precedence over --password', '', {
+  'password-file': text('file with the password, read at each login, or a pipe; takes precedence over --password', '', {
     isFile: true,
   }),
   'auth-jwt-token': text('auth token to send instead of a user and password'),

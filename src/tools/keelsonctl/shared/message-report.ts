@@ -1,6 +1,7 @@
 /** A report that prints a sentence in the simple format, and the response message in other formats. */
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
+import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
 import { headerFields } from './fields.ts'
 import { type Json, omitZeroValues } from './json.ts'
 import { headerJson } from './messages.ts'
@@ -31,5 +32,5 @@ export async function callAndPrint<M extends MethodDefinition>(
   sentence: string,
 ): Promise<void> {
   const response = (await session.call(method, request)) as ResponseWithHeader<M>
-  await session.print(messageReport(method, response, [`${sentence}\n`]))
+  await session.print(messageReport(method, response, [`${escapeForTerminal(sentence)}\n`]))
 }

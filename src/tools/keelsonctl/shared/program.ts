@@ -10,6 +10,7 @@ import {
   resolveAlias,
   UsageFailure,
 } from '../../../platform/command-line/flags.ts'
+import { escapeLines } from '../../../platform/command-line/go-text.ts'
 import { suggestName } from '../../../platform/command-line/suggest-name.ts'
 import { memberIdRemedy } from './arguments.ts'
 import type { Command, Group } from './command.ts'
@@ -90,13 +91,14 @@ function reportFailure(
 ): number {
   const failure =
     error instanceof Failure ? error : new Failure(getExitCode(error), formatErrorMessage(error), { cause: error })
-  if (failure.message !== '') stderr.write(`Error: ${failure.message}\n`)
+  if (failure.message !== '') stderr.write(`Error: ${escapeLines(failure.message)}\n`)
   if (error instanceof RequestError && unknownMemberReasons.includes(error.reason)) stderr.write(`${memberIdRemedy}\n`)
   const reason = findConnectionError(error)
-  if (reason !== undefined) stderr.write(`  ${reason}\n`)
+  if (reason !== undefined) stderr.write(`  ${escapeLines(reason)}\n`)
   if (failure instanceof UsageFailure && found !== undefined) stderr.write(commandUsage(program, found))
-  if (debug) for (const cause of listCauses(error)) stderr.write(`  because: ${cause}\n`)
-  return failure.code
+  if (debug) for (const cause of listCauses(error)) stderr.write(`  because: ${escapeLines(cause)}\n`)
+  const isGeneralError = failure.code === ExitCode.Error && failure.message !== ''
+  return isGeneralError ? (found?.errorExitCode ?? failure.code) : failure.code
 }
 
 const unknownMemberReasons: readonly string[] = ['MemberNotFound', 'BadLeaderTransferee']

@@ -2,11 +2,15 @@
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { type Readable, Writable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import { errorMessage } from '../../../base/error-message.ts'
 import { Client, type ClientOptions, type TlsOptions } from '../../../client/index.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
 import { discoverEndpoints } from '../../../platform/command-line/discovery.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { escapeLines } from '../../../platform/command-line/go-text.ts'
+import { findDescriptor, readInputFile, readInputStream } from '../../../platform/io/input-file.ts'
+import { findPasswordProblem, passwordFileBytesMax } from '../../../platform/io/password-text.ts'
 import { textLines } from '../../../platform/io/text-file.ts'
 import type { KubeNamespace } from '../kubernetes/namespace.ts'
 import { type Deployment, findOwnMember } from './deployment.ts'
@@ -51,6 +55,8 @@ export interface SessionFlags {
 /** A connection through the API server takes several more round trips than a direct one. */
 const forwardedDialTimeoutMs = 10_000
 
+const fileFlags = ['cacert', 'cert', 'key', 'password-file', 'kubeconfig'] as const
+
 export class Session implements AsyncDisposable {
   readonly globals: GlobalValues
   readonly format: Format
@@ -61,6 +67,7 @@ export class Session implements AsyncDisposable {
   #namespace: Promise<KubeNamespace> | undefined
   #deployment: Promise<Deployment | undefined> | undefined
   #access: Promise<MemberAccess> | undefined
+  #clientOptions: Promise<ClientOptions> | undefined
   #client: Client | undefined
   #endpoints: Promise<readonly string[]> | undefined
   readonly #promptedPasswords = new Map<string, string>()
@@ -147,7 +154,12 @@ export class Session implements AsyncDisposable {
   }
 
   /** The options of a client for the given endpoints. */
-  async clientOptions(): Promise<ClientOptions> {
+  clientOptions(): Promise<ClientOptions> {
+    this.#clientOptions ??= this.#readClientOptions()
+    return this.#clientOptions
+  }
+
+  async #readClientOptions(): Promise<ClientOptions> {
     const { globals } = this
     const token = globals['auth-jwt-token']
     const deployment = await this.deployment()
@@ -162,7 +174,10 @@ export class Session implements AsyncDisposable {
     const user = usesDeployment ? 'root' : globals.user
     return {
       ...options,
-      credentials: file === '' ? await this.credentials(user, password) : followPasswordFile(user, file),
+      credentials:
+        file === ''
+          ? await this.credentials(user, password)
+          : followPasswordFile(user, file, (line) => this.printStderr(line)),
     }
   }
 
@@ -242,11 +257,16 @@ export class Session implements AsyncDisposable {
   }
 
   printStderr(line: string): void {
-    this.#streams.stderr.write(`${line}\n`)
+    this.#streams.stderr.write(`${escapeLines(line)}\n`)
   }
 
-  get stdin(): AsyncIterable<Buffer> {
-    return this.#streams.stdin
+  /** @throws Failure if a flag also reads stdin, because one of the two readers would get nothing */
+  get stdin(): Streams['stdin'] {
+    const { stdin } = this.#streams
+    const flag = fileFlags.find((name) => findDescriptor(this.globals[name]) === 0)
+    if (flag !== undefined && stdin.isTTY !== true)
+      throw badArguments(`--${flag} and the command cannot both read stdin: give --${flag} a file, or <(COMMAND)`)
+    return stdin
   }
 
   /** Prompts on stderr and reads one line. Returns '' unless stdin is a terminal, and once `signal` aborts. */
@@ -258,26 +278,32 @@ export class Session implements AsyncDisposable {
     return ''
   }
 
-  async readStdin(): Promise<Buffer> {
-    const chunks: Buffer[] = []
-    for await (const chunk of this.#streams.stdin) chunks.push(Buffer.from(chunk))
-    return Buffer.concat(chunks)
+  readStdin(): Promise<Buffer> {
+    return buffer(this.stdin)
+  }
+
+  /** Reads a file or a pipe, or stdin for `-`. */
+  async readInput(path: string, bytesMax: number): Promise<Buffer> {
+    return path === '-' || findDescriptor(path) === 0
+      ? readInputStream(this.stdin, bytesMax)
+      : readInputFile(path, bytesMax)
   }
 
   stdinLines(): AsyncIterable<string> {
-    return readInputLines(this.#streams.stdin)
+    return readInputLines(this.stdin)
   }
 
   /** Prompts on stderr and reads one line from stdin without echo. */
   async promptSecret(prompt: string): Promise<string> {
     const { stdin, stderr } = this.#streams
     // Disable echo before printing the prompt.
-    this.#secretLines ??= secretLines(stdin)
+    this.#secretLines ??= secretLines(this.stdin)
     stderr.write(prompt)
     const { value, done } = await this.#secretLines.next()
     if (prompt !== '' && stdin.isTTY === true) stderr.write('\n')
     if (done === true) return ''
     if (value.includes('\ufffd')) throw new Error('the input is not valid UTF-8: set the terminal to UTF-8')
+    if (value.includes('\0')) throw new Failure(ExitCode.InvalidInput, `the password ${findPasswordProblem(value)}`)
     return value
   }
 
@@ -304,9 +330,9 @@ function mergeTls(given: TlsOptions, found: TlsOptions): TlsOptions {
   }
 }
 
-async function* readInputLines(input: Streams['stdin']): AsyncGenerator<string> {
+async function* readInputLines(input: Streams['stdin'], lineBytesMax?: number): AsyncGenerator<string> {
   try {
-    yield* textLines(input)
+    yield* textLines(input, lineBytesMax)
   } catch (cause) {
     throw new Failure(ExitCode.InvalidInput, errorMessage(cause), { cause })
   }
@@ -314,7 +340,7 @@ async function* readInputLines(input: Streams['stdin']): AsyncGenerator<string> 
 
 /** Reads lines from stdin, with echo disabled on a terminal. */
 function secretLines(input: Streams['stdin']): AsyncIterator<string> {
-  if (input.isTTY !== true) return readInputLines(input)
+  if (input.isTTY !== true) return readInputLines(input, passwordFileBytesMax)
   const discardOutput = new Writable({ write: (_chunk, _encoding, done) => done() })
   const lines = createInterface({ input, output: discardOutput, terminal: true })
   // In raw mode, the terminal delivers Ctrl-C as a character instead of a signal.

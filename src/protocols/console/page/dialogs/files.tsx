@@ -3,7 +3,7 @@ import { useRef } from 'preact/hooks'
 import { collectPages, splitIntoBatches } from '../../../../operations/key-files/batches.ts'
 import { downloadFileName, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { type FileFormat, findFormat } from '../../../../operations/key-files/documents.ts'
-import { type Pair, readKeyFile, writeKeyFile } from '../../../../operations/key-files/key-files.ts'
+import { keyFileLimits, type Pair, readKeyFile, writeKeyFile } from '../../../../operations/key-files/key-files.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { range, readPages, type Selection } from '../server/etcd.ts'
 import { session } from '../server/requests.ts'
@@ -21,6 +21,8 @@ export function Import() {
   const work = async (fields: FormValues) => {
     const file = input.current?.files?.[0]
     if (file === undefined) throw new Error('Choose a file first.')
+    if (file.size > keyFileLimits.bytesMax)
+      throw new Error(`The file is larger than the limit of ${keyFileLimits.bytesMax >> 20} MiB. Split it.`)
     const prefix = parseEscaped(fields('prefix'))
     const options = { format: findFormat(file.name), flatten: fields('flatten') !== '' }
     const pairs = readKeyFile(new Uint8Array(await file.arrayBuffer()), options).map(({ key, value }) => ({
