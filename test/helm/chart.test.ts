@@ -115,6 +115,8 @@ test('invalid values and typos are rejected with their path', { skip }, async ()
       'auth.users.a.permissions[0].prefix=/a,auth.users.a.permissions[0].access=all',
       '/auth/users/a/permissions/0/access',
     ],
+    ['auth.users.a\x1b.roles={x}', 'with a control character'],
+    ['controller.enabled=false,auth.users./root.existingSecret=a', 'gives no name for a password file'],
     ['auth.users.a.certificate=true', 'auth.users.a.certificate needs members that ask for one'],
     ['auth.users.a_b.roles={x},auth.users.a-b.roles={x}', 'would share the Secret keelson-user-a-b'],
     ['auth.enabled=true,auth.existingSecret=a,image.tag=0.4.0', 'image.tag 0.4.0 cannot apply auth'],
@@ -174,6 +176,8 @@ test('the notes describe the release and its caveats', { skip }, async (t) => {
     const found = manifests.find(({ metadata }) => metadata.name === 'notes')
     return (found as Manifest & { readonly data: { readonly notes: string } }).data.notes
   }
+  const wildcards = 'quotas./a*.keys=1,auth.roles.r.permissions[0].prefix=/b/*,auth.roles.r.permissions[0].access=read'
+  assert.match(await notesOf(wildcards), /- "\/a\*" ends in \*.*\n.*Write the prefix "\/b\/"/)
   const plain = await notesOf('replicaCount=4')
   assert.match(plain, /scale statefulset keelson --replicas=5/)
   assert.match(plain, /- 4 members tolerate no more failures than 3\n/)
@@ -210,4 +214,17 @@ test('the notes describe the release and its caveats', { skip }, async (t) => {
   )
   assert.doesNotMatch(safe, /Warnings:/)
   assert.match(safe, /exec keelson-0 -- keelsonctl doctor\n/)
+})
+
+test('names that YAML would read as numbers stay text', { skip }, async () => {
+  const names = '--set-string=serviceAccount.name=2027,priorityClassName=2027'
+  const rendered = await chart.helm(
+    'template',
+    'keelson',
+    chart.chartFolder,
+    '--kube-version=1.31.0',
+    '--namespace=2027',
+    names,
+  )
+  assert.doesNotMatch(JSON.stringify(chart.parseManifests(rendered)), /[:[]2027[,}\]]/)
 })

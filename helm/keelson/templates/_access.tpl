@@ -107,6 +107,12 @@ The Secret with the login of this release's own clients, as JSON with `name`, `k
 {{- fail "a replica copies its users, roles and quotas from the source: set auth.users, auth.roles and quotas after the promotion, when you remove follow.endpoints" -}}
 {{- end -}}
 {{- range $name, $user := include "keelson.withoutNulls" $values.auth.users | fromJson -}}
+{{- if regexMatch `[\p{Cc}\p{Zl}\p{Zp}\x{202a}-\x{202e}\x{2066}-\x{2069}\x{feff}]` $name -}}
+{{- fail (printf "auth.users has the name %+q with a control character: remove that character" $name) -}}
+{{- end -}}
+{{- if and (not $values.controller.enabled) (not $user.certificate) (regexMatch `(^|/)[.]{0,2}(/|$)` $name) -}}
+{{- fail (printf "auth.users.%s gives no name for a password file: rename the user, or set controller.enabled=true" $name) -}}
+{{- end -}}
 {{- if eq $name "root" }}{{ fail "auth.users.root is declared by auth.enabled: set auth.existingSecret to choose its password" }}{{ end -}}
 {{- if not (or $user.existingSecret (regexMatch "[A-Za-z0-9]" $name)) -}}
 {{- fail (printf "auth.users.%s gives no name for a Secret: set its existingSecret" $name) -}}

@@ -53,7 +53,7 @@ annotations:
 restartPolicy: {{ default "Never" .restartPolicy }}
 automountServiceAccountToken: false
 enableServiceLinks: false
-serviceAccountName: {{ default (include "keelson.serviceAccount" .root) .serviceAccountName }}
+serviceAccountName: {{ default (include "keelson.serviceAccount" .root) .serviceAccountName | quote }}
 {{- include "keelson.imagePullSecrets" .root }}
 {{- include "keelson.scheduling" (dict "root" .root "tolerations" .root.Values.jobTolerations "nodeSelector" .root.Values.jobNodeSelector) }}
 securityContext:
@@ -73,7 +73,7 @@ containers:
     env:
       {{- include "keelson.clientEnvironment" .root | nindent 6 }}
       {{- range $key, $value := .env }}
-      - name: {{ $key }}
+      - name: {{ $key | quote }}
         value: {{ $value | quote }}
       {{- end }}
     securityContext:

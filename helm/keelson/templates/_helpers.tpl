@@ -225,7 +225,7 @@ Secret keeps using it after TLS is enabled, because the members that have not be
 {{- with uniq $names }}
 imagePullSecrets:
 {{- range . }}
-  - name: {{ . }}
+  - name: {{ . | quote }}
 {{- end }}
 {{- end }}
 {{- end }}

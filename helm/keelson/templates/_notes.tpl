@@ -138,6 +138,16 @@ image.tag {{ .Values.image.tag }} does not enable authentication with this chart
 {{- if and .Values.auth.users (not (include "keelson.enablesAuth" .)) }}
 the users' permissions take effect only once authentication is on (auth.enabled)
 {{- end }}
+{{- $declaration := include "keelson.declaration" . | fromJson }}
+{{- $prefixes := keys (default dict $declaration.quotas) }}
+{{- range concat (values (dig "auth" "users" dict $declaration)) (values (dig "auth" "roles" dict $declaration)) }}
+{{- range .permissions }}{{ $prefixes = append $prefixes (.prefix | default .key | default "") }}{{ end }}
+{{- end }}
+{{- range $prefixes | uniq | sortAlpha }}
+{{- if hasSuffix "*" . }}
+{{ quote . }} ends in *, which is not a wildcard. Write the prefix {{ regexReplaceAll "[*]+$" . "" | quote }} to cover the keys that start with it
+{{- end }}
+{{- end }}
 {{- range $side := list "peer" "client" }}
 {{- if eq (include "keelson.traffic" (index $.Values.tls $side)) "both" }}
 the {{ $side }} port also accepts unencrypted traffic without a certificate until you set tls.{{ $side }}.transition=false

@@ -59,6 +59,6 @@ nodeSelector:
   {{- include "keelson.rendered" (dict "root" $.root "value" .) | nindent 2 }}
 {{- end }}
 {{- with .root.Values.priorityClassName }}
-priorityClassName: {{ . }}
+priorityClassName: {{ . | quote }}
 {{- end }}
 {{- end }}

@@ -72,7 +72,7 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: {{ .name }}
-  namespace: {{ .root.Release.Namespace }}
+  namespace: {{ .root.Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" .root "component" .component "annotations" $annotations) | nindent 2 }}
 spec:
   accessModes: {{ toJson $backup.accessModes }}

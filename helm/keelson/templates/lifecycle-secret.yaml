@@ -7,7 +7,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ .metadata.name }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" $ "component" "member") | nindent 2 }}
 type: Opaque
 data:

@@ -7,7 +7,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "keelson.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" . "component" "member") | nindent 2 }}
 spec:
   podSelector:
@@ -56,7 +56,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "keelson.controllerName" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" . "component" "controller") | nindent 2 }}
 spec:
   podSelector:

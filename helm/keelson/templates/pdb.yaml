@@ -3,7 +3,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "keelson.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" . "component" "member") | nindent 2 }}
 spec:
   maxUnavailable: {{ .Values.pdb.maxUnavailable }}
@@ -19,7 +19,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "keelson.controllerName" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" . "component" "controller") | nindent 2 }}
 spec:
   maxUnavailable: 1

@@ -3,7 +3,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "keelson.fullname" . }}-scripts
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" . "component" "script") | nindent 2 }}
 data:
   {{- range $path, $_ := .Files.Glob "files/*.mjs" }}

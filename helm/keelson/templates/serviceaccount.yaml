@@ -3,8 +3,8 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "keelson.serviceAccount" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "keelson.serviceAccount" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" . "component" "member" "annotations" .Values.serviceAccount.annotations) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}

@@ -6,7 +6,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ include "keelson.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "keelson.labels" (dict "root" . "component" "member") | nindent 4 }}
   annotations:
@@ -64,7 +64,7 @@ spec:
       automountServiceAccountToken: false
       # The environment variables of a Service named keelson would be mistaken for server flags.
       enableServiceLinks: false
-      serviceAccountName: {{ include "keelson.serviceAccount" . }}
+      serviceAccountName: {{ include "keelson.serviceAccount" . | quote }}
       {{- with include "keelson.imagePullSecrets" . }}
       {{- trim . | nindent 6 }}
       {{- end }}
@@ -85,7 +85,7 @@ spec:
       {{- trim . | nindent 6 }}
       {{- end }}
       {{- with .Values.runtimeClassName }}
-      runtimeClassName: {{ . }}
+      runtimeClassName: {{ . | quote }}
       {{- end }}
       {{- with .Values.hostAliases }}
       hostAliases:
@@ -135,7 +135,7 @@ spec:
             {{- range $extraEnv }}{{ $given = append $given .name }}{{ end }}
             {{- range $key, $value := dict "NODE_OPTIONS" .Values.nodeOptions "UV_THREADPOOL_SIZE" .Values.threadPoolSize }}
             {{- if not (has $key $given) }}
-            - name: {{ $key }}
+            - name: {{ $key | quote }}
               value: {{ $value | quote }}
             {{- end }}
             {{- end }}
@@ -156,7 +156,7 @@ spec:
             {{- end }}
             {{- end }}
             {{- range $key, $value := .Values.env }}
-            - name: {{ $key }}
+            - name: {{ $key | quote }}
               value: {{ include "keelson.text" $value | quote }}
             {{- end }}
             {{- range $extraEnv }}

@@ -107,7 +107,7 @@ export function manifests(rendered: string): string {
     .join('---\n')
     .replace(/^# Source: .*\n/gm, '')
     .replace(/^ *(helm\.sh\/chart|app\.kubernetes\.io\/managed-by): .*\n/gm, '')
-    .replace(/^ *namespace: keelson\n/gm, '')
+    .replace(/^ *namespace: "keelson"\n/gm, '')
     .replaceAll('keelson-peers.keelson.svc', 'keelson-peers')
   return `${header}---\n${plain}`
 }

@@ -22,7 +22,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "keelson.fullname" . }}-access
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" . "component" "script") | nindent 2 }}
 data:
   access.json: {{ quote $declaration }}
@@ -31,7 +31,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ include "keelson.fullname" . }}-access-{{ print $declaration $template | sha256sum | trunc 8 }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" . "component" "script") | nindent 2 }}
 spec:
   # The attempts span about half an hour, in which a new cluster can start.

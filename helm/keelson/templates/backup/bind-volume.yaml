@@ -21,7 +21,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ include "keelson.fullname" . }}-backup-bind-{{ sha256sum $template | trunc 8 }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" . "component" "script") | nindent 2 }}
 spec:
   backoffLimit: 2

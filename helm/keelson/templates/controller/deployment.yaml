@@ -7,7 +7,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ include "keelson.controllerName" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" . "component" "controller") | nindent 2 }}
 spec:
   replicas: {{ .Values.controller.replicas }}
@@ -28,7 +28,7 @@ spec:
     spec:
       automountServiceAccountToken: true
       enableServiceLinks: false
-      serviceAccountName: {{ include "keelson.controllerServiceAccount" . }}
+      serviceAccountName: {{ include "keelson.controllerServiceAccount" . | quote }}
       {{- with include "keelson.imagePullSecrets" . }}
       {{- trim . | nindent 6 }}
       {{- end }}

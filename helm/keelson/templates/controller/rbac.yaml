@@ -3,8 +3,8 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "keelson.controllerServiceAccount" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "keelson.controllerServiceAccount" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" $ "component" "controller" "annotations" .Values.controller.serviceAccount.annotations) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}
@@ -36,7 +36,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ include "keelson.controllerName" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" $ "component" "controller") | nindent 2 }}
 rules:
   - apiGroups: [apps]
@@ -94,7 +94,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ include "keelson.controllerName" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" $ "component" "controller") | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -102,7 +102,7 @@ roleRef:
   name: {{ include "keelson.controllerName" . }}
 subjects:
   - kind: ServiceAccount
-    name: {{ include "keelson.controllerServiceAccount" . }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ include "keelson.controllerServiceAccount" . | quote }}
+    namespace: {{ .Release.Namespace | quote }}
 {{- end }}
 {{- end }}

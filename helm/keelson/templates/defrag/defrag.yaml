@@ -3,7 +3,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ include "keelson.fullname" . }}-defrag
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" $ "component" "script") | nindent 2 }}
 spec:
   schedule: {{ .Values.defrag.schedule | quote }}

@@ -7,7 +7,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "keelson.fullname" $ }}-dashboards
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" $ "component" "member" "labels" .labels "annotations" .annotations) | nindent 2 }}
 data:
   {{- range $path, $_ := $.Files.Glob "files/grafana/*.json" }}

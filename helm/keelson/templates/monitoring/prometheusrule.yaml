@@ -7,7 +7,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "keelson.fullname" $ }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" $ "component" "member" "labels" .labels) | nindent 2 }}
 spec:
   groups:

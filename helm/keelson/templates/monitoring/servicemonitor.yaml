@@ -15,11 +15,11 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ $target.name }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" $ "component" $target.component "labels" $labels) | nindent 2 }}
 spec:
   namespaceSelector:
-    matchNames: [{{ $.Release.Namespace }}]
+    matchNames: [{{ $.Release.Namespace | quote }}]
   selector:
     matchLabels:
       {{- include "keelson.selector" (dict "root" $ "component" $target.component) | nindent 6 }}

@@ -8,7 +8,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" $ "component" "member" "labels" (dict "keelson/service" "alias")) | nindent 2 }}
 spec:
   selector:

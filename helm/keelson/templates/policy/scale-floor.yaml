@@ -15,7 +15,7 @@ spec:
   matchConstraints:
     namespaceSelector:
       matchLabels:
-        kubernetes.io/metadata.name: {{ $.Release.Namespace }}
+        kubernetes.io/metadata.name: {{ $.Release.Namespace | quote }}
     resourceRules:
       - apiGroups: [apps]
         apiVersions: ['*']

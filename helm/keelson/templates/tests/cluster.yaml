@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ include "keelson.fullname" . }}-test-cluster
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "keelson.labels" (dict "root" . "component" "script") | nindent 4 }}
   annotations:
