@@ -112,7 +112,7 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: keelson-controller
+  name: "keelson-controller"
   labels:
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
@@ -124,7 +124,7 @@ automountServiceAccountToken: false
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: keelson
+  name: "keelson"
   labels:
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
@@ -189,7 +189,7 @@ roleRef:
   name: keelson-controller
 subjects:
   - kind: ServiceAccount
-    name: keelson-controller
+    name: "keelson-controller"
 ---
 apiVersion: v1
 kind: Service
@@ -281,7 +281,7 @@ spec:
     spec:
       automountServiceAccountToken: true
       enableServiceLinks: false
-      serviceAccountName: keelson-controller
+      serviceAccountName: "keelson-controller"
       securityContext:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
@@ -404,7 +404,7 @@ spec:
       automountServiceAccountToken: false
       # The environment variables of a Service named keelson would be mistaken for server flags.
       enableServiceLinks: false
-      serviceAccountName: keelson
+      serviceAccountName: "keelson"
       # Time for a member to transfer leadership and be removed. A normal shutdown takes a second or two.
       terminationGracePeriodSeconds: 600
       securityContext:
@@ -467,9 +467,9 @@ spec:
             # Set by a restore in place, so that a member of the replaced cluster never starts again.
             - name: KEELSON_REPLACED_IDS
               valueFrom: { configMapKeyRef: { name: keelson-membership, key: replaced-ids, optional: true } }
-            - name: NODE_OPTIONS
+            - name: "NODE_OPTIONS"
               value: ""
-            - name: UV_THREADPOOL_SIZE
+            - name: "UV_THREADPOOL_SIZE"
               value: "8"
           ports:
             - { name: peer, containerPort: 2380 }

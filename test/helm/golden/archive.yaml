@@ -5,7 +5,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -59,7 +59,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -89,7 +89,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -111,7 +111,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -131,8 +131,8 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: keelson-controller
-  namespace: keelson
+  name: "keelson-controller"
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -147,8 +147,8 @@ automountServiceAccountToken: false
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: keelson
-  namespace: keelson
+  name: "keelson"
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -164,7 +164,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -209,7 +209,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -223,15 +223,15 @@ roleRef:
   name: keelson-controller
 subjects:
   - kind: ServiceAccount
-    name: keelson-controller
-    namespace: keelson
+    name: "keelson-controller"
+    namespace: "keelson"
 ---
 # Source: keelson/templates/backup/archive.yaml
 apiVersion: v1
 kind: Service
 metadata:
   name: keelson-archive
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -252,7 +252,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -274,7 +274,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: keelson-peers
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -306,7 +306,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -329,7 +329,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: keelson-archive
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -356,7 +356,7 @@ spec:
       restartPolicy: Always
       automountServiceAccountToken: false
       enableServiceLinks: false
-      serviceAccountName: keelson
+      serviceAccountName: "keelson"
       securityContext:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
@@ -378,11 +378,11 @@ spec:
               value: http://keelson.keelson.svc:2379
             - name: KEELSONCTL_DIAL_TIMEOUT
               value: 10s
-            - name: AWS_ENDPOINT_URL_S3
+            - name: "AWS_ENDPOINT_URL_S3"
               value: "https://minio.example:9000"
-            - name: KEELSONCTL_TAKE_OVER_RESTORED
+            - name: "KEELSONCTL_TAKE_OVER_RESTORED"
               value: "true"
-            - name: KEELSONCTL_WAIT_FOR_CLUSTER
+            - name: "KEELSONCTL_WAIT_FOR_CLUSTER"
               value: "10m"
           securityContext:
             allowPrivilegeEscalation: false
@@ -407,7 +407,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -431,7 +431,7 @@ spec:
     spec:
       automountServiceAccountToken: true
       enableServiceLinks: false
-      serviceAccountName: keelson-controller
+      serviceAccountName: "keelson-controller"
       securityContext:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
@@ -514,7 +514,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -558,7 +558,7 @@ spec:
       automountServiceAccountToken: false
       # The environment variables of a Service named keelson would be mistaken for server flags.
       enableServiceLinks: false
-      serviceAccountName: keelson
+      serviceAccountName: "keelson"
       # Time for a member to transfer leadership and be removed. A normal shutdown takes a second or two.
       terminationGracePeriodSeconds: 600
       securityContext:
@@ -627,9 +627,9 @@ spec:
             # Set by a restore in place, so that a member of the replaced cluster never starts again.
             - name: KEELSON_REPLACED_IDS
               valueFrom: { configMapKeyRef: { name: keelson-membership, key: replaced-ids, optional: true } }
-            - name: NODE_OPTIONS
+            - name: "NODE_OPTIONS"
               value: ""
-            - name: UV_THREADPOOL_SIZE
+            - name: "UV_THREADPOOL_SIZE"
               value: "8"
             - { name: AWS_ENDPOINT_URL_S3, value: "https://minio.example:9000" }
           ports:
@@ -692,7 +692,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -702,7 +702,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
 spec:
   namespaceSelector:
-    matchNames: [keelson]
+    matchNames: ["keelson"]
   selector:
     matchLabels:
       app.kubernetes.io/name: keelson
@@ -723,7 +723,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -733,7 +733,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
 spec:
   namespaceSelector:
-    matchNames: [keelson]
+    matchNames: ["keelson"]
   selector:
     matchLabels:
       app.kubernetes.io/name: keelson
@@ -753,7 +753,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: keelson-archive
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -763,7 +763,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
 spec:
   namespaceSelector:
-    matchNames: [keelson]
+    matchNames: ["keelson"]
   selector:
     matchLabels:
       app.kubernetes.io/name: keelson
@@ -783,7 +783,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: keelson-test-cluster
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -798,7 +798,7 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  serviceAccountName: keelson
+  serviceAccountName: "keelson"
   securityContext:
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
@@ -817,9 +817,9 @@ spec:
           value: http://keelson.keelson.svc:2379
         - name: KEELSONCTL_DIAL_TIMEOUT
           value: 10s
-        - name: KEELSONCTL_COMMAND_TIMEOUT
+        - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
-        - name: KEELSON_PEERS_HOST
+        - name: "KEELSON_PEERS_HOST"
           value: "keelson-peers.keelson.svc"
       securityContext:
         allowPrivilegeEscalation: false
@@ -846,7 +846,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: keelson-test-smoke
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -861,7 +861,7 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  serviceAccountName: keelson
+  serviceAccountName: "keelson"
   securityContext:
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
@@ -880,7 +880,7 @@ spec:
           value: http://keelson.keelson.svc:2379
         - name: KEELSONCTL_DIAL_TIMEOUT
           value: 10s
-        - name: KEELSONCTL_COMMAND_TIMEOUT
+        - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
       securityContext:
         allowPrivilegeEscalation: false

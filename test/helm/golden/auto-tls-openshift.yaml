@@ -5,7 +5,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: store
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -54,7 +54,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: store-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -84,7 +84,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: store
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -106,7 +106,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: store-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -126,8 +126,8 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: store-controller
-  namespace: keelson
+  name: "store-controller"
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -142,8 +142,8 @@ automountServiceAccountToken: false
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: store
-  namespace: keelson
+  name: "store"
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -159,7 +159,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: store-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -207,7 +207,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: store-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -221,15 +221,15 @@ roleRef:
   name: store-controller
 subjects:
   - kind: ServiceAccount
-    name: store-controller
-    namespace: keelson
+    name: "store-controller"
+    namespace: "keelson"
 ---
 # Source: keelson/templates/controller/service.yaml
 apiVersion: v1
 kind: Service
 metadata:
   name: store-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -251,7 +251,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: store-peers
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -283,7 +283,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: store
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -306,7 +306,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: store-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -330,7 +330,7 @@ spec:
     spec:
       automountServiceAccountToken: true
       enableServiceLinks: false
-      serviceAccountName: store-controller
+      serviceAccountName: "store-controller"
       securityContext:
         fsGroupChangePolicy: OnRootMismatch
         runAsNonRoot: true
@@ -421,7 +421,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: store
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -465,7 +465,7 @@ spec:
       automountServiceAccountToken: false
       # The environment variables of a Service named keelson would be mistaken for server flags.
       enableServiceLinks: false
-      serviceAccountName: store
+      serviceAccountName: "store"
       # Time for a member to transfer leadership and be removed. A normal shutdown takes a second or two.
       terminationGracePeriodSeconds: 600
       securityContext:
@@ -546,9 +546,9 @@ spec:
             # Set by a restore in place, so that a member of the replaced cluster never starts again.
             - name: KEELSON_REPLACED_IDS
               valueFrom: { configMapKeyRef: { name: store-membership, key: replaced-ids, optional: true } }
-            - name: NODE_OPTIONS
+            - name: "NODE_OPTIONS"
               value: ""
-            - name: UV_THREADPOOL_SIZE
+            - name: "UV_THREADPOOL_SIZE"
               value: "8"
             - name: POD_UID
               valueFrom: { fieldRef: { fieldPath: metadata.uid } }
@@ -622,7 +622,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: store-test-cluster
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -637,7 +637,7 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  serviceAccountName: store
+  serviceAccountName: "store"
   tolerations:
     - key: storage
       operator: Exists
@@ -658,9 +658,9 @@ spec:
           value: 10s
         - name: KEELSONCTL_CACERT
           value: /tls/client/ca.crt
-        - name: KEELSONCTL_COMMAND_TIMEOUT
+        - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
-        - name: KEELSON_PEERS_HOST
+        - name: "KEELSON_PEERS_HOST"
           value: "store-peers.keelson.svc"
       securityContext:
         allowPrivilegeEscalation: false
@@ -690,7 +690,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: store-test-smoke
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -705,7 +705,7 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  serviceAccountName: store
+  serviceAccountName: "store"
   tolerations:
     - key: storage
       operator: Exists
@@ -726,7 +726,7 @@ spec:
           value: 10s
         - name: KEELSONCTL_CACERT
           value: /tls/client/ca.crt
-        - name: KEELSONCTL_COMMAND_TIMEOUT
+        - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
       securityContext:
         allowPrivilegeEscalation: false

@@ -5,7 +5,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -54,7 +54,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -84,7 +84,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -106,7 +106,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -126,8 +126,8 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: keelson-controller
-  namespace: keelson
+  name: "keelson-controller"
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -142,8 +142,8 @@ automountServiceAccountToken: false
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: keelson
-  namespace: keelson
+  name: "keelson"
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -159,7 +159,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -202,7 +202,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -216,15 +216,15 @@ roleRef:
   name: keelson-controller
 subjects:
   - kind: ServiceAccount
-    name: keelson-controller
-    namespace: keelson
+    name: "keelson-controller"
+    namespace: "keelson"
 ---
 # Source: keelson/templates/controller/service.yaml
 apiVersion: v1
 kind: Service
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -246,7 +246,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: keelson-peers
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -278,7 +278,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -301,7 +301,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -325,7 +325,7 @@ spec:
     spec:
       automountServiceAccountToken: true
       enableServiceLinks: false
-      serviceAccountName: keelson-controller
+      serviceAccountName: "keelson-controller"
       securityContext:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
@@ -411,7 +411,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -456,7 +456,7 @@ spec:
       automountServiceAccountToken: false
       # The environment variables of a Service named keelson would be mistaken for server flags.
       enableServiceLinks: false
-      serviceAccountName: keelson
+      serviceAccountName: "keelson"
       # Time for a member to transfer leadership and be removed. A normal shutdown takes a second or two.
       terminationGracePeriodSeconds: 600
       securityContext:
@@ -524,9 +524,9 @@ spec:
             # Set by a restore in place, so that a member of the replaced cluster never starts again.
             - name: KEELSON_REPLACED_IDS
               valueFrom: { configMapKeyRef: { name: keelson-membership, key: replaced-ids, optional: true } }
-            - name: NODE_OPTIONS
+            - name: "NODE_OPTIONS"
               value: ""
-            - name: UV_THREADPOOL_SIZE
+            - name: "UV_THREADPOOL_SIZE"
               value: "8"
             - { name: AWS_ENDPOINT_URL_S3, value: "https://minio.example:9000" }
             - { name: NODE_EXTRA_CA_CERTS, value: "/tls/s3/ca.crt" }
@@ -593,7 +593,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: keelson-backup
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -626,7 +626,7 @@ spec:
           restartPolicy: Never
           automountServiceAccountToken: false
           enableServiceLinks: false
-          serviceAccountName: keelson
+          serviceAccountName: "keelson"
           securityContext:
             fsGroup: 65532
             fsGroupChangePolicy: OnRootMismatch
@@ -647,11 +647,11 @@ spec:
                   value: http://keelson.keelson.svc:2379
                 - name: KEELSONCTL_DIAL_TIMEOUT
                   value: 10s
-                - name: AWS_ENDPOINT_URL_S3
+                - name: "AWS_ENDPOINT_URL_S3"
                   value: "https://minio.example:9000"
-                - name: KEELSONCTL_REPORT_FILE
+                - name: "KEELSONCTL_REPORT_FILE"
                   value: "/dev/termination-log"
-                - name: NODE_EXTRA_CA_CERTS
+                - name: "NODE_EXTRA_CA_CERTS"
                   value: "/tls/s3/ca.crt"
               securityContext:
                 allowPrivilegeEscalation: false
@@ -678,7 +678,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: keelson-test-cluster
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -693,7 +693,7 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  serviceAccountName: keelson
+  serviceAccountName: "keelson"
   securityContext:
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
@@ -712,9 +712,9 @@ spec:
           value: http://keelson.keelson.svc:2379
         - name: KEELSONCTL_DIAL_TIMEOUT
           value: 10s
-        - name: KEELSONCTL_COMMAND_TIMEOUT
+        - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
-        - name: KEELSON_PEERS_HOST
+        - name: "KEELSON_PEERS_HOST"
           value: "keelson-peers.keelson.svc"
       securityContext:
         allowPrivilegeEscalation: false
@@ -741,7 +741,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: keelson-test-smoke
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -756,7 +756,7 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  serviceAccountName: keelson
+  serviceAccountName: "keelson"
   securityContext:
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
@@ -775,7 +775,7 @@ spec:
           value: http://keelson.keelson.svc:2379
         - name: KEELSONCTL_DIAL_TIMEOUT
           value: 10s
-        - name: KEELSONCTL_COMMAND_TIMEOUT
+        - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
       securityContext:
         allowPrivilegeEscalation: false

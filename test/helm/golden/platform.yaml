@@ -5,7 +5,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -58,7 +58,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -91,7 +91,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -116,7 +116,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -139,8 +139,8 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: keelson-controller
-  namespace: keelson
+  name: "keelson-controller"
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -158,8 +158,8 @@ automountServiceAccountToken: false
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: keelson
-  namespace: keelson
+  name: "keelson"
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -214,7 +214,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -264,7 +264,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -281,15 +281,15 @@ roleRef:
   name: keelson-controller
 subjects:
   - kind: ServiceAccount
-    name: keelson-controller
-    namespace: keelson
+    name: "keelson-controller"
+    namespace: "keelson"
 ---
 # Source: keelson/templates/controller/service.yaml
 apiVersion: v1
 kind: Service
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -314,7 +314,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: keelson-peers
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -348,7 +348,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -377,7 +377,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -405,9 +405,9 @@ spec:
     spec:
       automountServiceAccountToken: true
       enableServiceLinks: false
-      serviceAccountName: keelson-controller
+      serviceAccountName: "keelson-controller"
       imagePullSecrets:
-        - name: mirror
+        - name: "mirror"
       securityContext:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
@@ -491,7 +491,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -538,9 +538,9 @@ spec:
       automountServiceAccountToken: false
       # The environment variables of a Service named keelson would be mistaken for server flags.
       enableServiceLinks: false
-      serviceAccountName: keelson
+      serviceAccountName: "keelson"
       imagePullSecrets:
-        - name: mirror
+        - name: "mirror"
       # Time for a member to transfer leadership and be removed. A normal shutdown takes a second or two.
       terminationGracePeriodSeconds: 600
       securityContext:
@@ -620,11 +620,11 @@ spec:
             # Set by a restore in place, so that a member of the replaced cluster never starts again.
             - name: KEELSON_REPLACED_IDS
               valueFrom: { configMapKeyRef: { name: keelson-membership, key: replaced-ids, optional: true } }
-            - name: NODE_OPTIONS
+            - name: "NODE_OPTIONS"
               value: ""
-            - name: UV_THREADPOOL_SIZE
+            - name: "UV_THREADPOOL_SIZE"
               value: "8"
-            - name: LARGE
+            - name: "LARGE"
               value: "10000000"
             - name: OF_SECRET
               valueFrom:
@@ -692,7 +692,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: keelson-test-cluster
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -709,9 +709,9 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  serviceAccountName: keelson
+  serviceAccountName: "keelson"
   imagePullSecrets:
-    - name: mirror
+    - name: "mirror"
   securityContext:
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
@@ -732,9 +732,9 @@ spec:
           value: 10s
         - name: KEELSONCTL_CACERT
           value: /tls/client/ca.crt
-        - name: KEELSONCTL_COMMAND_TIMEOUT
+        - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
-        - name: KEELSON_PEERS_HOST
+        - name: "KEELSON_PEERS_HOST"
           value: "keelson-peers.keelson.svc"
       securityContext:
         allowPrivilegeEscalation: false
@@ -764,7 +764,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: keelson-test-smoke
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -781,9 +781,9 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  serviceAccountName: keelson
+  serviceAccountName: "keelson"
   imagePullSecrets:
-    - name: mirror
+    - name: "mirror"
   securityContext:
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
@@ -804,7 +804,7 @@ spec:
           value: 10s
         - name: KEELSONCTL_CACERT
           value: /tls/client/ca.crt
-        - name: KEELSONCTL_COMMAND_TIMEOUT
+        - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
       securityContext:
         allowPrivilegeEscalation: false

@@ -5,7 +5,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -62,7 +62,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -95,7 +95,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -117,7 +117,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -137,8 +137,8 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: keelson-controller
-  namespace: keelson
+  name: "keelson-controller"
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -153,8 +153,8 @@ automountServiceAccountToken: false
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: keelson
-  namespace: keelson
+  name: "keelson"
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -169,7 +169,7 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: keelson-backup
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -193,7 +193,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -241,7 +241,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -255,15 +255,15 @@ roleRef:
   name: keelson-controller
 subjects:
   - kind: ServiceAccount
-    name: keelson-controller
-    namespace: keelson
+    name: "keelson-controller"
+    namespace: "keelson"
 ---
 # Source: keelson/templates/controller/service.yaml
 apiVersion: v1
 kind: Service
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -285,7 +285,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: keelson-peers
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -317,7 +317,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -340,7 +340,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -364,9 +364,9 @@ spec:
     spec:
       automountServiceAccountToken: true
       enableServiceLinks: false
-      serviceAccountName: keelson-controller
+      serviceAccountName: "keelson-controller"
       imagePullSecrets:
-        - name: registry
+        - name: "registry"
       securityContext:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
@@ -453,7 +453,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -498,9 +498,9 @@ spec:
       automountServiceAccountToken: false
       # The environment variables of a Service named keelson would be mistaken for server flags.
       enableServiceLinks: false
-      serviceAccountName: keelson
+      serviceAccountName: "keelson"
       imagePullSecrets:
-        - name: registry
+        - name: "registry"
       # Time for a member to transfer leadership and be removed. A normal shutdown takes a second or two.
       terminationGracePeriodSeconds: 600
       securityContext:
@@ -584,11 +584,11 @@ spec:
             - name: KEELSON_REPLACED_IDS
               valueFrom: { configMapKeyRef: { name: keelson-membership, key: replaced-ids, optional: true } }
             - { name: KEELSON_INITIAL_ROOT_PASSWORD_FILE, value: /login/password }
-            - name: NODE_OPTIONS
+            - name: "NODE_OPTIONS"
               value: ""
-            - name: UV_THREADPOOL_SIZE
+            - name: "UV_THREADPOOL_SIZE"
               value: "8"
-            - name: TZ
+            - name: "TZ"
               value: "UTC"
           ports:
             - { name: peer, containerPort: 2380 }
@@ -659,8 +659,8 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: keelson-backup-bind-df0ae635
-  namespace: keelson
+  name: keelson-backup-bind-8886cfcb
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -683,9 +683,9 @@ spec:
       restartPolicy: Never
       automountServiceAccountToken: false
       enableServiceLinks: false
-      serviceAccountName: keelson
+      serviceAccountName: "keelson"
       imagePullSecrets:
-        - name: registry
+        - name: "registry"
       securityContext:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
@@ -747,7 +747,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: keelson-backup
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -780,9 +780,9 @@ spec:
           restartPolicy: Never
           automountServiceAccountToken: false
           enableServiceLinks: false
-          serviceAccountName: keelson
+          serviceAccountName: "keelson"
           imagePullSecrets:
-            - name: registry
+            - name: "registry"
           securityContext:
             fsGroup: 65532
             fsGroupChangePolicy: OnRootMismatch
@@ -813,7 +813,7 @@ spec:
                   value: /login/password
                 - name: KEELSONCTL_PASSWORD
                   valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
-                - name: KEELSONCTL_REPORT_FILE
+                - name: "KEELSONCTL_REPORT_FILE"
                   value: "/dev/termination-log"
               securityContext:
                 allowPrivilegeEscalation: false
@@ -846,7 +846,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: keelson-defrag
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -879,9 +879,9 @@ spec:
           restartPolicy: Never
           automountServiceAccountToken: false
           enableServiceLinks: false
-          serviceAccountName: keelson
+          serviceAccountName: "keelson"
           imagePullSecrets:
-            - name: registry
+            - name: "registry"
           securityContext:
             fsGroup: 65532
             fsGroupChangePolicy: OnRootMismatch
@@ -912,7 +912,7 @@ spec:
                   value: /login/password
                 - name: KEELSONCTL_PASSWORD
                   valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
-                - name: KEELSONCTL_COMMAND_TIMEOUT
+                - name: "KEELSONCTL_COMMAND_TIMEOUT"
                   value: "10m"
               securityContext:
                 allowPrivilegeEscalation: false
@@ -944,7 +944,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: keelson-peer-ca
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -965,7 +965,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: keelson-peer
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -997,7 +997,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: keelson-client-ca
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -1018,7 +1018,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: keelson-client
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -1053,7 +1053,7 @@ apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: keelson-selfsigned
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -1069,7 +1069,7 @@ apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: keelson-peer
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -1085,7 +1085,7 @@ apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: keelson-client
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -1101,7 +1101,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -1112,7 +1112,7 @@ metadata:
     release: prometheus
 spec:
   namespaceSelector:
-    matchNames: [keelson]
+    matchNames: ["keelson"]
   selector:
     matchLabels:
       app.kubernetes.io/name: keelson
@@ -1133,7 +1133,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: keelson-controller
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -1144,7 +1144,7 @@ metadata:
     release: prometheus
 spec:
   namespaceSelector:
-    matchNames: [keelson]
+    matchNames: ["keelson"]
   selector:
     matchLabels:
       app.kubernetes.io/name: keelson
@@ -1177,7 +1177,7 @@ spec:
   matchConstraints:
     namespaceSelector:
       matchLabels:
-        kubernetes.io/metadata.name: keelson
+        kubernetes.io/metadata.name: "keelson"
     resourceRules:
       - apiGroups: [apps]
         apiVersions: ['*']
@@ -1218,7 +1218,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: keelson-test-cluster
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -1233,9 +1233,9 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  serviceAccountName: keelson
+  serviceAccountName: "keelson"
   imagePullSecrets:
-    - name: registry
+    - name: "registry"
   securityContext:
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
@@ -1266,9 +1266,9 @@ spec:
           value: /login/password
         - name: KEELSONCTL_PASSWORD
           valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
-        - name: KEELSONCTL_COMMAND_TIMEOUT
+        - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
-        - name: KEELSON_PEERS_HOST
+        - name: "KEELSON_PEERS_HOST"
           value: "keelson-peers.keelson.svc"
       securityContext:
         allowPrivilegeEscalation: false
@@ -1301,7 +1301,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: keelson-test-smoke
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -1316,9 +1316,9 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  serviceAccountName: keelson
+  serviceAccountName: "keelson"
   imagePullSecrets:
-    - name: registry
+    - name: "registry"
   securityContext:
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
@@ -1349,7 +1349,7 @@ spec:
           value: /login/password
         - name: KEELSONCTL_PASSWORD
           valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
-        - name: KEELSONCTL_COMMAND_TIMEOUT
+        - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
       securityContext:
         allowPrivilegeEscalation: false

@@ -5,7 +5,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: keelson-peers
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -37,7 +37,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -60,7 +60,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: keelson
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -98,7 +98,7 @@ spec:
       automountServiceAccountToken: false
       # The environment variables of a Service named keelson would be mistaken for server flags.
       enableServiceLinks: false
-      serviceAccountName: existing
+      serviceAccountName: "existing"
       # Time for a member to transfer leadership and be removed. A normal shutdown takes a second or two.
       terminationGracePeriodSeconds: 600
       securityContext:
@@ -151,9 +151,9 @@ spec:
             # keelsonctl in this pod connects to this URL, with the files in /tls/client and /login.
             - name: KEELSONCTL_MEMBER_URL
               value: http://$(POD_NAME).keelson-peers.$(POD_NAMESPACE).svc:2379
-            - name: NODE_OPTIONS
+            - name: "NODE_OPTIONS"
               value: ""
-            - name: UV_THREADPOOL_SIZE
+            - name: "UV_THREADPOOL_SIZE"
               value: "8"
           ports:
             - { name: peer, containerPort: 2380 }
@@ -201,7 +201,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: keelson-test-cluster
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -216,7 +216,7 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  serviceAccountName: existing
+  serviceAccountName: "existing"
   securityContext:
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
@@ -235,9 +235,9 @@ spec:
           value: http://keelson.keelson.svc:2379
         - name: KEELSONCTL_DIAL_TIMEOUT
           value: 10s
-        - name: KEELSONCTL_COMMAND_TIMEOUT
+        - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
-        - name: KEELSON_PEERS_HOST
+        - name: "KEELSON_PEERS_HOST"
           value: "keelson-peers.keelson.svc"
       securityContext:
         allowPrivilegeEscalation: false
@@ -264,7 +264,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: keelson-test-smoke
-  namespace: keelson
+  namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.5.0
     app.kubernetes.io/name: keelson
@@ -279,7 +279,7 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
-  serviceAccountName: existing
+  serviceAccountName: "existing"
   securityContext:
     fsGroup: 65532
     fsGroupChangePolicy: OnRootMismatch
@@ -298,7 +298,7 @@ spec:
           value: http://keelson.keelson.svc:2379
         - name: KEELSONCTL_DIAL_TIMEOUT
           value: 10s
-        - name: KEELSONCTL_COMMAND_TIMEOUT
+        - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
       securityContext:
         allowPrivilegeEscalation: false

@@ -327,6 +327,14 @@ groups:
           summary: A certificate expires within a week.
           description: '{{ $labels.job }}: {{ $labels.file }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
           runbook_url: docs/runbooks.md#certificate-expiring
+      - alert: KeelsonTlsFilesUnusable
+        expr: keelson_tls_unusable_updates_count{job=~".*keelson.*"} > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Changed TLS files cannot be used.
+          description: '{{ $labels.job }}: {{ $labels.instance }} still uses its previous certificate, CAs and revocation list, and may not start again.'
+          runbook_url: docs/runbooks.md#tls-files-unusable
       # Uses kube-state-metrics for the chart's CronJob. The schedule interval is the time from the last run to the next one.
       # A suspended CronJob has no next run. The extra hour allows for a backup in progress.
       - alert: KeelsonBackupStale
