@@ -119,6 +119,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...[config, member, 'server/regions', 'server/replica', 'server/managed', 'server/tls-policy'],
     ...[api, rpc, http, 'protocols/activity', 'protocols/console', 'protocols/stores'],
     ...['client', archive, backup, latest, follower, peer, 'state/auth', cluster, etcdDatabase],
+    // The keys of JWTs are PEM files.
+    tls,
     ...[commandLine, io, podConventions, telemetry, processSetup],
   ],
   'kubernetes/api': [io],
