@@ -275,25 +275,25 @@ test('a certificate names only a user without a password, and is renewed after t
     hosts: { client: ['k'] },
     lifetimes,
   }).reconcile()
-  release.declare({ shop, 'a,b': { certificate: true } }, [], {
+  release.declare({ shop, '"a\\,b"': { certificate: true } }, [], {
     tlsSecret: 'k-client-tls',
     issuerSecret: 'k-client-ca',
   })
   await release.install()
   const certificateOf = (user: string) => new X509Certificate(release.file(`k-${user}`, 'tls.crt') ?? '')
-  const first = certificateOf('a,b')
+  const first = certificateOf('"a\\,b"')
   assert.deepEqual(
-    [first.toLegacyObject().subject.CN, certificateOf('shop').subject, release.file('k-a,b')],
-    ['a,b', 'O=shop', undefined],
+    [first.toLegacyObject().subject.CN, certificateOf('shop').subject, release.file('k-"a\\,b"')],
+    ['"a\\,b"', 'O=shop', undefined],
   )
-  assert.ok(first.verify(new X509Certificate(release.file('k-a,b', 'ca.crt') ?? '').publicKey))
+  assert.ok(first.verify(new X509Certificate(release.file('k-"a\\,b"', 'ca.crt') ?? '').publicKey))
   for (const [days, isSame] of [
     [59, true],
     [2, false],
   ] as const) {
     release.clock.advance(days * dayMs)
     await release.pass()
-    assert.equal(certificateOf('a,b').serialNumber === first.serialNumber, isSame)
+    assert.equal(certificateOf('"a\\,b"').serialNumber === first.serialNumber, isSame)
   }
 })
 
