@@ -7,11 +7,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -64,11 +64,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -97,11 +97,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -119,11 +119,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -140,11 +140,11 @@ metadata:
   name: "keelson-controller"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -156,11 +156,11 @@ metadata:
   name: "keelson"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -171,11 +171,11 @@ metadata:
   name: keelson-backup
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
@@ -195,11 +195,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 rules:
   - apiGroups: [apps]
@@ -243,11 +243,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -265,11 +265,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -287,11 +287,11 @@ metadata:
   name: keelson-peers
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: peers
   annotations:
@@ -319,11 +319,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: clients
 spec:
@@ -342,11 +342,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   replicas: 2
@@ -455,11 +455,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     # The last replicaCount. With followLive, an upgrade that does not change it keeps the live count.
@@ -662,22 +662,22 @@ metadata:
   name: keelson-backup-bind-8886cfcb
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   backoffLimit: 2
   template:
     metadata:
       labels:
-        helm.sh/chart: keelson-0.5.0
+        helm.sh/chart: keelson-0.6.0
         app.kubernetes.io/name: keelson
         app.kubernetes.io/instance: keelson
         app.kubernetes.io/component: script
-        app.kubernetes.io/version: "0.5.0"
+        app.kubernetes.io/version: "0.6.0"
         app.kubernetes.io/managed-by: Helm
     spec:
       restartPolicy: Never
@@ -749,11 +749,11 @@ metadata:
   name: keelson-backup
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   schedule: "0 * * * *"
@@ -769,11 +769,11 @@ spec:
       template:
         metadata:
           labels:
-            helm.sh/chart: keelson-0.5.0
+            helm.sh/chart: keelson-0.6.0
             app.kubernetes.io/name: keelson
             app.kubernetes.io/instance: keelson
             app.kubernetes.io/component: script
-            app.kubernetes.io/version: "0.5.0"
+            app.kubernetes.io/version: "0.6.0"
             app.kubernetes.io/managed-by: Helm
             keelson/backup-of: keelson
         spec:
@@ -848,11 +848,11 @@ metadata:
   name: keelson-defrag
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   schedule: "0 3 * * 0"
@@ -869,11 +869,11 @@ spec:
       template:
         metadata:
           labels:
-            helm.sh/chart: keelson-0.5.0
+            helm.sh/chart: keelson-0.6.0
             app.kubernetes.io/name: keelson
             app.kubernetes.io/instance: keelson
             app.kubernetes.io/component: script
-            app.kubernetes.io/version: "0.5.0"
+            app.kubernetes.io/version: "0.6.0"
             app.kubernetes.io/managed-by: Helm
         spec:
           restartPolicy: Never
@@ -946,11 +946,11 @@ metadata:
   name: keelson-peer-ca
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   isCA: true
@@ -967,11 +967,11 @@ metadata:
   name: keelson-peer
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   commonName: keelson-peer
@@ -999,11 +999,11 @@ metadata:
   name: keelson-client-ca
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   isCA: true
@@ -1020,11 +1020,11 @@ metadata:
   name: keelson-client
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   commonName: keelson-client
@@ -1055,11 +1055,11 @@ metadata:
   name: keelson-selfsigned
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selfSigned: {}
@@ -1071,11 +1071,11 @@ metadata:
   name: keelson-peer
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   ca: { secretName: keelson-peer-ca }
@@ -1087,11 +1087,11 @@ metadata:
   name: keelson-client
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   ca: { secretName: keelson-client-ca }
@@ -1103,11 +1103,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     release: prometheus
 spec:
@@ -1135,11 +1135,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
     release: prometheus
 spec:
@@ -1166,11 +1166,11 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: keelson.keelson-scale-floor
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   failurePolicy: Fail
@@ -1203,11 +1203,11 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: keelson.keelson-scale-floor
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   policyName: keelson.keelson-scale-floor
@@ -1220,11 +1220,11 @@ metadata:
   name: keelson-test-cluster
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -1303,11 +1303,11 @@ metadata:
   name: keelson-test-smoke
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.5.0
+    helm.sh/chart: keelson-0.6.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
