@@ -3,6 +3,8 @@
  * selects every test. Directories and files select the tests below them: `npm test -- src/consensus/raft` runs one module. Other
  * options go to Node's test runner (`--test-name-pattern ...`).
  *
+ * `--verbose` prints every test, as a run of a single file does. `run/history.mjs` describes `--resume` and `--failed`.
+ *
  * Most files in `test/` spend most of their time waiting, so more files run concurrently than there are processors.
  * `--test-concurrency=N` overrides the number.
  *
@@ -10,18 +12,20 @@
  * `--test-timeout=MS` overrides the limit.
  */
 import { spawn } from 'node:child_process'
-import { existsSync, readdirSync, statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { join, relative, resolve, sep } from 'node:path'
 import { compile } from './run/compile.mjs'
+import { describeRun, pending, rerunOptions } from './run/history.mjs'
+import { root, testFiles } from './run/sources.mjs'
 import { firstStage, stageOf, stages } from './run/stages.mjs'
+import { compiledPath } from './support/compiled.mjs'
 
-const root = fileURLToPath(new URL('..', import.meta.url))
 /** The most resource-intensive tests, in descending order. */
 const first = ['test/k8s', 'test/chaos', 'test/clients', 'test/e2e', 'test']
 
-const options = process.argv.slice(2).filter((word) => word.startsWith('-') && !/^--(all$|stage=)/.test(word))
+const isOwnOption = (word) => /^--(all$|verbose$|stage=)/.test(word) || rerunOptions.includes(word)
+const options = process.argv.slice(2).filter((word) => word.startsWith('-') && !isOwnOption(word))
 const places = process.argv.slice(2).filter((word) => !word.startsWith('-'))
 
 /** Returns the value of the last `--name=N` option. */
@@ -31,22 +35,18 @@ function numberOf(name, otherwise) {
 }
 
 function turnOf(file) {
-  const turn = first.findIndex((place) => file.startsWith(join(place, '/')))
+  const turn = first.findIndex((place) => file.startsWith(`${place}/`))
   return turn === -1 ? first.length : turn
 }
 
 function testsBelow(place) {
-  const path = join(root, place)
+  const path = resolve(root, place)
   if (!existsSync(path)) {
     console.error(`no such file or folder: ${place}`)
     process.exit(1)
   }
-  if (statSync(path).isFile()) return [place]
-  return readdirSync(path, { withFileTypes: true }).flatMap((entry) => {
-    const below = join(place, entry.name)
-    if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : testsBelow(below)
-    return entry.name.endsWith('.test.ts') ? [below] : []
-  })
+  if (statSync(path).isFile()) return [relative(root, path).replaceAll(sep, '/')]
+  return testFiles.filter((file) => join(root, file).startsWith(join(path, '/')))
 }
 
 /** The stages whose tests run. */
@@ -62,28 +62,43 @@ function selectStages() {
   return places.length > 0 || process.argv.includes('--all') ? withTests : [firstStage]
 }
 
-const found = (places.length > 0 ? places : ['src', 'scripts', 'test'])
-  .flatMap(testsBelow)
+const found = [...new Set(places.length > 0 ? places.flatMap(testsBelow) : testFiles)]
   .sort()
   .sort((a, b) => turnOf(a) - turnOf(b))
 const selected = selectStages()
-const files = found.filter((file) => selected.includes(stageOf(file)))
-if (files.length < found.length)
-  console.log(`running ${files.length} of ${found.length} test files (${selected.join(', ')}); --all runs every file`)
-if (files.length === 0) {
+const inStages = found.filter((file) => selected.includes(stageOf(file)))
+if (inStages.length < found.length)
+  console.log(
+    `${inStages.length} of ${found.length} test files belong to ${selected.join(', ')}; --all runs every file`,
+  )
+if (inStages.length === 0) {
   console.error(`no tests below ${places.join(' ')}`)
   process.exit(1)
 }
+
+process.chdir(root)
+// `.ci/run` passes the option in a variable, which also reaches a runner that a suite starts.
+const { KEELSON_TEST_RERUN, ...inherited } = process.env
+const rerun = process.argv.findLast((word) => rerunOptions.includes(word)) ?? KEELSON_TEST_RERUN
+const run = describeRun()
+const files = pending(run, rerun, inStages)
+if (rerun !== undefined) console.log(`${rerun}: running ${files.length} of ${inStages.length} test files`)
+
 await compile()
 const atOnce = numberOf('--test-concurrency', 2 * availableParallelism())
 const timeoutMs = numberOf('--test-timeout', 15 * 60_000)
+const isFiltered = options.some((option) => /^--test-(name-pattern|skip-pattern|only)/.test(option))
 // Node.js 20 treats a file as a test too, and skips it entirely unless its name matches a pattern.
 if (options.some((option) => option.startsWith('--test-name-pattern')))
-  options.push('--test-name-pattern=\\.test\\.ts$')
-const words = [...options, '--import', './test/run/use-compiled.mjs', 'test/run/files.mjs', atOnce, timeoutMs, ...files]
+  options.push('--test-name-pattern=\\.test\\.js$')
+const words = [
+  ...[...options, '--enable-source-maps', 'test/run/files.mjs'],
+  ...(process.argv.includes('--verbose') || found.length === 1 ? ['--verbose'] : []),
+  ...(isFiltered ? [] : [`--record=${JSON.stringify(run)}`]),
+  ...[atOnce, timeoutMs, ...files.map(compiledPath)],
+]
 const child = spawn(process.execPath, words, {
-  cwd: root,
   stdio: 'inherit',
-  env: { KEELSON_VERIFY: '1', NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/keelson-v8'), ...process.env },
+  env: { KEELSON_VERIFY: '1', NODE_COMPILE_CACHE: join(root, '.cache/v8'), ...inherited },
 })
 child.on('exit', (code, signal) => process.exit(signal === null ? code : 1))

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import { test } from 'node:test'
+import { compiledUrl } from '../../test/support/compiled.mjs'
 import type { ServiceDefinition } from '../generated/runtime/service.ts'
 import { rpcTable } from './rpc-table.ts'
 
@@ -8,7 +9,7 @@ import { rpcTable } from './rpc-table.ts'
 test('every generated method has a row that suits its type', async () => {
   const directory = new URL('../generated/', import.meta.url)
   const files = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'))
-  const modules: object[] = await Promise.all(files.map((file) => import(new URL(file, directory).href)))
+  const modules: object[] = await Promise.all(files.map((file) => import(compiledUrl(new URL(file, directory)))))
   const methods = modules
     .flatMap((module) => Object.entries(module))
     .flatMap(([name, value]) => (name.endsWith('Service') ? Object.values((value as ServiceDefinition).methods) : []))

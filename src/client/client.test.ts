@@ -6,6 +6,7 @@ import { constants, createServer } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
+import { compiledUrl } from '../../test/support/compiled.mjs'
 import { FakeServer, streamHandler, unaryHandler } from '../../test/support/fakes/server.ts'
 import { RequestError } from '../base/errors.ts'
 import { AuthService } from '../generated/etcdserverpb/auth.ts'
@@ -581,7 +582,7 @@ test('a closed client rejects every call, including a call that has not connecte
 test('a client that is closed while it dials lets the process exit', async () => {
   const program = `
     import { createServer } from 'node:net'
-    import { Client } from ${JSON.stringify(new URL('index.ts', import.meta.url).href)}
+    import { Client } from ${JSON.stringify(compiledUrl('src/client/index.ts'))}
     const server = createServer((socket) => {
       socket.destroy()
       server.close()
@@ -590,7 +591,7 @@ test('a client that is closed while it dials lets the process exit', async () =>
     await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve))
     const client = new Client({ endpoints: '127.0.0.1:' + server.address().port, dialTimeoutMs: 3_600_000 })
     await client.get('k').catch((error) => console.log(error.reason))`
-  const args = ['--import', 'tsx', '--input-type=module', '--eval', program]
+  const args = ['--input-type=module', '--eval', program]
   const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 120_000 })
   assert.equal(stdout, 'Canceled\n')
 })

@@ -39,7 +39,16 @@ function findScenarios(environment: EnvironmentName, names: readonly string[]): 
 async function runScenarios(sandbox: Sandbox, files: readonly string[]): Promise<void> {
   const results = join(sandbox.state, `results-${process.pid}`)
   const env = [`CI=${process.env['CI'] ?? ''}`, `KEELSON_TEST_RESULTS=${results}`]
-  const code = await sandbox.attach('env', ...env, 'node', 'test/run/files.mjs', '1', `${scenarioLimitMs}`, ...files)
+  const code = await sandbox.attach(
+    'env',
+    ...env,
+    'node',
+    'test/run/files.mjs',
+    '--verbose',
+    '1',
+    `${scenarioLimitMs}`,
+    ...files,
+  )
   if (code !== 0) process.exitCode = 1
   for (const result of readResults(results)) recordResult(result)
   rmSync(results, { force: true })

@@ -1,8 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
-import { pathToFileURL } from 'node:url'
-import { transform } from 'esbuild'
+import { compiledPath, compiledUrl, compileModule } from '../support/compiled.mjs'
 import { patchedSources, root } from '../support/patch.ts'
 import type { Mutant } from './mutate.ts'
 
@@ -16,10 +15,11 @@ const timeoutMs = 5 * 60_000
 export async function runMutant({ patch, test }: Omit<Mutant, 'name'>): Promise<'killed' | 'survived' | 'hung'> {
   const modules: Record<string, string> = {}
   for (const [path, source] of patchedSources([patch])) {
-    modules[pathToFileURL(path).href] = (await transform(source, { loader: 'ts', target: 'node20' })).code
+    // Linux limits a variable to 128 KiB, which a large module would exceed with its source map.
+    modules[compiledUrl(path)] = (await compileModule(path, source)).replace(/^\/\/# sourceMappingURL=.*/m, '')
   }
-  const hooks = ['--import', './test/run/use-compiled.mjs', '--import', './test/mutants/use-patched.mjs']
-  const child = spawn(process.execPath, [...hooks, '--test-reporter=tap', test], {
+  const hooks = ['--import', './test/mutants/use-patched.mjs']
+  const child = spawn(process.execPath, [...hooks, '--test-reporter=tap', compiledPath(test)], {
     cwd: root,
     env: { ...process.env, KEELSON_VERIFY: '1', PATCHED_MODULES: JSON.stringify(modules) },
     stdio: ['ignore', 'pipe', 'ignore'],

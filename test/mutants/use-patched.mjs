@@ -1,4 +1,6 @@
-/** For `node --import`: installs the hook of `patched.mjs`. */
-import { registerHook } from '../run/register-hook.mjs'
+/** For `node --import`: installs the hook of `patched.mjs`, on the main thread where Node.js allows it. */
+import nodeModule from 'node:module'
+import { load } from './patched.mjs'
 
-await registerHook(new URL('./patched.mjs', import.meta.url))
+if (nodeModule.registerHooks === undefined) nodeModule.register('./patched.mjs', import.meta.url)
+else nodeModule.registerHooks({ load })

@@ -2,49 +2,35 @@
  * Compiles the tests and sources once for all test files. Each file runs in its own process, and compiling there would
  * take longer than most tests. Files unchanged since the last run are skipped.
  */
-import { mkdirSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
-import { compiledPath } from './compiled.mjs'
+import { compiledPath, compileModule } from '../support/compiled.mjs'
+import { root, sourceFiles } from './sources.mjs'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
-/** A change to this script invalidates all compiled files. */
-const sinceMs = statSync(fileURLToPath(import.meta.url)).mtimeMs
+const digestsFile = compiledPath('digests.json')
+const read = (file) => readFileSync(join(root, file), 'utf8')
 
-function sourcesBelow(directory) {
-  return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
-    const path = join(directory, entry.name)
-    if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : sourcesBelow(path)
-    return entry.name.endsWith('.ts') ? [path] : []
-  })
-}
-
-function isStale(source) {
-  const compiled = statSync(compiledPath(pathToFileURL(source).href), { throwIfNoEntry: false })
-  return compiled === undefined || compiled.mtimeMs < Math.max(sinceMs, statSync(source).mtimeMs)
+/** Renames the file into place, because another run may be reading it. */
+function write(path, text) {
+  mkdirSync(dirname(path), { recursive: true })
+  writeFileSync(`${path}.${process.pid}`, text)
+  renameSync(`${path}.${process.pid}`, path)
 }
 
 export async function compile() {
-  const stale = ['src', 'scripts', 'test'].flatMap((room) => sourcesBelow(join(root, room))).filter(isStale)
-  if (stale.length === 0) return
-  // Use tsx's own esbuild, so that a test compiles to the same code either way.
-  const esbuild = createRequire(createRequire(import.meta.url).resolve('tsx'))('esbuild')
-  const one = async (source) => {
-    const { code } = await esbuild.transform(readFileSync(source, 'utf8'), {
-      loader: 'ts',
-      format: 'esm',
-      target: 'node20',
-      sourcemap: 'inline',
-      sourcesContent: false,
-      sourcefile: pathToFileURL(source).href,
-    })
-    const path = compiledPath(pathToFileURL(source).href)
-    mkdirSync(dirname(path), { recursive: true })
-    // Rename atomically, because another run may be reading the file.
-    writeFileSync(`${path}.${process.pid}`, code)
-    renameSync(`${path}.${process.pid}`, path)
+  // The output contains absolute paths, so it is stale in a checkout that has moved.
+  const compiler = createHash('sha256').update(root + read('test/support/compiled.mjs') + read('package.json'))
+  const earlier = existsSync(digestsFile) ? JSON.parse(readFileSync(digestsFile, 'utf8')) : {}
+  const digests = {}
+  const compileIfChanged = async (file) => {
+    const text = read(file)
+    digests[file] = compiler.copy().update(text).digest('hex')
+    return digests[file] === earlier[file] ? [] : [{ file, code: await compileModule(join(root, file), text) }]
   }
-  await Promise.all(stale.map(one))
-  esbuild.stop()
+  // Nothing is written unless every file compiles, so that the digests describe the output.
+  const outputs = (await Promise.all(sourceFiles.map(compileIfChanged))).flat()
+  for (const { file, code } of outputs) write(compiledPath(file), code)
+  for (const file of Object.keys(earlier)) if (!(file in digests)) rmSync(compiledPath(file), { force: true })
+  write(digestsFile, JSON.stringify(digests))
 }

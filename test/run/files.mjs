@@ -1,17 +1,20 @@
 /**
- * Runs test files in parallel, each in its own process with this process's options. Prints each file's output in one
- * block when it finishes, then the failed tests, then the totals in Node.js's format.
+ * Runs test files in parallel, each in its own process with this process's options. Prints a line for each file
+ * when it finishes, and all output of a file that fails. The failed tests and the totals follow, in Node.js's format.
  *
  * Arguments: the concurrency, the timeout per file, and the files, heaviest first. Files are taken from both ends of
- * the list, so that the heavy ones neither all run at once nor are left until the end.
+ * the list, so that the heavy ones neither all run at once nor are left until the end. `--verbose` prints the
+ * output of every file. `--record=RUN` keeps the outcomes, where RUN is the JSON of `describeRun` in `history.mjs`.
  *
  * With `CI=true`, a skip that `skips.mjs` does not allow counts as a failure.
  */
 import { once } from 'node:events'
 import { run } from 'node:test'
 import { spec as Spec } from 'node:test/reporters'
-import { inspect } from 'node:util'
-import { recordResult } from '../support/results.mjs'
+import { inspect, parseArgs } from 'node:util'
+import { sourcePath } from '../support/compiled.mjs'
+import { describeSkips, recordResult } from '../support/results.mjs'
+import { recordOutcome } from './history.mjs'
 import { isAllowedSkip, skipReason } from './skips.mjs'
 
 const longestShown = 10
@@ -21,7 +24,12 @@ const lineChars = 300
 /** Matches the summary lines that Node.js prints after a run. */
 const summary = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) ([\d.]+)$/
 
-const [atOnce, timeoutMs, ...files] = process.argv.slice(2)
+const { values: options, positionals } = parseArgs({
+  options: { verbose: { type: 'boolean' }, record: { type: 'string' } },
+  allowPositionals: true,
+})
+const [atOnce, timeoutMs, ...files] = positionals
+const isStrict = process.env.CI === 'true'
 const startMs = performance.now()
 const sums = new Map()
 const took = []
@@ -42,23 +50,41 @@ function recordFailure(file, { name, details: { error } }) {
   )
 }
 
-async function runFile(file) {
+async function runFile(path) {
+  const file = sourcePath(path)
   const beginMs = performance.now()
   const events = []
-  for await (const event of run({ files: [file], concurrency: 1, timeout: Number(timeoutMs) })) {
+  const counts = { tests: 0, pass: 0 }
+  let hasFailed = false
+  for await (const event of run({ files: [path], concurrency: 1, timeout: Number(timeoutMs) })) {
     const { type, data } = event
     const [, what, count] = (type === 'test:diagnostic' && data.nesting === 0 && summary.exec(data.message)) || []
     if (what === undefined) events.push(event)
-    else sums.set(what, (sums.get(what) ?? 0) + Number(count))
+    else counts[what] = Number(count)
     if (type !== 'test:pass' && type !== 'test:fail') continue
-    const reason = skipReason(file, data)
-    if (type === 'test:fail' && !data.todo) recordFailure(file, data)
-    else if (reason !== undefined) skips.push({ file, name: data.name, reason })
+    const reason = skipReason(path, data)
+    if (type === 'test:fail' && !data.todo) {
+      hasFailed = true
+      recordFailure(file, data)
+    } else if (reason !== undefined) skips.push({ file, name: data.name, reason })
   }
   const seconds = (performance.now() - beginMs) / 1000
   took.push({ file, seconds })
-  report.write({ type: 'test:stdout', data: { message: `\n${file} (${seconds.toFixed(1)} s)\n` } })
-  for (const event of events) report.write(event)
+  for (const [what, count] of Object.entries(counts)) sums.set(what, (sums.get(what) ?? 0) + count)
+
+  const ownSkips = skips.filter((skip) => skip.file === file)
+  const outcome = outcomeOf(hasFailed, ownSkips)
+  if (options.record !== undefined) recordOutcome(JSON.parse(options.record), file, outcome, seconds)
+  const tally = `${counts.pass} passed${ownSkips.length > 0 ? `, ${ownSkips.length} skipped` : ''}`
+  const message = `${outcome === 'failed' ? '✖' : '✔'} ${file} (${tally}, ${seconds.toFixed(1)} s)\n`
+  report.write({ type: 'test:stdout', data: { message } })
+  if (options.verbose || outcome === 'failed') for (const event of events) report.write(event)
+}
+
+function outcomeOf(hasFailed, ownSkips) {
+  if (hasFailed) return 'failed'
+  if (ownSkips.every(isAllowedSkip)) return 'passed'
+  return isStrict ? 'failed' : 'partial'
 }
 
 /** Half of the lanes take files from the front of the list, the others from the back. */
@@ -79,7 +105,7 @@ if (files.length > longestShown) {
 }
 
 const describeSkip = ({ file, name, reason }) => `${file}: ${name} (${reason})`
-const rejected = process.env.CI === 'true' ? skips.filter((skip) => !isAllowedSkip(skip)) : []
+const rejected = isStrict ? skips.filter((skip) => !isAllowedSkip(skip)) : []
 for (const skip of rejected) {
   const message = `skipped, but not listed in test/run/skips.mjs: ${describeSkip(skip)}`
   console.log(`✖ ${message}`)
@@ -87,6 +113,7 @@ for (const skip of rejected) {
   process.exitCode = 1
 }
 const skipped = skips.filter((skip) => !rejected.includes(skip)).map(({ reason }) => reason)
+for (const line of describeSkips(skipped)) console.log(line)
 recordResult({ passed: sums.get('pass') ?? 0, failures, skipped })
 
 sums.set('fail', (sums.get('fail') ?? 0) + rejected.length)

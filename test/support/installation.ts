@@ -14,6 +14,7 @@ import { temporaryDirectory } from './temporary-directory.ts'
 
 export const projectRoot = fileURLToPath(new URL('../..', import.meta.url))
 const notCloned = new Set([
+  '.cache',
   '.git',
   'node_modules',
   'dist',

@@ -6,4 +6,5 @@ export interface Result {
 
 export function recordResult(result: Result): void
 export function readResults(file: string): Result[]
+export function describeSkips(reasons: readonly string[]): string[]
 export function summarize(results: readonly Result[]): string

@@ -18,15 +18,20 @@ export function readResults(file) {
   return lines.map((line) => JSON.parse(line))
 }
 
+/** A line for each distinct reason, with its count. */
+export function describeSkips(reasons) {
+  return [...new Set(reasons)].map(
+    (reason) => `skipped (${reasons.filter((each) => each === reason).length}): ${reason}`,
+  )
+}
+
 /** The reasons for skips, the failures, and a last line with the totals. */
 export function summarize(results) {
   const passed = results.reduce((sum, result) => sum + result.passed, 0)
   const failures = results.flatMap((result) => result.failures)
   const skipped = results.flatMap((result) => result.skipped)
   return [
-    ...[...new Set(skipped)].map(
-      (reason) => `skipped (${skipped.filter((each) => each === reason).length}): ${reason}`,
-    ),
+    ...describeSkips(skipped),
     ...failures.map((message) => `✖ ${message}`),
     `${passed} passed, ${failures.length} failed, ${skipped.length} skipped`,
   ].join('\n')

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { mkdir, mkdtemp, readdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { compiledUrl } from '../../../test/support/compiled.mjs'
 import { SimulatedDisk } from '../../../test/support/simulated/disk.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { DirectoryLocked, lockDirectory } from './directory-lock.ts'
@@ -21,12 +22,12 @@ function processOf(pid: number, alive: Set<number>): Processes {
 /** Spawns a process that holds the directory lock until it is killed. */
 async function holder(directory: string): Promise<ChildProcess> {
   const script = `
-    import { lockDirectory } from ${JSON.stringify(new URL('./directory-lock.ts', import.meta.url).href)}
-    import { realFiles } from ${JSON.stringify(new URL('./real-files.ts', import.meta.url).href)}
+    import { lockDirectory } from ${JSON.stringify(compiledUrl('src/platform/io/directory-lock.ts'))}
+    import { realFiles } from ${JSON.stringify(compiledUrl('src/platform/io/real-files.ts'))}
     await lockDirectory(realFiles, ${JSON.stringify(directory)})
     console.log('locked')
     process.stdin.resume()`
-  const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script], {
+  const child = spawn(process.execPath, ['--input-type=module', '-e', script], {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   await once(child.stdout ?? child, 'data')

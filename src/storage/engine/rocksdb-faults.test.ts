@@ -7,7 +7,7 @@ import { chmod, cp, mkdir, readdir, readFile, rm, truncate, writeFile } from 'no
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { type TestContext, test } from 'node:test'
-import { fileURLToPath } from 'node:url'
+import { compiledPath } from '../../../test/support/compiled.mjs'
 import { FailingSync } from '../../../test/support/preload/failing-sync.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { defined } from '../../base/assert.ts'
@@ -303,9 +303,8 @@ interface ProcessOptions {
 /** Starts another process that opens the engine. It is stopped when the test ends. */
 function startProcess(t: TestContext, directory: string, task: string, options: ProcessOptions = {}): OtherProcess {
   const { shell = ':', env = {} } = options
-  const program = fileURLToPath(new URL('writer.fixture.ts', import.meta.url))
-  const loader = process.execArgv.filter((flag, i, all) => flag === '--import' || all[i - 1] === '--import')
-  const command = [process.execPath, ...loader, program, directory, task]
+  const program = compiledPath(new URL('writer.fixture.ts', import.meta.url))
+  const command = [process.execPath, program, directory, task]
   const child = spawn('sh', ['-c', `${shell}; exec "$@"`, 'sh', ...command], {
     stdio: ['ignore', 'pipe', 'inherit'],
     env: { ...process.env, ...env },

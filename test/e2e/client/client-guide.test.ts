@@ -1,4 +1,5 @@
 /** Runs every code block of the client guide against a real member, and compares the output with the block's comments. */
+
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -7,11 +8,12 @@ import { pathToFileURL } from 'node:url'
 import { transform } from 'esbuild'
 import { TestCa, writePair } from '../../support/certificates.ts'
 import { readSnippets, type Snippet } from '../../support/client-guide.ts'
+import { compiledUrl } from '../../support/compiled.mjs'
 import { freePorts } from '../../support/free-port.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
-const library = JSON.stringify(new URL('../../../src/client/index.ts', import.meta.url).href)
+const library = JSON.stringify(compiledUrl('src/client/index.ts'))
 
 /** Wraps a block in a module that provides `client` and exports what the block prints. */
 async function createModule({ code }: Snippet, endpoint: string): Promise<string> {

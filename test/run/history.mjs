@@ -1,0 +1,62 @@
+/**
+ * Keeps the outcome of each test file and each command of a stage in `.cache/test-results.jsonl`, below the working directory.
+ * `--resume` then leaves out what has passed on the same sources, and `--failed` repeats only what failed in its last run.
+ *
+ * An outcome is `passed`, `failed` or `partial`. A partial run left out tests, so it does not count as a pass.
+ */
+import { spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { appendFileSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
+import { dirname } from 'node:path'
+
+const historyFile = '.cache/test-results.jsonl'
+export const rerunOptions = ['--resume', '--failed']
+/** These variables change what a test file checks, so a result counts only for the same values. */
+const variantVariable =
+  /^(SEEDS?|CRASH_ROUNDS|ENDS|EVERY_STEP|REPLICA_STEPS|LOAD_SECONDS|KEELSON_(K8S_FULL|PREVIOUS|WALK|CONFORMANCE_.*))$/
+
+/** The commit, followed by a digest of any uncommitted changes. Undefined outside a git checkout. */
+function describeSources() {
+  const git = (...args) => spawnSync('git', args, { encoding: 'utf8', maxBuffer: Number.POSITIVE_INFINITY })
+  const [head, status] = [git('rev-parse', 'HEAD'), git('status', '--porcelain', '-z', '--no-renames', '-uall')]
+  if (head.status !== 0 || status.status !== 0) return undefined
+  const paths = status.stdout
+    .split('\0')
+    .slice(0, -1)
+    .map((line) => line.slice(3))
+  if (paths.length === 0) return head.stdout.trim()
+  const changes = createHash('sha256')
+  for (const path of paths.sort()) {
+    changes
+      .update(`\0${path}\0`)
+      .update(statSync(path, { throwIfNoEntry: false })?.isFile() ? readFileSync(path) : '\0')
+  }
+  return `${head.stdout.trim()}+${changes.digest('hex').slice(0, 12)}`
+}
+
+/** What the results of a run are valid for. Call it before the run starts. */
+export function describeRun() {
+  const variables = Object.entries(process.env).filter(([name]) => variantVariable.test(name))
+  const variant = [process.version, ...variables.map((pair) => pair.join('=')).sort()].join(' ')
+  return { commit: describeSources(), variant }
+}
+
+export function recordOutcome(run, name, outcome, seconds) {
+  const record = { name, outcome, seconds: Number(seconds.toFixed(1)), ...run, time: new Date().toISOString() }
+  mkdirSync(dirname(historyFile), { recursive: true })
+  // The leading newline separates the record from a line that a crash has cut short.
+  appendFileSync(historyFile, `\n${JSON.stringify(record)}`)
+}
+
+/** Returns the `names` that must run. `option` is one of `rerunOptions`, or undefined for an ordinary run. */
+export function pending(run, option, names) {
+  if (option === undefined) return names
+  const lines = existsSync(historyFile) ? readFileSync(historyFile, 'utf8').split('\n') : []
+  const records = lines.filter((line) => line.endsWith('Z"}')).map((line) => JSON.parse(line))
+  const last = new Map(records.filter(({ variant }) => variant === run.variant).map((record) => [record.name, record]))
+  return names.filter((name) => {
+    const { outcome, commit } = last.get(name) ?? {}
+    if (option === '--failed') return outcome === 'failed'
+    return outcome !== 'passed' || commit === undefined || commit !== run.commit
+  })
+}

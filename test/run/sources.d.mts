@@ -1,0 +1,3 @@
+export const root: string
+export const sourceFiles: readonly string[]
+export const testFiles: readonly string[]

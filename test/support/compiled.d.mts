@@ -1,0 +1,4 @@
+export function compiledPath(source: string | URL): string
+export function compiledUrl(source: string | URL): string
+export function sourcePath(path: string): string
+export function compileModule(path: string, text: string): Promise<string>

@@ -1,0 +1,50 @@
+/**
+ * The compiled copy of the TypeScript files, from which tests run. It has the layout of the repository, so Node.js needs no loader
+ * hook. On Node.js 20, a hook runs on a thread of its own, and costs more than most test files.
+ */
+import { dirname, join, relative, resolve } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const folder = join(root, '.cache/tests')
+
+/** @param source a file URL, or a path that is absolute or starts at the repository root */
+export function compiledPath(source) {
+  const path = source instanceof URL ? fileURLToPath(source) : resolve(root, source)
+  return join(folder, relative(root, path)).replace(/\.ts$/, '.js')
+}
+
+/** The specifier with which a script can import a compiled module. */
+export function compiledUrl(source) {
+  return pathToFileURL(compiledPath(source)).href
+}
+
+/** The source of a compiled file, from the repository root. Any other path is returned unchanged. */
+export function sourcePath(path) {
+  return path.startsWith(folder) ? relative(folder, path).replace(/\.js$/, '.ts') : path
+}
+
+/** A relative import as esbuild prints it. Scripts inside string literals do not match, because they use single quotes. */
+const relativeImport = /\b(from |import |import\(\s*)"(\.\.?\/[^"]+)"/g
+
+/** Compiles the module at the absolute `path`. It keeps its `import.meta.url`, so that it finds the files next to its source. */
+export async function compileModule(path, text) {
+  const { transform } = await import('esbuild')
+  const url = pathToFileURL(path).href
+  const { code } = await transform(text, {
+    loader: 'ts',
+    format: 'esm',
+    target: 'node20',
+    define: {
+      'import.meta.url': JSON.stringify(url),
+      'import.meta.filename': JSON.stringify(path),
+      'import.meta.dirname': JSON.stringify(dirname(path)),
+    },
+    sourcemap: 'inline',
+    sourcesContent: false,
+    sourcefile: url,
+  })
+  return code.replace(relativeImport, (_, keyword, target) =>
+    target.endsWith('.ts') ? `${keyword}"${target.slice(0, -3)}.js"` : `${keyword}"${new URL(target, url)}"`,
+  )
+}
