@@ -4,8 +4,8 @@ import type { TestContext } from 'node:test'
 import type { FaultName } from './faults.ts'
 import { ChaosRun } from './run.ts'
 
-/** `CHAOS_SEED=7 npm test -- test/chaos` generates a different load. */
-export const seed = Number(process.env['CHAOS_SEED'] ?? 1)
+/** `SEED=7 npm test -- test/chaos` generates a different load. */
+export const seed = Number(process.env['SEED'] ?? 1)
 
 export async function startChaosRun(t: TestContext, members: number): Promise<ChaosRun> {
   const run = await ChaosRun.start({ seed, members, gentle: true, log: (line) => t.diagnostic(line) })

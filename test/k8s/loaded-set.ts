@@ -12,7 +12,7 @@ import { Registers } from '../support/workloads/registers.ts'
 
 const manifests = fileURLToPath(new URL('keelson.yaml', import.meta.url))
 /** Seeds all randomness in these tests. */
-export const seed = Number(process.env['KEELSON_SEED'] ?? 7)
+export const seed = Number(process.env['SEED'] ?? 7)
 
 /** Returns the pod ordinal that an event refers to, or -1. */
 export const parseEventOrdinal = (message: string): number => Number(/pod (\d+)/.exec(message)?.[1] ?? -1)

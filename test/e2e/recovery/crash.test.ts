@@ -2,7 +2,7 @@
  * Repeats `kill -9` under load on one data directory. Every acknowledged write must survive with its revision, no
  * revision may be reused, and a resumed watch must neither miss nor repeat events.
  *
- * Kill points are seeded counts of acknowledged writes, so they do not depend on a clock. `CRASH_SEED=7
+ * Kill points are seeded counts of acknowledged writes, so they do not depend on a clock. `SEED=7
  * CRASH_ROUNDS=200 npm test -- test/e2e/recovery/crash.test.ts` runs a different series.
  */
 
@@ -15,7 +15,7 @@ import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { SeededEntropy } from '../../support/simulated/entropy.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
-const seed = Number(process.env['CRASH_SEED'] ?? 1)
+const seed = Number(process.env['SEED'] ?? 1)
 const rounds = Number(process.env['CRASH_ROUNDS'] ?? 8)
 const writers = 16
 

@@ -2,7 +2,7 @@
  * Random histories through a whole move: Keelson follows a source, is promoted, feeds a new etcd, and is demoted. After
  * each stage both clusters must have the same HashKV, leases, users and roles.
  *
- * `REPLICA_SEED=7 REPLICA_STEPS=5000 npm test -- test/e2e/replica/histories.test.ts` runs other and longer histories.
+ * `SEED=7 REPLICA_STEPS=5000 npm test -- test/e2e/replica/histories.test.ts` runs other and longer histories.
  */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
@@ -22,7 +22,7 @@ import { replicaCalls, startReplica } from '../../support/replica.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 import { expireLease, type Pair, putMany, reuseLease, runHistory } from './history.ts'
 
-const seed = Number(process.env['REPLICA_SEED'] ?? 1)
+const seed = Number(process.env['SEED'] ?? 1)
 const stepsPerStage = Number(process.env['REPLICA_STEPS'] ?? 120)
 
 interface Scenario {
@@ -106,7 +106,7 @@ async function assertSameState(stage: string, keelson: Client, other: Client): P
 for (const [number, scenario] of scenarios.entries()) {
   const { source: from, target: to, base, security } = scenario
   const skip = (from === 'Keelson' ? undefined : releaseMissing(from)) ?? releaseMissing(to) ?? false
-  test(`from ${from} to a replica and back to ${to} (base: ${base}, security: ${security}, REPLICA_SEED=${seed})`, {
+  test(`from ${from} to a replica and back to ${to} (base: ${base}, security: ${security}, SEED=${seed})`, {
     skip,
   }, async (t) => {
     let nextSeed = 1_000 * seed + 100 * number

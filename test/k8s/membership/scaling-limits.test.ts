@@ -1,7 +1,7 @@
 /**
  * Rapid scaling, scaling to many members, and scaling a store that is full or has authentication enabled. Covers
  * failure tests 3, 17 and 19 of `test/k8s/README.md`. `KEELSON_WALK` sets the number of steps of the random walk, and
- * `KEELSON_SEED` its seed.
+ * `SEED` its seed.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
