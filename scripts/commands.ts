@@ -118,6 +118,9 @@ const groups: Readonly<Record<string, Group>> = {
       snapshot: ['test/bench/snapshot.ts', 'the time and memory to save and restore 1 GB, with and without encryption'],
       replica: ['test/bench/replica.ts', 'the write pause, lag and cost of a live move from etcd and back'],
       raft: ['test/bench/raft.ts', 'the Raft core alone'],
+      wal: ['test/bench/wal.ts', 'the write-ahead log alone'],
+      mvcc: ['test/bench/mvcc.ts', 'the key-value store, without a network or a disk'],
+      codecs: ['scripts/proto/bench.ts', 'the generated protobuf codecs, compared with protobuf-es'],
     },
   },
 }

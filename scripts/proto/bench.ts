@@ -1,6 +1,6 @@
 /**
- * Benchmarks the generated codecs against protobuf-es on the same bytes, in operations per second: `npx tsx
- * scripts/proto/bench.ts`. Each figure is the best of five rounds of 200 ms on one core.
+ * Benchmarks the generated codecs against protobuf-es on the same bytes, in operations per second:
+ * `npm run bench -- codecs`. Each figure is the best of five rounds of 200 ms on one core.
  */
 import { createFileRegistry, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt'

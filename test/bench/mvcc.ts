@@ -1,5 +1,6 @@
 /**
- * Benchmarks the store without network, WAL or disk: `node --expose-gc --import tsx test/bench/mvcc.ts [keys]`.
+ * Benchmarks the store without network, WAL or disk: `npm run bench -- mvcc [keys]`. With `NODE_OPTIONS=--expose-gc`, it also
+ * measures the memory of the index.
  *
  * Applied writes pass through the write-behind buffer into an engine that discards them. Restore reads from an engine
  * that generates rows.

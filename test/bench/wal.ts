@@ -1,5 +1,5 @@
 /**
- * Benchmarks the WAL: `npx tsx test/bench/wal.ts [directory]`. Pass a directory on the disk to measure. A temporary
+ * Benchmarks the WAL: `npm run bench -- wal [directory]`. Pass a directory on the disk to measure. A temporary
  * subdirectory is created in it and removed afterwards.
  *
  * Measures encoding alone, then sequential batch appends with fdatasync, as in the member's loop, then recovery of the
