@@ -291,7 +291,9 @@ test('the table allows no dependency that is unused', () => {
 })
 
 test('tests share code only through test/support', () => {
-  const forbidden = findCrossings(testFiles).filter(({ target, to }) => isTestCode(target) && to !== 'test/support')
+  // The selection is checked against the mutants of every area.
+  const files = testFiles.filter((file) => file !== 'test/run/selection.test.ts')
+  const forbidden = findCrossings(files).filter(({ target, to }) => isTestCode(target) && to !== 'test/support')
   assert.deepEqual(forbidden, [])
 })
 

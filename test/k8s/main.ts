@@ -1,6 +1,7 @@
 /**
  * `npm run suite -- kubernetes`: builds any missing control plane binaries and runs all tests of this directory in
  * full. `--lean` runs the short form that CI runs for every change. `--build` only builds the binaries.
+ * Other arguments, such as paths, go to the test runner.
  */
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -21,7 +22,9 @@ function runTests(): number {
   const problem = controlPlaneMissing()
   if (problem !== undefined) process.stderr.write(`skipped: ${problem}\n`)
   const form = process.argv.includes('--lean') ? {} : { KEELSON_K8S_FULL: '1' }
-  const { status } = spawnSync(process.execPath, ['test/run.mjs', 'test/k8s'], {
+  const words = process.argv.slice(2).filter((word) => word !== '--lean')
+  const places = words.every((word) => word.startsWith('-')) ? ['test/k8s'] : []
+  const { status } = spawnSync(process.execPath, ['test/run.mjs', ...places, ...words], {
     cwd: root,
     stdio: 'inherit',
     env: { ...process.env, ...form },

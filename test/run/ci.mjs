@@ -4,21 +4,29 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { readResults, summarize } from '../support/results.mjs'
-import { firstStage, stages } from './stages.mjs'
+import { describeRun, pending, recordOutcome, rerunOptions } from './history.mjs'
+import { changedPaths, describeSelection, selectTests } from './selection.mjs'
+import { firstStage, stageOf, stages } from './stages.mjs'
 
 const everyChange = Object.keys(stages).filter((name) => !stages[name].nightly)
 const nightly = Object.keys(stages).filter((name) => stages[name].nightly)
 const describe = (name) => `  ${name.padEnd(17)}${stages[name].summary}`
 const usage = [
-  'usage: .ci/run [--install | --list] [STAGE | nightly]...',
+  'usage: .ci/run [OPTION] [STAGE | nightly]...',
+  '       .ci/run [OPTION] changed [BASE]   what the changes since BASE need (default: origin/main)',
   '  --install        only install what the stages need',
-  '  --list           print the names of the stages as JSON',
+  '  --list           print the names of the stages as JSON, or the selection for a change',
+  '  --resume         leave out what has already passed on these sources',
+  '  --failed         run only what failed in its last run',
   '\nEvery change (the default):',
   ...everyChange.map(describe),
   '\nNightly:',
   ...nightly.map(describe),
 ].join('\n')
 
+const options = ['--install', '--list', ...rerunOptions]
+const words = process.argv.slice(2)
+const rerun = words.findLast((word) => rerunOptions.includes(word))
 const results = []
 
 function printHeading(title) {
@@ -27,12 +35,12 @@ function printHeading(title) {
 }
 
 /** Returns whether the command succeeded. A check that reports no tests of its own counts as one test. */
-function run(commandLine, { isCheck = false } = {}) {
-  printHeading(commandLine)
-  const [command, ...args] = commandLine.split(' ')
+function run(commandLine, { isCheck = false, files = [] } = {}) {
+  printHeading(files.length === 0 ? commandLine : `${commandLine} (${files.length} files)`)
+  const [command, ...args] = [...commandLine.split(' '), ...files]
   const directory = mkdtempSync(join(tmpdir(), 'keelson-ci-'))
   const file = join(directory, 'results')
-  const env = { ...process.env, KEELSON_TEST_RESULTS: file }
+  const env = { ...process.env, KEELSON_TEST_RESULTS: file, KEELSON_TEST_RERUN: rerun }
   const { status, signal, error } = spawnSync(command, args, { stdio: ['ignore', 'inherit', 'inherit'], env })
   const reported = readResults(file)
   rmSync(directory, { recursive: true })
@@ -58,11 +66,28 @@ function install(names) {
   return commands.every((command) => run(command))
 }
 
+/** Runs an npm script of a stage, and keeps its outcome. */
+function runScript(script) {
+  const name = `npm run --silent ${script}`
+  const current = describeRun()
+  if (pending(current, rerun, [name]).length === 0) {
+    printHeading(`${name}: left out by ${rerun}`)
+    return true
+  }
+  const [startSeconds, earlier] = [process.uptime(), results.length]
+  const succeeded = run(name, { isCheck: true })
+  const isPartial = rerun === '--failed' || results.slice(earlier).some(({ skipped }) => skipped.length > 0)
+  const success = isPartial ? 'partial' : 'passed'
+  recordOutcome(current, name, succeeded ? success : 'failed', process.uptime() - startSeconds)
+  return succeeded
+}
+
 function check(names) {
-  const commands = names.flatMap((name) => stages[name].commands ?? []).map((command) => `npm run --silent ${command}`)
+  const outcomes = names.flatMap((name) => stages[name].commands ?? []).map(runScript)
   const withTests = names.filter((name) => stages[name].tests !== undefined).join()
-  if (withTests !== '') commands.push(withTests === firstStage ? 'npm test' : `npm test -- --stage=${withTests}`)
-  return commands.map((command) => run(command, { isCheck: true })).every(Boolean)
+  if (withTests !== '')
+    outcomes.push(run(withTests === firstStage ? 'npm test' : `npm test -- --stage=${withTests}`, { isCheck: true }))
+  return outcomes.every(Boolean)
 }
 
 /**
@@ -76,23 +101,57 @@ function runStages(names) {
   return groups.map((group) => install(group) && check(group)).every(Boolean)
 }
 
-const words = process.argv.slice(2)
-const named = words
-  .filter((word) => word !== '--install' && word !== '--list')
-  .flatMap((word) => (word === 'nightly' ? nightly : [word]))
-const unknown = named.find((name) => !Object.hasOwn(stages, name))
-const selected = named.length > 0 ? [...new Set(named)] : everyChange
-
-if (['help', '--help', '-h'].includes(unknown)) console.log(usage)
-else if (unknown !== undefined) {
-  console.error(`unknown stage "${unknown}"\n${usage}`)
-  process.exitCode = 2
-} else if (words.includes('--list')) console.log(JSON.stringify(selected))
-else {
-  console.log(`Node.js ${process.version}, stages: ${selected.join(', ')}`)
-  const succeeded =
-    run('node scripts/setup.mjs') && (words.includes('--install') ? install(selected) : runStages(selected))
+/** Installs the tools of the stages if that is all that was asked for, or else calls `runChecks`. Prints the summary. */
+function execute(names, runChecks) {
+  console.log(`Node.js ${process.version}, stages: ${names.join(', ')}`)
+  const succeeded = run('node scripts/setup.mjs') && (words.includes('--install') ? install(names) : runChecks())
   printHeading('summary')
   console.log(summarize(results))
   process.exitCode = succeeded ? 0 : 1
 }
+
+function exitWithUsage(message) {
+  console.error(`${message}\n${usage}`)
+  process.exit(2)
+}
+
+function runNamed(operands) {
+  const named = operands.flatMap((word) => (word === 'nightly' ? nightly : [word]))
+  const unknown = named.find((name) => !Object.hasOwn(stages, name))
+  if (unknown !== undefined) exitWithUsage(`unknown stage "${unknown}"`)
+  const selected = named.length > 0 ? [...new Set(named)] : everyChange
+  if (words.includes('--list')) console.log(JSON.stringify(selected))
+  else execute(selected, () => runStages(selected))
+}
+
+function findChanges([base, extra]) {
+  if (extra !== undefined) exitWithUsage(`unexpected argument "${extra}": "changed" takes one base`)
+  try {
+    return changedPaths(base)
+  } catch (error) {
+    return exitWithUsage(error.message)
+  }
+}
+
+function runChanged(operands) {
+  const { base, paths } = findChanges(operands)
+  if (paths.length === 0) exitWithUsage(`nothing has changed since ${base}: name an earlier commit, such as HEAD~1`)
+  const selection = selectTests(paths)
+  console.log([`Changed since ${base}:`, ...paths].join('\n  '))
+  console.log(`Selected:\n${describeSelection(selection)}`)
+  if (words.includes('--list')) return
+
+  const { files, fullForm } = selection
+  const names = [...new Set(files.map(stageOf)), ...(fullForm.length > 0 ? ['kubernetes-full'] : [])]
+  const runFiles = (command, files) => files.length === 0 || run(command, { isCheck: true, files })
+  const runTests = () => [
+    runFiles('npm test --silent --', files),
+    runFiles('npm run --silent suite -- kubernetes', fullForm),
+  ]
+  execute(names, () => runScript('lint') && install(names) && runTests().every(Boolean))
+}
+
+const operands = words.filter((word) => !options.includes(word))
+if (operands.some((word) => ['help', '--help', '-h'].includes(word))) console.log(usage)
+else if (operands[0] === 'changed') runChanged(operands.slice(1))
+else runNamed(operands)

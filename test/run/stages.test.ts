@@ -1,20 +1,15 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { readdirSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { fileURLToPath } from 'node:url'
 import { testDirectory } from '../support/temporary-directory.ts'
+import { root, testFiles } from './sources.mjs'
 import { stageOf, stages } from './stages.mjs'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
-
 test('every path in the table puts a test file into its stage', () => {
-  const files = ['src', 'scripts', 'test']
-    .flatMap((top) => readdirSync(join(root, top), { recursive: true }).map((path) => `${top}/${path}`))
-    .filter((path) => path.endsWith('.test.ts'))
   const unused = Object.entries(stages).flatMap(([name, { tests = [] }]) =>
-    tests.filter((start) => !files.some((file) => file.startsWith(start) && stageOf(file) === name)),
+    tests.filter((start) => !testFiles.some((file) => file.startsWith(start) && stageOf(file) === name)),
   )
   assert.deepEqual(unused, [])
 })
@@ -24,12 +19,11 @@ test("a new file belongs to its directory's stage, or else to the first stage", 
 })
 
 /** Runs the stages with a shell script in place of npm, and returns npm's calls. */
-function runStages(t: TestContext, args: readonly string[], npmScript = '') {
-  const PATH = testDirectory(t)
+function runStages(t: TestContext, args: readonly string[], npmScript = '', PATH = testDirectory(t)) {
   writeFileSync(join(PATH, 'node'), '#!/bin/sh\n', { mode: 0o755 })
   writeFileSync(join(PATH, 'npm'), `#!/bin/sh\necho "$*" >&2\n${npmScript}\n`, { mode: 0o755 })
-  const options = { cwd: root, env: { PATH }, encoding: 'utf8' } as const
-  const { status, stdout, stderr } = spawnSync(process.execPath, ['test/run/ci.mjs', ...args], options)
+  const options = { cwd: PATH, env: { PATH }, encoding: 'utf8' } as const
+  const { status, stdout, stderr } = spawnSync(process.execPath, [join(root, 'test/run/ci.mjs'), ...args], options)
   return { status, calls: stderr.trimEnd().split('\n'), lastLine: stdout.trimEnd().split('\n').at(-1) }
 }
 
@@ -61,6 +55,16 @@ test('a tool that fails to install fails its nightly stage, and the next stage s
     status: 1,
     calls: ['run --silent tools -- rpc-suites', 'run --silent suite -- node'],
     lastLine: '1 passed, 1 failed, 0 skipped',
+  })
+})
+
+test('--failed repeats only the failed commands of a stage, and reaches the test runner', (t) => {
+  const directory = testDirectory(t)
+  assert.equal(runStages(t, ['mutants'], '[ "$5" != replica ]', directory).status, 1)
+  assert.deepEqual(runStages(t, ['--failed', 'mutants'], '[ "$KEELSON_TEST_RERUN" = --failed ]', directory), {
+    status: 0,
+    calls: ['run --silent sim -- replica --mutants'],
+    lastLine: '1 passed, 0 failed, 0 skipped',
   })
 })
 

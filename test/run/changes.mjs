@@ -1,0 +1,190 @@
+/**
+ * What a change needs, for `.ci/run changed`. Imports alone cannot decide that, because process tests start the whole server.
+ *
+ * A changed file selects every row that lists the start of its path. A file without a row selects all stages of every change.
+ * `selection.mjs` adds the tests near the file. A row has these fields:
+ *
+ * - `features`: directories of `test/e2e`
+ * - `tests`: the starts of other paths. A nightly file runs only if its whole path is given.
+ * - `kubernetes`: the starts of paths in `test/k8s`, which run in the full form
+ * - `everything`: all stages of every change
+ */
+const below = (directory, ...names) => names.map((name) => `${directory}/${name}`)
+const commands = (...names) => below('src/tools/keelsonctl', ...names)
+const guides = (...names) => below('docs/guides', ...names)
+const templates = (...names) => below('helm/keelson/templates', ...names)
+const controller = (...names) => below('src/kubernetes/controller', ...names)
+
+/** These files check the whole tree, so any change can break them. */
+export const always = [
+  'test/docs.test.ts',
+  'test/imports.test.ts',
+  'test/mutants/mutants.test.ts',
+  'test/run/selection.test.ts',
+]
+
+export const rows = [
+  // The core
+  { paths: below('src', 'consensus/', 'state/', 'storage/', 'server/member/', 'server/regions/'), everything: true },
+  {
+    paths: [
+      'src/storage/',
+      ...below(
+        'src/server/member',
+        'background/log-truncator',
+        'condition/',
+        'loop/',
+        'repair/',
+        'scrub/',
+        'start/',
+        'supervisor/',
+        'transfer/',
+      ),
+    ],
+    tests: below('test/sim/cluster', 'recovery/sweep.test.ts', 'repair/mutants.test.ts', 'repair/sweep.test.ts'),
+  },
+  { paths: ['src/server/member/history/'], tests: ['test/sim/cluster/rollback/sweep.test.ts'] },
+  { paths: ['src/consensus/raft/', 'src/server/regions/'], tests: ['test/sim/regions/availability.test.ts'] },
+
+  // Features of the server
+  {
+    paths: ['src/platform/tls/', 'src/server/tls-policy/'],
+    features: ['security'],
+    tests: ['src/server/tls-policy/', 'test/peer/', 'test/tls/'],
+  },
+  { paths: ['src/protocols/console/', 'src/operations/key-files/'], features: ['console'], tests: ['test/console/'] },
+  { paths: ['src/protocols/console/'], tests: below('test/e2e/security', 'http-credentials', 'security-table') },
+  {
+    paths: ['src/protocols/activity/'],
+    features: ['monitoring', 'console'],
+    tests: ['test/e2e/security/security-table'],
+  },
+  {
+    paths: ['src/protocols/stores/'],
+    tests: below(
+      'test/e2e',
+      'api/plain-http',
+      'api/stores',
+      'security/http-',
+      'security/plain-http',
+      'security/security-table',
+    ),
+  },
+  {
+    paths: ['src/server/replica/', 'src/operations/follower/'],
+    features: ['replica', 'backup'],
+    tests: ['test/sim/replica/'],
+  },
+  { paths: ['src/server/salvage/'], tests: below('test/e2e', 'recovery/salvage', 'upgrade/upgrade-salvage') },
+  {
+    paths: below('src/operations', 'archive/', 'backup/', 'latest/', 'retention/'),
+    features: ['backup'],
+    tests: ['src/operations/'],
+  },
+  {
+    paths: ['src/operations/access/', 'src/operations/key-files/'],
+    features: ['cli'],
+    tests: ['src/kubernetes/controller/access/', 'test/e2e/security/access', 'test/e2e/api/explorer'],
+  },
+  { paths: ['src/operations/doctor/'], features: ['cli', 'console', 'recovery'] },
+  { paths: ['src/tools/proxy'], features: ['proxy'], tests: ['test/e2e/security/certificate-renewal'] },
+  {
+    paths: ['src/client/'],
+    features: ['client', 'cli', 'backup', 'proxy', 'replica'],
+    tests: ['src/operations/', 'src/tools/'],
+  },
+  { paths: ['src/testing/'], tests: ['test/e2e/client/test-server'] },
+
+  // keelsonctl
+  { paths: ['src/tools/keelsonctl/'], features: ['cli'] },
+  { paths: commands('access/', 'auth', 'role', 'user', 'shared/'), features: ['security'] },
+  {
+    paths: commands('archive/', 'snapshot-', 'shared/encryption-', 'shared/revert', 'shared/snapshot-'),
+    features: ['backup'],
+  },
+  {
+    paths: commands('doctor', 'kept', 'snapshot-', 'shared/cluster-observer', 'shared/snapshot-'),
+    tests: below('test/e2e/recovery', 'halted-member', 'kept-data', 'salvage', 'scrub'),
+  },
+  { paths: commands('replica/', 'doctor'), tests: ['test/e2e/replica/keelsonctl-replica'] },
+  { paths: commands('downgrade', 'member', 'move-leader'), features: ['membership'] },
+  { paths: commands('clients', 'top', 'shared/clients'), tests: ['test/e2e/monitoring/activity'] },
+  { paths: commands('quota'), tests: ['test/e2e/limits/quotas'] },
+  { paths: commands('region', 'shared/regions'), tests: ['test/e2e/replication/regions.test.ts'] },
+  {
+    paths: commands('export', 'history', 'import', 'prefix-history', 'revert', 'search', 'weigh', 'shared/'),
+    tests: below('test/e2e/api', 'encodings', 'explorer'),
+  },
+  { paths: commands('console', 'k8s-status', 'kubernetes/', 'shared/deployment'), kubernetes: ['cli/'] },
+  { paths: commands('restore/'), kubernetes: ['backup/restore'] },
+
+  // Kubernetes
+  { paths: ['helm/', 'deploy/manifests/'], tests: ['test/helm/'], kubernetes: ['packaging/chart.test.ts'] },
+  { paths: ['helm/keelson/files/'], tests: ['test/e2e/membership/chart-scripts'] },
+  {
+    paths: ['src/kubernetes/', 'src/server/managed/'],
+    tests: ['src/kubernetes/', 'test/helm/', 'test/e2e/membership/managed', 'test/e2e/monitoring/scale-trace'],
+    kubernetes: ['membership/scaling.test.ts', 'security/role'],
+  },
+  { paths: ['src/kubernetes/api/'], kubernetes: ['cli/'] },
+  { paths: [...controller('access/'), ...templates('_access', 'access/')], kubernetes: ['security/'] },
+  {
+    paths: [
+      ...controller('backup-', 'bootstrap', 'restore'),
+      ...templates('_backup', 'backup/'),
+      'src/server/managed/',
+    ],
+    kubernetes: ['backup/'],
+  },
+  {
+    paths: [...controller('act', 'damage', 'plan', 'quorum-', 'recover'), 'src/server/managed/'],
+    kubernetes: ['membership/', 'recovery/'],
+  },
+  {
+    paths: [
+      ...controller('recreate-set', 'rolling-update', 'volume'),
+      ...templates('_check-upgrade', '_live', '_volumes', 'tls/', 'statefulset'),
+    ],
+    kubernetes: ['upgrade/'],
+  },
+  { paths: templates('_bitnami', 'parent/'), kubernetes: ['replica/move-from-bitnami'] },
+  { paths: templates('_flags'), kubernetes: ['packaging/chart-features', 'replica/chart-', 'replication/'] },
+  { paths: templates('monitoring/'), kubernetes: ['monitoring/'] },
+  { paths: ['deploy/grafana/', 'deploy/prometheus/', 'scripts/grafana/'], tests: ['test/deploy/', 'test/helm/'] },
+
+  // Pages, with the tests that run their commands or check their tables
+  { paths: ['docs/', 'CHANGELOG.md', 'CONTRIBUTING.md', 'README.md', 'SECURITY.md'] },
+  { paths: ['README.md', 'docs/reference/platforms.md'], tests: ['test/deploy/supported-versions'] },
+  { paths: ['docs/tutorial.md'], tests: ['test/e2e/cli/tutorial'] },
+  { paths: ['docs/runbooks.md'], kubernetes: ['backup/chart-latest'] },
+  { paths: guides('client.md', 'test-server.md'), tests: below('test/e2e/client', 'client-guide', 'test-server') },
+  { paths: guides('install.md'), tests: ['test/deploy/image', 'test/e2e/packaging/package-systemd.test.ts'] },
+  { paths: guides('point-in-time.md'), tests: ['test/e2e/backup/archive.test.ts'] },
+  { paths: guides('kubernetes'), tests: ['test/helm/gitops'], kubernetes: ['packaging/guide'] },
+  { paths: guides('kube-apiserver.md'), kubernetes: ['api/kubeadm'] },
+  { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },
+  { paths: ['docs/reference/access-control.md'], tests: ['test/e2e/security/security-table'] },
+  { paths: ['docs/reference/configuration.md'], tests: ['src/server/config/flags'] },
+  { paths: ['docs/reference/keelsonctl-reference.md'], tests: ['src/tools/keelsonctl/program'] },
+  { paths: ['docs/reference/metrics.md'], tests: ['src/platform/telemetry/'] },
+  { paths: ['docs/reference/multi-region.md'], tests: ['test/sim/regions/failure-table.test.ts'] },
+
+  // Test code that only its own directory uses
+  {
+    paths: below(
+      'test',
+      'bench/',
+      'chaos/',
+      'console/',
+      'e2e/',
+      'helm/',
+      'k8s/',
+      'mutants/',
+      'peer/',
+      'raft/',
+      'rpc/',
+      'sim/',
+      'tls/',
+    ),
+  },
+]
