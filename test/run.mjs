@@ -92,7 +92,7 @@ const isFiltered = options.some((option) => /^--test-(name-pattern|skip-pattern|
 if (options.some((option) => option.startsWith('--test-name-pattern')))
   options.push('--test-name-pattern=\\.test\\.js$')
 const words = [
-  ...[...options, '--enable-source-maps', 'test/run/files.mjs'],
+  ...[...options, 'test/run/files.mjs'],
   ...(process.argv.includes('--verbose') || found.length === 1 ? ['--verbose'] : []),
   ...(isFiltered ? [] : [`--record=${JSON.stringify(run)}`]),
   ...[atOnce, timeoutMs, ...files.map(compiledPath)],

@@ -15,8 +15,7 @@ const timeoutMs = 5 * 60_000
 export async function runMutant({ patch, test }: Omit<Mutant, 'name'>): Promise<'killed' | 'survived' | 'hung'> {
   const modules: Record<string, string> = {}
   for (const [path, source] of patchedSources([patch])) {
-    // Linux limits a variable to 128 KiB, which a large module would exceed with its source map.
-    modules[compiledUrl(path)] = (await compileModule(path, source)).replace(/^\/\/# sourceMappingURL=.*/m, '')
+    modules[compiledUrl(path)] = (await compileModule(path, source)).code
   }
   const hooks = ['--import', './test/mutants/use-patched.mjs']
   const child = spawn(process.execPath, [...hooks, '--test-reporter=tap', compiledPath(test)], {

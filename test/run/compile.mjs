@@ -26,11 +26,14 @@ export async function compile() {
   const compileIfChanged = async (file) => {
     const text = read(file)
     digests[file] = compiler.copy().update(text).digest('hex')
-    return digests[file] === earlier[file] ? [] : [{ file, code: await compileModule(join(root, file), text) }]
+    return digests[file] === earlier[file] ? [] : [{ file, ...(await compileModule(join(root, file), text)) }]
   }
   // Nothing is written unless every file compiles, so that the digests describe the output.
   const outputs = (await Promise.all(sourceFiles.map(compileIfChanged))).flat()
-  for (const { file, code } of outputs) write(compiledPath(file), code)
+  for (const { file, code, map } of outputs) {
+    write(compiledPath(file), code)
+    write(`${compiledPath(file)}.map`, map)
+  }
   for (const file of Object.keys(earlier)) if (!(file in digests)) rmSync(compiledPath(file), { force: true })
   write(digestsFile, JSON.stringify(digests))
 }

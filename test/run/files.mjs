@@ -12,7 +12,7 @@ import { once } from 'node:events'
 import { run } from 'node:test'
 import { spec as Spec } from 'node:test/reporters'
 import { inspect, parseArgs } from 'node:util'
-import { sourcePath } from '../support/compiled.mjs'
+import { mapPositions, sourcePath } from '../support/compiled.mjs'
 import { describeSkips, recordResult } from '../support/results.mjs'
 import { recordOutcome } from './history.mjs'
 import { isAllowedSkip, skipReason } from './skips.mjs'
@@ -36,13 +36,13 @@ const took = []
 const failures = []
 const skips = []
 const report = new Spec()
-report.pipe(process.stdout, { end: false })
+report.on('data', (text) => process.stdout.write(mapPositions(String(text))))
 
 function recordFailure(file, { name, details: { error } }) {
   process.exitCode = 1
   if (error.failureType === 'subtestsFailed') return
   // A member's first log line lists all its flags, and would leave no room for the lines that explain the failure.
-  const lines = inspect(error.cause ?? error).split('\n')
+  const lines = mapPositions(inspect(error.cause ?? error)).split('\n')
   const text = lines.map((line) => line.slice(0, lineChars)).join('\n')
   const half = failureChars / 2
   failures.push(

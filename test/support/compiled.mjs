@@ -2,7 +2,9 @@
  * The compiled copy of the TypeScript files, from which tests run. It has the layout of the repository, so Node.js needs no loader
  * hook. On Node.js 20, a hook runs on a thread of its own, and costs more than most test files.
  */
-import { dirname, join, relative, resolve } from 'node:path'
+import { existsSync, readFileSync } from 'node:fs'
+import { SourceMap } from 'node:module'
+import { basename, dirname, join, relative, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -31,7 +33,7 @@ const relativeImport = /\b(from |import |import\(\s*)"(\.\.?\/[^"]+)"/g
 export async function compileModule(path, text) {
   const { transform } = await import('esbuild')
   const url = pathToFileURL(path).href
-  const { code } = await transform(text, {
+  const { code, map } = await transform(text, {
     loader: 'ts',
     format: 'esm',
     target: 'node20',
@@ -40,11 +42,26 @@ export async function compileModule(path, text) {
       'import.meta.filename': JSON.stringify(path),
       'import.meta.dirname': JSON.stringify(dirname(path)),
     },
-    sourcemap: 'inline',
+    sourcemap: 'external',
     sourcesContent: false,
     sourcefile: url,
   })
-  return code.replace(relativeImport, (_, keyword, target) =>
+  const linked = code.replace(relativeImport, (_, keyword, target) =>
     target.endsWith('.ts') ? `${keyword}"${target.slice(0, -3)}.js"` : `${keyword}"${new URL(target, url)}"`,
   )
+  return { code: `${linked}//# sourceMappingURL=${basename(compiledPath(path))}.map\n`, map }
+}
+
+/**
+ * Replaces the positions in compiled files, as in a stack trace, with those in the sources. With `--enable-source-maps`, every test
+ * process would instead load the map of each module, although only a failure needs one.
+ */
+export function mapPositions(text) {
+  return text.replace(/(?<![^\s('])[^\s(']*\.cache\/tests\/(\S+?)\.js:(\d+):(\d+)/g, (position, name, line, column) => {
+    const mapFile = join(folder, `${name}.js.map`)
+    if (!existsSync(mapFile)) return position
+    const map = new SourceMap(JSON.parse(readFileSync(mapFile, 'utf8')))
+    const { originalLine, originalColumn } = map.findEntry(line - 1, column - 1)
+    return originalLine === undefined ? position : `${name}.ts:${originalLine + 1}:${originalColumn + 1}`
+  })
 }

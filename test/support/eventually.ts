@@ -3,7 +3,9 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { DeadlineError, defaultLimitMs, withDeadline } from './deadline.ts'
 import type { LoggedProcess } from './logged-process.ts'
 
-const pollIntervalMs = 30
+/** The pause is as long as the last attempt, within these bounds, so that polling with a program such as kubectl does not occupy a processor. */
+const pauseMsMin = 30
+const pauseMsMax = 500
 
 type Ask<T> = () => Promise<T | undefined> | T | undefined
 
@@ -15,6 +17,7 @@ export async function eventually<T>(what: string, ask: Ask<T>, limitMs = default
   const untilMs = performance.now() + limitMs
   let cause: unknown
   while (performance.now() < untilMs) {
+    const startMs = performance.now()
     try {
       const answer = await withDeadline('an attempt returns', Promise.resolve(ask()), { limitMs })
       if (answer !== undefined) return answer
@@ -22,7 +25,7 @@ export async function eventually<T>(what: string, ask: Ask<T>, limitMs = default
     } catch (error) {
       cause = error
     }
-    await pause(pollIntervalMs)
+    await pause(Math.min(pauseMsMax, Math.max(pauseMsMin, performance.now() - startMs)))
   }
   throw new DeadlineError(what, { limitMs }, { cause })
 }

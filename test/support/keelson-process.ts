@@ -3,8 +3,10 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
+import { totalmem } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { runtimeEnvironment } from '../../src/server/app/runtime-environment.ts'
+import { chooseProfile } from '../../src/server/app/runtime-profile.ts'
 import { LoggedProcess, type ProcessOptions } from './logged-process.ts'
 
 export const builtProgram = fileURLToPath(new URL('../../dist/cli/keelson.js', import.meta.url))
@@ -31,6 +33,18 @@ export interface StartOptions extends Pick<ProcessOptions, 'env' | 'logLinesMax'
   readonly program?: string | undefined
 }
 
+/**
+ * A server restarts itself to apply missing options, which takes a third of the CPU time of its start. It therefore gets them in
+ * advance, unless the test may have changed its memory limit, on which they depend.
+ */
+function presetNodeOptions({ sizesV8Pool, wrapper = [], nodeArgs = [], args = [], env = {} }: StartOptions): string[] {
+  if (sizesV8Pool === true) return []
+  const settings = [...nodeArgs, ...args, ...Object.entries(env).flat()]
+  const mayBeLimited = wrapper.length > 0 || settings.some((word) => /memory.limit|space.size|config.file/i.test(word))
+  const { semiSpaceMiB } = chooseProfile(totalmem(), totalmem())
+  return ['--v8-pool-size=1', ...(mayBeLimited ? [] : [`--max-semi-space-size=${semiSpaceMiB}`])]
+}
+
 export class KeelsonProcess extends LoggedProcess {
   /** `127.0.0.1:port`, set once the process serves clients. */
   endpoint = ''
@@ -43,7 +57,7 @@ export class KeelsonProcess extends LoggedProcess {
     const words = [
       ...(options.wrapper ?? []),
       ...(options.node ?? [process.execPath]),
-      ...(options.sizesV8Pool === true ? [] : ['--v8-pool-size=1']),
+      ...presetNodeOptions(options),
       ...(options.nodeArgs ?? []),
       path,
       `--data-dir=${options.dataDir}`,
