@@ -3,6 +3,7 @@
  * selects every test. Directories and files select the tests below them: `npm test -- src/consensus/raft` runs one module. Other
  * options go to Node's test runner (`--test-name-pattern ...`).
  *
+ * `--full` runs the full form of the selected files, or alone of all files that use `support/full-form.ts`.
  * `--verbose` prints every test, as a run of a single file does. `run/history.mjs` describes `--resume` and `--failed`.
  *
  * Most files in `test/` spend most of their time waiting, so more files run concurrently than there are processors.
@@ -17,16 +18,21 @@ import { availableParallelism } from 'node:os'
 import { join, relative, resolve, sep } from 'node:path'
 import { compile } from './run/compile.mjs'
 import { describeRun, pending, rerunOptions } from './run/history.mjs'
-import { root, testFiles } from './run/sources.mjs'
+import { hasVariants, root, sourceFiles, testFiles } from './run/sources.mjs'
 import { firstStage, stageOf, stages } from './run/stages.mjs'
 import { compiledPath } from './support/compiled.mjs'
 
 /** The most resource-intensive tests, in descending order. */
 const first = ['test/k8s', 'test/chaos', 'test/clients', 'test/e2e', 'test']
 
-const isOwnOption = (word) => /^--(all$|verbose$|stage=)/.test(word) || rerunOptions.includes(word)
+const isOwnOption = (word) => /^--(all$|full$|verbose$|stage=)/.test(word) || rerunOptions.includes(word)
 const options = process.argv.slice(2).filter((word) => word.startsWith('-') && !isOwnOption(word))
 const places = process.argv.slice(2).filter((word) => !word.startsWith('-'))
+if (process.argv.includes('--full')) {
+  process.env.TEST_FULL_FORM = '1'
+  if (places.length === 0 && !process.argv.some((word) => /^--(all$|stage=)/.test(word)))
+    places.push(...testFiles.filter(hasVariants))
+}
 
 /** Returns the value of the last `--name=N` option. */
 function numberOf(name, otherwise) {
@@ -95,7 +101,7 @@ const words = [
   ...[...options, 'test/run/files.mjs'],
   ...(process.argv.includes('--verbose') || found.length === 1 ? ['--verbose'] : []),
   ...(isFiltered ? [] : [`--record=${JSON.stringify(run)}`]),
-  ...[atOnce, timeoutMs, ...files.map(compiledPath)],
+  ...[atOnce, timeoutMs, ...files.map((file) => (sourceFiles.includes(file) ? compiledPath(file) : file))],
 ]
 const child = spawn(process.execPath, words, {
   stdio: 'inherit',

@@ -6,10 +6,11 @@ import { test } from 'node:test'
 import { type DescMessage, fromBinary, toBinary, toJson } from '@bufbuild/protobuf'
 import fc from 'fast-check'
 import { DecodeError } from '../../src/generated/runtime/codec.ts'
+import { isFullForm } from '../../test/support/full-form.ts'
 import { allMessages, arbitraryMessage, codecOf, codecs, registry, toEs, unknownField } from './testing.ts'
 
 /** Runs per message type (there are about 120). Set `SEED=7` for different inputs. */
-const runs = { numRuns: 25, seed: Number(process.env['SEED'] ?? 1) }
+const runs = { numRuns: isFullForm ? 25 : 8, seed: Number(process.env['SEED'] ?? 1) }
 
 test('every message in proto/ has a codec, and every codec has a message', () => {
   const expected = allMessages().map((desc) => desc.typeName)

@@ -21,13 +21,12 @@ if (!process.argv.includes('--build')) process.exit(runTests())
 function runTests(): number {
   const problem = controlPlaneMissing()
   if (problem !== undefined) process.stderr.write(`skipped: ${problem}\n`)
-  const form = process.argv.includes('--lean') ? {} : { KEELSON_K8S_FULL: '1' }
+  const form = process.argv.includes('--lean') ? [] : ['--full']
   const words = process.argv.slice(2).filter((word) => word !== '--lean')
   const places = words.every((word) => word.startsWith('-')) ? ['test/k8s'] : []
-  const { status } = spawnSync(process.execPath, ['test/run.mjs', ...places, ...words], {
+  const { status } = spawnSync(process.execPath, ['test/run.mjs', ...form, ...places, ...words], {
     cwd: root,
     stdio: 'inherit',
-    env: { ...process.env, ...form },
   })
   return status ?? 1
 }

@@ -20,7 +20,7 @@ export async function runMutant({ patch, test }: Omit<Mutant, 'name'>): Promise<
   const hooks = ['--import', './test/mutants/use-patched.mjs']
   const child = spawn(process.execPath, [...hooks, '--test-reporter=tap', compiledPath(test)], {
     cwd: root,
-    env: { ...process.env, KEELSON_VERIFY: '1', PATCHED_MODULES: JSON.stringify(modules) },
+    env: { ...process.env, KEELSON_VERIFY: '1', TEST_FULL_FORM: '1', PATCHED_MODULES: JSON.stringify(modules) },
     stdio: ['ignore', 'pipe', 'ignore'],
     timeout: timeoutMs,
     killSignal: 'SIGKILL',

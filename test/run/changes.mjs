@@ -86,6 +86,7 @@ export const rows = [
     features: ['cli'],
     tests: ['src/kubernetes/controller/access/', 'test/e2e/security/access', 'test/e2e/api/explorer'],
   },
+  { paths: ['src/operations/backup/s3-'], tests: ['test/e2e/backup/snapshot-seaweedfs.test.ts'] },
   { paths: ['src/operations/doctor/'], features: ['cli', 'console', 'recovery'] },
   { paths: ['src/tools/proxy'], features: ['proxy'], tests: ['test/e2e/security/certificate-renewal'] },
   {

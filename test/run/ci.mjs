@@ -53,7 +53,8 @@ function run(commandLine, { isCheck = false, files = [] } = {}) {
   return status === 0
 }
 
-function install(names) {
+function install(selected) {
+  const names = selected.flatMap((name) => [name, ...(stages[name].toolsOf ?? [])])
   const isOnPath = (program) => process.env.PATH.split(delimiter).some((folder) => existsSync(join(folder, program)))
   const programs = Object.assign({}, ...names.map((name) => stages[name].packages))
   const packages = Object.entries(programs).flatMap(([program, name]) => (isOnPath(program) ? [] : [name]))
@@ -142,12 +143,10 @@ function runChanged(operands) {
   if (words.includes('--list')) return
 
   const { files, fullForm } = selection
-  const names = [...new Set(files.map(stageOf)), ...(fullForm.length > 0 ? ['kubernetes-full'] : [])]
+  const fullFormStages = fullForm.map(stageOf).map((name) => (name === 'kubernetes' ? 'kubernetes-full' : name))
+  const names = [...new Set([...files.map(stageOf), ...fullFormStages])]
   const runFiles = (command, files) => files.length === 0 || run(command, { isCheck: true, files })
-  const runTests = () => [
-    runFiles('npm test --silent --', files),
-    runFiles('npm run --silent suite -- kubernetes', fullForm),
-  ]
+  const runTests = () => [runFiles('npm test --silent --', files), runFiles('npm test --silent -- --full', fullForm)]
   execute(names, () => runScript('lint') && install(names) && runTests().every(Boolean))
 }
 

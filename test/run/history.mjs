@@ -13,7 +13,7 @@ const historyFile = '.cache/test-results.jsonl'
 export const rerunOptions = ['--resume', '--failed']
 /** These variables change what a test file checks, so a result counts only for the same values. */
 const variantVariable =
-  /^(SEEDS?|CRASH_ROUNDS|ENDS|EVERY_STEP|REPLICA_STEPS|LOAD_SECONDS|KEELSON_(K8S_FULL|PREVIOUS|WALK|CONFORMANCE_.*))$/
+  /^(SEEDS?|CRASH_ROUNDS|ENDS|EVERY_STEP|REPLICA_STEPS|LOAD_SECONDS|TEST_FULL_FORM|KEELSON_(PREVIOUS|WALK|CONFORMANCE_.*))$/
 
 /** The commit, followed by a digest of any uncommitted changes. Undefined outside a git checkout. */
 function describeSources() {

@@ -2,7 +2,7 @@ export interface Selection {
   /** The changed paths that need all stages of every change. */
   readonly needEverything: readonly string[]
   readonly files: readonly string[]
-  /** Kubernetes tests that run in the full form. They are not in `files`. */
+  /** Files that run in the full form. They are not in `files`. */
   readonly fullForm: readonly string[]
 }
 

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { always, rows } from './changes.mjs'
-import { root, testFiles } from './sources.mjs'
+import { hasVariants, root, testFiles } from './sources.mjs'
 import { stageOf, stages } from './stages.mjs'
 
 const everyChange = testFiles.filter((file) => !stages[stageOf(file)].nightly)
@@ -65,13 +65,15 @@ function testsOf({ features = [], tests = [] }) {
 
 /** Returns what one changed file needs. */
 function needsOf(path) {
-  if (path.endsWith('.test.ts')) return path.startsWith('test/k8s/') ? { kubernetes: [path] } : { files: [path] }
+  if (testFiles.includes(path))
+    return path.startsWith('test/k8s/') || hasVariants(path) ? { full: [path] } : { files: [path] }
+  if (path.endsWith('.test.ts')) return {}
   if (/^(src|test)\/(.*\/)?README\.md$/.test(path)) return {}
   const matching = rows.filter(({ paths }) => paths.some((start) => path.startsWith(start)))
   return {
     everything: matching.length === 0 || matching.some(({ everything }) => everything),
     files: [...testsNear(path), ...matching.flatMap(testsOf)],
-    kubernetes: matching.flatMap(({ kubernetes = [] }) => kubernetes.map((start) => `test/k8s/${start}`)),
+    full: matching.flatMap(({ kubernetes = [] }) => kubernetes.map((start) => `test/k8s/${start}`)),
   }
 }
 
@@ -82,7 +84,7 @@ export function selectTests(paths) {
     ...(needEverything.length > 0 ? everyChange : always),
     ...needs.flatMap(({ files = [] }) => files),
   ])
-  const starts = needs.flatMap(({ kubernetes = [] }) => kubernetes)
+  const starts = needs.flatMap(({ full = [] }) => full)
   const fullForm = testFiles.filter((file) => starts.some((start) => file.startsWith(start)))
   return { needEverything, files: testFiles.filter((file) => wanted.has(file) && !fullForm.includes(file)), fullForm }
 }

@@ -3,8 +3,9 @@ import { resolve } from 'node:path'
 
 /** Each row has the start of the test file's path, and the start of the reason that the test gives. */
 const allowedSkips = [
-  // The nightly stage `kubernetes-full` runs these tests.
+  // The nightly stages `kubernetes-full` and `variants` run these tests.
   ['test/k8s/', 'only in the full form'],
+  ['', 'only in the full form: npm test -- --full'],
   // The nightly stage `node` runs this test.
   ['src/protocols/rpc/dead-connections.test.ts', 'only Node.js 20'],
   // etcd's scenario files are not part of this repository.

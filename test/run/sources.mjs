@@ -1,5 +1,5 @@
 /** Lists the repository's TypeScript files. Paths start at the root, and are separated by `/`. */
-import { readdirSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -15,3 +15,8 @@ function sourcesBelow(directory) {
 
 export const sourceFiles = ['scripts', 'src', 'test'].flatMap(sourcesBelow).sort()
 export const testFiles = sourceFiles.filter((file) => file.endsWith('.test.ts'))
+
+/** True if a test file has a full form by `test/support/full-form.ts`. Kubernetes tests get theirs from the control plane's module. */
+export function hasVariants(file) {
+  return /^import .*\/full-form\.ts'/m.test(readFileSync(join(root, file), 'utf8'))
+}

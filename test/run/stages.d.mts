@@ -8,6 +8,8 @@ export interface Stage {
   readonly commands?: readonly string[]
   /** Arguments of `npm run tools`, one string for each call. */
   readonly tools?: readonly string[]
+  /** Other stages whose tools and packages this stage needs. */
+  readonly toolsOf?: readonly string[]
   /** Programs that must be on the PATH, each with its Debian package. */
   readonly packages?: Readonly<Record<string, string>>
 }

@@ -39,7 +39,7 @@ export interface StartOptions extends Pick<ProcessOptions, 'env' | 'logLinesMax'
  */
 function presetNodeOptions({ sizesV8Pool, wrapper = [], nodeArgs = [], args = [], env = {} }: StartOptions): string[] {
   if (sizesV8Pool === true) return []
-  const settings = [...nodeArgs, ...args, ...Object.entries(env).flat()]
+  const settings = [...nodeArgs, ...args, ...Object.entries(env).map(String)]
   const mayBeLimited = wrapper.length > 0 || settings.some((word) => /memory.limit|space.size|config.file/i.test(word))
   const { semiSpaceMiB } = chooseProfile(totalmem(), totalmem())
   return ['--v8-pool-size=1', ...(mayBeLimited ? [] : [`--max-semi-space-size=${semiSpaceMiB}`])]

@@ -20,6 +20,7 @@ import { contextOptions } from '../../src/platform/tls/context.ts'
 import { etcdMissing } from '../support/etcd-process.ts'
 import { etcdctlProgram, etcdProgram } from '../support/etcd-programs.ts'
 import { freePorts } from '../support/free-port.ts'
+import { fullFormOnly } from '../support/full-form.ts'
 import { ca, leaf, pairOf, toPem } from '../support/issue-certificate.ts'
 import { builtProgram } from '../support/keelson-process.ts'
 import { minimalEnv } from '../support/minimal-env.ts'
@@ -158,7 +159,7 @@ const products = [
     ctl: [process.execPath, keelsonctlProgram],
     skip: false,
   },
-  { name: 'etcd', server: [etcdProgram()], ctl: [etcdctlProgram()], skip: etcdMissing() ?? false },
+  { name: 'etcd', server: [etcdProgram()], ctl: [etcdctlProgram()], skip: etcdMissing() ?? fullFormOnly },
 ]
 
 for (const { name, server, ctl, skip } of products) {

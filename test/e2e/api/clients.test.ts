@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { Etcd3 } from 'etcd3'
 import { methods, TestClient } from '../../support/client.ts'
 import { etcdctl, etcdctlMissing } from '../../support/etcdctl.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -87,7 +88,7 @@ test('@grpc/grpc-js: response header, metadata and gzip match the reference', as
   assert.equal(junkToken.count, 1, 'tokens are ignored while auth is off')
 })
 
-test('etcdctl check perf --load s completes and cleans up', async (t) => {
+test('etcdctl check perf --load s completes and cleans up', { skip: fullFormOnly }, async (t) => {
   const missing = etcdctlMissing()
   if (missing !== undefined) return t.skip(missing)
   await using data = await temporaryDirectory()

@@ -4,6 +4,7 @@
  */
 import { test } from 'node:test'
 import { etcdctlMissing } from '../../support/etcdctl.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { noSession, ShellSession } from './shell-session.ts'
 
 const noEtcdctl = noSession || etcdctlMissing()
@@ -72,7 +73,7 @@ store3: keelson meta --id 3 --cluster ${peers} --port 32380
 `
 
 test('metaStore: three members from the Procfile; one restarts, a fourth joins and the third is removed', {
-  skip: noSession,
+  skip: fullFormOnly || noSession,
 }, async () => {
   await using shell = await ShellSession.open()
   const commands = new Map([...procfile.matchAll(/^(\w+): (.+)$/gm)].map(([, name = '', line = '']) => [name, line]))

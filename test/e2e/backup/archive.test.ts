@@ -15,6 +15,7 @@ import { changeEverything, fingerprintCluster } from '../../support/archive.ts'
 import { EtcdProcess, etcdMissing, etcdUrls } from '../../support/etcd-process.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
@@ -129,7 +130,7 @@ test('the commands of the point-in-time guide undo a deletion in etcd, and etcd 
 })
 
 test('an encrypted archive in S3 has one archiver, restores, and contains no credentials', {
-  skip: noS3,
+  skip: fullFormOnly || noS3,
 }, async (t) => {
   await using s3 = await S3Server.start()
   await using server = await TestServer.start()

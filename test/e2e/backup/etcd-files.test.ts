@@ -14,6 +14,7 @@ import { methods as others, TestClient } from '../../support/client.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { assertStartFails, KeelsonProcess } from '../../support/keelson-process.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -158,7 +159,7 @@ test('the data of a running etcd is not migrated', async (t) => {
   assert.equal((await reader.call(methods.range, { key: 'a', rangeEnd: 'c' })).kvs.length, 2)
 })
 
-test('three directories restored by etcdutl from one snapshot form one cluster', async (t) => {
+test('three directories restored by etcdutl from one snapshot form one cluster', { skip: fullFormOnly }, async (t) => {
   const reason = missing()
   if (reason !== undefined) return t.skip(reason)
   await using folder = await temporaryDirectory()

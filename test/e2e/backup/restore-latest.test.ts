@@ -16,6 +16,7 @@ import { openBackup, type RestoreConfig } from '../../../src/server/app/open-bac
 import { defaultRevisionBump as bump } from '../../../src/state/mvcc/revision-bump.ts'
 import { fingerprintArchive, openArchive, startArchiver } from '../../support/archive.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
@@ -126,7 +127,7 @@ async function checkLatest(target: string, createTarget: () => Promise<unknown>)
 test('latest finds the newest data of the right installation in a directory', () =>
   checkLatest(join(folder, 'target'), () => mkdir(join(folder, 'target'))))
 
-test('latest finds the newest data of the right installation in S3', { skip: noS3 }, async (t) => {
+test('latest finds the newest data of the right installation in S3', { skip: fullFormOnly || noS3 }, async (t) => {
   const client = new S3Client({ endpoint: env.AWS_ENDPOINT_URL_S3, region: 'us-east-1', forcePathStyle: true })
   t.after(() => client.destroy())
   await checkLatest('s3://backups/shop', () => client.send(new CreateBucketCommand({ Bucket: 'backups' })))

@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline'
 import { test } from 'node:test'
 import type { ClusterMember } from '../../support/cluster.ts'
 import { startCluster } from '../../support/cluster.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
 
 const finished = ({ endpoint }: ClusterMember) => `Finished defragmenting etcd member[http://${endpoint}].`
@@ -41,7 +42,7 @@ test('defrag --rolling: defragments each member once, the leader last and after 
   assert.deepEqual(told.slice(2), [`Leadership transferred from ${before.idHex} to ${after.idHex}`, finished(before)])
 })
 
-test('defrag --rolling: waits without defragmenting while a member is down', async () => {
+test('defrag --rolling: waits without defragmenting while a member is down', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster()
   const [away = assert.fail()] = await cluster.followers()
   await away.stop()

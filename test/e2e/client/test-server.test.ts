@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process'
 import { readdir, readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
 const entry = new URL('../../../dist/testing/index.js', import.meta.url).href
@@ -45,7 +46,9 @@ const program = `
   }))
 `
 
-test('200 starts and stops leave no memory, handle, listener, file or heavy module behind', async () => {
+test('200 starts and stops leave no memory, handle, listener, file or heavy module behind', {
+  skip: fullFormOnly,
+}, async () => {
   await using directory = await temporaryDirectory()
   const options = { cwd: directory.path, env: { TMPDIR: directory.path, ETCD_NAME: 'for another server' } }
   // The program does not call exit, so it finishes only if no handle is left.

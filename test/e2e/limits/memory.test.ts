@@ -7,6 +7,7 @@ import type { RequestOpInit } from '../../../src/generated/etcdserverpb/kv.ts'
 import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
 import { methods, StreamReader, TestClient } from '../../support/client.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -97,7 +98,9 @@ test('small keys raise NOSPACE; then the member restarts, reads, deletes and rec
   await eventually('the alarm is disarmed', () => client.put('after', 'v'))
 })
 
-test('deletes under NOSPACE ask for a compaction before their history exhausts the memory', async () => {
+test('deletes under NOSPACE ask for a compaction before their history exhausts the memory', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   await using member = await smallMember(data.path)
   const written = await member.fill(keyOf)
@@ -114,7 +117,7 @@ test('deletes under NOSPACE ask for a compaction before their history exhausts t
   assert.equal((await deleteSome()).deleted, 500)
 })
 
-test('revisions raise NOSPACE, and a compaction ends it', async () => {
+test('revisions raise NOSPACE, and a compaction ends it', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using member = await smallMember(data.path)
   await member.fill((i) => keyOf(i % 40_000))
@@ -122,7 +125,9 @@ test('revisions raise NOSPACE, and a compaction ends it', async () => {
   await eventually('the alarm is disarmed', () => member.client.put('after', 'v'))
 })
 
-test('deleting all keys in one request and compacting at that revision ends NOSPACE', async () => {
+test('deleting all keys in one request and compacting at that revision ends NOSPACE', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   await using member = await smallMember(data.path)
   await member.fill((i) => keyOf(i).padEnd(10_000, 'x'), 0n, 20)

@@ -12,6 +12,7 @@ import { methods, TestClient } from '../../support/client.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -116,7 +117,9 @@ test('a single member reports a full disk in its probes and writes again once th
   assert.ok(count >= written, `${written} writes were acknowledged, ${count} are there`)
 })
 
-test('a follower without space for a snapshot reports it, and catches up or exits', async (t) => {
+test('a follower without space for a snapshot reports it, and catches up or exits', {
+  skip: fullFormOnly,
+}, async (t) => {
   const args = ['--snapshot-count=20', '--snapshot-catchup-entries=5', '--unsafe-no-fsync', '--election-timeout=3000']
   await using cluster = await TestCluster.create({ args })
   const follower = cluster.member(2)

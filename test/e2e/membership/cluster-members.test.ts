@@ -7,6 +7,7 @@ import type { ClusterMember } from '../../support/cluster.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { type CommandResult, etcdctl, etcdctlMissing } from '../../support/etcdctl.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 
 const removedText = 'the member has been permanently removed from the cluster'
 
@@ -88,7 +89,7 @@ test('etcdctl member: add a learner, promote it, transfer leadership to it, remo
   await cluster.assertConsistent()
 })
 
-test('etcdctl member: add a voter, update its peer URL, remove it', async (t) => {
+test('etcdctl member: add a voter, update its peer URL, remove it', { skip: fullFormOnly }, async (t) => {
   const missing = etcdctlMissing()
   if (missing !== undefined) return t.skip(missing)
   await using cluster = await startCluster()

@@ -8,6 +8,7 @@ import { methods, TestClient } from '../../support/client.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { type ReceivedSpan, startCollector } from '../../support/fakes/collector.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -200,7 +201,9 @@ test('calls without a traced caller are sampled at the configured rate', async (
 })
 
 for (const state of ['down', 'frozen']) {
-  test(`a member serves requests and stops while its collector is ${state}`, async (t) => {
+  test(`a member serves requests and stops while its collector is ${state}`, {
+    skip: state === 'down' && fullFormOnly,
+  }, async (t) => {
     await using data = await temporaryDirectory()
     const collector = await startCollector()
     t.after(collector.close)

@@ -8,6 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { readFirstSnippet } from '../../support/client-guide.ts'
 import { etcdctl, etcdctlMissing } from '../../support/etcdctl.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import {
   assertProgramsWork,
   emptyProject,
@@ -46,7 +47,7 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
     assert.equal(await run(project, 'node', 'example.mjs'), output)
   })
 
-  await t.test('the examples for node:test and Vitest pass', async () => {
+  await t.test('the examples for node:test and Vitest pass', { skip: fullFormOnly }, async () => {
     await cp(join(projectRoot, 'examples'), project, { recursive: true })
     await run(project, 'node', 'node-test/sessions.test.mjs')
     await run(project, 'npm', 'install', '--ignore-scripts', vitest)
@@ -60,7 +61,7 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
     )
   })
 
-  await t.test('globally', async () => {
+  await t.test('globally', { skip: fullFormOnly }, async () => {
     await run(home, 'npm', 'install', '--global', packed)
     await assertProgramsWork(machine, machine.globalBin)
   })
@@ -72,6 +73,7 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
   ] as const) {
     await t.test(
       `the global commands accept Voyager-DB's command lines: ${[`cluster of ${size}`, ...flags].join(' ')}`,
+      { skip: fullFormOnly },
       (t) => checkVoyagerCluster(t, machine, size, flags),
     )
   }

@@ -9,10 +9,13 @@ import { changeOldestValue } from '../../support/change-value.ts'
 import { methods } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import type { LogLine } from '../../support/keelson-process.ts'
 import { truncateLog } from '../../support/large-store.ts'
 
-test('a member that falls behind the log receives a snapshot, and can do so again', async () => {
+test('a member that falls behind the log receives a snapshot, and can do so again', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ args: ['--snapshot-count=100', '--snapshot-catchup-entries=20'] })
   const leader = await cluster.leader()
   const [behind] = await cluster.followers()
@@ -91,7 +94,9 @@ test('--force-new-cluster: the last surviving member continues alone, and others
   await cluster.assertConsistent()
 })
 
-test('--force-new-cluster: a removed member serves again, but only as the sole member', async () => {
+test('--force-new-cluster: a removed member serves again, but only as the sole member', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ members: 2, args: ['--strict-reconfig-check=false'] })
   const removed = await cluster.leader()
   await removed.client.put('k', 'v')

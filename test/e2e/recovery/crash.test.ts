@@ -11,12 +11,13 @@ import { test } from 'node:test'
 import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
 import type { Event } from '../../../src/generated/mvccpb/kv.ts'
 import { methods, StreamReader, TestClient } from '../../support/client.ts'
+import { isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { SeededEntropy } from '../../support/simulated/entropy.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
 const seed = Number(process.env['SEED'] ?? 1)
-const rounds = Number(process.env['CRASH_ROUNDS'] ?? 8)
+const rounds = Number(process.env['CRASH_ROUNDS'] ?? (isFullForm ? 8 : 3))
 const writers = 16
 
 /** Formats an event for comparison: `12 put a=1` or `12 delete a`. */

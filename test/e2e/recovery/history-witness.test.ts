@@ -4,6 +4,7 @@ import { cp, rename, rm } from 'node:fs/promises'
 import { test } from 'node:test'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 
 async function run(member: ClusterMember, ...args: string[]): Promise<void> {
@@ -14,7 +15,9 @@ async function run(member: ClusterMember, ...args: string[]): Promise<void> {
 for (const leading of ['ally', 'opponent']) {
   for (const isCompacted of [false, true]) {
     const gap = isCompacted ? 'has missed a compaction' : 'needs a snapshot'
-    test(`a member that ${gap} settles a dispute while its ${leading} leads`, async () => {
+    test(`a member that ${gap} settles a dispute while its ${leading} leads`, {
+      skip: (leading === 'ally' || isCompacted) && fullFormOnly,
+    }, async () => {
       await using cluster = await startCluster()
       const [witness, ally, opponent] = [cluster.member(0), cluster.member(1), cluster.member(2)]
       const backup = (name: string): string => `${witness.dataDir}.${name}.db`

@@ -7,12 +7,13 @@ import { methods } from '../../support/client.ts'
 import type { ClusterMember } from '../../support/cluster.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 
 const put = (member: ClusterMember, key: string) => eventually('a put succeeds', () => member.client.put(key, 'v'))
 
-test('a member on an older copy of its disk exits with code 7 and advice', async () => {
+test('a member on an older copy of its disk exits with code 7 and advice', { skip: fullFormOnly }, async () => {
   // A new leader would not know what the member had acknowledged.
   await using cluster = await startCluster({ args: ['--election-timeout=5000'] })
   const [follower = assert.fail()] = await cluster.followers()
@@ -52,7 +53,7 @@ test('a member whose peers were restored from older copies exits with code 7 ins
   await put(survivor, 'afterwards')
 })
 
-test('a member at a new peer address serves and suggests `member update`', async () => {
+test('a member at a new peer address serves and suggests `member update`', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster({ members: 2 })
   const [other, moved] = [cluster.member(0), cluster.member(1)]
   const { peerUrl } = await cluster.newMember()

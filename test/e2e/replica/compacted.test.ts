@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
 import { EtcdCluster, releaseMissing, startEtcdCluster } from '../../support/etcd-cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { demote, feedNewEtcd, promote } from '../../support/move.ts'
 import { replicaCalls, startReplica } from '../../support/replica.ts'
 
@@ -30,7 +31,9 @@ async function assertSameHash(a: Client, b: Client): Promise<void> {
 
 for (const release of ['3.5', '3.6', '3.7'] as const) {
   const skip = releaseMissing(release) ?? false
-  test(`a move from etcd ${release} and back works with no history left, and across restarts`, { skip }, async () => {
+  test(`a move from etcd ${release} and back works with no history left, and across restarts`, {
+    skip: (release !== '3.7' && fullFormOnly) || skip,
+  }, async () => {
     await using sourceCluster = await startEtcdCluster({ release, members: 1 })
     await using source = new Client({ endpoints: sourceCluster.urls })
     await deleteAndCompact(source)

@@ -8,6 +8,7 @@ import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { scrape } from '../../support/metrics-session.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
@@ -93,7 +94,9 @@ test('the commands lead from etcd to Keelson and back', { skip }, async () => {
   assert.equal(await atTarget.get('moved'), 'back')
 })
 
-test('a promotion without the source reports the loss, also when the source returns', { skip }, async () => {
+test('a promotion without the source reports the loss, also when the source returns', {
+  skip: fullFormOnly || skip,
+}, async () => {
   await using data = await temporaryDirectory()
   const sourceUrl = await reserveUrl()
   await using source = await startEtcd(`${data.path}/source`, sourceUrl)

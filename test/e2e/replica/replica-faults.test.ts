@@ -12,6 +12,7 @@ import { startEtcdCluster } from '../../support/etcd-cluster.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { replicaCalls, startReplica } from '../../support/replica.ts'
 
 const skip = etcdMissing()
@@ -119,7 +120,9 @@ test('a feed does not end the guard of a lost source that was never fenced', { s
   assert.ok((await calls.status()).guarding)
 })
 
-test('the renewal of an expired lease does not block the renewals of other clients', { skip }, async () => {
+test('the renewal of an expired lease does not block the renewals of other clients', {
+  skip: fullFormOnly || skip,
+}, async () => {
   await using etcd = await startEtcd()
   await using source = connect(etcd.urls)
   await using replica = await startReplica(etcd.urls, { args: fast })
@@ -148,7 +151,9 @@ test('a member that opens with a diverged state, as after a snapshot, closes the
   assert.equal(interruptStreams.mock.callCount(), 1)
 })
 
-test('a member that joined a cluster that is not a replica ignores --follow, and can restart', async () => {
+test('a member that joined a cluster that is not a replica ignores --follow, and can restart', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ members: 1, args: fast })
   const [port] = await freePorts(1)
   const member = await cluster.newMember([`--join=${cluster.member(0).peerUrl}`, `--follow=http://127.0.0.1:${port}`])

@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { type CommandResult, etcdctl, etcdctlMissing } from '../../support/etcdctl.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { writeStdin } from '../../support/run-command.ts'
@@ -46,7 +47,7 @@ async function run(tool: Tool, endpoint: string, steps: readonly Step[]): Promis
 const all = [...setUp, ...denials, ...tearDown]
 const cheap = ['--bcrypt-cost=4']
 
-test('etcdctl: users, roles, denials', async (t) => {
+test('etcdctl: users, roles, denials', { skip: fullFormOnly }, async (t) => {
   const missing = etcdctlMissing()
   if (missing !== undefined) return t.skip(missing)
   await using data = await temporaryDirectory()

@@ -9,6 +9,7 @@ import { parseHeader } from '../../../src/storage/wal/segment.ts'
 import { methods } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { damageTables, fillStore } from '../../support/large-store.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
 import { CheckedLoad } from '../../support/workloads/checked-load.ts'
@@ -17,7 +18,7 @@ const oldProgram = builtRelease('0.3.0')
 const skip = oldProgram === undefined && missingRelease('0.3.0')
 
 test('a damaged member among members of 0.3 is repaired once an upgraded peer leads, and returns to 0.3', {
-  skip,
+  skip: fullFormOnly || skip,
 }, async () => {
   await using cluster = await startCluster({
     args: ['--election-timeout=2000'],

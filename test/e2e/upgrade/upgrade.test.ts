@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { methods, TestClient } from '../../support/client.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { builtProgram } from '../../support/keelson-process.ts'
 import {
   addLearner,
@@ -58,13 +59,15 @@ async function exchangeSnapshots(earlier: string | undefined): Promise<void> {
   }
 }
 
-test('this build and the previous release exchange snapshots, and read the files that the other wrote', { skip }, () =>
-  exchangeSnapshots(previous),
+test(
+  'this build and the previous release exchange snapshots, and read the files that the other wrote',
+  { skip: fullFormOnly || skip },
+  () => exchangeSnapshots(previous),
 )
 
 test(
   'this build and 0.2 exchange snapshots of rows, and read the files that the other wrote',
-  { skip: lastWithRows === undefined && missingRelease('0.2.0') },
+  { skip: fullFormOnly || (lastWithRows === undefined && missingRelease('0.2.0')) },
   () => exchangeSnapshots(lastWithRows),
 )
 

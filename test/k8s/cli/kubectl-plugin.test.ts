@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { parse, stringify } from 'yaml'
 import { eventually } from '../../support/eventually.ts'
-import { skip } from '../../support/kubernetes/control-plane.ts'
+import { skip, skipLong } from '../../support/kubernetes/control-plane.ts'
 import { pluginEnvironment, runPlugin, startPlugin } from '../../support/kubernetes/kubectl-plugin.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 import { ChartRelease } from '../chart-release.ts'
@@ -78,7 +78,7 @@ test('the console opens without a certificate or a password, but only at the pri
   }
 })
 
-test('each missing permission is named, and those of kubectl port-forward suffice', { skip }, async (t) => {
+test('each missing permission is named, and those of kubectl port-forward suffice', { skip: skipLong }, async (t) => {
   const { plane } = release
   await plane.kubectl('create', 'serviceaccount', 'laptop')
   const config = parse(readFileSync(plane.kubeconfig, 'utf8'))

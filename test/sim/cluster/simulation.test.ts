@@ -5,6 +5,7 @@
  */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { patchedSources } from '../../support/patch.ts'
 import type { WorkloadName } from './clients/workloads.ts'
 import { type FaultName, faults } from './faults.ts'
@@ -96,7 +97,7 @@ test('whole members keep their guarantees under every kind of fault', async () =
   }
 })
 
-test('a vote sent before it is durable is detected and shrunk to a few faults', async () => {
+test('a vote sent before it is durable is detected and shrunk to a few faults', { skip: fullFormOnly }, async () => {
   const rule = 'a vote survives a crash'
   for (const { seed } of plans.filter((plan) => plan.faults[0]?.name === 'crashAfterVote')) {
     const failed = await simulator.run({ seed, mutant })

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { type BrokenEarlyCommitRule, brokenEarlyCommitRules } from '../../support/raft/broken-early-commit-rules.ts'
 import { type BrokenRule, brokenRules } from '../../support/raft/broken-rules.ts'
 import { defaultSteps, lastLines, runSeed } from './run-seed.ts'
 import { runSeeds } from './run-seeds.ts'
 import { emptyRunStats, type RunStats } from './run-stats.ts'
 
-/** Number of seeds in a normal test run. */
-const seeds = 500
+const seeds = isFullForm ? 500 : 200
 /** Enough seeds to detect each broken rule several times. */
 const seedsToNotice = 2_000
 
@@ -35,14 +35,14 @@ for (const [rule, meaning] of Object.entries(brokenRules)) {
 
 // The other rules need rarer event sequences. test/raft/fast-safety.test.ts has a scenario for each.
 for (const broken of ['fast-small-quorum', 'fast-volatile-slots', 'fast-no-recovery'] as const) {
-  test(`the simulation detects the broken rule ${broken}`, () => {
+  test(`the simulation detects the broken rule ${broken}`, { skip: fullFormOnly }, () => {
     const evenSeeds = Array.from({ length: seedsToNotice / 2 }, (_, i) => 2 * (i + 1))
     assert.ok(evenSeeds.some((seed) => runSeed(seed, { steps: defaultSteps, broken }).failure !== undefined))
   })
 }
 
 for (const broken of Object.keys(brokenEarlyCommitRules) as BrokenEarlyCommitRule[]) {
-  test(`the simulation detects the broken rule ${broken}`, () => {
+  test(`the simulation detects the broken rule ${broken}`, { skip: fullFormOnly }, () => {
     const offerSeeds = Array.from({ length: seedsToNotice }, (_, i) => 4 * (i + 1))
     assert.ok(offerSeeds.some((seed) => runSeed(seed, { steps: defaultSteps, broken }).failure !== undefined))
   })

@@ -6,6 +6,7 @@ import { RegionEarlyCommitLeader } from '../../../src/server/regions/tiers/decis
 import { Fetcher } from '../../../src/server/regions/tiers/fetcher.ts'
 import { GlobalStore } from '../../../src/server/regions/tiers/global-store.ts'
 import { WriteQueue } from '../../../src/server/regions/tiers/write-queue.ts'
+import { isFullForm } from '../../support/full-form.ts'
 import { encodeRoleCommand } from './global-log-model.ts'
 import { type SimMember, tickMs } from './member.ts'
 import { isolateFromOwnRegion, runSeed } from './run-seed.ts'
@@ -20,7 +21,7 @@ function timeWrite(world: World, member: SimMember): number {
 }
 
 test('under random faults and membership changes, all members apply one log, no read is stale and all recover', () => {
-  const counts = Array.from({ length: 32 }, (_, seed) => runSeed(seed).counts)
+  const counts = Array.from({ length: isFullForm ? 32 : 8 }, (_, seed) => runSeed(seed).counts)
   for (const name of ['snapshots', 'reads', 'fastVotes', 'progressChecks'] as const)
     assert.ok(
       counts.some((each) => each[name] > 0),

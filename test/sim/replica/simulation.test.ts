@@ -1,6 +1,7 @@
 /** The short form of the replica simulation. `npm run sim -- replica --sweep` runs the whole sweep. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { Simulator } from '../cluster/runner/simulator.ts'
 import { mutants } from './mutants.ts'
 import { generatePlan, scenarioNames } from './plan.ts'
@@ -11,7 +12,7 @@ const simulator = await openSimulator(Object.keys(mutants))
 after(() => simulator[Symbol.dispose]())
 
 /** Coprime with the number of faults per call, so that the sample moves through both the steps and the faults. */
-const sampleStride = 59
+const sampleStride = isFullForm ? 59 : 239
 
 async function pass(request: RunRequest): Promise<Outcome> {
   const outcome = await simulator.run(request)
@@ -31,7 +32,7 @@ for (const scenario of scenarioNames) {
 }
 
 test('a replica keeps the guarantees under several random faults', async () => {
-  for (let seed = 1; seed <= 10; seed++) await pass(generatePlan(seed))
+  for (let seed = 1; seed <= (isFullForm ? 10 : 3); seed++) await pass(generatePlan(seed))
 })
 
 // One mutant shows that the checks can fail. The nightly stage `mutants` runs all of them.
@@ -48,7 +49,9 @@ test('a seed runs identically in another process and with tracing', async () => 
   assert.equal((await pass({ ...plan, verbose: true })).fingerprint, fingerprint)
 })
 
-test('a seed runs identically when it takes longer than the timeouts of the HTTP server', async () => {
+test('a seed runs identically when it takes longer than the timeouts of the HTTP server', {
+  skip: fullFormOnly,
+}, async () => {
   const patches = ['headersTimeoutMs', 'connectionsCheckMs'].map((name) => ({
     file: 'src/consensus/peer/peer-server.ts',
     find: `const ${name} = `,

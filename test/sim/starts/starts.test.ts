@@ -23,6 +23,7 @@ import { openEngine } from '../../../src/storage/engine/open.ts'
 import { moveEtcdLogAside } from '../../../src/storage/etcd-files/etcd-wal.ts'
 import { readLog } from '../../../src/storage/wal/reader.ts'
 import { Wal } from '../../../src/storage/wal/wal.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { SimulatedClock } from '../../support/simulated/clock.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
 import { etcdFilesOf } from '../../support/starts/etcd-data-dir.ts'
@@ -75,7 +76,9 @@ test('an interrupted first start starts over with the current flags', async (t) 
   })
 })
 
-test('a first start from a backup, retried with a newer one, has the rows of exactly one of them', async (t) => {
+test('a first start from a backup, retried with a newer one, has the rows of exactly one of them', {
+  skip: fullFormOnly,
+}, async (t) => {
   const [older, newer] = [await backupOf('a', 'b', 'gone'), await backupOf('a', 'b2', 'c', 'd')]
   await atEveryCrashPoint(t, {
     cut: (files) => openMemberOnDisk(files, { backup: older }),
@@ -150,7 +153,7 @@ async function beginInPlace(files: Files, backup?: () => Promise<BackupState>): 
   await log.close()
 }
 
-test('an incomplete bootstrap left by early 0.1 builds starts over', async (t) => {
+test('an incomplete bootstrap left by early 0.1 builds starts over', { skip: fullFormOnly }, async (t) => {
   const backup = await backupOf('a', 'b')
   const left = await withKeys(['a', 'b'], etcdFilesOf)
   const kinds = [
@@ -235,7 +238,9 @@ for (const { name, again } of [
   { name: 'with the flag', again: true },
   { name: 'without the flag', again: false },
 ]) {
-  test(`an interrupted --force-new-cluster keeps all data when restarted ${name}`, async (t) => {
+  test(`an interrupted --force-new-cluster keeps all data when restarted ${name}`, {
+    skip: !again && fullFormOnly,
+  }, async (t) => {
     const keys = ['a', 'b', 'c', 'd']
     await atEveryCrashPoint(t, {
       before: (disk) => memberOfTwo(disk, keys),

@@ -11,6 +11,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { eventually } from '../eventually.ts'
+import { isFullForm } from '../full-form.ts'
 import { commandOutput } from '../run-command.ts'
 
 const run = promisify(execFile)
@@ -41,7 +42,7 @@ export function controlPlaneMissing(): string | undefined {
 
 /** Skip reasons for the short form, which CI runs on every change, and for the full form. */
 export const skip: string | false = controlPlaneMissing() ?? false
-export const full = process.env['KEELSON_K8S_FULL'] === '1'
+export const full = isFullForm
 export const skipLong: string | false = skip || (full ? false : 'only in the full form: npm run suite -- kubernetes')
 
 /** Image definitions by name, in the format of `plane/README.md`. */

@@ -21,6 +21,7 @@ import {
   newState,
   openStateMachine,
 } from '../../../../test/support/fixtures/state-machine.ts'
+import { isFullForm } from '../../../../test/support/full-form.ts'
 import { fuzzedMethods } from '../../../../test/support/rpc/rpc-messages.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
 import { encodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
@@ -204,7 +205,7 @@ test('all members apply any log identically, and the state survives a restart an
       await again.close()
     }
   })
-  await fc.assert(property, { numRuns: 20, interruptAfterTimeLimit: 120_000 })
+  await fc.assert(property, { numRuns: isFullForm ? 20 : 4, interruptAfterTimeLimit: 120_000 })
 })
 
 test('a member stops at an entry that it cannot decode, and reports its index', async (t) => {
