@@ -215,7 +215,12 @@ test('a received snapshot is installed together with its log, or not at all', as
           want,
         )
       })
-      assert.deepEqual(await files.list(`${dataDir}/member`), ['known.none.none', 'state', 'wal'])
+      assert.deepEqual(await files.list(`${dataDir}/member`), [
+        'force-new-cluster.done',
+        'known.none.none',
+        'state',
+        'wal',
+      ])
     },
   })
 })
