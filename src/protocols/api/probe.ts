@@ -23,7 +23,9 @@ export function createProbe(backend: MemberPort, timers: Timers): Probe {
   const serializableRead = async (): Promise<void> => {
     // A member that is installing a snapshot cannot read, but must pass the liveness check: restarting the member would
     // only restart the transfer.
-    if (backend.installing === undefined) await (backend.localKeys ?? backend.keys).range(probeRequest, undefined)
+    if (backend.installing !== undefined) return
+    // A restart does not help a damaged member either. Readiness has its own check for that.
+    if (backend.isUnfit !== true) await (backend.localKeys ?? backend.keys).range(probeRequest, undefined)
   }
   return {
     alarms: () => (backend.installing === undefined ? backend.maintenance.alarms() : []),

@@ -37,9 +37,21 @@ export async function serveHealth(port: HealthPort, request: IncomingMessage, re
     excludedAlarms: new Set(query.getAll('exclude')),
   })
   port.onHealth?.(reason === '')
-  const body = JSON.stringify({ health: reason === '' ? 'true' : 'false', reason })
+  const body = formatHealth(reason)
   if (reason === '') sendText(response, 200, body)
   else sendText(response, 503, `${body}\n`)
+}
+
+/** @param reason '' if the member is healthy */
+export function formatHealth(reason: string): string {
+  return JSON.stringify({ health: reason === '' ? 'true' : 'false', reason })
+}
+
+/** Manifests for etcd use both forms to decide on a restart. */
+export function isLivenessProbe(request: IncomingMessage): boolean {
+  const [path = ''] = (request.url ?? '').split('?', 1)
+  if (path === '/health') return queryOf(request).get('serializable') === 'true'
+  return path === '/livez' || path.startsWith('/livez/')
 }
 
 /** Returns '' if the member is healthy. */
@@ -51,12 +63,15 @@ async function unhealthyReason(
     const name = AlarmTypeName[alarm] ?? 'UNKNOWN'
     if (!excludedAlarms.has(name)) return `ALARM ${name}`
   }
-  if (port.isUnfit()) return 'STATE DAMAGED'
-  if (port.isReadOnly()) return 'DISK NOT WRITABLE'
-  if (!serializable && !port.hasLeader()) return 'RAFT NO LEADER'
+  // The serializable form is a liveness probe, and a restart would end none of these conditions.
+  if (!serializable) {
+    if (port.isUnfit()) return 'STATE DAMAGED'
+    if (port.isReadOnly()) return 'DISK NOT WRITABLE'
+    if (!port.hasLeader()) return 'RAFT NO LEADER'
+  }
   const failed = await getReadError(() => (serializable ? port.serializableRead() : port.linearizableRead()))
   if (failed !== undefined) return `RANGE ERROR:${failed}`
-  // The serializable form is a liveness probe, which must not restart a member that is starting or stopping.
+  // Nor must it restart a member that is starting or stopping.
   return serializable || port.servesClients() ? '' : 'NOT SERVING CLIENTS'
 }
 
