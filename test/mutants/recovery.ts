@@ -7,13 +7,16 @@ const source = 'repair/source'
 const supervisor = 'supervisor/supervisor'
 const startCheck = 'history/start-check'
 const opinion = 'history/opinion'
+const promises = 'repair/promises'
+const readError = 'repair/read-error'
+const wayOut = 'condition/way-out'
 const lateVolume = 'supervisor/late-volume'
 
 // biome-ignore format: one row per fault
 const faults: readonly (readonly [name: string, file: string, find: string, put: string, test: string])[] = [
   ['rule 1: a failed transfer stops the member', 'supervisor/supervisor', '// Once step 2 has begun', 'await member?.stop() //', running],
   ['rule 1: the member reopens without verifying its log', running, '(await member.background.scrubber.prepareLogsForReopen())', '(true)', running],
-  ['rule 2: a halted member stops appending', 'loop/consensus', 'this.#work.halt()', 'this.#work.fail()', running],
+  ['rule 2: a halted member stops appending', 'loop/storage-work', '!condition.permits.votes', '!condition.permits.applies', running],
   ['rule 2: a halted member never passes its log on', 'loop/consensus', ' && !isNeeded', '', running],
   ['rule 3: a member swaps without a permit', running, 'this.#needsPermit && !isBehind', 'false', running],
   ['rule 3: two members swap at once', 'members/leave-permits', '(this.#findSwapping(when) ?? id) !== id', 'false', source],
@@ -40,6 +43,21 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 8: a repair deletes a state that it cannot compare', supervisor, "comparison === 'unknown' && hasFiles", 'false', stateless],
   ['rule 9: clients see the member go back', 'supervisor/client-view', 'earlier?.appliedIndex ?? 0', '0', 'supervisor/client-view'],
   ['rule 9: a swap drops acknowledged entries', running, "swap(fit === 'keep')", 'swap(false)', running],
+  ['rule 9: a swap drops acknowledged entries instead of waiting', running, "? 'restart' : 'wait'", "? 'restart' : 'restart'", promises],
+  ['rule 9: a swap keeps a log that may contradict the state', running, "? 'restart' : 'wait'", "? 'restart' : 'keep'", promises],
+  ['rule 9: a swap forgets the vote', running, 'senderTerm > term ? 0n : vote', '0n', promises],
+  ['rule 9: a swap takes the current term for a new one', running, 'senderTerm > term ?', 'senderTerm >= term ?', promises],
+  ['rule 9: a swap lowers the term', running, 'Math.max(term, senderTerm)', 'Math.min(term, senderTerm)', promises],
+  ['rule 9: a swap stores another vote than it has checked', running, '    hardState,\n', '    hardState: { ...hardState, vote: 0n },\n', promises],
+  ['rule 7: a reopen forgets a dispute', supervisor, 'member.history.inheritDispute(this.#reopenedHistory)', ';', readError],
+  ['rule 10: the only member does not wait for its files', 'condition/transitions', 'awaitsFiles(after) &&', "awaitsFiles(after) && after.state !== 'haltedAlone' &&", wayOut],
+  ['rule 10: a serving member does not wait for its files', 'condition/transitions', 'awaitsFiles(after) &&', "awaitsFiles(after) && after.state !== 'damaged' &&", wayOut],
+  ['rule 10: a member resumes without verifying its tables', 'scrub/scrubber', 'this.#listTables(0)', '[]', readError],
+  ['rule 10: a second read error goes unnoticed', supervisor, 'member.machine.engine.damage.clearReadError()', '', readError],
+  ['rule 10: a damaged member writes no index checkpoint', 'member', '!this.condition.isHalted })', 'false })', 'open-state'],
+  ['rule 10: a member without its keys is not halted', supervisor, 'store.loadFailure !== undefined', 'false', 'open-state'],
+  ['rule 8: a member without its keys shows no rows', 'history/readings', 'await readNewestRows(state.engine, withValues)', '[]', 'open-state'],
+  ['rule 7: an outvoted member votes', 'loop/storage-work', '!condition.permits.votes', "condition.is('diskFailed')", 'loop/consensus'],
 ]
 
 export const recoveryMutants: readonly Mutant[] = faults.flatMap(([name, file, find, put, test]) =>

@@ -1,5 +1,5 @@
 /** A member's client and metrics listeners. */
-import type { RequestListener, ServerResponse } from 'node:http'
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import { isSecureScheme } from '../../base/address.ts'
 import { defined } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
@@ -9,6 +9,7 @@ import { connectionLimits } from '../../platform/io/connection-limit.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { metricsContentType } from '../../platform/telemetry/metrics.ts'
 import type { Services } from '../../protocols/api/services.ts'
+import { formatHealth, isLivenessProbe } from '../../protocols/http/health.ts'
 import { sendText } from '../../protocols/http/reply.ts'
 import { ClientPort, type ConnectionHost, canReusePort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
 import type { Url } from '../config/urls.ts'
@@ -131,9 +132,8 @@ export class Listeners {
       this.#awaitsRecovery = false
       this.#context.logger.info(readyMessage)
     }
-    const { reads, votes } = condition.permits
-    this.#services.setWritable(reads && votes && !condition.is('haltedAlone'))
-    if (reads) {
+    this.#services.setWritable(condition.isWritable)
+    if (condition.permits.reads) {
       this.#dismissing?.cancel()
       this.#dismissing = undefined
     } else if (this.#dismissing === undefined) {
@@ -150,10 +150,11 @@ export class Listeners {
     return bound
   }
 
-  /** Until the member serves, a probe must fail as it does on a closed port. */
+  /** Until the member serves, a readiness probe must fail as it does on a closed port. */
   #onceServing(listener: RequestListener, exceptPaths?: RegExp): RequestListener {
     return (request, response) => {
-      if (this.#phase !== 'starting' || exceptPaths?.test(request.url ?? '')) listener(request, response)
+      if (this.#phase !== 'starting' || isLivenessProbe(request) || exceptPaths?.test(request.url ?? ''))
+        listener(request, response)
       else sendText(response, 503, `${errorTable.NoQuorum.text}\n`)
     }
   }
@@ -190,7 +191,7 @@ export class EarlyProbes {
     const http: RequestListener = (request, response) => {
       const [path = ''] = (request.url ?? '').split('?', 1)
       if (path !== '/metrics' || context.metrics.stateDamaged.value === 0)
-        return respondNotReady(path, response, reason())
+        return respondNotReady(request, path, response, reason())
       // The other metrics are zero without a member, which would raise the alerts for no leader and no free memory.
       context.metrics
         .renderOnly(['stateDamaged', 'repairInProgress', 'repairs'])
@@ -223,10 +224,11 @@ export class EarlyProbes {
 }
 
 /** A process without a member is live, but not ready. */
-function respondNotReady(path: string, response: ServerResponse, reason: string): void {
-  const live = path === '/livez' || path.startsWith('/livez/')
+function respondNotReady(request: IncomingMessage, path: string, response: ServerResponse, reason: string): void {
+  const live = isLivenessProbe(request)
   const known = live || path === '/health' || path === '/readyz' || path.startsWith('/readyz/')
-  const text = live ? 'ok\n' : known ? `${reason}\n` : '404 page not found\n'
+  const liveText = path === '/health' ? formatHealth('') : 'ok\n'
+  const text = live ? liveText : known ? `${reason}\n` : '404 page not found\n'
   response.writeHead(live ? 200 : known ? 503 : 404, { 'content-type': 'text/plain; charset=utf-8' }).end(text)
 }
 

@@ -154,7 +154,8 @@ async function openHost(startOptions: StartOptions, context: ProcessContext, opt
     onStatus: (status, condition) => {
       options.onStatus?.(status, condition)
       awaited = undefined
-      if (condition.is('stateless') && status.phase !== 'impossible') awaited = "a healthy peer's state"
+      if (condition.is('stateless') && condition.facts.damage?.mayPass) awaited = 'the state to become readable'
+      else if (condition.is('stateless') && status.phase !== 'impossible') awaited = "a healthy peer's state"
       if (condition.is('abstaining') && host === undefined) awaited = "a majority with this member's history"
       if (awaited) probes.open().catch(options.onFatal)
     },

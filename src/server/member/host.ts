@@ -98,7 +98,7 @@ export class Host implements MemberPort {
 
   get isUnfit(): boolean {
     const { condition, hasHealthierPeer } = this.#supervisor
-    return condition.needsRepair && (hasHealthierPeer || !condition.permits.serves)
+    return condition.isUnfit(hasHealthierPeer)
   }
 
   get #member(): Member | undefined {

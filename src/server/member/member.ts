@@ -22,7 +22,7 @@ import type { KeyReads } from './access/key-reads.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
 import type { LogTruncator } from './background/log-truncator.ts'
 import type { MemberCondition } from './condition/member-condition.ts'
-import { mayDiffer } from './condition/transitions.ts'
+import { mayDiffer, toDamage } from './condition/transitions.ts'
 import type { HistoryCheck } from './history/history-check.ts'
 import type { MemberLeases } from './leases/member-leases.ts'
 import type { Consensus } from './loop/consensus.ts'
@@ -191,7 +191,8 @@ export class Member implements MemberPort {
     await this.#stopWork()
     const { machine, truncator } = this.#parts
     // A damaged member keeps its whole log, because it cannot send a snapshot to a peer that is behind.
-    if (this.condition.needsRepair) return this.#close({ willReopen: false })
+    // Its index checkpoint spares the next start the damaged rows, but a halted member's index may hold half an entry.
+    if (this.condition.needsRepair) return this.#close({ willReopen: !this.condition.isHalted })
     if (!this.isReadOnly()) {
       await machine.drain()
       // Without a flush, the Raft log keeps the entries.
@@ -323,7 +324,7 @@ export class Member implements MemberPort {
     if (isStateDamage(cause)) {
       this.machine.engine.damage.report(cause)
       this.#logger.error('cannot apply the log to the damaged state: this member rejects all writes', { error: cause })
-      this.condition.report({ kind: 'halted', damage: cause.message, isSoleVoter })
+      this.condition.report({ kind: 'halted', damage: toDamage(cause), isSoleVoter })
       return
     }
     this.#logger.error('a disk write failed: this member rejects all writes', {
@@ -489,7 +490,7 @@ export class Member implements MemberPort {
   }
 
   #publish(): void {
-    if (this.#stopping) return
+    if (this.#stopping || this.condition.isHalted) return
     this.#publishing = true
     const { name, advertiseClientUrls } = this.#config
     const logFields = {

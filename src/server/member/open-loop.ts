@@ -11,6 +11,7 @@ import { LogRetention } from './background/log-retention.ts'
 import { LogTruncator } from './background/log-truncator.ts'
 import type { MemoryGuard } from './background/memory-guard.ts'
 import { exceedsSpaceQuota } from './background/space-quota.ts'
+import type { MemberCondition } from './condition/member-condition.ts'
 import type { Emit, MemberEvent } from './events.ts'
 import { Consensus } from './loop/consensus.ts'
 import type { ConsensusOptions } from './loop/consensus-options.ts'
@@ -35,6 +36,7 @@ const otherMembers = { id: 'other members' }
 const batchApplied: MemberEvent = { type: 'batchApplied' }
 
 export interface LoopOptions extends StartOptions {
+  readonly condition: MemberCondition
   /** Undefined if tracing is disabled. */
   readonly tracer?: Tracer | undefined
   readonly openRegions?: ((parts: RegionsParts) => Promise<RegionsPort>) | undefined
@@ -92,6 +94,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
   }
   const consensus = new Consensus({
     memberId,
+    condition: options.condition,
     node,
     storage,
     log: log.wal,

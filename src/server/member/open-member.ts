@@ -11,7 +11,6 @@ import type { AccessConfig } from './access/access.ts'
 import { MemoryGuard } from './background/memory-guard.ts'
 import type { BulkJobs } from './bulk/bulk-jobs.ts'
 import type { StateCopies } from './bulk/state-copies.ts'
-import type { MemberCondition } from './condition/member-condition.ts'
 import { stateDirectories } from './data-files.ts'
 import { dispatchEvent } from './dispatch-event.ts'
 import type { Emit, MemberEvent } from './events.ts'
@@ -44,7 +43,6 @@ export interface OpenMemberOptions extends LoopOptions, ApplyMetrics {
   readonly openReplica?: ((member: Member) => ReplicaPort) | undefined
   /** Called when this member is removed from the cluster. */
   readonly onRemoved: () => void
-  readonly condition: MemberCondition
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { hexId } from '../../base/bytes.ts'
 import type { MemoryStorage } from '../../consensus/raft/memory-storage.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import type { OpenedWal } from '../../storage/wal/wal.ts'
 import type { MemoryBudget } from './background/memory-budget.ts'
@@ -65,7 +66,7 @@ export async function openMachine(
 ): Promise<StateMachine> {
   const onWork: MemberObserver['onWork'] = (work, seconds) => emit({ type: 'compactionTimed', work, seconds })
   const settings = stateMachineOptions({ config, clock, observe: { onWork } }, resources, memoryBudget)
-  const machine = await StateMachine.open({ ...settings, engine, metrics, emit })
+  const machine = await loadMachine({ ...settings, engine, metrics, emit })
   const { checkpointLoadResult: checkpointResult } = machine.store
   if (checkpointResult !== undefined && 'unusable' in checkpointResult) {
     logger.info('read all rows because the index checkpoint was unusable', { reason: checkpointResult.unusable })
@@ -79,4 +80,21 @@ export async function openMachine(
   rejectOlderServer(config.serverVersion, machine.membership)
   rejectMissingProposalTable(machine)
   return machine
+}
+
+/**
+ * `readDisk` has checked the log against the applied index, so a member that cannot load its keys may still vote. It opens
+ * without them, and the supervisor halts it.
+ */
+async function loadMachine(options: StateMachineOptions): Promise<StateMachine> {
+  try {
+    return await StateMachine.open(options)
+  } catch (error) {
+    // If rows have vanished without an error, the remaining ones prove nothing, not even the applied index.
+    if (!isStateDamage(error) || error.failure === 'RowsLost') throw error
+    const machine = await StateMachine.open(options, error)
+    if (machine.confState.voters.length > 1) return machine
+    // No other member depends on this one's vote.
+    throw error
+  }
 }

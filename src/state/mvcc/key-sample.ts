@@ -5,8 +5,8 @@
 import { createHash, type Hash } from 'node:crypto'
 import { RequestError } from '../../base/errors.ts'
 import { isStateDamage } from '../../storage/engine/damage.ts'
-import type { Engine, ScanOptions } from '../../storage/engine/engine.ts'
-import { revisionKey, revisionRange } from '../../storage/engine/keyspace.ts'
+import type { Engine, Row, ScanOptions } from '../../storage/engine/engine.ts'
+import { parseRevisionKey, revisionKey, revisionRange } from '../../storage/engine/keyspace.ts'
 import { notFound } from './key-index.ts'
 import type { RowRef } from './requests.ts'
 import { decodeRow } from './row.ts'
@@ -88,9 +88,46 @@ export async function readSample(state: StoreState, sample: KeySample, revision:
   const { rows, refs } = lookUp(state, sample, readRevision, rowValueBytesMax)
   const unpin = state.pins.pin(readRevision)
   const stored = await readIntactRows(state, [...refs.values()]).finally(unpin)
-  const hashes = stored.map((row) => row && addValue(createHash('sha256'), row).digest('base64'))
+  const hashes = stored.map((row) => row && hashValue(row))
   const hashOf = new Map([...refs.keys()].map((row, i) => [row, hashes[i]]))
   return { readRevision, rows: rows.map((row) => ({ ...row, valueHash: hashOf.get(row) })) }
+}
+
+/**
+ * Samples a store at its current revision without an index. A backward scan meets each key's current row first, so the
+ * result is exact for the keys that it lists. The scan stops at damage.
+ * @throws the damage if it leaves nothing to compare
+ */
+export async function readNewestRows(engine: Pick<Engine, 'scan'>, withValues: boolean): Promise<SampledRow[]> {
+  const newest = new Map<string, SampledRow>()
+  let rowCount = 0
+  let bytes = 0
+  try {
+    // Damage fails a whole chunk, so each row is read on its own.
+    for await (const rows of engine.scan({ ...revisionRange(0), reverse: true, chunkEntries: 1, chunkBytes: 1 })) {
+      for (const stored of rows) {
+        const row = toSampledRow(stored, withValues)
+        if (!newest.has(row.key) && row.key.length <= keyBytesMax) newest.set(row.key, row)
+        bytes += stored.value.length
+      }
+      rowCount += rows.length
+      if (rowCount >= 2 * rowsPerScan || bytes >= rowValueBytesMax) break
+    }
+  } catch (error) {
+    if (rowCount === 0 || !isStateDamage(error)) throw error
+  }
+  return [...newest.values()]
+}
+
+function toSampledRow(row: Row, withValue: boolean): SampledRow {
+  const { main, tombstone } = parseRevisionKey(row.key)
+  const { key, createRevision, version } = decodeRow(row.value)
+  if (tombstone) return { key, modRevision: 0, createRevision: 0, version: 0, valueHash: undefined }
+  return { key, modRevision: main, createRevision, version, valueHash: withValue ? hashValue(row.value) : undefined }
+}
+
+function hashValue(row: Buffer): string {
+  return addValue(createHash('sha256'), row).digest('base64')
 }
 
 /** Finds the keys in the index. `refs` locates the rows whose values fit into `bytesMax`. */

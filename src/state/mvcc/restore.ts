@@ -5,7 +5,7 @@
  * end. Values stay on disk and are read on demand.
  */
 import { defined } from '../../base/assert.ts'
-import { RowCounter, readApplied } from '../../storage/engine/applied.ts'
+import { newestRevision, RowCounter, readApplied } from '../../storage/engine/applied.ts'
 import type { CheckpointStorage } from '../../storage/engine/checkpoint-file.ts'
 import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Engine, KeyRange, Row } from '../../storage/engine/engine.ts'
@@ -69,6 +69,13 @@ export async function restore(
   }
   const index = new KeyIndex()
   return { ...(await restoreIndex({ index, yieldToLoop }, await withReadAhead(engine), counts)), index, checkpoint }
+}
+
+/** Returns the store's revision without building an index. */
+export async function readRevision(engine: Engine): Promise<number> {
+  const { scheduled, finished } = await readCompactionMarkers(engine)
+  const newest = await newestRevision(engine)
+  return Math.max(newest === undefined ? 1 : parseRevisionKey(newest).main, scheduled, finished)
 }
 
 /**

@@ -23,6 +23,7 @@ import { copyEvents } from './copy-events.ts'
 import { deleteKeys, deleteRange, tryDeleteSync } from './delete.ts'
 import { type HashOffload, hashRows, type KvHash, planHash } from './hash-kv.ts'
 import { IndexCheckpointer } from './index-checkpointer.ts'
+import { KeyIndex } from './key-index.ts'
 import { checkPut, findRowToLoadForPut, preparePut } from './put.ts'
 import { hasFilter, RangeExecution } from './range.ts'
 import { type StreamOptions, streamRange } from './range-stream.ts'
@@ -40,7 +41,7 @@ import type {
   TxnResult,
 } from './requests.ts'
 import { quotaExceeded, SortOrder, SortTarget } from './requests.ts'
-import { type CheckpointLoadResult, restore } from './restore.ts'
+import { type CheckpointLoadResult, readRevision, restore } from './restore.ts'
 import { ResultLists } from './result-lists.ts'
 import { RowLog, scheduledCompactionKey } from './row-log.ts'
 import { type LeaseAttachments, LoadedRows, type OperationContext, StoreState, type StoreStats } from './state.ts'
@@ -60,6 +61,8 @@ export interface StoreOptions {
   readonly counts: RowCounter
   /** The number of revision rows, if a clean stop proves it. Startup from an index checkpoint then counts none. */
   readonly provenRows?: number | undefined
+  /** The damage that has failed an earlier `open`. If set, the store knows only its revision, and fails every read. */
+  readonly loadFailure?: Error | undefined
   /** The size of the cache of current values. */
   readonly valueCacheBytes: number
   /** Yields to the event loop. Called between the steps of work that must not wait for a turn, such as an apply. */
@@ -149,7 +152,19 @@ export class Store {
    * @throws StorageError if the engine cannot be read
    */
   static async open(options: StoreOptions): Promise<Store> {
-    return new Store(options, await restore(options.engine, options.counts, options.yieldToLoop, options.provenRows))
+    const { engine, counts, yieldToLoop, provenRows, loadFailure } = options
+    if (loadFailure === undefined) return new Store(options, await restore(engine, counts, yieldToLoop, provenRows))
+    const empty = { index: new KeyIndex(), scheduled: -1, finished: -1, markers: [], checkpoint: undefined }
+    return new Store(options, { ...empty, revision: await readRevision(engine) })
+  }
+
+  get loadFailure(): Error | undefined {
+    return this.#options.loadFailure
+  }
+
+  /** @throws the `loadFailure`, because an empty index would report every key as absent */
+  requireKeys(): void {
+    if (this.loadFailure !== undefined) throw this.loadFailure
   }
 
   /** Resumes a compaction that was interrupted by a shutdown. Call it once the server is able to flush. */
@@ -350,6 +365,7 @@ export class Store {
    * @throws RequestError as `range` does
    */
   readTxn(request: TxnRequest, control?: ReadControl): TxnResult | Promise<TxnResult> {
+    this.requireKeys()
     const loaded = new LoadedRows()
     const run = new TxnExecution(request, this.#newContext(loaded), undefined, control)
     const { keysScanned } = this.#state.index
@@ -471,6 +487,7 @@ export class Store {
   }
 
   #checkReadable(revision: number): void {
+    this.requireKeys()
     if (revision > this.#state.revision) throw new RequestError('FutureRevision')
     if (revision > 0 && revision < this.#state.compactRevision) throw new RequestError('Compacted')
   }

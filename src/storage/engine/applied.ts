@@ -168,7 +168,7 @@ export async function openStateView(engine: Engine): Promise<StateView> {
 }
 
 /** Returns the key of the newest revision row without reading its value, which may be large. */
-async function newestRevision(engine: Engine): Promise<Buffer | undefined> {
+export async function newestRevision(engine: Engine): Promise<Buffer | undefined> {
   const range = spaceRange('revisions')
   for await (const rows of engine.scan({ ...range, reverse: true, keysOnly: true, chunkEntries: 1 }))
     return rows[0]?.key
@@ -192,10 +192,15 @@ async function readNewestApplied(
  * Compares the row counts in the applied record with those found by the startup scans.
  * @throws StorageError `RowsLost`, with the key spaces and the counts
  */
-export function verifyRowCounts(expected: RowCounts, found: RowCounter, directory: string): void {
+export function verifyRowCounts(
+  expected: RowCounts,
+  found: RowCounter,
+  directory: string,
+  skipped: readonly SpaceName[] = [],
+): void {
   const mismatches = countedSpaces
     .map((space, position) => ({ space, expected: expected[position] ?? 0, found: found.of(space) }))
-    .filter((row) => row.expected !== row.found)
+    .filter((row) => row.expected !== row.found && !skipped.includes(row.space))
     .map((row) => `${row.space}: ${row.expected} rows written, ${row.found} found`)
   if (mismatches.length === 0) return
   const text = `the state in ${directory} is incomplete (${mismatches.join('; ')})`

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { flipBit } from '../../../test/support/flip-bit.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
-import { findFault, isStateDamage } from './damage.ts'
+import { DamageLatch, damageError, findFault, isReadError, isStateDamage, readError } from './damage.ts'
 import type { Engine } from './engine.ts'
 import { allKeys, revisionKey } from './keyspace.ts'
 import { openRocksDb } from './rocksdb.ts'
@@ -47,6 +47,30 @@ test('lost data is damage, but a permission error, a full disk or a lack of desc
     const [{ status }] = await Promise.allSettled([findFault(() => Promise.reject(error))])
     assert.equal(status === 'fulfilled', isDamage, code)
   }
+})
+
+test('a read error is recognized by the call or the code that failed, and not by the words around it', () => {
+  for (const [status, failure] of [
+    ['IO error: While pread offset 0 len 9: 7.sst: Connection timed out', 'Unreadable'],
+    ['IO error: While open a file for random read: 7.sst: I/O error', 'Unreadable'],
+    ['Corruption: block checksum mismatch in /I/O error/7.sst', 'Damaged'],
+  ])
+    assert.equal(translateOpenError(new Error(status), '/state').failure, failure, status)
+  const cause = Object.assign(new Error(), { code: 'EIO' })
+  assert.ok(isReadError(damageError('/state', '7.sst', new Error('wrapped', { cause }))))
+  assert.ok(!isReadError(damageError('/state', 'I/O error')))
+})
+
+test('the latch forgets a read error, but lasting damage replaces one and stays', () => {
+  const latch = new DamageLatch()
+  const [passing, lasting] = [readError('/state', 'a'), damageError('/state', 'b')]
+  const heard: unknown[] = []
+  latch.listen((damage) => heard.push(damage))
+  latch.report(passing)
+  latch.clearReadError()
+  for (const damage of [passing, passing, lasting, passing, lasting]) latch.report(damage)
+  assert.deepEqual(heard, [passing, passing, lasting])
+  assert.throws(() => latch.clearReadError(), /only a read error passes/)
 })
 
 test("a flipped bit in a row's sequence number fails a scan", {

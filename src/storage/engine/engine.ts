@@ -114,6 +114,8 @@ export interface LiveFiles {
 export interface Memtables {
   /** Resolves when all completed writes are in table files. Much slower than `Engine.sync`. */
   flush(): Promise<void>
+  /** Repeats a flush that a read error has failed, if there is one. Call it once the files are readable again. */
+  retryFlush(): Promise<void>
   /** False if the disk is so full that a flush might fail the engine. */
   hasRoomToFlush(): Promise<boolean>
   /**

@@ -2,27 +2,34 @@
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../platform/io/files.ts'
-import { damageError } from './damage.ts'
+import { damageError, readError } from './damage.ts'
 import { StorageError, writeFailedError } from './storage-error.ts'
 
 const corruptionPattern = /^Corruption|No such file or directory/
-/** Only on a read does this error mean that data is lost. */
-const badSectorPattern = /While p?read.*(Input\/output|I\/O) error/i
+/**
+ * The package exposes only the text of RocksDB's status, which names the call that failed. A failed read is a read error
+ * whatever its errno, but an open also fails for reasons that are not the disk's.
+ */
+const readErrorPattern = /While p?read|While open.* read.*(Input\/output|I\/O) error/i
 const lockedPattern = /While lock file|lock hold by current process/
 const notWritablePattern =
   /Permission denied|Read-only file system|Not a directory|Operation not permitted|No space left/
 
 /** RocksDB also calls a newer format corruption, but `recoverDatabase` has rejected such files before the open. */
-function isCorruption(message: string): boolean {
-  return corruptionPattern.test(message) || badSectorPattern.test(message)
+function toDamage(error: Error, directory: string): StorageError | undefined {
+  const { message } = error
+  if (readErrorPattern.test(message)) return readError(directory, message, error)
+  return corruptionPattern.test(message) ? damageError(directory, message, error) : undefined
 }
 
 export function translateOpenError(error: Error, directory: string): StorageError {
   const { message } = error
   if (lockedPattern.test(message)) return lockedBy(findLockHolder(join(directory, 'LOCK')), directory, error)
   if (notWritablePattern.test(message)) return notWritableError(directory, error)
-  if (isCorruption(message)) return damageError(directory, message, error)
-  return new StorageError('ReadFailed', directory, `cannot open the state in ${directory}: ${message}`, error)
+  return (
+    toDamage(error, directory) ??
+    new StorageError('ReadFailed', directory, `cannot open the state in ${directory}: ${message}`, error)
+  )
 }
 
 /** Builds the errors of one engine's reads, and reports each failure of the storage to `onFailure`. */
@@ -51,14 +58,15 @@ export class ReadErrors {
 
 function translateReadError(error: unknown, directory: string): unknown {
   if (!(error instanceof Error) || error.name !== 'Error') return error
-  if (isCorruption(error.message)) return damageError(directory, error.message, error)
-  return new StorageError('ReadFailed', directory, `cannot read from ${directory}: ${error.message}`, error)
+  return (
+    toDamage(error, directory) ??
+    new StorageError('ReadFailed', directory, `cannot read from ${directory}: ${error.message}`, error)
+  )
 }
 
 export function translateWriteError(error: unknown, directory: string): unknown {
   if (!(error instanceof Error) || error.name !== 'Error') return error
-  if (isCorruption(error.message)) return damageError(directory, error.message, error)
-  return writeFailedError(directory, error.message, error)
+  return toDamage(error, directory) ?? writeFailedError(directory, error.message, error)
 }
 
 export function notWritableError(directory: string, cause: Error): StorageError {

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { deviceReader } from '../../platform/io/device-reader.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
-import { type DamageLatch, damageError, findFault } from './damage.ts'
+import { type DamageLatch, damageError, findFault, findFaultError } from './damage.ts'
 import type { LiveFiles } from './engine.ts'
 import { findDatabaseFile, tableName } from './rocksdb-files.ts'
 import type { RocksDbHandle } from './rocksdb-handle.ts'
@@ -54,9 +54,9 @@ export class RocksDbLiveFiles implements LiveFiles {
   async verifyMetadata(): Promise<string | undefined> {
     const { directory, damage, pauseWrites, flush } = this.#database
     const tables = this.tables()
-    const fault = await findFault(() => verifyManifest(directory, tables))
+    const fault = await findFaultError(() => verifyManifest(directory, tables))
     if (fault !== undefined) {
-      damage.report(damageError(directory, fault))
+      damage.report(damageError(directory, fault.message, fault))
       return undefined
     }
     // A write or a flush in progress can make the logs look damaged, so a second check with writes paused decides.
@@ -80,9 +80,10 @@ export class RocksDbLiveFiles implements LiveFiles {
   async findDamagedTable(): Promise<StorageError | undefined> {
     const { directory, damage } = this.#database
     for (const [name, bytes] of this.tables()) {
-      const fault = await findFault(() => checkTable(directory, name, bytes, { verifyBlocks: true }))
+      const fault = await findFaultError(() => checkTable(directory, name, bytes, { verifyBlocks: true }))
       // A merge may have deleted the file meanwhile.
-      if (this.tables().has(name) && fault !== undefined) return damage.report(damageError(directory, fault))
+      if (this.tables().has(name) && fault !== undefined)
+        return damage.report(damageError(directory, fault.message, fault))
     }
     return undefined
   }

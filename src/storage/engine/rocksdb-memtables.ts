@@ -67,11 +67,21 @@ export class RocksDbMemtables implements Memtables {
     if (this.#immutable < position) await this.#pad(position)
     while (this.#inTables < position) {
       await throwIfFailed()
-      if (backgroundErrors.count > errorsBefore + backgroundErrorsMax) throw await backgroundErrors.diagnosis
+      if (backgroundErrors.count > errorsBefore + backgroundErrorsMax) throw await backgroundErrors.findCause()
       await pause(flushCheckMs)
       this.#refresh()
     }
     await throwIfFailed()
+  }
+
+  async retryFlush(): Promise<void> {
+    const { backgroundErrors, throwIfFailed } = this.#options
+    await throwIfFailed()
+    if (!backgroundErrors.hasAbandonedFlush) return
+    await backgroundErrors.whileRetrying(async () => {
+      await this.#pad(this.#written + 1)
+      await this.flush()
+    })
   }
 
   async hasRoomToFlush(): Promise<boolean> {

@@ -9,7 +9,7 @@ import { appendFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Files } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
-import { damageError, findFault } from './damage.ts'
+import { damageError, findFaultError } from './damage.ts'
 import { findHole, type LogHole, truncateAtHole } from './rocksdb-log.ts'
 import { readManifest } from './rocksdb-manifest.ts'
 import { findNewerFormat } from './rocksdb-table.ts'
@@ -30,7 +30,7 @@ export async function recoverDatabase(directory: string): Promise<void> {
   const starts = await countUncleanStarts(path)
   const verifyBlocks = starts >= uncleanStartsMax
   let hole: LogHole | undefined
-  const fault = await findFault(async () => {
+  const fault = await findFaultError(async () => {
     const manifest = await readManifest(directory)
     if (manifest.bytes === 0) throw new Error(`${manifest.name} is damaged at offset 0`)
     for (const [name, bytes] of manifest.tables) {
@@ -39,7 +39,7 @@ export async function recoverDatabase(directory: string): Promise<void> {
     }
     hole = await findHole(directory, manifest)
   })
-  if (fault !== undefined) throw damageError(directory, fault)
+  if (fault !== undefined) throw damageError(directory, fault.message, fault)
   if (hole !== undefined) await truncateAtHole(hole)
   if (verifyBlocks || starts === 0) await forgetUncleanStarts(realFiles, directory)
   await appendFile(path, '.', { mode: 0o600 })

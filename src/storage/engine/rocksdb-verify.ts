@@ -5,7 +5,7 @@
 import { basename, join } from 'node:path'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { checkpointFileName } from './checkpoint-file.ts'
-import { findFault } from './damage.ts'
+import { findFaultError } from './damage.ts'
 import { parseLogNumber } from './rocksdb-files.ts'
 import { findFirstWrite, findHole } from './rocksdb-log.ts'
 import { Manifest, readManifestName } from './rocksdb-manifest.ts'
@@ -59,8 +59,8 @@ export async function checkTable(
 ): Promise<void> {
   const found = await sizeOf(directory, name)
   if (found !== bytes) throw new Error(`${name} has ${found} bytes instead of ${bytes}`)
-  const fault = verifyBlocks ? await findFault(() => verifyTable(join(directory, name), bytes)) : undefined
-  if (fault !== undefined) throw new Error(`${name} is damaged: ${fault}`)
+  const fault = verifyBlocks ? await findFaultError(() => verifyTable(join(directory, name), bytes)) : undefined
+  if (fault !== undefined) throw new Error(`${name} is damaged: ${fault.message}`, { cause: fault })
 }
 
 export async function sizeOf(directory: string, name: string): Promise<number> {

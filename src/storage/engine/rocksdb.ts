@@ -253,7 +253,14 @@ class RocksDbEngine implements Engine {
       flush: () => this.#replaceLog(),
     })
     const findDamagedTable = () => this.liveFiles.findDamagedTable()
-    this.#backgroundErrors = new BackgroundErrors({ directory, handle, findDamagedTable, fail })
+    this.#backgroundErrors = new BackgroundErrors({
+      directory,
+      handle,
+      writeBufferBytes: options.writeBufferSize,
+      damage: this.damage,
+      findDamagedTable,
+      fail,
+    })
     this.memtables = new RocksDbMemtables({
       handle,
       writeBufferBytes: options.writeBufferSize,
@@ -382,7 +389,7 @@ class RocksDbEngine implements Engine {
     await this.#raceWithFailure(() => this.#handle.compactRange(from, to))
     // The package does not report whether the compaction succeeded.
     await this.#throwIfFailed()
-    if (this.#backgroundErrors.count > errorsBefore) throw await this.#backgroundErrors.diagnosis
+    if (this.#backgroundErrors.count > errorsBefore) throw await this.#backgroundErrors.findCause()
   }
 
   /** RocksDB starts a new log only if it has something to flush. */
@@ -439,7 +446,9 @@ class RocksDbEngine implements Engine {
 
   close(): Promise<void> {
     this.#closed ??= this.#lastWrite.then(async () => {
-      const failed = this.failure !== undefined || (this.#backgroundErrors.count > 0 && this.damage.first === undefined)
+      const failed =
+        this.failure !== undefined ||
+        (this.#backgroundErrors.diagnosis !== undefined && this.damage.first === undefined)
       await this.#handle.close({ failed })
       // A file that remains, as on a disk that has become read-only, costs a verification at most.
       if (this.#cleanStop !== undefined) await Promise.allSettled([forgetUncleanStarts(this.#files, this.directory)])

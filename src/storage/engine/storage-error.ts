@@ -3,17 +3,20 @@
 /**
  * - `Closed`: the engine is closed or closing.
  * - `Damaged`: data on disk is corrupt.
+ * - `Unreadable`: the disk failed to return a file's contents. This is the only damage that may pass.
  * - `RowsLost`: the row counts do not match the applied record.
  * - `TooOld`: the state is intact, but the log no longer reaches back to it.
  * - `Unsupported`: another version wrote the state, in a format that this one cannot read.
  * - `Locked`: another process has the directory open.
  * - `NotWritable`: the directory cannot be created, read or written.
  * - `NotLoadable`: this Node.js cannot load the native module on this machine.
- * - `WriteFailed`, `ReadFailed`: the disk returned an error (disk full, I/O error).
+ * - `WriteFailed`: the disk rejected a write (disk full, I/O error).
+ * - `ReadFailed`: a read failed for a reason other than the file, such as a lack of descriptors.
  */
 export type StorageFailure =
   | 'Closed'
   | 'Damaged'
+  | 'Unreadable'
   | 'RowsLost'
   | 'TooOld'
   | 'Unsupported'

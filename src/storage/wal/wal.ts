@@ -258,6 +258,11 @@ export class Wal {
       .map(({ path, sequence, bytes }) => ({ path, sequence, bytes, isClosed: sequence < this.#current.sequence }))
   }
 
+  /** True until `release` deletes the segment, even if it is retired. */
+  holds(path: string): boolean {
+    return this.#segments.some((segment) => segment.path === path)
+  }
+
   /** True from the call of `retire` until `release` deletes the retired segments. */
   get hasRetiredSegments(): boolean {
     return (this.#segments[0]?.sequence ?? 0) <= this.#retiredSequence

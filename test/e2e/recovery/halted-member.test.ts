@@ -32,8 +32,10 @@ test('a halted member sends its clients elsewhere, shows its status, and keeps t
   assert.match(await post('kv/range', { key: 'aw==', serializable: true }), /state of this member is damaged/)
   assert.match(await post('maintenance/snapshot', {}), /state of this member is damaged/)
   assert.match(await post('maintenance/status', {}), /"raftTerm".*state of this member is damaged/)
-  const probes = ['livez', 'readyz', 'health'].map(async (path) => (await fetch(`${member.clientUrl}/${path}`)).status)
-  assert.deepEqual(await Promise.all(probes), [200, 503, 503])
+  const probes = ['livez', 'health?serializable=true', 'readyz', 'health'].map(
+    async (path) => (await fetch(`${member.clientUrl}/${path}`)).status,
+  )
+  assert.deepEqual(await Promise.all(probes), [200, 200, 503, 503])
 
   await other.kill()
   await eventually('a write', () => leader.client.put('k', 'v'))

@@ -103,6 +103,7 @@ test("a replica's member without a state stays live and stoppable until a leader
   member.spawn([`--listen-metrics-urls=${url}`])
   await logged(member, 'no healthy peer can repair this member yet')
   assert.deepEqual([(await fetch(`${url}/livez`)).status, (await fetch(`${url}/readyz`)).status], [200, 503])
+  assert.deepEqual(await (await fetch(`${url}/health?serializable=true`)).json(), { health: 'true', reason: '' })
   assert.deepEqual((await metricsAt(url)).match(/^\w.*/gm), [
     'keelson_state_damaged_count 1',
     'keelson_repair_in_progress_count 0',

@@ -25,6 +25,7 @@ import { checkWriteBehind } from './checks/queues.ts'
 import { withUnreliableLogReads } from './log-reads.ts'
 import type { Machine } from './machine.ts'
 import { drawSeed } from './plan.ts'
+import { readFailure } from './platform/bad-block.ts'
 import { Process } from './platform/scheduler.ts'
 import { regionOpener } from './regions.ts'
 import { simulatedVerifier } from './scrub.ts'
@@ -49,6 +50,7 @@ export class MemberProcess extends Process {
     super(world.scheduler, machine.address, drawSeed(machine.random))
     this.#world = world
     this.#machine = machine
+    this.hasReadErrors = () => machine.drive.hasReadErrors
     this.wallOffsetMs = machine.wallOffsetMs
     this.soon(() => this.#start().catch((error: unknown) => this.#onFatal(error)))
   }
@@ -133,6 +135,7 @@ export class MemberProcess extends Process {
     const status = member.consensus.status()
     this.#world.promises.onStart(name, status)
     if (repairs.isDamaged) this.#world.promises.checkSlots(name, status, this.recoveredSlots)
+    if (member.condition.is('halted')) this.#world.runLog.count('members that open halted')
     repairs.onOpened(member)
   }
 
@@ -179,6 +182,10 @@ export class MemberProcess extends Process {
       clock: this,
       entropy: this.entropy,
       files,
+      deviceReader: {
+        ...mounted,
+        open: (path, how) => (this.hasReadErrors() ? Promise.reject(readFailure()) : mounted.open(path, how)),
+      },
       startBulkJob: (job) => startSimulatedJob(job, { owner: this, files, runLog }),
       verifyFiles: simulatedVerifier(this, mounted),
       logger,

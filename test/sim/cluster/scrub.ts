@@ -5,7 +5,7 @@ import type { VerifyFiles } from '../../../src/server/member/scrub/verify-files.
 import { findFault } from '../../../src/storage/engine/damage.ts'
 import { verifySegment } from '../../../src/storage/wal/verify-segment.ts'
 import type { Machine } from './machine.ts'
-import { badBlockFault, readBadBlock } from './platform/bad-block.ts'
+import { badBlockFault, readBadBlock, readFailure } from './platform/bad-block.ts'
 import type { Process } from './platform/scheduler.ts'
 import type { World } from './world.ts'
 
@@ -22,7 +22,8 @@ export function simulatedVerifier(owner: Process, files: Files): VerifyFiles {
           ? await findFault(() => verifySegment(files, file))
           : (await readBadBlock(files, dirname(file.path))) && badBlockFault
       signal.throwIfAborted()
-      yield { file, fault }
+      const isUnreadable = owner.hasReadErrors()
+      yield { file, fault: isUnreadable ? readFailure().message : fault, isUnreadable }
     }
   }
 }

@@ -90,3 +90,8 @@ export function placeBadBlock({ drive, member }: Machine, block: BadBlock): void
   const engine = member?.machine.engine
   if (engine instanceof JournaledEngine) engine.addBadBlock(block)
 }
+
+export function findBadBlock({ drive: { disk } }: Machine): BadBlock | undefined {
+  const path = `${statePath}/${badTableName}`
+  return disk.sizeOf(path) > 0 ? JSON.parse(disk.peek(path).toString()) : undefined
+}

@@ -8,6 +8,7 @@ import { MemoryStorage } from '../../../src/consensus/raft/memory-storage.ts'
 import type { Message } from '../../../src/consensus/raft/message.ts'
 import { RawNode } from '../../../src/consensus/raft/raw-node.ts'
 import { silentLogger } from '../../../src/platform/telemetry/log.ts'
+import { MemberCondition } from '../../../src/server/member/condition/member-condition.ts'
 import { Consensus } from '../../../src/server/member/loop/consensus.ts'
 import { DiskStallHandler } from '../../../src/server/member/loop/disk-stall-handler.ts'
 import type { Log } from '../../../src/server/member/loop/log.ts'
@@ -65,6 +66,7 @@ export class SimMember {
     this.#proposals = proposals
     this.#reads = new LinearizableReads({ timeoutMs: requestTimeoutMs, contextPrefix: `${id}`, soon })
     this.consensus = new Consensus({
+      condition: new MemberCondition(),
       ...timing,
       memberId: id,
       node,

@@ -101,6 +101,7 @@ export class FullScanOperations {
   async snapshot(version: string): ReturnType<MaintenancePort['snapshot']> {
     const { machine, bulkJobs } = this.#options
     const { store } = machine
+    store.requireKeys()
     const compacted = store.finishedCompactRevision
     await this.#drain()
     // `store.rowBytes` is an upper bound on the engine's revision rows, except during a compaction: the store stops

@@ -111,8 +111,12 @@ export class BulkJobs {
       // The copy shares its table files with the state, and is gone by the time that an operator reads the message.
       const text = errorMessage(error).replaceAll(copy.directory, () => engine.directory)
       // An error from another thread keeps its properties, but not its class.
-      if (error instanceof Error && 'failure' in error && error.failure === 'Damaged')
-        throw engine.damage.report(new StorageError('Damaged', engine.directory, text, error))
+      if (
+        error instanceof Error &&
+        'failure' in error &&
+        (error.failure === 'Damaged' || error.failure === 'Unreadable')
+      )
+        throw engine.damage.report(new StorageError(error.failure, engine.directory, text, error))
       throw new Error(text, { cause: error })
     }
   }

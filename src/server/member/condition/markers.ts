@@ -7,7 +7,10 @@ import { hexId } from '../../../base/bytes.ts'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
 import { damageMarkerPath, divergenceMarkerPath, memberNames, stateDirectories } from '../data-files.ts'
-import type { Divergence } from './transitions.ts'
+import type { Damage, Divergence } from './transitions.ts'
+
+/** Releases before 0.6 record only the message, with the text of Node.js, glibc or musl. */
+const legacyReadErrorPattern = /(Input\/output|I\/O) error/i
 
 /** The record of an outvoted member, with what a later comparison must cover. */
 export interface Verdict extends Divergence {
@@ -60,15 +63,21 @@ export class Markers {
     this.#legacyDivergence = join(member, memberNames.legacyDivergenceMarker)
   }
 
-  async readDamage(): Promise<string | undefined> {
-    const fields = await readFields(this.#files, this.#damage)
+  async readDamage(): Promise<Damage | undefined> {
+    // The read error that the marker records may still last, and hit the marker too.
+    const fields = await readFields(this.#files, this.#damage, {
+      damage: `${this.#damage} cannot be read`,
+      mayPass: true,
+    })
     if (fields === undefined) return undefined
-    return typeof fields['damage'] === 'string' ? fields['damage'] : `${this.#damage} marks the state as damaged`
+    const { damage: message, mayPass } = fields
+    if (typeof message !== 'string') return { message: `${this.#damage} marks the state as damaged`, mayPass: false }
+    return { message, mayPass: typeof mayPass === 'boolean' ? mayPass : legacyReadErrorPattern.test(message) }
   }
 
   /** @param halted for release 0.4, which does not run on such a state */
-  markDamaged(damage: string, halted: boolean): Promise<void> {
-    return this.#write(this.#damage, { damage, halted })
+  markDamaged({ message, mayPass }: Damage, halted: boolean): Promise<void> {
+    return this.#write(this.#damage, { damage: message, mayPass, halted })
   }
 
   clearDamage(): Promise<void> {
@@ -133,12 +142,17 @@ export class Markers {
 }
 
 /** Reads a JSON object. Returns undefined if the file does not exist, and no fields if it is damaged. */
-export async function readFields(files: Files, path: string): Promise<Record<string, unknown> | undefined> {
+export async function readFields(
+  files: Files,
+  path: string,
+  ifUnreadable: Record<string, unknown> = {},
+): Promise<Record<string, unknown> | undefined> {
   if ((await files.stat(path)) === undefined) return undefined
   try {
     return { ...JSON.parse((await files.readFile(path)).toString()) }
   } catch (error) {
-    if (error instanceof SyntaxError || errorCode(error) === 'EIO') return {}
+    if (error instanceof SyntaxError) return {}
+    if (errorCode(error) === 'EIO') return ifUnreadable
     throw error
   }
 }

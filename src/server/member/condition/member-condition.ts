@@ -1,6 +1,6 @@
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import { type Condition, errorOf, findDenial, type Permits, permitsOf } from './permits.ts'
-import { type Action, conditionsOf, type Facts, type Finding, initialFacts, step } from './transitions.ts'
+import { type Action, conditionsOf, type Facts, type Finding, initialFacts, seeksHelp, step } from './transitions.ts'
 
 /**
  * Holds the condition of a member on one opened state. It exists before the member: the components report their
@@ -29,9 +29,29 @@ export class MemberCondition {
     return this.#facts.state !== 'intact'
   }
 
-  /** True if the member needs its peers: for a new state, or to take over its leadership. */
   get seeksHelp(): boolean {
-    return (this.needsRepair || this.is('suspect')) && !this.is('outvoted') && !this.is('diskFailed')
+    return seeksHelp(this.#facts)
+  }
+
+  /** True if damage has stopped the apply, possibly in the middle of an entry. */
+  get isHalted(): boolean {
+    return this.#facts.state === 'halted' || this.#facts.state === 'haltedAlone'
+  }
+
+  /** True if the member admits calls, and its loop accepts proposals. gRPC's health service reports this. */
+  get isWritable(): boolean {
+    return this.#permits.reads && this.checkProposal() === undefined
+  }
+
+  /** True if damage fails the readiness check. Every member may have some, so damage alone does not. */
+  isUnfit(hasHealthierPeer: boolean): boolean {
+    return this.needsRepair && (hasHealthierPeer || !this.#permits.serves)
+  }
+
+  /** Returns an error unless the member can both store and apply a proposal. */
+  checkProposal(): RequestError | undefined {
+    const { applies, votes } = this.#permits
+    return applies && votes ? undefined : this.check(applies ? 'votes' : 'applies')
   }
 
   /** The errors for the member's status. A CORRUPT alarm is listed there with the other alarms. */

@@ -2,8 +2,10 @@
 import type { Reason } from '../../../base/errors.ts'
 
 export interface Permits {
-  /** Votes, and appends to its log. */
+  /** Votes, campaigns, and appends to its log. Once Raft runs, the loop drops that work without it, so only a reopen may restore it. */
   readonly votes: boolean
+  /** Applies committed entries. An entry may be left half applied, so only a reopen restores it. */
+  readonly applies: boolean
   /** Keeps the leadership. Without this permit, a member leads only while no voter in a better condition can. */
   readonly leads: boolean
   /** Serves serializable reads, watches and backups. Every member with an open port serves its status. */
@@ -32,7 +34,7 @@ const _ = false
  *   outvoted      a majority agrees on another history
  *   stateless     the state does not open, so nothing shows whether the log is complete
  *   abstaining    the member has not joined Raft, and waits for a majority with its history
- *   halted        damage keeps the member from applying its log
+ *   halted        damage keeps the member from loading its keys or applying its log
  *   haltedAlone   the same for the only voter, whose clients have no other member
  *   diskFailed    a write or a sync has failed
  *   disputed      a voter has another history, and no majority has decided
@@ -45,18 +47,18 @@ const _ = false
  */
 // biome-ignore format: one row per condition
 export const conditionTable = {
-  outvoted:    { votes: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
-  stateless:   { votes: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
-  abstaining:  { votes: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
-  halted:      { votes: Y, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
-  haltedAlone: { votes: Y, leads: Y, reads: Y, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
-  diskFailed:  { votes: _, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'DiskFailed' },
-  disputed:    { votes: Y, leads: Y, reads: Y, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
-  damaged:     { votes: Y, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
-  suspect:     { votes: Y, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _ },
-  uncompared:  { votes: Y, leads: Y, reads: _, serves: _, maintains: Y, sendsSnapshot: Y, repairs: _ },
-  unconfirmed: { votes: Y, leads: Y, reads: Y, serves: Y, maintains: Y, sendsSnapshot: Y, repairs: _ },
-  healthy:     { votes: Y, leads: Y, reads: Y, serves: Y, maintains: Y, sendsSnapshot: Y, repairs: Y },
+  outvoted:    { votes: _, applies: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
+  stateless:   { votes: _, applies: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  abstaining:  { votes: _, applies: Y, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
+  halted:      { votes: Y, applies: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  haltedAlone: { votes: Y, applies: _, leads: Y, reads: Y, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  diskFailed:  { votes: _, applies: Y, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'DiskFailed' },
+  disputed:    { votes: Y, applies: Y, leads: Y, reads: Y, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
+  damaged:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  suspect:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _ },
+  uncompared:  { votes: Y, applies: Y, leads: Y, reads: _, serves: _, maintains: Y, sendsSnapshot: Y, repairs: _ },
+  unconfirmed: { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, maintains: Y, sendsSnapshot: Y, repairs: _ },
+  healthy:     { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, maintains: Y, sendsSnapshot: Y, repairs: Y },
 } as const satisfies Record<string, Row>
 
 export type Condition = keyof typeof conditionTable
@@ -82,6 +84,7 @@ export function permitsOf(conditions: readonly Condition[]): Permits {
   const has = (permit: keyof Permits): boolean => findDenial(conditions, permit) === undefined
   return {
     votes: has('votes'),
+    applies: has('applies'),
     leads: has('leads'),
     reads: has('reads'),
     serves: has('serves'),

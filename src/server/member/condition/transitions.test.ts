@@ -1,28 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BrokenInvariant } from '../../../base/assert.ts'
+import { findings } from './findings.fixture.ts'
 import { allConditions, permitsOf } from './permits.ts'
-import { conditionsOf, type Facts, type Finding, initialFacts, step } from './transitions.ts'
-
-const cause = new Error('ENOSPC')
-const findings = {
-  stateless: { kind: 'stateless', damage: 'x' },
-  damaged: { kind: 'damaged', damage: 'x' },
-  halted: { kind: 'halted', damage: 'x', isSoleVoter: false },
-  haltedAlone: { kind: 'halted', damage: 'x', isSoleVoter: true },
-  diskFailed: { kind: 'diskFailed', cause, isSoleVoter: false },
-  diskFailedAlone: { kind: 'diskFailed', cause, isSoleVoter: true },
-  abstained: { kind: 'abstained' },
-  admitted: { kind: 'admitted' },
-  agreed: { kind: 'agreed' },
-  inconclusive: { kind: 'inconclusive' },
-  disputed: { kind: 'disputed', reason: 'x' },
-  outvoted: { kind: 'outvoted', divergence: { reason: 'x', majority: [1n, 2n] } },
-  otherHash: { kind: 'hashCompared', differs: true },
-  sameHash: { kind: 'hashCompared', differs: false },
-  alarm: { kind: 'corruptAlarm', isActive: true },
-  disarmed: { kind: 'corruptAlarm', isActive: false },
-} as const satisfies Record<string, Finding>
+import { conditionsOf, type Facts, initialFacts, step } from './transitions.ts'
 
 function run(script: string): ReturnType<typeof step> {
   let result: ReturnType<typeof step> = { facts: initialFacts, actions: [] }
@@ -30,28 +11,34 @@ function run(script: string): ReturnType<typeof step> {
   return result
 }
 
-const all = 'votes leads reads serves maintains sendsSnapshot repairs'
+const all = 'votes applies leads reads serves maintains sendsSnapshot repairs'
 for (const [script, condition, permits, actions] of [
-  ['disarmed', 'uncompared', 'votes leads maintains sendsSnapshot', ''],
-  ['inconclusive', 'unconfirmed', 'votes leads reads serves maintains sendsSnapshot', ''],
+  ['disarmed', 'uncompared', 'votes applies leads maintains sendsSnapshot', ''],
+  ['inconclusive', 'unconfirmed', 'votes applies leads reads serves maintains sendsSnapshot', ''],
   ['agreed inconclusive', 'healthy', all, ''],
-  ['agreed otherHash', 'suspect', 'votes reads serves maintains', 'keepState'],
-  ['agreed alarm', 'suspect', 'votes reads serves maintains', 'keepState'],
-  ['otherHash alarm agreed sameHash', 'suspect', 'votes reads serves maintains', 'keepState'],
+  ['agreed otherHash', 'suspect', 'votes applies reads serves maintains', 'keepState'],
+  ['agreed alarm', 'suspect', 'votes applies reads serves maintains', 'keepState'],
+  ['otherHash alarm agreed sameHash', 'suspect', 'votes applies reads serves maintains', 'keepState'],
   ['agreed alarm disarmed', 'healthy', all, 'releaseState'],
-  ['agreed damaged', 'damaged', 'votes reads serves maintains', 'reportDamage markDamaged'],
-  ['damaged', 'damaged', 'votes maintains', 'reportDamage markDamaged'],
-  ['agreed disputed', 'disputed', 'votes leads reads', 'keepState'],
-  ['disputed damaged inconclusive', 'disputed', 'votes reads', ''],
+  ['agreed damaged', 'damaged', 'votes applies reads serves maintains', 'reportDamage markDamaged'],
+  ['damaged', 'damaged', 'votes applies maintains', 'reportDamage markDamaged'],
+  ['agreed disputed', 'disputed', 'votes applies leads reads', 'keepState'],
+  ['disputed damaged inconclusive', 'disputed', 'votes applies reads', ''],
   ['disputed agreed', 'healthy', all, 'releaseState'],
-  ['agreed diskFailed', 'diskFailed', 'reads serves maintains', 'exit'],
-  ['agreed diskFailedAlone', 'diskFailed', 'reads serves maintains', 'waitForDisk'],
+  ['agreed diskFailed', 'diskFailed', 'applies reads serves maintains', 'exit'],
+  ['agreed diskFailedAlone', 'diskFailed', 'applies reads serves maintains', 'waitForDisk'],
   ['agreed damaged haltedAlone', 'haltedAlone', 'votes leads reads', 'markDamaged'],
-  ['agreed damaged halted', 'halted', 'votes', 'markDamaged waitForFiles'],
+  ['agreed damaged halted', 'halted', 'votes', 'markDamaged'],
+  ['agreed unreadable', 'damaged', 'votes applies reads serves maintains', 'reportDamage markDamaged waitForFiles'],
+  ['agreed unreadable readable', 'healthy', all, 'clearDamage'],
+  ['agreed unreadable unreadableInApply', 'halted', 'votes', 'markDamaged'],
+  ['agreed unreadableInApply damaged', 'halted', 'votes', 'reportDamage markDamaged'],
+  ['agreed unreadableInApplyAlone', 'haltedAlone', 'votes leads reads', 'reportDamage markDamaged waitForFiles'],
+  ['outvoted diskFailed', 'outvoted', '', ''],
   ['agreed halted damaged', 'halted', 'votes', ''],
   ['stateless', 'stateless', '', 'reportDamage waitForFiles'],
   ['agreed outvoted', 'outvoted', '', 'quarantine'],
-  ['abstained inconclusive', 'abstaining', '', ''],
+  ['abstained inconclusive', 'abstaining', 'applies', ''],
   ['outvoted agreed', 'outvoted', '', ''],
 ] as const) {
   test(`after the findings "${script}", a member is ${condition}`, () => {
@@ -64,17 +51,19 @@ for (const [script, condition, permits, actions] of [
 }
 
 test('a read error does not hide lasting damage, in either order', () => {
-  for (const [first = '', second = ''] of [
-    ['I/O error', 'checksum'],
-    ['checksum', 'I/O error'],
-  ]) {
-    const { facts } = step(initialFacts, { kind: 'damaged', damage: first })
-    assert.equal(step(facts, { kind: 'halted', damage: second, isSoleVoter: false }).facts.damage, 'checksum')
-  }
+  for (const script of ['unreadable halted', 'unreadable damaged', 'damaged unreadable', 'damaged unreadableInApply'])
+    assert.equal(run(script).facts.damage?.mayPass, false, script)
 })
 
 test('an impossible finding breaks an invariant', () => {
-  for (const script of ['damaged stateless', 'stateless halted', 'stateless agreed', 'halted haltedAlone'])
+  for (const script of [
+    'damaged stateless',
+    'stateless halted',
+    'stateless agreed',
+    'halted haltedAlone',
+    'damaged readable',
+    'unreadableInApply readable',
+  ])
     assert.throws(() => run(script), BrokenInvariant, script)
 })
 

@@ -2,7 +2,8 @@
  * The state machine of a member's condition. Findings go in, and the new facts and the actions to take come out. It
  * performs no I/O.
  *
- * The facts describe one opened state. Damage therefore never heals here: a repair opens a new state, with new facts.
+ * The facts describe one opened state. A repair or a reopen starts with new facts, so the only damage that heals here is a
+ * read error that has not halted the member. `way-out.test.ts` checks that every condition has a way out.
  */
 import { assert } from '../../../base/assert.ts'
 import { isReadError } from '../../../storage/engine/damage.ts'
@@ -14,9 +15,21 @@ export interface Divergence {
   readonly majority: readonly bigint[]
 }
 
+export interface Damage {
+  readonly message: string
+  /** True for a read error. */
+  readonly mayPass: boolean
+}
+
+export function toDamage(error: Error): Damage {
+  return { message: error.message, mayPass: isReadError(error) }
+}
+
 export type Finding =
-  | { readonly kind: 'stateless' | 'damaged'; readonly damage: string }
-  | { readonly kind: 'halted'; readonly damage: string; readonly isSoleVoter: boolean }
+  | { readonly kind: 'stateless' | 'damaged'; readonly damage: Damage }
+  | { readonly kind: 'halted'; readonly damage: Damage; readonly isSoleVoter: boolean }
+  /** A read error has passed, and all files are intact. */
+  | { readonly kind: 'readable' }
   | { readonly kind: 'diskFailed'; readonly cause: Error; readonly isSoleVoter: boolean }
   /** The results of a comparison of histories. */
   | { readonly kind: 'agreed' | 'inconclusive' }
@@ -30,22 +43,23 @@ export type Finding =
 
 export type Action =
   | { readonly kind: 'reportDamage' }
-  /** Record the damage, so that a restart remembers it. */
-  | { readonly kind: 'markDamaged' }
+  /** Record the damage, so that a restart remembers it, or remove that record. */
+  | { readonly kind: 'markDamaged'; readonly damage: Damage }
+  | { readonly kind: 'clearDamage' }
   /** Record that the state may hold the only copy of some writes, or that it does not after all. */
   | { readonly kind: 'keepState'; readonly reason: string }
   | { readonly kind: 'releaseState' }
   /** Record the verdict, and stop until an operator decides. */
   | { readonly kind: 'quarantine'; readonly divergence: Divergence }
-  /** Open the same state again once its files can be read, or once the disk accepts writes. */
+  /** Resume on the same state once its files can be read, or once the disk accepts writes. */
   | { readonly kind: 'waitForFiles' }
   | { readonly kind: 'waitForDisk' }
   | { readonly kind: 'exit'; readonly cause: Error }
 
 export interface Facts {
   readonly state: 'intact' | 'damaged' | 'halted' | 'haltedAlone' | 'stateless'
-  /** The damage that was found, or '' while the state is intact. */
-  readonly damage: string
+  /** Undefined while the state is intact. */
+  readonly damage: Damage | undefined
   readonly history: 'uncompared' | 'abstaining' | 'unconfirmed' | 'agreed' | 'disputed' | 'outvoted'
   readonly hasOtherHash: boolean
   readonly hasCorruptAlarm: boolean
@@ -54,7 +68,7 @@ export interface Facts {
 
 export const initialFacts: Facts = {
   state: 'intact',
-  damage: '',
+  damage: undefined,
   history: 'uncompared',
   hasOtherHash: false,
   hasCorruptAlarm: false,
@@ -65,7 +79,7 @@ type Transitions<T extends string> = Readonly<Record<T, readonly T[]>>
 
 const stateTransitions: Transitions<Facts['state']> = {
   intact: ['damaged', 'halted', 'haltedAlone', 'stateless'],
-  damaged: ['halted', 'haltedAlone'],
+  damaged: ['intact', 'halted', 'haltedAlone'],
   halted: [],
   haltedAlone: [],
   stateless: [],
@@ -91,10 +105,10 @@ export function conditionsOf(facts: Facts): readonly [Condition, ...Condition[]]
 
 /** @throws BrokenInvariant if the finding is impossible in this condition */
 export function step(before: Facts, finding: Finding): { readonly facts: Facts; readonly actions: readonly Action[] } {
-  // Work that was under way may still report, but only an operator ends this condition.
-  if (before.history === 'outvoted') return { facts: before, actions: [] }
   const facts = { ...before, ...changesOf(before, finding) }
   assertTransition(stateTransitions, before.state, facts.state)
+  // Work that was under way may still report. The loop must learn of its failures, but the verdict stands.
+  if (before.history === 'outvoted') return { facts: { ...facts, history: 'outvoted' }, actions: [] }
   assertTransition(historyTransitions, before.history, facts.history)
   assert(facts.state !== 'stateless' || facts.history !== 'agreed', 'only an opened state is compared')
   return { facts, actions: actionsOf(before, facts, finding) }
@@ -109,13 +123,15 @@ function changesOf(before: Facts, finding: Finding): Partial<Facts> {
     case 'stateless':
       return { state: 'stateless', damage: finding.damage }
     case 'damaged':
-      return before.state === 'intact' ? { state: 'damaged', damage: finding.damage } : {}
-    case 'halted':
-      // A read error may pass, so it must not hide lasting damage.
       return {
-        state: finding.isSoleVoter ? 'haltedAlone' : 'halted',
-        damage: before.damage === '' || isReadError(before.damage) ? finding.damage : before.damage,
+        state: before.state === 'intact' ? 'damaged' : before.state,
+        damage: worseOf(before.damage, finding.damage),
       }
+    case 'halted':
+      return { state: finding.isSoleVoter ? 'haltedAlone' : 'halted', damage: worseOf(before.damage, finding.damage) }
+    case 'readable':
+      assert(before.damage?.mayPass === true, 'only a read error passes', before.damage?.message)
+      return { state: 'intact', damage: undefined }
     case 'diskFailed':
       return { hasDiskFailed: true }
     case 'inconclusive':
@@ -136,6 +152,21 @@ function changesOf(before: Facts, finding: Finding): Partial<Facts> {
   }
 }
 
+/** A read error must not hide lasting damage. */
+function worseOf(known: Damage | undefined, found: Damage): Damage {
+  return known === undefined || (known.mayPass && !found.mayPass) ? found : known
+}
+
+/** True while the same state may become usable again. One that is not open may also be mounted late. */
+export function awaitsFiles({ state, damage, history, hasDiskFailed }: Facts): boolean {
+  return (state === 'stateless' || damage?.mayPass === true) && history !== 'outvoted' && !hasDiskFailed
+}
+
+/** True if the member needs its peers: for a new state, or to take over its leadership. */
+export function seeksHelp({ state, history, hasOtherHash, hasCorruptAlarm, hasDiskFailed }: Facts): boolean {
+  return (state !== 'intact' || hasOtherHash || hasCorruptAlarm) && history !== 'outvoted' && !hasDiskFailed
+}
+
 /** True if the state may hold the only copy of some writes. */
 export function mayDiffer({ history, hasOtherHash, hasCorruptAlarm }: Facts): boolean {
   return history === 'disputed' || hasOtherHash || hasCorruptAlarm
@@ -151,12 +182,13 @@ function actionsOf(before: Facts, after: Facts, finding: Finding): Action[] {
     // A voter that can store neither a vote nor an entry exits, so that it cannot block an election.
     return [finding.isSoleVoter ? { kind: 'waitForDisk' } : { kind: 'exit', cause: finding.cause }]
   }
-  if (after.state !== before.state) {
-    const actions: Action[] = before.state === 'intact' ? [{ kind: 'reportDamage' }] : []
+  if (after.state !== before.state || after.damage !== before.damage) {
+    const { damage } = after
+    if (damage === undefined) return [{ kind: 'clearDamage' }]
+    const actions: Action[] = damage === before.damage ? [] : [{ kind: 'reportDamage' }]
     // A state that does not open is left exactly as it was found.
-    if (after.state !== 'stateless') actions.push({ kind: 'markDamaged' })
-    // A member that still serves stays open, because its state might not open a second time.
-    if (after.state === 'stateless' || after.state === 'halted') actions.push({ kind: 'waitForFiles' })
+    if (after.state !== 'stateless') actions.push({ kind: 'markDamaged', damage })
+    if (awaitsFiles(after) && !awaitsFiles(before)) actions.push({ kind: 'waitForFiles' })
     return actions
   }
   if (mayDiffer(after) && (!mayDiffer(before) || after.hasOtherHash !== before.hasOtherHash)) {

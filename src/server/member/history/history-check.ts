@@ -91,6 +91,14 @@ export class HistoryCheck {
     if (sinceMs !== undefined && sinceMs !== this.#connectedSinceMs) this.check()
   }
 
+  /** Continues the dispute of a member that ran on the same state, because its opponents may be unreachable by now. */
+  inheritDispute(earlier: HistoryCheck): void {
+    if (!earlier.#options.condition.is('disputed')) return
+    for (const [id, difference] of earlier.#differing) this.#differing.set(id, difference)
+    this.#suspect = earlier.#suspect
+    this.#options.condition.report({ kind: 'disputed', reason: this.#describe() })
+  }
+
   stop(): void {
     this.#stopped.abort()
     this.#current.abort()

@@ -3,6 +3,7 @@ import { hashPage, type PageHash, type PageRequest } from '../../../state/mvcc/h
 import {
   hashSample,
   type KeySample,
+  readNewestRows,
   readSample,
   sampleKeys,
   sampleUnflushedKeys,
@@ -30,6 +31,7 @@ export class Readings {
 
   async hashPage(request: PageRequest): Promise<PageHash> {
     const { store } = this.#machine
+    store.requireKeys()
     if (store.revision < request.revision || store.compactRevision < request.compactRevision) await this.#linearize()
     const isFlushed = (): boolean => store.state.log.flushedRevision >= Math.min(request.revision, store.revision)
     if (!isFlushed()) await this.#machine.drain()
@@ -40,7 +42,11 @@ export class Readings {
 
   /** Waits for no leader, apply or flush, and tolerates damaged rows. */
   async readEvidence({ keys, withValues, revision }: EvidenceRequest): Promise<Evidence> {
-    const { state } = this.#machine.store
+    const { state, loadFailure } = this.#machine.store
+    if (loadFailure !== undefined) {
+      const rows = await readNewestRows(state.engine, withValues)
+      return { appliedIndex: this.#machine.appliedIndex, revision: state.revision, readRevision: state.revision, rows }
+    }
     const ownKeys = [...sampleUnflushedKeys(state, revision), ...(await sampleKeys(state.engine, revision))]
     const sample = { keys: [...new Set([...keys, ...ownKeys])], withValues }
     const position = { appliedIndex: this.#machine.appliedIndex, revision: state.revision }

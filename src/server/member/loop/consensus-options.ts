@@ -4,6 +4,7 @@ import type { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { Role } from '../../../consensus/raft/ready.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import type { MemberCondition } from '../condition/member-condition.ts'
 import type { MemberObserver } from '../observer.ts'
 import type { ElectionSpans } from '../tracing/election-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
@@ -14,6 +15,8 @@ import type { LinearizableReads } from './reads.ts'
 
 export interface ConsensusOptions {
   readonly memberId: bigint
+  /** Decides whether the loop appends, applies and accepts proposals. */
+  readonly condition: MemberCondition
   readonly node: RawNode
   readonly storage: MemoryStorage
   readonly log: Log
@@ -44,7 +47,7 @@ export interface ConsensusOptions {
   readonly send: (messages: readonly TracedMessage[]) => void
   readonly onHeartbeatResponse?: (response: TracedMessage) => void
   readonly onLeader: (change: { leader: bigint; role: Role; term: number }) => void
-  /** Called when the WAL's or the engine's disk fails. No write succeeds afterwards. */
+  /** Called when a disk fails or damage stops the apply. It must report that to `condition` before it returns. */
   readonly onDiskFailure: (error: Error) => void
   /** Called when the member must stop. */
   readonly onFatal: (error: unknown) => void

@@ -4,6 +4,8 @@ import { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import { type Message, newMessage } from '../../../consensus/raft/message.ts'
 import { RawNode } from '../../../consensus/raft/raw-node.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
+import { findings } from '../condition/findings.fixture.ts'
+import { MemberCondition } from '../condition/member-condition.ts'
 import { limits } from '../limits.ts'
 import { hasProposalId, readCommandTerm, readEpoch, readLowWatermark, readSequence } from './command-prefix.ts'
 import { Consensus } from './consensus.ts'
@@ -18,7 +20,7 @@ const electionTicks = 10
 /** Creates member 1 of three, or of five with the fast path, and records the messages that it sends. */
 function member(
   apply: ConsensusOptions['apply'] = () => undefined,
-  { groupsCommits = false, fast = false, logger = silentLogger } = {},
+  { groupsCommits = false, fast = false, logger = silentLogger, condition = new MemberCondition() } = {},
 ) {
   const storage = new MemoryStorage()
   const voters = fast ? [1n, 2n, 3n, 4n, 5n] : [1n, 2n, 3n]
@@ -44,6 +46,7 @@ function member(
   const disk = { synced: Promise.resolve(), syncs: 0 }
   const proposals = new Proposals({ memberId: 1n, wallMs: 0 })
   const consensus = new Consensus({
+    condition,
     memberId: 1n,
     node,
     storage,
@@ -548,3 +551,28 @@ test("a leader logs etcd's warning for each follower when a heartbeat is more th
   )
   assert.equal(consensus.lateHeartbeats, 1)
 })
+
+for (const name of ['agreed', 'damaged', 'halted', 'diskFailed', 'outvoted'] as const) {
+  test(`after the finding ${name}, the loop votes, acknowledges and applies only as the condition permits`, async (t) => {
+    const condition = new MemberCondition()
+    const apply = t.mock.fn(() => undefined)
+    const { consensus, sent, settled } = member(apply, { condition })
+    const receive = (message: Partial<Message> & Pick<Message, 'type'>): Promise<void> => {
+      consensus.step(newMessage({ from: 2n, to: 1n, term: 2, ...message }))
+      return settled()
+    }
+    const entryAt = (index: number) => [{ term: 2, index, type: 'normal' as const, data: Buffer.alloc(0) }]
+    await receive({ type: 'MsgApp', index: 1, logTerm: 1, entries: entryAt(2) })
+    sent.length = 0
+    condition.report(findings[name])
+    await receive({ type: 'MsgApp', index: 2, logTerm: 2, entries: entryAt(3), commit: 2 })
+    await receive({ type: 'MsgVote', term: 3, index: 3, logTerm: 2 })
+    consensus.tick()
+    consensus.campaign()
+    await settled()
+    const { votes, applies } = condition.permits
+    const hasSent = (wanted: string): boolean => sent.some(({ type }) => type === wanted)
+    assert.deepEqual(['MsgAppResp', 'MsgVoteResp', 'MsgVote'].map(hasSent), [votes, votes, votes && applies])
+    assert.equal(apply.mock.callCount() > 0, applies)
+  })
+}

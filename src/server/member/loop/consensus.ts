@@ -12,6 +12,8 @@
  * `StorageWork` handles the first two. This member's writes reach the core through `Proposer`, `GroupCommit`
  * decides when the leader appends them, and messages leave through `Outbox`.
  *
+ * The member's condition governs the storage: the first path needs the permit `votes`, and the second `applies`.
+ *
  * A disk failure stops the WAL permanently. Writes fail with `DiskFailed` and are not retried, because the state after
  * a failed fsync is unknown. Reads continue.
  *
@@ -19,6 +21,7 @@
  * Any other error in the loop is a bug and is fatal.
  */
 
+import { defined } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import type { ConfChange } from '../../../consensus/raft/conf-state.ts'
@@ -74,9 +77,6 @@ export class Consensus {
   /** Messages received before `start`. */
   #early: TracedMessage[] | undefined = []
   #stopped = false
-  #failure: Error | undefined
-  /** The damage that keeps this member from applying its log. */
-  #damage: Error | undefined
   /** With C-Raft, heartbeats bypass this loop, so a halted member campaigns like any other. */
   #leaderlessTicks = 0
   /** The `replicatedIndex` in the last heartbeat received. A leader of release 0.3 sends 0. */
@@ -130,7 +130,7 @@ export class Consensus {
   }
 
   get #isHalted(): boolean {
-    return this.#damage !== undefined
+    return !this.#options.condition.permits.applies
   }
 
   /** True if a halted member has no memory for further entries. It drops them, like a member that is far behind. */
@@ -278,9 +278,9 @@ export class Consensus {
   }
 
   #updateCandidacy(): void {
-    const { electionTimeoutMs, heartbeatIntervalMs } = this.#options
+    const { condition, electionTimeoutMs, heartbeatIntervalMs } = this.#options
     const isNeeded = this.#leaderlessTicks * heartbeatIntervalMs >= haltedCampaignTimeouts * electionTimeoutMs
-    this.#node.setStalled(this.disk.isStalled || (this.#isHalted && !isNeeded))
+    this.#node.setStalled(!condition.permits.votes || this.disk.isStalled || (this.#isHalted && !isNeeded))
   }
 
   /** Schedules a step after a caller, such as the multi-region code, passed input directly to the Raft core. */
@@ -391,7 +391,8 @@ export class Consensus {
 
   /** @param span the change's span, if it is traced */
   proposeConfChange(change: ConfChange, span?: Span): ProposeResult {
-    if (this.#stopped || this.#failure !== undefined || this.#isHalted) return { ok: false, dropped: 'noLeader' }
+    if (this.#stopped || this.#options.condition.checkProposal() !== undefined)
+      return { ok: false, dropped: 'noLeader' }
     const proposed = this.#node.proposeConfChange(change)
     if (span !== undefined && proposed.ok) {
       const { isLeader, term, lastIndex } = this.#position()
@@ -472,19 +473,15 @@ export class Consensus {
 
   #checkReadable(): Reason | undefined {
     if (this.#stopped) return 'Stopped'
-    if (this.#isHalted) return 'StateDamaged'
+    if (this.#isHalted) return this.#options.condition.check('applies')?.reason
     return this.isBlockedByDisk ? 'DiskStalled' : undefined
-  }
-
-  #failureError(): RequestError {
-    return new RequestError(this.#isHalted ? 'StateDamaged' : 'DiskFailed', { cause: this.#damage ?? this.#failure })
   }
 
   #checkWritable(): RequestError | undefined {
     if (this.#stopped) return new RequestError('Stopped')
-    if (this.#failure !== undefined || this.#isHalted) return this.#failureError()
-    if (this.isBlockedByDisk) return new RequestError('DiskStalled')
-    return undefined
+    return (
+      this.#options.condition.checkProposal() ?? (this.isBlockedByDisk ? new RequestError('DiskStalled') : undefined)
+    )
   }
 
   /**
@@ -600,18 +597,12 @@ export class Consensus {
 
   /** Rejects all writes from now on. Also called when the engine's disk fails, or damage halts the member. */
   onDiskFailure(cause: unknown): void {
-    if (this.#failure !== undefined) return
+    const { condition, reads, onDiskFailure } = this.#options
     const error = cause instanceof Error ? cause : new Error('the disk failed', { cause })
-    if (isStateDamage(error)) {
-      if (this.#isHalted) return
-      this.#damage = error
-      this.#work.halt()
-      this.#options.reads.failAll('StateDamaged')
-    } else {
-      this.#failure = error
-      this.#work.fail()
-    }
-    this.proposer.failAll(() => this.#failureError())
-    this.#options.onDiskFailure(error)
+    if (condition.is('diskFailed') || (condition.isHalted && isStateDamage(error))) return
+    onDiskFailure(error)
+    const { reason } = defined(condition.checkProposal(), 'the condition reflects a failure of the storage')
+    if (condition.isHalted) reads.failAll('StateDamaged')
+    this.proposer.failAll(() => new RequestError(reason, { cause: error }))
   }
 }

@@ -24,7 +24,7 @@ function isFastVote({ type }: Message): boolean {
 
 /** Runs the Raft core's append and apply messages, and delivers their responses once the work is done. */
 export class StorageWork {
-  /** The memory of the entries that were appended after `halt`. */
+  /** The memory of the entries that were appended while the member may not apply them. */
   unappliedBytes = 0
   readonly #options: ConsensusOptions
   readonly #loop: StorageLoop
@@ -36,8 +36,6 @@ export class StorageWork {
   #written: { readonly term: number; readonly vote: bigint }
   /** Resolves when the latest write that needs a sync is durable. */
   #lastSync: Promise<void> = Promise.resolve()
-  #failed = false
-  #isHalted = false
   /** Wakes `settled` when some work completes. */
   #onWorkDone: () => void = () => undefined
 
@@ -45,27 +43,17 @@ export class StorageWork {
     this.#options = options
     this.#loop = loop
     this.#written = options.storage.initialState().hardState
+    options.condition.listen(() => this.#onWorkDone())
   }
 
   get #spans(): EntrySpans | undefined {
     return this.#options.spans?.entries
   }
 
-  /** Stops all further appends. */
-  fail(): void {
-    this.#failed = true
-    this.#onWorkDone()
-  }
-
-  /** Stops all further applies. Appends go on. */
-  halt(): void {
-    this.#isHalted = true
-    this.#onWorkDone()
-  }
-
-  /** Resolves when no work is in flight. After `fail` or `halt` it ignores an apply, which may wait for the engine forever. */
+  /** Resolves when no work is in flight. It ignores the work that a disk failure or a halt has left unfinished. */
   async settled(): Promise<void> {
-    while ((this.#appendsInFlight > 0 || (this.#applying && !this.#isHalted)) && !this.#failed) {
+    const { condition } = this.#options
+    while ((this.#appendsInFlight > 0 || (this.#applying && !condition.isHalted)) && !condition.is('diskFailed')) {
       await new Promise<void>((resolve) => {
         this.#onWorkDone = resolve
       })
@@ -78,10 +66,11 @@ export class StorageWork {
    * leader relies on the commit index that it reports.
    */
   append(message: Message): void {
-    const { log, storage, observe, nowMs } = this.#options
+    const { condition, log, storage, observe, nowMs } = this.#options
     const { entries, slots, term, vote, commit } = message
-    if (this.#failed) return
-    if (this.#isHalted && entries.length > 0) this.unappliedBytes += memoryBytes(message)
+    // Every vote and acknowledgement is a response to one of these messages.
+    if (!condition.permits.votes) return
+    if (!condition.permits.applies && entries.length > 0) this.unappliedBytes += memoryBytes(message)
     const changed = term !== 0 || vote !== 0n || commit !== 0
     const hardState = changed ? { term, vote, commit } : undefined
     const changesTermOrVote = changed && (term !== this.#written.term || vote !== this.#written.vote)
@@ -122,7 +111,7 @@ export class StorageWork {
   }
 
   #applyNext(): void {
-    while (!this.#applying && !this.#isHalted) {
+    while (!this.#applying && this.#options.condition.permits.applies) {
       const message = this.#toApply.shift()
       if (message === undefined) return
       const { apply, observe, nowMs } = this.#options

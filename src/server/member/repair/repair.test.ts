@@ -23,7 +23,7 @@ test("a member without a state accepts only the requested snapshot, which reache
     needsFastPath: false,
   }
   const condition = new MemberCondition()
-  condition.report({ kind: 'stateless', damage: 'it is missing' })
+  condition.report({ kind: 'stateless', damage: { message: 'it is missing', mayPass: false } })
   const requests: StateRequest[] = []
   const stop = new AbortController()
   const repair = new Repair({

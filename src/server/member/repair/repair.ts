@@ -18,7 +18,14 @@ import type { PeerLink } from '../peers/peer-link.ts'
 import { askCondition, type PeerReport, requestState } from './calls.ts'
 import { planRepair, type RepairSituation } from './plan.ts'
 import { countRecentRepairs, type RepairHistory } from './records.ts'
-import { adviceFor, describeObstacle, type RepairObstacle, type RepairProgress, waitingAdvice } from './status.ts'
+import {
+  adviceFor,
+  describeObstacle,
+  type RepairObstacle,
+  type RepairProgress,
+  readErrorAdvice,
+  waitingAdvice,
+} from './status.ts'
 
 const firstPollMs = 50
 const pollMs = 1_000
@@ -129,13 +136,15 @@ export class Repair {
   }
 
   async #advance(peers: readonly PeerReport[]): Promise<void> {
-    const { config, target, history, clock, signal } = this.#options
+    const { config, condition, target, history, clock, signal } = this.#options
     const recentRepairs = countRecentRepairs(history, clock.wallMs())
     const plan = planRepair({ ...(await target.describe(peers)), autoRepair: config.autoRepair, recentRepairs, peers })
-    if (signal.aborted) return
+    if (signal.aborted || !condition.needsRepair) return
+    const hadHealthierPeer = this.hasHealthierPeer
     this.hasHealthierPeer = peers.some(
       ({ condition: other }) => conditionTable[other].serves && conditionTable[other].leads,
     )
+    if (this.hasHealthierPeer !== hadHealthierPeer) this.#options.onProgress()
     if (plan.kind === 'impossible') this.#onObstacle(plan.obstacle)
     else if (plan.kind === 'wait') this.#onWait(plan.reason)
     else if (plan.leader.id !== this.#retry.leader || clock.monotonicMs() >= this.#retry.atMs) {
@@ -146,7 +155,9 @@ export class Repair {
 
   /** Resolves once the state is installed, or if the leader declines. */
   async #fetch(leader: PeerReport): Promise<void> {
-    const { peers, target, clock, logger, signal } = this.#options
+    const { condition, peers, target, clock, logger, signal } = this.#options
+    // A read error may have passed while the log was verified.
+    if (!condition.needsRepair) return
     const attempt: Attempt = { leader, decided: new AbortController() }
     this.#attempt = attempt
     const refusal = await requestState(peers, leader, target.hasCheckedLog).catch(errorMessage)
@@ -176,7 +187,7 @@ export class Repair {
     if (this.progress.phase !== 'waiting') this.#setProgress({ phase: 'waiting' })
     if (reason === this.#loggedWait || clock.monotonicMs() - this.#startMs < discoveryMs) return
     this.#loggedWait = reason
-    logger.error('no healthy peer can repair this member yet', { reason, advice: waitingAdvice })
+    logger.error('no healthy peer can repair this member yet', { reason, advice: this.#advise(waitingAdvice) })
   }
 
   #onObstacle(obstacle: RepairObstacle): void {
@@ -184,9 +195,13 @@ export class Repair {
     const { config, logger } = this.#options
     logger.error('this member cannot repair itself', {
       reason: describeObstacle(obstacle),
-      advice: adviceFor(obstacle, config.name, config.advertisePeerUrls),
+      advice: this.#advise(adviceFor(obstacle, config.name, config.advertisePeerUrls)),
     })
     this.#setProgress({ phase: 'impossible', obstacle })
+  }
+
+  #advise(remedy: string): string {
+    return this.#options.condition.facts.damage?.mayPass ? `${readErrorAdvice}. If the error lasts, ${remedy}` : remedy
   }
 
   #setProgress(progress: RepairProgress): void {

@@ -8,13 +8,13 @@ import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
-import { conditionTable } from '../condition/permits.ts'
 import type { Log } from '../loop/log.ts'
 import type { Member } from '../member.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import { estimateSpaceForRows } from '../transfer/receiver-space.ts'
 import { callSwap, type PeerReport } from './calls.ts'
 import { chooseSuccessor } from './plan.ts'
+import { assertPromisesKept, type Promises, readPromises } from './promises.ts'
 import type { RepairTarget } from './repair.ts'
 
 /** A failed transfer of leadership pauses writes for an election timeout. */
@@ -39,8 +39,6 @@ export class RunningTarget implements RepairTarget {
   #earlierCommit: number
   /** The peers that were running when this member last started a scrub. */
   #scrubbedWith: string | undefined
-  /** The peers that serve clients, or undefined before the first round. */
-  #serving: bigint[] | undefined
   #stepDownAtMs = 0
 
   constructor(options: RunningTargetOptions) {
@@ -57,7 +55,6 @@ export class RunningTarget implements RepairTarget {
 
   async onReports(peers: readonly PeerReport[]): Promise<void> {
     const { condition, consensus, background, isLeader } = this.#options.member
-    this.#serving = peers.flatMap((peer) => (conditionTable[peer.condition].serves ? [peer.id] : []))
     // Another set of members may settle which hash is the right one.
     const running = peers
       .map(({ id }) => id)
@@ -138,15 +135,6 @@ export class RunningTarget implements RepairTarget {
     return index >= consensus.status().lastIndex ? 'restart' : 'wait'
   }
 
-  /** True if a halted member can try its state again. That may fail, so no working quorum must depend on the member. */
-  async mayReopen(): Promise<boolean> {
-    const { member } = this.#options
-    const serving = this.#serving
-    if (serving === undefined || (serving.length > 0 && !member.isQuorum(serving))) return false
-    // A dispute is not stored, and would be forgotten.
-    return !member.condition.is('disputed') && member.background.scrubber.prepareLogsForReopen()
-  }
-
   /**
    * Only a running member can replace a damaged segment. A halted one does that in its swap (`keepLog`), which takes a
    * state that covers the segment.
@@ -197,14 +185,32 @@ export async function keepLog({ storage, machine, truncator }: Member, log: Log,
   await log.release(index)
 }
 
+/** The promises of a stopped member that must survive the swap to a state. */
+export function promisesToKeep({ storage, consensus }: Member, { index, term }: Snapshot, isRepair: boolean): Promises {
+  const promises = readPromises(storage)
+  // Raft's own snapshot also replaces a log that contradicts it, whose later entries can never commit (Raft paper 7).
+  const isSuperseded = !isRepair && consensus.entry(index)?.term !== term
+  // A new leader may have overwritten the end of the stored log with fewer entries, which are not yet stored.
+  const lastIndex = Math.min(promises.lastIndex, consensus.status().lastIndex)
+  return { ...promises, lastIndex: isSuperseded ? index : lastIndex }
+}
+
 /** Replaces the log of a stopped member with a state that covers it. Fast path slots above the state are kept. */
-export async function restartLog(member: Member, log: Log, snapshot: Snapshot, senderTerm: number): Promise<void> {
+export async function restartLog(
+  member: Member,
+  log: Log,
+  snapshot: Snapshot,
+  senderTerm: number,
+  promises: Promises,
+): Promise<void> {
   const { term, vote, commit } = member.consensus.status()
   assert(commit <= snapshot.index, 'a received snapshot covers all committed entries', commit, snapshot.index)
+  const hardState = { term: Math.max(term, senderTerm), vote: senderTerm > term ? 0n : vote, commit: snapshot.index }
+  assertPromisesKept(promises, { ...hardState, lastIndex: snapshot.index })
   await log.append({
     entries: [],
     snapshot: { index: snapshot.index, term: snapshot.term, data: encodeConfState(snapshot.confState) },
-    hardState: { term: Math.max(term, senderTerm), vote: senderTerm > term ? 0n : vote, commit: snapshot.index },
+    hardState,
     mustSync: true,
   })
 }

@@ -9,6 +9,7 @@ import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { Wal, type WalOptions } from '../../../storage/wal/wal.ts'
 import type { PeerReport } from './calls.ts'
 import { type LogPlan, lastCommitted, type OwnLog, possibleMembers } from './log-plan.ts'
+import { assertPromisesKept, type Promises } from './promises.ts'
 import { discoveryMs, type RepairTarget } from './repair.ts'
 
 export class StatelessTarget implements RepairTarget {
@@ -48,7 +49,17 @@ export class StatelessTarget implements RepairTarget {
     return fetch()
   }
 
-  async writeLog(options: WalOptions, { index, term, confState }: Snapshot, plan: LogPlan): Promise<void> {
+  /** The entries after a contradiction with the state can never commit. */
+  promisesToKeep({ index, term }: Snapshot): Promises {
+    const { hardState, snapshot, entries } = this.log
+    const isSuperseded = index > hardState.commit && entries.some((own) => own.index === index && own.term !== term)
+    return { ...hardState, lastIndex: isSuperseded ? index : (entries.at(-1) ?? snapshot).index }
+  }
+
+  async writeLog(options: WalOptions, state: Snapshot, plan: LogPlan): Promise<void> {
+    const { index, term, confState } = state
+    const promises = this.promisesToKeep(state)
+    assertPromisesKept(promises, { ...plan.hardState, lastIndex: plan.keepsEntries ? promises.lastIndex : index })
     const snapshot = plan.keepsEntries ? undefined : { index, term, data: encodeConfState(confState) }
     // The log keeps its format, because only the state shows whether the flags may change it.
     const { wal } = await Wal.open({ ...options, fastPath: this.log.needsFastPath })

@@ -10,13 +10,19 @@ import type { ScrubStatus } from '../../../generated/keelson/scrub.ts'
 import { type Clock, sleep, whenAborted } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import { damageError } from '../../../storage/engine/damage.ts'
+import { damageError, readError } from '../../../storage/engine/damage.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import type { WrittenSegment } from '../../../storage/wal/verify-segment.ts'
 import type { HistoryCheck } from '../history/history-check.ts'
 import { DirectoryCheck } from './directory-check.ts'
 import { noScrubRecord, readScrubRecord, type ScrubRecord, writeScrubRecord } from './scrub-record.ts'
-import { type ScrubbedFile, type ScrubbedLog, type VerifyFiles, verifyInThread } from './verify-files.ts'
+import {
+  type ScrubbedFile,
+  type ScrubbedLog,
+  type VerifiedFile,
+  type VerifyFiles,
+  verifyInThread,
+} from './verify-files.ts'
 
 const MiB = 1024 * 1024
 const checkIntervalMs = 2_000
@@ -80,6 +86,9 @@ export class Scrubber {
   #record = noScrubRecord
   #watching: Promise<void> | undefined
   #verifyingLogs: Promise<void> | undefined
+  #rechecking: Promise<unknown> | undefined
+  /** The retired segments, if nothing but read errors has retired them. */
+  #unreadableSegments: ScrubbedFile[] | undefined
   #scrub: { readonly status: Status; readonly canceled: AbortController; readonly done: Promise<void> } | undefined
 
   constructor(options: ScrubberOptions) {
@@ -116,7 +125,7 @@ export class Scrubber {
   async close(): Promise<void> {
     this.#stopped.abort()
     this.#scrub?.canceled.abort()
-    await Promise.all([this.#watching, this.#verifyingLogs, this.#scrub?.done])
+    await Promise.all([this.#watching, this.#verifyingLogs, this.#rechecking, this.#scrub?.done])
   }
 
   /** Starts a scrub of all files. It replaces a running one, which may have passed a file before that was damaged. */
@@ -142,6 +151,44 @@ export class Scrubber {
       await this.#verifyingLogs
     }
     return !signal.aborted && !this.#hasDamagedLog
+  }
+
+  /**
+   * Verifies the state after a read error. Returns true if neither this check nor another reader has met damage meanwhile.
+   * @param withLogs also requires logs that can be opened again
+   * @throws an error that is not damage, also after `close`
+   */
+  recheck({ withLogs }: { readonly withLogs: boolean }): Promise<boolean> {
+    const { signal } = this.#stopped
+    const result = this.#recheckState(signal).then((isIntact) => isIntact && (!withLogs || this.#recheckLogs(signal)))
+    this.#rechecking = Promise.allSettled([result])
+    return result
+  }
+
+  async #recheckState(signal: AbortSignal): Promise<boolean> {
+    signal.throwIfAborted()
+    const { engine } = this.#options
+    const { reports } = engine.damage
+    // Both steps may write.
+    if (engine.failure === undefined) {
+      await engine.memtables?.retryFlush()
+      await this.#verifyMetadata({ ...idle })
+    }
+    const job = { files: this.#listTables(0), bytesPerSecond: requestedRate.bytesPerSecond }
+    for await (const table of this.#verifyFiles(job, signal)) if (this.#reportTable(table) !== undefined) break
+    return engine.damage.reports === reports
+  }
+
+  /** A halted member cannot replace a retired segment, and need not if that segment is readable again. */
+  async #recheckLogs(signal: AbortSignal): Promise<boolean> {
+    if (await this.prepareLogsForReopen()) return true
+    if (this.#unreadableSegments === undefined) return false
+    const files = [...this.#unreadableSegments, ...this.#listSegments()]
+    const job = { files, bytesPerSecond: requestedRate.bytesPerSecond }
+    for await (const { file, fault } of this.#verifyFiles(job, signal)) {
+      if (fault !== undefined && this.#logs.some((log) => log.holds(file.path))) return false
+    }
+    return this.#unreadableSegments !== undefined
   }
 
   /** Returns the status of the latest scrub once that has finished, or after `waitMs`. */
@@ -209,28 +256,25 @@ export class Scrubber {
   }
 
   async #run({ bytesPerSecond, pagePauseMs, lastTable }: Plan, status: Status, signal: AbortSignal): Promise<void> {
-    const { clock, logger, engine } = this.#options
+    const { clock, logger } = this.#options
     signal.throwIfAborted()
     if (!this.#isOnDisk) throw new Error('this member keeps its files in memory')
     await this.#checkDirectories()
     await this.#verifyMetadata(status)
-    const files = this.#listFiles(lastTable)
+    const files = [...this.#listSegments(), ...this.#listTables(lastTable)]
     status.totalBytes = files.reduce((sum, { bytes }) => sum + bytes, 0)
     const segmentDamage: string[] = []
-    for await (const { file, fault } of this.#verifyFiles({ files, bytesPerSecond }, signal)) {
+    for await (const { file, fault, isUnreadable } of this.#verifyFiles({ files, bytesPerSecond }, signal)) {
       status.verifiedBytes += file.bytes
       this.counters.verifiedBytes += file.bytes
       const damage = `${file.path} is damaged: ${fault}`
       if (file.kind === 'segment') {
-        if (fault !== undefined && (await this.#retire(file, fault))) segmentDamage.push(damage)
+        if (fault !== undefined && (await this.#retire(file, fault, isUnreadable))) segmentDamage.push(damage)
         continue
       }
-      const name = basename(file.path)
-      if (fault !== undefined && engine.liveFiles?.tables().has(name)) {
-        const { message } = engine.damage.report(damageError(engine.directory, `${name}: ${fault}`))
-        status.damage = [...status.damage, message]
-      }
-      await this.#save({ ...this.#record, lastTable: tableNumber(name) })
+      const message = this.#reportTable({ file, fault, isUnreadable })
+      if (message !== undefined) status.damage = [...status.damage, message]
+      await this.#save({ ...this.#record, lastTable: tableNumber(basename(file.path)) })
     }
     if (await this.#waitForLogRepair(signal)) status.repaired = [...status.repaired, ...segmentDamage]
     else status.damage = [...status.damage, ...segmentDamage, neededSegmentAdvice]
@@ -239,6 +283,14 @@ export class Scrubber {
     await this.#compareWithPeers(status, pagePauseMs, signal)
     status.complete = true
     logger.info('finished a scrub', { files: files.length, bytes: status.totalBytes, damage: status.damage })
+  }
+
+  /** Returns the damage, unless the table is intact or no longer in use. */
+  #reportTable({ file, fault, isUnreadable }: VerifiedFile): string | undefined {
+    const { liveFiles, damage, directory } = this.#options.engine
+    const name = basename(file.path)
+    if (fault === undefined || !liveFiles?.tables().has(name)) return undefined
+    return damage.report((isUnreadable ? readError : damageError)(directory, `${name}: ${fault}`)).message
   }
 
   /** Checksums do not reveal intact rows that are the wrong ones. */
@@ -266,33 +318,36 @@ export class Scrubber {
 
   async #verifyLogs(signal: AbortSignal): Promise<void> {
     const { bytesPerSecond } = requestedRate
-    for await (const { file, fault } of this.#verifyFiles({ files: this.#listSegments(), bytesPerSecond }, signal)) {
-      if (file.kind === 'segment' && fault !== undefined) await this.#retire(file, fault)
+    for await (const { file, fault, isUnreadable } of this.#verifyFiles(
+      { files: this.#listSegments(), bytesPerSecond },
+      signal,
+    )) {
+      if (file.kind === 'segment' && fault !== undefined) await this.#retire(file, fault, isUnreadable)
     }
   }
 
   #listSegments(): ScrubbedFile[] {
-    return this.#logs.flatMap(({ segments }) => segments).map((segment) => ({ kind: 'segment', ...segment }))
+    return this.#logs.flatMap(({ segments }) => segments).map(toScrubbedFile)
   }
 
-  #listFiles(lastTable: number): ScrubbedFile[] {
+  #listTables(lastTable: number): ScrubbedFile[] {
     const { engine } = this.#options
-    const tables = [...(engine.liveFiles?.tables() ?? [])]
+    return [...(engine.liveFiles?.tables() ?? [])]
       .filter(([name]) => tableNumber(name) > lastTable)
       .sort(([a], [b]) => tableNumber(a) - tableNumber(b))
-    return [
-      ...this.#listSegments(),
-      ...tables.map(([name, bytes]): ScrubbedFile => ({ kind: 'table', path: join(engine.directory, name), bytes })),
-    ]
+      .map(([name, bytes]) => ({ kind: 'table', path: join(engine.directory, name), bytes }))
   }
 
   /** Returns false if the segment is no longer in use. The log's owner deletes it if it needs a new snapshot marker first. */
-  async #retire({ path, sequence }: WrittenSegment, reason: string): Promise<boolean> {
+  async #retire({ path, sequence }: WrittenSegment, reason: string, isUnreadable = false): Promise<boolean> {
     const { logger } = this.#options
     const wal = this.#logs.find(({ segments }) => segments.some((segment) => segment.path === path))
     if (wal === undefined) return false
     this.counters.logRepairs++
     logger.warn('replacing a damaged WAL segment', { file: path, reason, advice: 'check the disk' })
+    const earlier = this.#hasDamagedLog ? this.#unreadableSegments : []
+    const retiring = wal.segments.filter((segment) => segment.sequence <= sequence).map(toScrubbedFile)
+    this.#unreadableSegments = isUnreadable ? earlier?.concat(retiring) : undefined
     await wal.retire(sequence)
     await wal.release(0)
     return true
@@ -316,6 +371,10 @@ export class Scrubber {
       logger.debug('cannot save the progress of the scrub', { error }),
     )
   }
+}
+
+function toScrubbedFile(segment: WrittenSegment): ScrubbedFile {
+  return { kind: 'segment', ...segment }
 }
 
 function tableNumber(name: string): number {

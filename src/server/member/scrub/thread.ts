@@ -5,7 +5,7 @@ import { defined } from '../../../base/assert.ts'
 import { deviceReader } from '../../../platform/io/device-reader.ts'
 import { exitThread } from '../../../platform/io/exit-thread.ts'
 import { enableHardwareCrc } from '../../../platform/io/hardware-crc.ts'
-import { findFault } from '../../../storage/engine/damage.ts'
+import { findFaultError, isReadError } from '../../../storage/engine/damage.ts'
 import { verifyTable } from '../../../storage/engine/rocksdb-table.ts'
 import { verifySegment } from '../../../storage/wal/verify-segment.ts'
 import type { ScrubJob, VerifiedFile } from './verify-files.ts'
@@ -20,11 +20,11 @@ port.on('message', () => stopped.abort())
 // The main thread has already logged it if there are no hardware checksums.
 enableHardwareCrc({ info: () => undefined })
 for (const file of files) {
-  const fault = await findFault(() =>
+  const fault = await findFaultError(() =>
     file.kind === 'table'
       ? verifyTable(file.path, file.bytes, pace, deviceReader)
       : verifySegment(deviceReader, file, pace),
   )
-  port.postMessage({ file, fault } satisfies VerifiedFile)
+  port.postMessage({ file, fault: fault?.message, isUnreadable: isReadError(fault) } satisfies VerifiedFile)
 }
 exitThread()

@@ -4,7 +4,7 @@ import { Worker } from 'node:worker_threads'
 import type { WrittenSegment } from '../../../storage/wal/verify-segment.ts'
 import type { Wal } from '../../../storage/wal/wal.ts'
 
-export type ScrubbedLog = Pick<Wal, 'directory' | 'segments' | 'retire' | 'hasRetiredSegments' | 'release'>
+export type ScrubbedLog = Pick<Wal, 'directory' | 'segments' | 'holds' | 'retire' | 'hasRetiredSegments' | 'release'>
 
 export type ScrubbedFile =
   | { readonly kind: 'table'; readonly path: string; readonly bytes: number }
@@ -19,6 +19,8 @@ export interface VerifiedFile {
   readonly file: ScrubbedFile
   /** Undefined if the file is intact. */
   readonly fault: string | undefined
+  /** True if the fault is a read error. */
+  readonly isUnreadable: boolean
 }
 
 /**

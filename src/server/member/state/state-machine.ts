@@ -54,7 +54,10 @@ import { applySourceChanges, applyStateChange, checkReplicaPhase } from './repli
 
 export interface StateMachineOptions {
   readonly engine: Engine
-  readonly store: Omit<StoreOptions, 'engine' | 'leases' | 'counts' | 'provenRows' | 'flush' | `on${string}`>
+  readonly store: Omit<
+    StoreOptions,
+    'engine' | 'leases' | 'counts' | 'provenRows' | 'loadFailure' | 'flush' | `on${string}`
+  >
   readonly writeBehindBytes: NonNullable<WriteBehindOptions['maxPendingBytes']>
   /** Watch responses of this size or more are fragmented for watchers that allow it. */
   readonly watchFragmentBytes: number
@@ -195,8 +198,12 @@ export class StateMachine {
     })
   }
 
-  /** Loads the state from the engine. Fails if rows are missing. */
-  static async open(options: StateMachineOptions): Promise<StateMachine> {
+  /**
+   * Loads the state from the engine. Fails if rows are missing.
+   * @param loadFailure the damage that has failed an earlier call. The keys, leases and quotas are then left out. Such a
+   * state is enough to vote, but nothing may be applied to it.
+   */
+  static async open(options: StateMachineOptions, loadFailure?: Error): Promise<StateMachine> {
     const { engine } = options
     const applied = await readApplied(engine)
     assert(applied !== undefined, 'an engine is bootstrapped before it is opened', engine.directory)
@@ -205,7 +212,8 @@ export class StateMachine {
     const auth = new AuthStore(counts)
     const membership = new Membership(counts)
     const alarms = new Alarms(counts)
-    await leases.restore(engine)
+    const isComplete = loadFailure === undefined
+    if (isComplete) await leases.restore(engine)
     await auth.restore(engine)
     await membership.restore(engine)
     await alarms.restore(engine)
@@ -216,6 +224,7 @@ export class StateMachine {
       engine,
       leases,
       counts,
+      loadFailure,
       provenRows: reasonToCount === undefined ? new RowCounter(applied.rows).of('revisions') : undefined,
       flush: () => {
         assert(machine !== undefined, 'background work begins after the start')
@@ -225,9 +234,9 @@ export class StateMachine {
       onFailure: (error) => options.emit({ type: 'storageFailed', error }),
       onCheckpointFailed: (error) => options.emit({ type: 'checkpointFailed', error }),
     })
-    verifyRowCounts(applied.rows, counts, engine.directory)
+    verifyRowCounts(applied.rows, counts, engine.directory, isComplete ? [] : ['leases', 'history', 'revisions'])
     const quotas = new Quotas(store)
-    await quotas.restore(engine)
+    if (isComplete) await quotas.restore(engine)
     machine = new StateMachine(options, {
       store,
       leases,
@@ -415,6 +424,7 @@ export class StateMachine {
   }
 
   #push(ops: readonly EngineWrite[]): void {
+    assert(this.store.loadFailure === undefined, 'a state that is partly loaded is never written')
     this.#writeBehind.push({
       ops,
       applied: {

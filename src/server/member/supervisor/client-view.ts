@@ -32,6 +32,8 @@ export class ClientView {
   tryToShow(member: Member): boolean {
     const earlier = this.#hidden?.predecessor.machine
     if (member.machine.appliedIndex < (earlier?.appliedIndex ?? 0)) return false
+    // The predecessor's watches need the keys.
+    if (earlier !== undefined && member.machine.store.loadFailure !== undefined) return false
     this.current = member
     this.#hidden?.end()
     this.#hidden = undefined

@@ -17,7 +17,7 @@ import { RequestError } from '../../../base/errors.ts'
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { sleep } from '../../../platform/io/clock.ts'
 import type { Resources } from '../../../resources/resources.ts'
-import { isReadError, isStateDamage } from '../../../storage/engine/damage.ts'
+import { isStateDamage } from '../../../storage/engine/damage.ts'
 import { StorageError } from '../../../storage/engine/storage-error.ts'
 import { readLog } from '../../../storage/wal/reader.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
@@ -25,17 +25,18 @@ import type { BulkJobs } from '../bulk/bulk-jobs.ts'
 import type { StateCopies } from '../bulk/state-copies.ts'
 import { HistoryDiverged, Markers, type Verdict } from '../condition/markers.ts'
 import { MemberCondition } from '../condition/member-condition.ts'
-import { type Action, mayDiffer } from '../condition/transitions.ts'
+import { type Action, awaitsFiles, type Damage, mayDiffer, toDamage } from '../condition/transitions.ts'
 import { stateDirectories } from '../data-files.ts'
 import type { Log } from '../loop/log.ts'
 import type { Member } from '../member.ts'
 import { openMember } from '../open-member.ts'
 import { isRepairSnapshot, type PeerReport } from '../repair/calls.ts'
 import { compareLogs, planLog } from '../repair/log-plan.ts'
-import { isReadable, listNames, watchForReturn } from '../repair/read-error.ts'
+import { assertPromisesKept, type Promises, readPromises } from '../repair/promises.ts'
+import { findUnreadable, listNames, watchForReturn } from '../repair/read-error.ts'
 import { addRepair, noRepairs, readHistory, writeHistory } from '../repair/records.ts'
-import { discoveryMs, Repair } from '../repair/repair.ts'
-import { keepLog, RunningTarget, restartLog } from '../repair/running-target.ts'
+import { Repair } from '../repair/repair.ts'
+import { keepLog, promisesToKeep, RunningTarget, restartLog } from '../repair/running-target.ts'
 import { StatelessTarget } from '../repair/stateless-target.ts'
 import { RepairImpossible, type RepairStatus } from '../repair/status.ts'
 import { decodeIdentity } from '../start/bootstrap.ts'
@@ -53,7 +54,8 @@ import { PeerPort } from './peer-port.ts'
 import { receiveState } from './receive-state.ts'
 
 const replayPollMs = 10
-const maxReopenDelayMs = 10 * 60_000
+/** The delay between the checks of unreadable files. It also grows across relapses, until a quiet period has passed. */
+const recheck = { firstMs: 2_000, maxMs: 16_000, quietMs: 60_000 }
 
 export interface SupervisorOptions extends HostOptions {
   readonly directory: LockedDataDirectory
@@ -72,6 +74,12 @@ interface Generation {
   repair?: Repair | undefined
 }
 
+/** created -> opening -> opened -> running, and from any of them to stopping. While opening, a failure rejects `open`. */
+type Phase = { readonly fail: (error: unknown) => void } & (
+  | { readonly name: 'opening'; readonly onOpened: () => void }
+  | { readonly name: 'created' | 'opened' | 'running' | 'stopping' }
+)
+
 /** Receives a snapshot, and then calls `install`. */
 type Receive = (install: () => Promise<void>) => Promise<void>
 
@@ -89,14 +97,13 @@ export class Supervisor {
   #forceNewCluster: StartConfig['forceNewCluster'] = false
   /** The verdict of an earlier process, until it is lifted. */
   #verdict: Verdict | undefined
-  /** Settles `open`. Undefined once the first member has opened. */
-  #opening: { readonly resolve: () => void; readonly reject: (error: unknown) => void } | undefined
+  #phase: Phase
   /** The latest run of steps 2 and 3, and the latest write of a marker. Neither rejects. */
   #switching = Promise.resolve()
   #marking = Promise.resolve()
-  #reopens = 0
-  #isStarted = false
-  #isStopping = false
+  #rechecks = { count: 0, lastMs: 0 }
+  /** The comparison of the member that last ran on this state, until another member has opened it. */
+  #reopenedHistory: Member['history'] | undefined
   #hasServed = false
   #onServing: () => void = () => undefined
   /** Resolves once a member has published its name and URLs, and may serve clients. */
@@ -106,13 +113,16 @@ export class Supervisor {
 
   constructor(options: SupervisorOptions) {
     this.#options = options
+    this.#phase = { name: 'created', fail: options.onFatal }
     this.#markers = new Markers(options.files, options.directory.member)
     this.port = new PeerPort(options, {
       member: () =>
         this.#isStopping || !this.#generation?.closed.signal.aborted ? this.#generation?.member : undefined,
       // The advice for a removed member is to delete its data, which an outvoted member must keep.
-      onRemoved: () =>
-        this.#verdict ? this.#opening?.reject(new HistoryDiverged(this.#verdict)) : options.onRemoved(),
+      onRemoved: () => {
+        if (this.#verdict === undefined) options.onRemoved()
+        else if (this.#phase.name === 'opening') this.#fail(new HistoryDiverged(this.#verdict))
+      },
       clusterVersion: () => this.view.latest?.clusterVersion(),
       onSnapshotOffer: (offer) => this.#onOffer(offer),
       onSnapshot: (message, chunks) => this.#onSnapshot(message, chunks),
@@ -121,6 +131,10 @@ export class Supervisor {
 
   get #current(): Generation {
     return defined(this.#generation, 'the supervisor has tried to open a state')
+  }
+
+  get #isStopping(): boolean {
+    return this.#phase.name === 'stopping'
   }
 
   get condition(): MemberCondition {
@@ -133,7 +147,7 @@ export class Supervisor {
 
   get status(): RepairStatus {
     const { condition, repair } = this.#current
-    const known = { damage: condition.facts.damage, repairs: this.#history.total }
+    const known = { damage: condition.facts.damage?.message ?? '', repairs: this.#history.total }
     return condition.needsRepair ? { phase: 'waiting', ...repair?.progress, ...known } : { phase: 'healthy', ...known }
   }
 
@@ -153,7 +167,7 @@ export class Supervisor {
     const { signal } = this.#options
     signal?.throwIfAborted()
     return new Promise((resolve, reject) => {
-      this.#opening = { resolve, reject }
+      this.#phase = { name: 'opening', onOpened: resolve, fail: reject }
       signal?.addEventListener('abort', () => reject(signal.reason), { once: true })
       this.#switch(async () => undefined).catch(reject)
     })
@@ -195,13 +209,15 @@ export class Supervisor {
       prepared = this.#current
       await prepared.member?.prepare(this.#options.tls)
     }
-    this.#isStarted = true
-    if (!this.#isStopping && !this.condition.is('outvoted')) this.#run(this.#current)
+    if (this.#isStopping || this.condition.is('outvoted')) return
+    assert(this.#phase.name === 'opened', 'a supervisor starts once, after it has opened', this.#phase.name)
+    this.#phase = { name: 'running', fail: this.#phase.fail }
+    this.#run(this.#current)
   }
 
   /** @throws Error if the engine cannot be closed */
   async stop(): Promise<void> {
-    this.#isStopping = true
+    this.#phase = { name: 'stopping', fail: this.#phase.fail }
     await this.#switching
     this.#generation?.closed.abort()
     await Promise.all([this.#generation?.member?.stop(), this.#options.bulkJobs.close()])
@@ -217,28 +233,28 @@ export class Supervisor {
     await this.#marking
   }
 
-  readonly #fail = (error: unknown): void => (this.#opening?.reject ?? this.#options.onFatal)(error)
+  readonly #fail = (error: unknown): void => this.#phase.fail(error)
 
   // --- Opening ---
 
-  /** Steps 2 and 3. `change` closes the member, and returns whether it has put a new state in place. */
-  #switch(change: () => Promise<'swapped' | undefined>): Promise<void> {
+  /** Steps 2 and 3. `change` closes the member, and returns the promises to keep if it has put a new state in place. */
+  #switch(change: () => Promise<Promises | undefined>): Promise<void> {
     if (this.#isStopping || this.#generation?.condition.is('outvoted')) throw new RequestError('Stopped')
     this.#generation?.closed.abort()
     this.view.hide()
     if (this.#generation?.member !== undefined) this.#options.onReplaced()
-    const switching = change().then((outcome) => this.#open(outcome !== 'swapped'))
+    const switching = change().then((swapped) => this.#open(swapped))
     this.#switching = switching.catch(this.#fail)
     return switching
   }
 
-  async #open(needsPreparing: boolean): Promise<void> {
+  async #open(swapped: Promises | undefined): Promise<void> {
     const { config, files, directory } = this.#options
     // Forcing a new cluster again would remove the members that were added since.
     const forceNewCluster = this.#generation === undefined && this.#forceNewCluster
     const condition = new MemberCondition()
     try {
-      if (needsPreparing) {
+      if (swapped === undefined) {
         const { bootstrapped } = await prepareStart({ ...this.#options, config: { ...config, forceNewCluster } })
         this.hasBootstrapped ||= bootstrapped
       }
@@ -246,16 +262,16 @@ export class Supervisor {
         await this.#markers.clearVerdict()
         await recordForceFlag(this.#options)
       }
-      await this.#openMember(condition)
+      await this.#openMember(condition, swapped)
     } catch (error) {
       if (!isStateDamage(error) || forceNewCluster !== false || !(await Wal.exists(files, directory.wal))) throw error
       // The wait has no end, and the controller must learn of an outvoted pod.
       if (this.#verdict !== undefined && config.managed) throw error
-      await this.#waitForState(condition, error.message)
+      await this.#waitForState(condition, toDamage(error))
     }
   }
 
-  async #openMember(condition: MemberCondition): Promise<void> {
+  async #openMember(condition: MemberCondition, swapped: Promises | undefined): Promise<void> {
     const { files, clock, logger, onFatal } = this.#options
     const damage = await this.#readDamage()
     const hasOtherHash = await this.#markers.needsScrub()
@@ -272,29 +288,41 @@ export class Supervisor {
     if (this.#hasServed) condition.report({ kind: 'inconclusive' })
     const wasRepaired = this.#generation?.member?.condition.needsRepair === true
     const generation = this.#begin(condition, member, new RunningTarget({ member, peers, files, clock, logger }))
+    if (swapped !== undefined) assertPromisesKept(swapped, readPromises(member.storage))
+    if (this.#reopenedHistory !== undefined) member.history.inheritDispute(this.#reopenedHistory)
+    this.#reopenedHistory = undefined
     condition.report({ kind: 'hashCompared', differs: hasOtherHash })
-    const { engine } = member.machine
-    if (damage !== undefined) engine.damage.report(new StorageError('Damaged', engine.directory, damage))
-    engine.damage.listen(({ message }) => condition.report({ kind: 'damaged', damage: message }))
+    const { engine, store } = member.machine
+    if (damage !== undefined)
+      engine.damage.report(
+        new StorageError(damage.mayPass ? 'Unreadable' : 'Damaged', engine.directory, damage.message),
+      )
+    engine.damage.listen((error) => condition.report({ kind: 'damaged', damage: toDamage(error) }))
+    if (store.loadFailure !== undefined) member.consensus.onDiskFailure(store.loadFailure)
     this.#showWhenCaughtUp(member, wasRepaired, generation.closed.signal).catch(onFatal)
     this.#publishStatus()
-    if (this.#isStarted && !this.#isStopping) this.#run(generation)
-    this.#opening?.resolve()
-    this.#opening = undefined
+    if (this.#phase.name === 'running') this.#run(generation)
+    else if (this.#phase.name === 'opening') {
+      this.#phase.onOpened()
+      this.#phase = { name: 'opened', fail: onFatal }
+    }
   }
 
-  /** A read error may have passed, and may have marked all members at once, so that none could repair the others. */
-  async #readDamage(): Promise<string | undefined> {
-    const { directory, logger } = this.#options
+  /** A read error that has passed since the last process recorded it needs no repair. */
+  async #readDamage(): Promise<Damage | undefined> {
     const damage = await this.#markers.readDamage()
-    if (damage === undefined || !isReadError(damage)) return damage
-    if (!(await isReadable(this.#options, stateDirectories(directory.member).current))) return damage
+    const { current } = stateDirectories(this.#options.directory.member)
+    if (!damage?.mayPass || (await findUnreadable(this.#options, current)) !== undefined) return damage
     await this.#markers.clearDamage()
-    logger.warn('the state is readable again', { error: damage, advice: 'check the disk' })
+    this.#logReadable(damage)
     return undefined
   }
 
-  async #waitForState(condition: MemberCondition, damage: string): Promise<void> {
+  #logReadable({ message }: Damage): void {
+    this.#options.logger.warn('the state is readable again', { error: message, advice: 'check the disk' })
+  }
+
+  async #waitForState(condition: MemberCondition, damage: Damage): Promise<void> {
     const { files, directory, clock } = this.#options
     const { metadata, state, entries, fastPath } = await readLog(files, directory.wal)
     const identity = decodeIdentity(metadata)
@@ -351,15 +379,19 @@ export class Supervisor {
 
   #perform(generation: Generation, action: Action): void {
     const { condition, member, target } = generation
-    const { damage } = condition.facts
     switch (action.kind) {
       case 'reportDamage':
-        this.#options.logger.error("this member's state is damaged", { error: damage })
+        this.#options.logger.error("this member's state is damaged", { error: condition.facts.damage?.message })
         break
       case 'markDamaged':
         // Nothing would ever remove the marker of a cluster's only member.
-        if (target.peerIds().length > 0) this.#mark(() => this.#markers.markDamaged(damage, condition.is('halted')))
-        if (condition.is('haltedAlone') && !this.#hasServed) this.#fail(new RepairImpossible('alone', damage))
+        if (target.peerIds().length > 0)
+          this.#mark(() => this.#markers.markDamaged(action.damage, condition.is('halted')))
+        if (condition.is('haltedAlone') && !this.#hasServed && !action.damage.mayPass)
+          this.#fail(new RepairImpossible('alone', action.damage.message))
+        break
+      case 'clearDamage':
+        this.#mark(() => this.#markers.clearDamage())
         break
       case 'keepState':
         this.#mark(() => this.#markers.keepState(action.reason, condition.facts.hasOtherHash))
@@ -374,7 +406,7 @@ export class Supervisor {
         break
       }
       case 'waitForFiles':
-        this.#reopenWhenFilesReturn(generation).catch(this.#fail)
+        this.#resumeWhenFilesReturn(generation).catch(this.#fail)
         break
       case 'waitForDisk':
         this.#reopenWhenWritable(generation).catch(this.#fail)
@@ -398,13 +430,20 @@ export class Supervisor {
 
   #repairIfNeeded(generation: Generation): void {
     const { condition, member, target, closed } = generation
-    if (generation.repair !== undefined || !condition.seeksHelp || (member !== undefined && !this.#isStarted)) return
+    if (
+      generation.repair !== undefined ||
+      !condition.seeksHelp ||
+      (member !== undefined && this.#phase.name !== 'running')
+    )
+      return
     const { config, clock, logger } = this.#options
     const peers = defined(this.port.peers, 'the identity is known')
     const onProgress = (): void => {
       this.#publishStatus()
       const { obstacle, damage } = this.status
-      if (obstacle !== undefined && member === undefined) this.#fail(new RepairImpossible(obstacle, damage))
+      // A read error may pass, and giving up helps only if there is a cluster that can replace this member.
+      const waits = condition.facts.damage?.mayPass === true && !this.hasHealthierPeer
+      if (obstacle !== undefined && member === undefined && !waits) this.#fail(new RepairImpossible(obstacle, damage))
     }
     const history = this.#history
     const { signal } = closed
@@ -423,27 +462,49 @@ export class Supervisor {
     await this.#reopen(generation)
   }
 
-  /** A repair is preferred, because it also replaces files that are only readable at times. */
-  async #reopenWhenFilesReturn(generation: Generation): Promise<void> {
+  /**
+   * A member that still applies its log resumes in place. Any other opens its state again, even if the quorum depends on
+   * it: its files have just been verified, and its log cannot grow forever.
+   */
+  async #resumeWhenFilesReturn(generation: Generation): Promise<void> {
     const { directory, clock, logger } = this.#options
-    const { condition, member, target, closed } = generation
-    const { current } = stateDirectories(directory.member)
-    const hasReturned = await watchForReturn(this.#options, current, condition.facts.damage, member === undefined)
-    while (hasReturned !== undefined && !closed.signal.aborted) {
-      await sleep(clock, backOffMs(this.#reopens, discoveryMs, maxReopenDelayMs), closed.signal)
-      const isIdle = (): boolean => !closed.signal.aborted && !this.#isStopping && !this.isBusy
-      const onError = (error: unknown): void => logger.debug('cannot inspect the state', { error })
+    const { condition, member, closed } = generation
+    const damage = defined(condition.facts.damage, 'only a damaged member waits for its files')
+    const hasReturned = await watchForReturn(this.#options, stateDirectories(directory.member).current, damage)
+    const isWaiting = (): boolean => !closed.signal.aborted && !this.#isStopping && awaitsFiles(condition.facts)
+    // A repair under way is preferred, because it also replaces files that are only readable at times.
+    const isIdle = (): boolean => isWaiting() && !this.isBusy && this.status.phase !== 'repairing'
+    const onError = (error: unknown): void => logger.debug('cannot inspect the state', { error })
+    while (isWaiting()) {
+      await sleep(clock, this.#nextRecheckMs(), closed.signal)
       if (!isIdle() || !(await hasReturned().catch(onError))) continue
-      if ((target instanceof RunningTarget && !(await target.mayReopen())) || !isIdle()) continue
-      this.#reopens++
-      await this.#reopen(generation)
+      const { isHalted } = condition
+      const isIntact =
+        member === undefined || (await member.background.scrubber.recheck({ withLogs: isHalted }).catch(onError))
+      if (!isIntact || !isIdle() || isHalted !== condition.isHalted) continue
+      if (member === undefined) return this.#reopen(generation)
+      this.#logReadable(damage)
+      if (isHalted) {
+        this.#mark(() => this.#markers.clearDamage())
+        return this.#reopen(generation)
+      }
+      member.machine.engine.damage.clearReadError()
+      return condition.report({ kind: 'readable' })
     }
+  }
+
+  #nextRecheckMs(): number {
+    const nowMs = this.#options.clock.monotonicMs()
+    const count = nowMs - this.#rechecks.lastMs > recheck.quietMs ? 0 : this.#rechecks.count
+    this.#rechecks = { count: count + 1, lastMs: nowMs }
+    return backOffMs(count, recheck.firstMs, recheck.maxMs)
   }
 
   #reopen({ member }: Generation): Promise<void> {
     const close = async (): Promise<undefined> => {
       await member?.abandon(() => this.#marking)
       requireClosed(member)
+      this.#reopenedHistory ??= member?.history
     }
     return this.#exclusively(async () => (this.#isStopping ? undefined : this.#switch(close)))
   }
@@ -514,6 +575,7 @@ export class Supervisor {
   #replaceMember(message: TracedMessage, keepsLog: boolean): Promise<void> {
     const member = defined(this.#current.member, 'a member runs')
     const snapshot = defined(message.snapshot, 'an accepted message has a snapshot')
+    const promises = (): Promises => promisesToKeep(member, snapshot, isRepairSnapshot(message))
     const joinLog = async (log: Log): Promise<void> => {
       await this.#marking
       // The first attempt to write this marker may have failed. The swap must not go ahead without it.
@@ -522,9 +584,13 @@ export class Supervisor {
           'it was replaced while its history was in doubt',
           member.condition.facts.hasOtherHash,
         )
-      await (keepsLog ? keepLog(member, log, snapshot) : restartLog(member, log, snapshot, message.term))
+      await (keepsLog ? keepLog(member, log, snapshot) : restartLog(member, log, snapshot, message.term, promises()))
     }
-    return this.#switch(() => member.abandon(joinLog).then(() => this.#swapStates(snapshot.index, keepsLog)))
+    return this.#switch(async () => {
+      await member.abandon(joinLog)
+      await this.#swapStates(snapshot.index, keepsLog)
+      return promises()
+    })
   }
 
   async #repairStateless(
@@ -548,7 +614,7 @@ export class Supervisor {
       openRegions ? { id: 0n, term: 0 } : { id: leader.id, term: message.term },
     )
     if (plan === undefined) throw new RequestError('SnapshotStale')
-    const install = async (): Promise<'swapped'> => {
+    const install = async (): Promise<Promises> => {
       const hasFiles = (await listNames(files, stateDirectories(directory.member).current)) !== ''
       if (comparison === 'unknown' && hasFiles)
         await this.#markers.keepState("it could not be compared with the leader's")
@@ -558,12 +624,13 @@ export class Supervisor {
       }
       if (this.#verdict !== undefined) await this.#liftVerdict(this.#verdict)
       await target.writeLog(walOptions(this.#options), snapshot, plan)
-      return this.#swapStates(snapshot.index, plan.keepsEntries)
+      await this.#swapStates(snapshot.index, plan.keepsEntries)
+      return target.promisesToKeep(snapshot)
     }
     await receive(() => this.#switch(install))
   }
 
-  async #swapStates(index: number, keepsLog: boolean): Promise<'swapped'> {
+  async #swapStates(index: number, keepsLog: boolean): Promise<void> {
     const { files, directory, access, clock, logger } = this.#options
     const { needsRepair } = this.condition
     // The count comes first, because the next start completes a swap that a crash has interrupted.
@@ -573,10 +640,10 @@ export class Supervisor {
       await this.#marking
     }
     await swapInNextState(files, directory.member)
+    this.#reopenedHistory = undefined
     // This member never applies the entries that the state covers, and they may have invalidated any token.
     access.tokens.invalidateAll()
     if (needsRepair) logger.info('repaired the state from a peer', { 'snapshot-index': index, 'kept-log': keepsLog })
-    return 'swapped'
   }
 }
 

@@ -12,6 +12,10 @@ export const badTableName = tableName(13)
 
 export const badBlockFault = `block checksum mismatch in ${badTableName}`
 
+export function readFailure(): Error {
+  return Object.assign(new Error('EIO: i/o error, read'), { code: 'EIO' })
+}
+
 export interface BadBlock {
   readonly fromRevision: number
   readonly toRevision: number

@@ -19,6 +19,8 @@ export class Drive {
   extraMs = 0
   /** While this is above 0, every call that needs a new file descriptor fails. */
   descriptorShortages = 0
+  /** See `Process.hasReadErrors`. */
+  hasReadErrors = false
   /** True if the current process got an I/O error, found the disk full or ran out of descriptors, and has not recovered. */
   hasFailed = false
   /** The last completed durable write. */

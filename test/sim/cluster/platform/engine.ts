@@ -26,7 +26,7 @@ import { openMemory } from '../../../../src/storage/engine/memory.ts'
 import { openRocksDb } from '../../../../src/storage/engine/rocksdb.ts'
 import { type StorageError, writeFailedError } from '../../../../src/storage/engine/storage-error.ts'
 import { SimulatedDisk } from '../../../support/simulated/disk.ts'
-import { type BadBlock, badBlockFault, badTableName, keysOfBlock, readBadBlock } from './bad-block.ts'
+import { type BadBlock, badBlockFault, badTableName, keysOfBlock, readBadBlock, readFailure } from './bad-block.ts'
 import { EngineJournal, journalName, writeNewFile } from './engine-journal.ts'
 import { runningProcess } from './scheduler.ts'
 
@@ -223,6 +223,14 @@ export class JournaledEngine implements Engine {
     return this.failure
   }
 
+  #requireReadable(keys: readonly Buffer[]): void {
+    if (keys.length > 0 && this.#owner.hasReadErrors()) {
+      const cause = readFailure()
+      throw this.damage.report(damageError(this.directory, cause.message, cause))
+    }
+    if (keys.some((key) => this.#isBad(key))) throw this.#reportBadBlock()
+  }
+
   #reportBadBlock(): StorageError {
     return this.damage.report(damageError(this.directory, badBlockFault))
   }
@@ -232,8 +240,10 @@ export class JournaledEngine implements Engine {
   }
 
   #read<T>(call: () => Promise<T>, keys: readonly Buffer[] = []): Promise<T> {
-    const verified = (): Promise<T> =>
-      keys.some((key) => this.#isBad(key)) ? Promise.reject(this.#reportBadBlock()) : call()
+    const verified = (): Promise<T> => {
+      this.#requireReadable(keys)
+      return call()
+    }
     const read = this.#later(verified, runningProcess().engineReadMs).finally(() => this.#reads.delete(read))
     this.#reads.add(read)
     return read
@@ -250,7 +260,7 @@ export class JournaledEngine implements Engine {
       for (;;) {
         const next = await this.#read(() => chunks.next())
         if (next.done) return
-        if (next.value.some(({ key }) => this.#isBad(key))) throw this.#reportBadBlock()
+        this.#requireReadable(next.value.map(({ key }) => key))
         yield next.value
       }
     } finally {

@@ -111,6 +111,8 @@ export class Process implements Clock {
   wallOffsetMs = 0
   /** Latency added to each engine read. */
   engineReadMs = 0
+  /** While this returns true, the reads of the state and of a scrub fail, although no byte has changed. */
+  hasReadErrors = (): boolean => false
   /** The fast path slots in the Raft log when it was last opened. */
   recoveredSlots: readonly LogSlot[] = []
   /** Called before a member runs, which after a swap is before the host shows it. */

@@ -31,19 +31,23 @@ function appendInSwap(write: string): Patch {
   return before(runningTarget, 'if (index <= machine.appliedIndex &&', text)
 }
 
+/** The simulation must notice a broken promise without the member's own assertions. */
+const skipAssertions = before('server/member/repair/promises.ts', 'assert(after.term >=', 'if (BROKEN) return;')
+
 export const mutants: Readonly<Record<string, Mutant>> = {
   'repair-forgets-vote': {
-    patches: [before(logPlan, 'newTerm === term', 'BROKEN ? 0n :')],
+    patches: [skipAssertions, before(logPlan, 'newTerm === term', 'BROKEN ? 0n :')],
     scenario: scenarios['after a vote'],
     violates: /^a vote survives/,
   },
   'swap-forgets-vote': {
-    patches: [before(runningTarget, 'senderTerm > term ?', 'BROKEN ||')],
+    patches: [skipAssertions, before(runningTarget, 'senderTerm > term ?', 'BROKEN ||')],
     scenario: scenarios['under writes'],
     violates: /^a vote survives/,
   },
   'repair-drops-acknowledged-entries': {
     patches: [
+      skipAssertions,
       appendInSwap(
         'snapshot: { ...snapshot, data: encodeConfState(confState) }, hardState: { ...hardState, commit: index }',
       ),
