@@ -8,26 +8,12 @@
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
-#include <fnmatch.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
+#include "order.h"
 
-static int must_fail(int fd) {
-  char link[64], path[4096], pattern[4096];
-  const char *order = getenv("KEELSON_TEST_ORDER");
-  FILE *file = order == NULL ? NULL : fopen(order, "r");
-  if (file == NULL) return 0;
-  pattern[fread(pattern, 1, sizeof pattern - 1, file)] = 0;
-  fclose(file);
-  snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-  ssize_t length = readlink(link, path, sizeof path - 1);
-  if (length < 0) return 0;
-  path[length] = 0;
-  /* Of two threads that sync at once, one removes the order. */
-  return pattern[0] != 0 && fnmatch(pattern, path, 0) == 0 && unlink(order) == 0;
-}
+/* Of two threads that sync at once, one removes the order. */
+static int must_fail(int fd) { return is_ordered(fd) && unlink(getenv("KEELSON_TEST_ORDER")) == 0; }
 
 static int sync_as(const char *name, int fd) {
   if (must_fail(fd)) {

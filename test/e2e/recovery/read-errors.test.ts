@@ -1,0 +1,96 @@
+/** The volume fails reads for a while, and no byte changes. No member is restarted after the fault. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { methods } from '../../support/client.ts'
+import { type ClusterMember, startCluster } from '../../support/cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { fillStore } from '../../support/large-store.ts'
+import { PreloadLibrary } from '../../support/preload/preload-library.ts'
+
+const args = ['--value-cache-bytes=1048576', '--unsafe-no-fsync']
+const largeKeys = { key: 'large/', rangeEnd: 'large0' }
+const compareAll = {
+  compare: [{ ...largeKeys, result: 3, target: 3, targetUnion: { case: 'value', value: Buffer.from('x') } }],
+  success: [{ request: { case: 'requestPut', value: { key: 'compared' } } }],
+} as const
+
+const logged = ({ running }: ClusterMember, start: string) =>
+  running.waitForLine(({ msg }) => `${msg}`.startsWith(start))
+
+async function assertResumes({ name, client }: ClusterMember): Promise<void> {
+  await eventually(`${name} has resumed`, async () => {
+    assert.deepEqual((await client.call(methods.status, {})).errors, [])
+    assert.equal((await client.call(methods.range, largeKeys)).count, 20)
+    return client.put('after', name)
+  })
+}
+
+test('the only member resumes after a read error in a write, in a flush and in its start', async (t) => {
+  const volume = PreloadLibrary.compile('failing-read.c')
+  if (typeof volume === 'string') return t.skip(volume)
+  t.after(() => volume[Symbol.dispose]())
+  await using cluster = await startCluster({ members: 1, args, env: volume.env })
+  const member = cluster.member(0)
+  await fillStore(member)
+
+  volume.setInstructions('*.sst')
+  await assert.rejects(member.client.call(methods.txn, compareAll), /state of this member is damaged/)
+  assert.match(String((await logged(member, 'this member cannot repair'))['advice']), /resumes by itself/)
+  volume.setInstructions('')
+  await assertResumes(member)
+
+  volume.setInstructions('*.sst')
+  const defragmenting = Promise.allSettled([member.client.call(methods.defragment, {})])
+  await eventually('the error is met', async () => (await member.client.call(methods.status, {})).errors[0])
+  volume.setInstructions('')
+  await defragmenting
+  await assertResumes(member)
+  await member.client.call(methods.defragment, {})
+
+  assert.equal((await member.stop()).code, 0)
+  volume.setInstructions('*.sst')
+  member.spawn()
+  await logged(member, 'this member cannot repair')
+  volume.setInstructions('')
+  await assertResumes(member)
+})
+
+test('a member halts before failed flushes block RocksDB, and so can resume', async (t) => {
+  const volume = PreloadLibrary.compile('failing-read.c')
+  if (typeof volume === 'string') return t.skip(volume)
+  t.after(() => volume[Symbol.dispose]())
+  await using cluster = await startCluster({ members: 1, args, env: volume.env })
+  const member = cluster.member(0)
+  await fillStore(member)
+  volume.setInstructions('*.sst')
+  const write = async (): Promise<void> => {
+    for (let i = 0; i < 1_000; i++) await member.client.put('load', Buffer.alloc(1 << 18))
+  }
+  await assert.rejects(write(), /state of this member is damaged/)
+  volume.setInstructions('')
+  await assertResumes(member)
+})
+
+test('a cluster resumes after a read error has halted both followers and damaged the leader', async (t) => {
+  const volume = PreloadLibrary.compile('failing-read.c')
+  if (typeof volume === 'string') return t.skip(volume)
+  t.after(() => volume[Symbol.dispose]())
+  // A repair would hide a member that does not resume.
+  await using cluster = await startCluster({ args: [...args, '--auto-repair=false'], env: volume.env })
+  const leader = await cluster.leader()
+  const followers = await cluster.followers()
+  await fillStore(leader)
+  for (const follower of followers) {
+    await follower.client.put('caught', 'up')
+    await follower.client.call(methods.defragment, {})
+  }
+  volume.setInstructions(`@(${followers.map(({ dataDir }) => dataDir).join('|')})/*.sst`)
+  await leader.client.call(methods.txn, compareAll)
+  for (const follower of followers) await logged(follower, 'cannot apply the log')
+  volume.setInstructions('*.sst')
+  await assert.rejects(leader.client.call(methods.range, largeKeys))
+  await logged(leader, "this member's state is damaged")
+  volume.setInstructions('')
+  for (const member of [leader, ...followers]) await assertResumes(member)
+  await cluster.assertConsistent()
+})
