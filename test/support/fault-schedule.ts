@@ -125,7 +125,7 @@ function drawOutages(random: Random, members: readonly number[], faults: readonl
   })
 }
 
-function shuffle<T>(random: Random, list: readonly T[]): T[] {
+export function shuffle<T>(random: Random, list: readonly T[]): T[] {
   const left = [...list]
   return list.flatMap(() => left.splice(random.below(left.length), 1))
 }
@@ -138,4 +138,26 @@ export function describeSchedule({ profile: { members, fastPath, regions }, faul
     ...faults.map(({ kind, member }) => (kind === 'slow' ? kind : `${kind} on ${member}`)),
     ...(outages.length > 0 ? [`power returns to ${outages.map(({ member }) => member).join(' ')}`] : []),
   ].join(', ')
+}
+
+/** The simulation adds these once the cluster has recovered from a schedule. */
+export const passingFaultKinds = [
+  'read errors',
+  'late mounts',
+  'restarts with bad rows',
+  'a membership change in a repair',
+] as const
+export type PassingFault = (typeof passingFaultKinds)[number]
+
+const combinations: readonly (readonly PassingFault[])[] = [
+  ['read errors'],
+  ['restarts with bad rows'],
+  ['late mounts'],
+  ['a membership change in a repair'],
+  ['read errors', 'restarts with bad rows'],
+  ['read errors', 'a membership change in a repair'],
+]
+
+export function passingFaultsOf(seed: number): readonly PassingFault[] {
+  return combinations[seed % combinations.length] ?? []
 }

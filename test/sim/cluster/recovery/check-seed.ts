@@ -1,6 +1,6 @@
 /** Runs a seed with repair on and off, and judges the pair. */
 
-import { describeSchedule, drawSchedule, type Schedule } from '../../../support/fault-schedule.ts'
+import { describeSchedule, drawSchedule, passingFaultsOf, type Schedule } from '../../../support/fault-schedule.ts'
 import type { Patch } from '../../../support/patch.ts'
 import type { Violation } from '../run-log.ts'
 import { Simulator } from '../runner/simulator.ts'
@@ -52,7 +52,7 @@ function findOwnViolation(
 
 export function formatHeadline({ schedule, violation }: Verdict): string {
   const result = violation === undefined ? 'passed' : `breaks "${violation.rule}": ${violation.detail}`
-  return `seed ${schedule.seed} (${describeSchedule(schedule)}) ${result}\n  again: npm run sim -- recovery --seed ${schedule.seed}`
+  return `seed ${schedule.seed} (${describeSchedule(schedule)}; then ${passingFaultsOf(schedule.seed).join(' and ')}) ${result}\n  again: npm run sim -- recovery --seed ${schedule.seed}`
 }
 
 export function formatVerdict(verdict: Verdict): string {

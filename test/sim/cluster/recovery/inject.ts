@@ -1,9 +1,7 @@
 /** Carries out a schedule. */
 import { defined } from '../../../../src/base/assert.ts'
-import { CompareTarget } from '../../../../src/generated/etcdserverpb/kv.ts'
 import { damagesDisk, type FaultKind, needsPowerCut, type Schedule } from '../../../support/fault-schedule.ts'
 import { Random } from '../../../support/random.ts'
-import { catchCallFailed, kv } from '../clients/client.ts'
 import type { Machine } from '../machine.ts'
 import { startScrub } from '../scrub.ts'
 import { findStateFile, placeBadBlock } from '../state-damage.ts'
@@ -69,14 +67,10 @@ const injectors: Record<FaultKind, (injection: Injection) => (() => unknown) | u
 
 function damageRows({ world, load, machine, random, note }: Injection): () => unknown {
   const { key, revision } = random.pick(load.coldRows)
-  const { client } = load
-  const compare = [{ key, target: CompareTarget.VALUE, targetUnion: { case: 'value', value: Buffer.of(0) } } as const]
-  const failure = [{ request: { case: 'requestPut', value: { key: 'compared' } } } as const]
   const readers = {
     'a scrub': () => startScrub(world, machine),
-    'a client': () => catchCallFailed(client.call(kv.range, { key, serializable: true }, { at: machine })),
-    // Each member needs the value to apply this transaction, so the damaged member halts.
-    'a transaction': () => catchCallFailed(client.call(kv.txn, { compare, failure })),
+    'a client': () => load.get(key, machine),
+    'a transaction': () => load.compare(key),
   }
   const [reader, read] = random.chance(0.4) ? ['nothing', () => undefined] : random.pick(Object.entries(readers))
   const failsStart = random.chance(0.7)

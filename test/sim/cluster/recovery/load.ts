@@ -1,4 +1,6 @@
 /** Writes a new key at fixed times, so that a key names the same write in both runs, and looks for missing keys. */
+
+import { CompareTarget } from '../../../../src/generated/etcdserverpb/kv.ts'
 import { within } from '../checks/recovery.ts'
 import { CallFailed, Client, catchCallFailed, kv } from '../clients/client.ts'
 import type { Machine } from '../machine.ts'
@@ -22,6 +24,9 @@ export class Load {
   readonly acknowledged = new Map<string, number>()
   /** The acknowledged keys that a linearizable read has missed. */
   readonly missed = new Set<string>()
+
+  /** Machines that get no requests. */
+  readonly avoided = new Set<Machine>()
 
   constructor(world: World) {
     this.client = new Client(world, 'load')
@@ -63,6 +68,18 @@ export class Load {
     return true
   }
 
+  /** Reads a value from the disk of one member. */
+  get(key: string, at: Machine): Promise<unknown> {
+    return catchCallFailed(this.client.call(kv.range, { key, serializable: true }, { at }))
+  }
+
+  /** Each member needs the value to apply this transaction, so a member that cannot read it halts. */
+  compare(key: string): Promise<unknown> {
+    const compare = [{ key, target: CompareTarget.VALUE, targetUnion: { case: 'value', value: Buffer.of(0) } } as const]
+    const failure = [{ request: { case: 'requestPut', value: { key: 'compared' } } } as const]
+    return catchCallFailed(this.client.call(kv.txn, { compare, failure }))
+  }
+
   /** Returns the acknowledged keys that a read has missed, or that no file on any disk contains. */
   findLost(): string[] {
     const files = this.client.world.machines.flatMap(({ drive: { disk } }) =>
@@ -77,7 +94,7 @@ export class Load {
     const { outside, machines } = this.client.world
     outside.after(intervalMs, () => {
       this.#rotate(intervalMs, call, turn + 1)
-      const serving = machines.filter(({ process }) => process?.methods !== undefined)
+      const serving = machines.filter((each) => each.process?.methods !== undefined && !this.avoided.has(each))
       const at = serving[turn % serving.length]
       if (at !== undefined) void call(at, turn) // a rejection fails the run
     })

@@ -1,12 +1,14 @@
 /** The short form of the recovery runs. `sweep.test.ts` is the long form. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { drawSchedule, faultKinds } from '../../../support/fault-schedule.ts'
+import { drawSchedule, faultKinds, passingFaultKinds } from '../../../support/fault-schedule.ts'
+import { patchedSources } from '../../../support/patch.ts'
 import { Totals } from '../runner/report.ts'
 import { checkSeed, formatVerdict, openRecoverySimulator } from './check-seed.ts'
+import { mutants } from './mutants.ts'
 
 /** A seed's schedule does not depend on the member's code. */
-const seeds = [7, 13, 20, 22, 24, 40, 43]
+const seeds = [7, 11, 13, 20, 22, 24, 40, 43]
 
 test('the fixed seeds draw every fault, both cluster sizes, the fast path and C-Raft', () => {
   const schedules = seeds.map(drawSchedule)
@@ -16,7 +18,7 @@ test('the fixed seeds draw every fault, both cluster sizes, the fast path and C-
   assert.ok(schedules.some(({ profile }) => profile.regions !== undefined))
 })
 
-test('under up to three faults, repairs complete and do no worse than --auto-repair=false', async (t) => {
+test('under up to three faults, repairs do no worse than --auto-repair=false, and the cluster comes back', async (t) => {
   using simulator = await openRecoverySimulator()
   const totals = new Totals()
   for (const seed of seeds) {
@@ -27,10 +29,17 @@ test('under up to three faults, repairs complete and do no worse than --auto-rep
     })
   }
   const events = [
+    ...passingFaultKinds.map((kind) => `runs with ${kind}`),
+    'members that open halted',
+    'comebacks',
     'recoveries from rows',
     'recoveries from state',
     'scrubs that report bad rows',
     'scrubs that replace a segment',
   ]
   for (const event of events) assert.ok(event in totals.eventCounts, `no run got as far as ${event}: ${totals}`)
+})
+
+test('every mutant of the tenth rule still applies to the sources', () => {
+  for (const { patch } of Object.values(mutants)) assert.equal(patchedSources([patch]).size, 1)
 })

@@ -1,17 +1,21 @@
-/** Runs one schedule with repair on or off, and records what the clients and the disks show. */
+/**
+ * Runs one schedule with repair on or off, and records what the clients and the disks show. The run with repair on then
+ * goes on with faults that pass, and ends with the tenth rule.
+ */
 import { startupExitCodes } from '../../../../src/server/member/start/startup-error.ts'
 import { damagesLog, drawSchedule, type Schedule } from '../../../support/fault-schedule.ts'
 import { within } from '../checks/recovery.ts'
 import type { Machine } from '../machine.ts'
 import { generatePlan, type Profile } from '../plan.ts'
-import { badTableName } from '../platform/bad-block.ts'
 import { type Outcome, simulate } from '../run.ts'
 import { startScrub } from '../scrub.ts'
-import { statePath } from '../state-damage.ts'
+import { findBadBlock } from '../state-damage.ts'
 import { World } from '../world.ts'
+import { canComeBack, requireComeback } from './comeback.ts'
 import { type Observation, pauseAllowanceMs } from './compare.ts'
 import { injectSchedule } from './inject.ts'
 import { Load } from './load.ts'
+import { injectPassingFaults } from './passing-faults.ts'
 
 export interface RecoveryRequest {
   readonly seed: number
@@ -44,7 +48,7 @@ export async function runRecovery({
   const world = new World(plan, verbose)
   const { outside, runLog } = world
   const load = new Load(world)
-  let observedUntilMs = 0
+  let observation: Observation = { observedUntilMs: 0, acknowledged: [], lost: [] }
   const outcome = await simulate(world, async () => {
     const machines = await startCluster(world, load)
     // The other checks assume that disks keep what they have synced, and that a healthy member is left.
@@ -53,18 +57,26 @@ export async function runRecovery({
     injectSchedule(schedule, machines, load)
     outside.after(schedule.forkMs, () => shiftTiming(world, timing))
     await outside.sleep(schedule.endMs + 2 * pauseAllowanceMs(schedule.profile))
-    observedUntilMs = world.nowMs
+    const observedUntilMs = world.nowMs
     world.network.snapshotBytesPerSecond = undefined
     // A catch-up may still be under way. The writes that its quorum lacks must be missed in both runs.
     await outside.sleep(pauseAllowanceMs(schedule.profile))
     if (autoRepair) await awaitRepairs(world, load, excused)
-    await Promise.all(machines.map((machine) => load.read(machine)))
+    const serving = await Promise.all(machines.map((machine) => load.read(machine)))
     for (const { kind, member } of autoRepair ? schedule.faults : []) {
       const machine = machines[member]
-      if (machine?.process?.methods && !hasBadBlock(machine)) runLog.count(`recoveries from ${kind}`)
+      if (machine?.process?.methods && !findBadBlock(machine)) runLog.count(`recoveries from ${kind}`)
     }
+    observation = { observedUntilMs, acknowledged: [...load.acknowledged], lost: load.findLost() }
+    // A disk that forgets may leave the members with different histories, which are the operator's decision.
+    if (!autoRepair || observation.lost.length > 0) return
+    if (serving.every(Boolean) && !machines.some(findBadBlock)) {
+      for (const machine of machines) machine.onExit = undefined
+      await injectPassingFaults(seed, load)
+      await requireComeback(load, new Set())
+    } else if (canComeBack(world, excused)) await requireComeback(load, excused)
   })
-  return { ...outcome, plan, observedUntilMs, acknowledged: [...load.acknowledged], lost: load.findLost() }
+  return { ...outcome, plan, ...observation }
 }
 
 function completeProfile({ profile: { seed, ...drawn } }: Schedule, autoRepair: boolean): Profile {
@@ -104,10 +116,6 @@ function shiftTiming({ machines, network }: World, draws: number): void {
   for (const source of sources) for (let i = 0; i < draws; i++) source?.below(2)
 }
 
-function hasBadBlock({ drive }: Machine): boolean {
-  return drive.disk.sizeOf(`${statePath}/${badTableName}`) > 0
-}
-
 /**
  * Scrubs, so that no damage stays latent. Each member must then serve from an intact state, provided that an intact
  * member serves and that a majority runs without the member.
@@ -118,7 +126,7 @@ async function awaitRepairs(world: World, load: Load, excused: ReadonlySet<Machi
   const isSettled = async (): Promise<boolean> => {
     for (const machine of machines) startScrub(world, machine)
     await outside.sleep(1_500)
-    const isHealthy = await Promise.all(machines.map(async (each) => (await load.read(each)) && !hasBadBlock(each)))
+    const isHealthy = await Promise.all(machines.map(async (each) => (await load.read(each)) && !findBadBlock(each)))
     if (isHealthy.every(Boolean)) return true
     const hasQuorumWithout = (machine: Machine): boolean =>
       machines.filter((each) => each !== machine && each.member !== undefined).length > machines.length / 2
