@@ -37,8 +37,11 @@ export async function issueKeyPair(options: IssueOptions): Promise<KeyPair> {
   const { notBefore, notAfter, purposes, hosts = [], issuer } = options
   const x509 = await loadX509()
   // The library interprets quotes, backslashes and a leading # in a value, unless the value names its string type.
+  // The type must be the library's default. Release 0.5 encodes an issuer's name again with that default, and verifiers compare bytes.
   const subject = new x509.Name(
-    Object.entries(options.subject).map(([type, utf8String]) => ({ [type]: [{ utf8String }] })),
+    Object.entries(options.subject).map(([type, text]) => ({
+      [type]: [x509.Name.isPrintableString(text) ? { printableString: text } : { utf8String: text }],
+    })),
   )
   const keys: webcrypto.CryptoKeyPair = await crypto.subtle.generateKey(keyKind, true, ['sign', 'verify'])
   const signer = issuer && new x509.X509Certificate(issuer.cert)
