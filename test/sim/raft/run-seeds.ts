@@ -14,6 +14,8 @@ export interface SeedsOptions {
   readonly broken?: BrokenRule
   /** Stops all runs. */
   readonly signal?: AbortSignal
+  /** The path of `seed-worker.ts`. A test passes the compiled copy, which needs no loader and is the one that a mutant patches. */
+  readonly program?: string
 }
 
 export interface SeedsResult {
@@ -25,7 +27,7 @@ export interface SeedsResult {
 const workerPath = fileURLToPath(new URL('./seed-worker.ts', import.meta.url))
 
 /** Runs seeds until all are done, one fails or `signal` is aborted. */
-export async function runSeeds({ signal, ...seeds }: SeedsOptions): Promise<SeedsResult> {
+export async function runSeeds({ signal, program = workerPath, ...seeds }: SeedsOptions): Promise<SeedsResult> {
   const found = new AbortController()
   const either = signal === undefined ? found.signal : AbortSignal.any([signal, found.signal])
   let runs = 0
@@ -38,13 +40,18 @@ export async function runSeeds({ signal, ...seeds }: SeedsOptions): Promise<Seed
   }
   const stride = availableParallelism()
   const shares = Array.from({ length: stride }, (_, i): Share => ({ ...seeds, first: seeds.first + i, stride }))
-  await Promise.all(shares.map((share) => runShare(share, either, onReport)))
+  await Promise.all(shares.map((share) => runShare(program, share, either, onReport)))
   return { runs, failure }
 }
 
-function runShare(share: Share, signal: AbortSignal, onReport: (report: Report) => void): Promise<void> {
+function runShare(
+  program: string,
+  share: Share,
+  signal: AbortSignal,
+  onReport: (report: Report) => void,
+): Promise<void> {
   return new Promise((resolve, reject) => {
-    const worker = fork(workerPath, [JSON.stringify(share)])
+    const worker = fork(program, [JSON.stringify(share)])
     // The worker exits on its own after the disconnect.
     const hangUp = (): void => {
       if (worker.connected) worker.disconnect()

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { compiledPath } from '../../support/compiled.mjs'
 import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { type BrokenEarlyCommitRule, brokenEarlyCommitRules } from '../../support/raft/broken-early-commit-rules.ts'
 import { type BrokenRule, brokenRules } from '../../support/raft/broken-rules.ts'
@@ -7,12 +8,13 @@ import { defaultSteps, lastLines, runSeed } from './run-seed.ts'
 import { runSeeds } from './run-seeds.ts'
 import { emptyRunStats, type RunStats } from './run-stats.ts'
 
+const program = compiledPath('test/sim/raft/seed-worker.ts')
 const seeds = isFullForm ? 500 : 200
 /** Enough seeds to detect each broken rule several times. */
 const seedsToNotice = 2_000
 
 test(`${seeds} simulated groups keep every invariant for ${defaultSteps} steps and then recover`, async () => {
-  const { runs, failure } = await runSeeds({ first: 1, last: seeds, steps: defaultSteps })
+  const { runs, failure } = await runSeeds({ program, first: 1, last: seeds, steps: defaultSteps })
   if (failure !== undefined) {
     const { seed, step, what } = failure
     const trace = lastLines(seed, { steps: defaultSteps, broken: undefined }, 40).join('\n')
@@ -24,6 +26,7 @@ test(`${seeds} simulated groups keep every invariant for ${defaultSteps} steps a
 for (const [rule, meaning] of Object.entries(brokenRules)) {
   test(`the simulation detects when ${meaning}`, async () => {
     const { failure } = await runSeeds({
+      program,
       first: 1,
       last: seedsToNotice,
       steps: defaultSteps,
