@@ -94,4 +94,10 @@ test('input files', async (t) => {
     const report = await run(`${root} doctor`)
     assert.deepEqual([report.includes('certificates'), report.includes('tls-files')], [true, false], report)
   })
+
+  await t.test('a password that nobody can type is only a warning if it is not being set', async () => {
+    assert.match(await run(`${root} auth disable`), /^0 /)
+    const apply = `ROOT=$'sesame\\nnotes' ${ctl} access apply -`
+    assert.match(await run(apply, declare({ root: { passwordEnv: 'ROOT' } })), /^0 Warning: .*has several lines/)
+  })
 })

@@ -2,6 +2,7 @@
 import { RequestError } from '../../../base/errors.ts'
 import { formatName } from '../../../base/format-key.ts'
 import type { AccessPlan, Change } from '../../../operations/access/plan.ts'
+import { needsPasswordOf } from '../../../operations/access/state.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { bool, type FlagValues, text } from '../../../platform/command-line/flags.ts'
 import { findPasswordProblem, findPasswordWarning } from '../../../platform/io/password-text.ts'
@@ -105,12 +106,13 @@ async function prepare(
     throw needsLogin ? badArguments('authentication is on: pass --user root and --password-file') : error
   })
   const { state, checks } = await checkLogins(client, declaration, found, passwords)
+  const plan = planAccess({ declaration, state, passwords: checks, leftovers: values.prune ? 'remove' : 'keep' })
+  const withNewPassword = new Set(plan.changes.flatMap(({ commands }) => commands.map(needsPasswordOf)))
   for (const [user, password] of passwords) {
     const [problem, warning] = [findPasswordProblem(password), findPasswordWarning(password)]
-    if (problem !== undefined && checks.get(user) !== 'matches') throw reject(user, `the password ${problem}`)
+    if (problem !== undefined && withNewPassword.has(user)) throw reject(user, `the password ${problem}`)
     if (warning !== undefined) session.printStderr(`Warning: the password of user ${formatName(user)} ${warning}`)
   }
-  const plan = planAccess({ declaration, state, passwords: checks, leftovers: values.prune ? 'remove' : 'keep' })
   const [problem] = plan.problems
   if (problem !== undefined) {
     const remedy =
