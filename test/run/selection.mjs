@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { always, rows } from './changes.mjs'
-import { hasVariants, root, testFiles } from './sources.mjs'
+import { hasVariants, root, sourceFiles, testFiles } from './sources.mjs'
 import { stageOf, stages } from './stages.mjs'
 
 const everyChange = testFiles.filter((file) => !stages[stageOf(file)].nightly)
@@ -43,18 +43,25 @@ function imports(file, path) {
   return importsOf.get(file).includes(path)
 }
 
+/** The test files that import a helper, directly or through other helpers. */
+function testsUsing(helper) {
+  const users = new Set([helper])
+  for (const path of users) for (const file of sourceFiles) if (imports(file, path)) users.add(file)
+  return testFiles.filter((file) => users.has(file))
+}
+
 /**
- * The tests of the file's module or test directory, and the tests that import the file. Many process tests import sources only as
- * tools, so a source file selects just the unit tests among them.
+ * The tests of the file's module or test directory, and the unit tests that import the file. Process tests that import it do not
+ * count, because many of them use sources only as tools.
  */
 function testsNear(path) {
   const [directory] = /^(?:src\/[^/]+|test\/e2e|src|test)\/[^/]+\//.exec(path) ?? []
   if (directory === undefined) return []
-  const candidates = path.startsWith('src/') ? everyChange.filter((file) => file.startsWith('src/')) : testFiles
-  return [
-    ...everyChange.filter((file) => file.startsWith(directory)),
-    ...candidates.filter((file) => imports(file, path)),
-  ]
+  return everyChange.filter((file) => file.startsWith(directory) || (file.startsWith('src/') && imports(file, path)))
+}
+
+function hasFullForm(file) {
+  return file.startsWith('test/k8s/') || hasVariants(file)
 }
 
 function testsOf({ features = [], tests = [] }) {
@@ -65,15 +72,20 @@ function testsOf({ features = [], tests = [] }) {
 
 /** Returns what one changed file needs. */
 function needsOf(path) {
-  if (testFiles.includes(path))
-    return path.startsWith('test/k8s/') || hasVariants(path) ? { full: [path] } : { files: [path] }
+  if (testFiles.includes(path)) return hasFullForm(path) ? { full: [path] } : { files: [path] }
   if (path.endsWith('.test.ts')) return {}
   if (/^(src|test)\/(.*\/)?README\.md$/.test(path)) return {}
   const matching = rows.filter(({ paths }) => paths.some((start) => path.startsWith(start)))
+  // A helper of one test directory counts as a change to its tests. The shared kit has no row, and adds only its direct users.
+  const users = path.startsWith('test/') && matching.length > 0 ? testsUsing(path) : []
+  const directUsers = path.startsWith('test/') ? testFiles.filter((file) => imports(file, path)) : []
   return {
     everything: matching.length === 0 || matching.some(({ everything }) => everything),
-    files: [...testsNear(path), ...matching.flatMap(testsOf)],
-    full: matching.flatMap(({ kubernetes = [] }) => kubernetes.map((start) => `test/k8s/${start}`)),
+    files: [...testsNear(path), ...users, ...directUsers, ...matching.flatMap(testsOf)],
+    full: [
+      ...users.filter(hasFullForm),
+      ...matching.flatMap(({ kubernetes = [] }) => kubernetes.map((start) => `test/k8s/${start}`)),
+    ],
   }
 }
 

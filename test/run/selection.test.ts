@@ -91,6 +91,11 @@ test('a changed test runs whatever its stage, in its full form, and a deleted te
   })
 })
 
+test('a changed helper selects its tests in their full form, also through another helper', () => {
+  assert.ok(selects('test/chaos/watcher.ts', 'test/chaos/chaos.test.ts'))
+  assert.ok(selectTests(['test/k8s/loaded-set.ts']).fullForm.includes('test/k8s/recovery/faults.test.ts'))
+})
+
 test("a branch's changes include commits, edits, new files and both names of a moved file", (t) => {
   const cwd = testDirectory(t)
   const env = { PATH: process.env['PATH'] }
