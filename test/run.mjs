@@ -89,6 +89,9 @@ const rerun = process.argv.findLast((word) => rerunOptions.includes(word)) ?? KE
 const run = describeRun()
 const files = pending(run, rerun, inStages)
 if (rerun !== undefined) console.log(`${rerun}: running ${files.length} of ${inStages.length} test files`)
+const unchecked = rerun === '--failed' ? pending(run, '--resume', inStages).length - files.length : 0
+if (unchecked > 0)
+  console.log(`${unchecked} others have not passed on these sources with ${run.variant}: --resume runs them`)
 
 await compile()
 const atOnce = numberOf('--test-concurrency', 2 * availableParallelism())

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { readResults, summarize } from '../support/results.mjs'
-import { describeRun, pending, recordOutcome, rerunOptions } from './history.mjs'
+import { describeRun, optionForFiles, pending, recordOutcome, rerunOptions } from './history.mjs'
 import { changedPaths, describeSelection, selectTests } from './selection.mjs'
 import { firstStage, stageOf, stages } from './stages.mjs'
 
@@ -35,12 +35,12 @@ function printHeading(title) {
 }
 
 /** Returns whether the command succeeded. A check that reports no tests of its own counts as one test. */
-function run(commandLine, { isCheck = false, files = [] } = {}) {
+function run(commandLine, { isCheck = false, files = [], option = rerun } = {}) {
   printHeading(files.length === 0 ? commandLine : `${commandLine} (${files.length} files)`)
   const [command, ...args] = [...commandLine.split(' '), ...files]
   const directory = mkdtempSync(join(tmpdir(), 'keelson-ci-'))
   const file = join(directory, 'results')
-  const env = { ...process.env, KEELSON_TEST_RESULTS: file, KEELSON_TEST_RERUN: rerun }
+  const env = { ...process.env, KEELSON_TEST_RESULTS: file, KEELSON_TEST_RERUN: option }
   const { status, signal, error } = spawnSync(command, args, { stdio: ['ignore', 'inherit', 'inherit'], env })
   const reported = readResults(file)
   rmSync(directory, { recursive: true })
@@ -48,7 +48,7 @@ function run(commandLine, { isCheck = false, files = [] } = {}) {
   if (status === 0 && isCheck && reported.length === 0) results.push({ passed: 1, failures: [], skipped: [] })
   if (status !== 0 && !reported.some(({ failures }) => failures.length > 0)) {
     const cause = error?.message ?? signal ?? `exit code ${status}`
-    results.push({ passed: 0, failures: [`${commandLine}: ${cause}`], skipped: [] })
+    results.push({ passed: 0, failures: [`${commandLine}: ${cause}`], skipped: [], isAborted: true })
   }
   return status === 0
 }
@@ -76,10 +76,13 @@ function runScript(script) {
     return true
   }
   const [startSeconds, earlier] = [process.uptime(), results.length]
-  const succeeded = run(name, { isCheck: true })
-  const isPartial = rerun === '--failed' || results.slice(earlier).some(({ skipped }) => skipped.length > 0)
+  const option = optionForFiles(current, rerun, name)
+  const succeeded = run(name, { isCheck: true, option })
+  const own = results.slice(earlier)
+  const isPartial = option === '--failed' || own.some(({ skipped }) => skipped.length > 0)
   const success = isPartial ? 'partial' : 'passed'
-  recordOutcome(current, name, succeeded ? success : 'failed', process.uptime() - startSeconds)
+  const failure = own.some(({ isAborted }) => isAborted) ? 'aborted' : 'failed'
+  recordOutcome(current, name, succeeded ? success : failure, process.uptime() - startSeconds)
   return succeeded
 }
 

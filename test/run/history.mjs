@@ -2,7 +2,8 @@
  * Keeps the outcome of each test file and each command of a stage in `.cache/test-results.jsonl`, below the working directory.
  * `--resume` then leaves out what has passed on the same sources, and `--failed` repeats only what failed in its last run.
  *
- * An outcome is `passed`, `failed` or `partial`. A partial run left out tests, so it does not count as a pass.
+ * An outcome is `passed`, `failed`, `partial` or `aborted`. A partial run left out tests, so it does not count as a pass. An aborted
+ * command failed outside its test files, for example while it built a tool.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -48,15 +49,25 @@ export function recordOutcome(run, name, outcome, seconds) {
   appendFileSync(historyFile, `\n${JSON.stringify(record)}`)
 }
 
+/** The last record of each name that has the variant of `run`. */
+function readLastRecords(run) {
+  const lines = existsSync(historyFile) ? readFileSync(historyFile, 'utf8').split('\n') : []
+  const records = lines.filter((line) => line.endsWith('Z"}')).map((line) => JSON.parse(line))
+  return new Map(records.filter(({ variant }) => variant === run.variant).map((record) => [record.name, record]))
+}
+
 /** Returns the `names` that must run. `option` is one of `rerunOptions`, or undefined for an ordinary run. */
 export function pending(run, option, names) {
   if (option === undefined) return names
-  const lines = existsSync(historyFile) ? readFileSync(historyFile, 'utf8').split('\n') : []
-  const records = lines.filter((line) => line.endsWith('Z"}')).map((line) => JSON.parse(line))
-  const last = new Map(records.filter(({ variant }) => variant === run.variant).map((record) => [record.name, record]))
+  const last = readLastRecords(run)
   return names.filter((name) => {
     const { outcome, commit } = last.get(name) ?? {}
-    if (option === '--failed') return outcome === 'failed'
+    if (option === '--failed') return outcome === 'failed' || outcome === 'aborted'
     return outcome !== 'passed' || commit === undefined || commit !== run.commit
   })
+}
+
+/** The option for the test files of a command. An aborted command has no failed file, so with `--failed` it would run no test. */
+export function optionForFiles(run, option, command) {
+  return option === '--failed' && readLastRecords(run).get(command)?.outcome === 'aborted' ? '--resume' : option
 }

@@ -4,7 +4,7 @@ import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { testDirectory } from '../support/temporary-directory.ts'
-import { describeRun, pending, recordOutcome } from './history.mjs'
+import { describeRun, optionForFiles, pending, recordOutcome } from './history.mjs'
 import { root } from './sources.mjs'
 
 const run = { commit: 'a', variant: 'v24' }
@@ -45,6 +45,18 @@ test('the last outcome decides, also after a line that was cut short', (t) => {
   recordOutcome(run, 'fixed', 'passed', 1)
   recordOutcome(run, 'broken', 'failed', 1)
   for (const option of ['--resume', '--failed']) assert.deepEqual(pending(run, option, ['fixed', 'broken']), ['broken'])
+})
+
+test('--failed runs the test files of a command that failed before it reached them', (t) => {
+  process.chdir(testDirectory(t))
+  for (const [outcome, files] of [
+    ['aborted', ['never run']],
+    ['failed', []],
+  ] as const) {
+    recordOutcome(run, 'suite', outcome, 1)
+    assert.deepEqual(pending(run, '--failed', ['suite']), ['suite'])
+    assert.deepEqual(pending(run, optionForFiles(run, '--failed', 'suite'), ['never run']), files)
+  }
 })
 
 test('a pass does not count after an uncommitted change, with another seed, or without a commit', (t) => {

@@ -59,13 +59,19 @@ test('a tool that fails to install fails its nightly stage, and the next stage s
 })
 
 test('--failed repeats only the failed commands of a stage, and reaches the test runner', (t) => {
-  const directory = testDirectory(t)
-  assert.equal(runStages(t, ['mutants'], '[ "$5" != replica ]', directory).status, 1)
-  assert.deepEqual(runStages(t, ['--failed', 'mutants'], '[ "$KEELSON_TEST_RERUN" = --failed ]', directory), {
-    status: 0,
-    calls: ['run --silent sim -- replica --mutants'],
-    lastLine: '1 passed, 0 failed, 0 skipped',
-  })
+  const reportFailedTest = `echo '{"passed":0,"failures":["a test"],"skipped":[]}' > "$KEELSON_TEST_RESULTS"`
+  for (const [report, option] of [
+    [reportFailedTest, '--failed'],
+    [':', '--resume'],
+  ]) {
+    const directory = testDirectory(t)
+    assert.equal(runStages(t, ['mutants'], `[ "$5" != replica ] || { ${report}; exit 1; }`, directory).status, 1)
+    assert.deepEqual(runStages(t, ['--failed', 'mutants'], `[ "$KEELSON_TEST_RERUN" = ${option} ]`, directory), {
+      status: 0,
+      calls: ['run --silent sim -- replica --mutants'],
+      lastLine: '1 passed, 0 failed, 0 skipped',
+    })
+  }
 })
 
 test('an unknown stage is rejected before anything runs', (t) => {
