@@ -157,7 +157,7 @@ export const rows = [
   { paths: ['docs/', 'CHANGELOG.md', 'CONTRIBUTING.md', 'README.md', 'SECURITY.md'] },
   { paths: ['README.md', 'docs/reference/platforms.md'], tests: ['test/deploy/supported-versions'] },
   { paths: ['docs/tutorial.md'], tests: ['test/e2e/cli/tutorial'] },
-  { paths: ['docs/runbooks.md'], kubernetes: ['backup/chart-latest'] },
+  { paths: ['docs/runbooks.md'], tests: ['src/server/member/condition/way-out'], kubernetes: ['backup/chart-latest'] },
   { paths: guides('client.md', 'test-server.md'), tests: below('test/e2e/client', 'client-guide', 'test-server') },
   { paths: guides('install.md'), tests: ['test/deploy/image', 'test/e2e/packaging/package-systemd.test.ts'] },
   { paths: guides('point-in-time.md'), tests: ['test/e2e/backup/archive.test.ts'] },
