@@ -182,6 +182,7 @@ export const stages = {
       'test/chaos/damage/sweep.test.ts',
       'test/e2e/recovery/damaged-state.test.ts',
       'test/e2e/recovery/repair.test.ts',
+      'test/sim/cluster/recovery/mutants.test.ts',
       'test/sim/cluster/recovery/sweep.test.ts',
       'test/sim/cluster/repair/mutants.test.ts',
       'test/sim/cluster/repair/sweep.test.ts',

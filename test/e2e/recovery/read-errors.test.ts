@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { methods } from '../../support/client.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { fillStore } from '../../support/large-store.ts'
 import { PreloadLibrary } from '../../support/preload/preload-library.ts'
 
@@ -55,7 +56,7 @@ test('the only member resumes after a read error in a write, in a flush and in i
   await assertResumes(member)
 })
 
-test('a member halts before failed flushes block RocksDB, and so can resume', async (t) => {
+test('a member halts before failed flushes block RocksDB, and so can resume', { skip: fullFormOnly }, async (t) => {
   const volume = PreloadLibrary.compile('failing-read.c')
   if (typeof volume === 'string') return t.skip(volume)
   t.after(() => volume[Symbol.dispose]())
@@ -71,7 +72,9 @@ test('a member halts before failed flushes block RocksDB, and so can resume', as
   await assertResumes(member)
 })
 
-test('a cluster resumes after a read error has halted both followers and damaged the leader', async (t) => {
+test('a cluster resumes after a read error has halted both followers and damaged the leader', {
+  skip: fullFormOnly,
+}, async (t) => {
   const volume = PreloadLibrary.compile('failing-read.c')
   if (typeof volume === 'string') return t.skip(volume)
   t.after(() => volume[Symbol.dispose]())

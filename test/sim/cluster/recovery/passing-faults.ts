@@ -43,9 +43,9 @@ function namesOf(machines: readonly Machine[]): string {
 async function failReads({ world, load, random }: Context): Promise<void> {
   const all = shuffle(random, world.inService)
   const failing = all.slice(0, random.chance(0.7) ? all.length : random.between(1, all.length))
-  const halting = failing.slice(random.below(3))
+  const halting = failing.slice(random.pick([0, 1, failing.length]))
   const { key } = random.pick(load.coldRows)
-  world.runLog.note(`reads fail at ${namesOf(failing)}, and a transaction meets that at ${namesOf(halting)}`)
+  world.runLog.note(`reads fail at ${namesOf(failing)}, and a transaction meets that at ${halting.length} of them`)
   for (const { drive } of halting) drive.hasReadErrors = true
   await Promise.race([load.compare(key), world.outside.sleep(300)])
   for (const { drive } of failing) drive.hasReadErrors = true
