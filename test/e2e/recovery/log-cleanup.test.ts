@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { methods } from '../../support/client.ts'
 import { type ClusterMember, startCluster, TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { cleanUpLogs, logCleanups } from '../../support/log-cleanup.ts'
 import { enableCRaft } from '../../support/regions.ts'
@@ -67,7 +68,7 @@ test('a single member loses nothing with its *.log files', async (t) => {
   })
 })
 
-test('a restored directory is complete in a copy without *.log files', async (t) => {
+test('a restored directory is complete in a copy without *.log files', { skip: fullFormOnly }, async (t) => {
   const directory = testDirectory(t)
   const at = (name: string): string => join(directory, name)
   const run = async (...words: string[]): Promise<string> => {
@@ -84,7 +85,9 @@ test('a restored directory is complete in a copy without *.log files', async (t)
   assert.equal(await run('get', 'key', `--endpoints=${copy.endpoint}`), 'key\nvalue\n')
 })
 
-test('a cluster with the fast path and its replica survive a crash without *.log files', async () => {
+test('a cluster with the fast path and its replica survive a crash without *.log files', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ args: [...args, '--enable-fast-path'] })
   await write(cluster.member(0), 40)
   await assertRestartKeepsKeys(cluster, 'kill')
@@ -92,13 +95,15 @@ test('a cluster with the fast path and its replica survive a crash without *.log
   await assertRestartKeepsKeys(replica, 'kill')
 })
 
-test('a new cluster of regions keeps its placement, which is in no Raft log', async () => {
+test('a new cluster of regions keeps its placement, which is in no Raft log', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster({ prepare: ({ members }) => enableCRaft(members.map((each) => [each])) })
   await write(cluster.member(0), 3)
   await assertRestartKeepsKeys(cluster, 'kill')
 })
 
-test('a member whose disk has no room for a flush stops cleanly, and keeps the entries instead', async (t) => {
+test('a member whose disk has no room for a flush stops cleanly, and keeps the entries instead', {
+  skip: fullFormOnly,
+}, async (t) => {
   await using cluster = await TestCluster.create({ members: 1 })
   const member = cluster.member(0)
   const mounted = SmallDisk.mount(member.dataDir)
