@@ -189,16 +189,22 @@ export class Member implements MemberPort {
     await this.#parts.regions?.stepDown()
     await this.leadership.stepDown()
     await this.#stopWork()
-    const { machine, truncator } = this.#parts
     // A damaged member keeps its whole log, because it cannot send a snapshot to a peer that is behind.
+    if (!this.condition.needsRepair && !this.isReadOnly()) await this.#truncateLog()
     // Its index checkpoint spares the next start the damaged rows, but a halted member's index may hold half an entry.
-    if (this.condition.needsRepair) return this.#close({ willReopen: !this.condition.isHalted })
-    if (!this.isReadOnly()) {
-      await machine.drain()
-      // Without a flush, the Raft log keeps the entries.
+    await this.#close({ willReopen: !this.condition.isHalted })
+  }
+
+  /** If the flush has no room or meets damage, the Raft log keeps the entries. */
+  async #truncateLog(): Promise<void> {
+    const { machine, truncator } = this.#parts
+    await machine.drain()
+    try {
       await truncator.truncate(0, { flush: (await machine.engine.memtables?.hasRoomToFlush()) !== false })
+    } catch (error) {
+      if (!this.condition.needsRepair) throw error
+      this.#logger.warn('failed to flush the damaged state', { error })
     }
-    await this.#close({ willReopen: true })
   }
 
   /**

@@ -67,7 +67,9 @@ export class RocksDbMemtables implements Memtables {
     if (this.#immutable < position) await this.#pad(position)
     while (this.#inTables < position) {
       await throwIfFailed()
-      if (backgroundErrors.count > errorsBefore + backgroundErrorsMax) throw await backgroundErrors.findCause()
+      // RocksDB does not repeat an abandoned flush, so no further error would end this wait.
+      const errorsMax = backgroundErrors.hasAbandonedFlush ? 0 : backgroundErrorsMax
+      if (backgroundErrors.count > errorsBefore + errorsMax) throw await backgroundErrors.findCause()
       await pause(flushCheckMs)
       this.#refresh()
     }

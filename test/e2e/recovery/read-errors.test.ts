@@ -26,7 +26,7 @@ async function assertResumes({ name, client }: ClusterMember): Promise<void> {
   })
 }
 
-test('the only member resumes after a read error in a write, in a flush and in its start', async (t) => {
+test('the only member resumes after a read error in a write, in a flush, in its stop and in its start', async (t) => {
   const volume = PreloadLibrary.compile('failing-read.c')
   if (typeof volume === 'string') return t.skip(volume)
   t.after(() => volume[Symbol.dispose]())
@@ -48,8 +48,9 @@ test('the only member resumes after a read error in a write, in a flush and in i
   await assertResumes(member)
   await member.client.call(methods.defragment, {})
 
-  assert.equal((await member.stop()).code, 0)
+  await member.client.put('unflushed', 'x')
   volume.setInstructions('*.sst')
+  assert.equal((await member.stop()).code, 0)
   member.spawn()
   await logged(member, 'this member cannot repair')
   volume.setInstructions('')
