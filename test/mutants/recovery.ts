@@ -32,7 +32,7 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 6: an empty mount point counts as damage', 'host', 'await waitForVolumes(options)', '', lateVolume],
   ['rule 7: a snapshot replaces another history', supervisor, 'await member?.history.requireSameHistory(message.from)', '', supervisor],
   ['rule 7: only one side of a hash difference is suspect', 'history/full-comparison', 'majority.length === 0', 'false', supervisor],
-  ['rule 7: an outvoted member starts again', supervisor, 'if (await history.appeal(verdict))', 'if (true)', supervisor],
+  ['rule 7: an outvoted member starts again', supervisor, 'await history.appeal(verdict)', 'true', supervisor],
   ['rule 7: a member joins Raft before it compares', 'member', 'status.commit > bootstrapIndex', 'false', startCheck],
   ['rule 7: empty members outvote', 'history/comparison', '(await this.#isEmpty(id))', 'false', 'history/comparison'],
   ['rule 7: a compaction lifts a verdict', opinion, 'modRevision === own.revision', 'true', opinion],

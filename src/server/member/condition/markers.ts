@@ -16,8 +16,10 @@ const legacyReadErrorPattern = /(Input\/output|I\/O) error/i
 export interface Verdict extends Divergence {
   /** The member's commit index at the time. Release 0.5 did not record it. */
   readonly commit: number | undefined
-  /** True if a scrub may have found the difference, so that no sample refutes it. */
+  /** True if the difference may lie before the newest rows, so that no sample refutes it. */
   readonly needsFullHash: boolean
+  /** True if an appeal has already missed the difference, as it does for users and leases. */
+  readonly isFinal: boolean
 }
 
 /** This member and its quorum have never held a key, but a peer has. */
@@ -86,10 +88,14 @@ export class Markers {
 
   /** Returns the verdict that keeps this member down, if there is one. */
   async readVerdict(): Promise<Verdict | undefined> {
-    const { reason, majority, outvoted, commit, needsFullHash } =
+    const { reason, majority, outvoted, commit, needsFullHash, isFinal } =
       (await readFields(this.#files, this.#divergence)) ?? {}
     const ids = Array.isArray(majority) ? majority.filter((id) => /^\d+$/.test(id)).map(BigInt) : []
-    const scope = { commit: typeof commit === 'number' ? commit : undefined, needsFullHash: needsFullHash !== false }
+    const scope = {
+      commit: typeof commit === 'number' ? commit : undefined,
+      needsFullHash: needsFullHash !== false,
+      isFinal: isFinal === true,
+    }
     if (outvoted === true || ids.length > 0) return { reason: String(reason), majority: ids, ...scope }
     if ((await this.#files.stat(this.#legacyDivergence)) === undefined) return undefined
     return { reason: (await this.#files.readFile(this.#legacyDivergence)).toString().trim(), majority: [], ...scope }

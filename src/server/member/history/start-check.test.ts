@@ -117,6 +117,36 @@ test('a verdict stands if a compaction hides the write that only the member has,
   assert.equal(await readFile(c.path('state/DIVERGED'), 'utf8'), marker)
 })
 
+test('a verdict stands if the member has applied many entries of the majority after the difference', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { a, b, c } = cluster
+  for (const member of [a, b, c]) {
+    const value = Buffer.from(member === c ? 'only copy' : 'other')
+    member.host.member.machine.store.applyPut(PutRequest.create({ key: 'k', value }))
+  }
+  await c.put('shared')
+  await c.stop()
+  await Promise.all(Array.from({ length: 300 }, (_, i) => a.put(`later/${i}`)))
+  await c.spawn()
+  await assertExits(c, /HistoryDiverged/)
+  await c.stop()
+  await assert.rejects(c.start(), { name: 'HistoryDiverged' })
+})
+
+test('a member with the same keys but other roles does not rejoin at every start', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { c } = cluster
+  c.host.member.machine.auth.addRole('only here')
+  await c.put('shared')
+  await c.stop()
+  for (let starts = 0; starts < 2; starts++) {
+    await c.spawn()
+    await assertExits(c, /auth revision/)
+    await c.stop()
+  }
+  await assert.rejects(c.spawn(), { name: 'HistoryDiverged' })
+})
+
 test('an outvoted pod stops waiting for absent peers, so that the controller learns of it', async () => {
   await using cluster = await startHosts(['a', 'b'])
   const { a, b } = cluster

@@ -97,6 +97,8 @@ export class Supervisor {
   #forceNewCluster: StartConfig['forceNewCluster'] = false
   /** The verdict of an earlier process, until it is lifted. */
   #verdict: Verdict | undefined
+  /** True from a successful appeal until a running majority has agreed with this member. */
+  #isAppealUnconfirmed = false
   #phase: Phase
   /** The latest run of steps 2 and 3, and the latest write of a marker. Neither rejects. */
   #switching = Promise.resolve()
@@ -160,6 +162,7 @@ export class Supervisor {
     this.#history = await readHistory(files, directory.member)
     this.#forceNewCluster = await resolveForceFlag(this.#options)
     const verdict = this.#forceNewCluster === false ? await this.#markers.readVerdict() : undefined
+    if (verdict?.isFinal) throw new HistoryDiverged(verdict)
     await (verdict === undefined ? this.#openFirst() : this.#appeal(verdict))
   }
 
@@ -185,7 +188,8 @@ export class Supervisor {
       signal?.throwIfAborted()
       signal?.addEventListener('abort', () => this.#verdict && history.stop(), { once: true })
       await this.port.listen()
-      if (await history.appeal(verdict)) return await this.#liftVerdict(verdict)
+      this.#isAppealUnconfirmed = await history.appeal(verdict)
+      if (this.#isAppealUnconfirmed) return await this.#liftVerdict(verdict)
     } catch (error) {
       if (!signal?.aborted) logger.warn('cannot compare this outvoted member again', { error })
     }
@@ -397,10 +401,17 @@ export class Supervisor {
         this.#mark(() => this.#markers.keepState(action.reason, condition.facts.hasOtherHash))
         break
       case 'releaseState':
+        this.#isAppealUnconfirmed = false
         this.#mark(() => this.#markers.releaseState())
         break
       case 'quarantine': {
-        const scope = { commit: member?.consensus.status().commit, needsFullHash: condition.facts.hasOtherHash }
+        // A running member catches up before it compares, so its newest rows and entries may be the majority's.
+        const hasJoinedMajority = this.#phase.name === 'running' && action.divergence.majority.length > 0
+        const scope = {
+          commit: member?.consensus.status().commit,
+          needsFullHash: hasJoinedMajority || condition.facts.hasOtherHash,
+          isFinal: hasJoinedMajority && this.#isAppealUnconfirmed,
+        }
         this.#mark(() => this.#markers.markOutvoted(this.#verdict ?? { ...action.divergence, ...scope }))
         void this.#marking.then(() => this.#fail(new HistoryDiverged(action.divergence)))
         break
