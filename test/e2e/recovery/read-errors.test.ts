@@ -7,6 +7,7 @@ import { eventually } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { fillStore } from '../../support/large-store.ts'
 import { PreloadLibrary } from '../../support/preload/preload-library.ts'
+import { SmallDisk } from '../../support/small-disk.ts'
 
 const args = ['--value-cache-bytes=1048576', '--unsafe-no-fsync']
 const largeKeys = { key: 'large/', rangeEnd: 'large0' }
@@ -54,6 +55,27 @@ test('the only member resumes after a read error in a write, in a flush, in its 
   member.spawn()
   await logged(member, 'this member cannot repair')
   volume.setInstructions('')
+  await assertResumes(member)
+})
+
+test('a halted member waits for free space before it reopens its state', async (t) => {
+  const volume = PreloadLibrary.compile('failing-read.c')
+  if (typeof volume === 'string') return t.skip(volume)
+  t.after(() => volume[Symbol.dispose]())
+  await using cluster = await startCluster({ members: 1, args, env: volume.env })
+  const member = cluster.member(0)
+  await member.stop()
+  const mounted = SmallDisk.mount(member.dataDir)
+  if (typeof mounted === 'string') return t.skip(mounted)
+  using disk = mounted
+  await member.start()
+  await fillStore(member)
+  volume.setInstructions('*.sst')
+  await assert.rejects(member.client.call(methods.txn, compareAll), /state of this member is damaged/)
+  disk.fill()
+  volume.setInstructions('')
+  await logged(member, 'the disk is too full to reopen')
+  disk.free()
   await assertResumes(member)
 })
 

@@ -490,8 +490,7 @@ export class Supervisor {
       await sleep(clock, this.#nextRecheckMs(), closed.signal)
       if (!isIdle() || !(await hasReturned().catch(onError))) continue
       const { isHalted } = condition
-      const isIntact =
-        member === undefined || (await member.background.scrubber.recheck({ withLogs: isHalted }).catch(onError))
+      const isIntact = member === undefined || (await this.#canResume(member, isHalted).catch(onError))
       if (!isIntact || !isIdle() || isHalted !== condition.isHalted) continue
       if (member === undefined) return this.#reopen(generation)
       this.#logReadable(damage)
@@ -502,6 +501,16 @@ export class Supervisor {
       member.machine.engine.damage.clearReadError()
       return condition.report({ kind: 'readable' })
     }
+  }
+
+  /** A halted member also needs free space, because opening its state flushes, and a failure to open is fatal. */
+  async #canResume({ background, machine }: Member, isHalted: boolean): Promise<boolean> {
+    if (!(await background.scrubber.recheck({ withLogs: isHalted }))) return false
+    if (!isHalted || (await machine.engine.memtables?.hasRoomToFlush()) !== false) return true
+    this.#options.logger.warn('the disk is too full to reopen the state', {
+      advice: 'free at least 32 MiB; this member then resumes by itself',
+    })
+    return false
   }
 
   #nextRecheckMs(): number {
