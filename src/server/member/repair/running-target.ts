@@ -1,5 +1,6 @@
 /** The repair of a member that has opened its state. It votes and appends until the moment of the swap. */
 import { assert } from '../../../base/assert.ts'
+import { backOffMs } from '../../../base/back-off.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { RequestError } from '../../../base/errors.ts'
@@ -17,6 +18,8 @@ import { chooseSuccessor } from './plan.ts'
 import { assertPromisesKept, type Promises, readPromises } from './promises.ts'
 import type { RepairTarget } from './repair.ts'
 
+/** The pause after a scrub that has left this member's hash in doubt. */
+const rescrub = { firstMs: 2_000, maxMs: 3_600_000 }
 /** A failed transfer of leadership pauses writes for an election timeout. */
 const stepDownRetryMs = 30_000
 const swapPollMs = 200
@@ -39,6 +42,8 @@ export class RunningTarget implements RepairTarget {
   #earlierCommit: number
   /** The peers that were running when this member last started a scrub. */
   #scrubbedWith: string | undefined
+  #rescrubs = 0
+  #lastScrubbingMs = 0
   #stepDownAtMs = 0
 
   constructor(options: RunningTargetOptions) {
@@ -54,18 +59,27 @@ export class RunningTarget implements RepairTarget {
   }
 
   async onReports(peers: readonly PeerReport[]): Promise<void> {
-    const { condition, consensus, background, isLeader } = this.#options.member
-    // Another set of members may settle which hash is the right one.
+    const { condition, consensus, isLeader } = this.#options.member
+    if (condition.facts.hasOtherHash && consensus.leader !== 0n) this.#scrubIfDue(peers)
+    if (isLeader && !condition.permits.leads) await this.#stepDown(peers)
+    this.#earlierCommit = consensus.status().commit
+  }
+
+  /** Another set of members may settle which hash is right. So may the same set, if an election has spoiled the last scrub. */
+  #scrubIfDue(peers: readonly PeerReport[]): void {
+    const { scrubber } = this.#options.member.background
+    const nowMs = this.#options.clock.monotonicMs()
     const running = peers
       .map(({ id }) => id)
       .toSorted()
       .join()
-    if (condition.facts.hasOtherHash && consensus.leader !== 0n && running !== this.#scrubbedWith) {
-      this.#scrubbedWith = running
-      background.scrubber.scrubNow({ background: false })
-    }
-    if (isLeader && !condition.permits.leads) await this.#stepDown(peers)
-    this.#earlierCommit = consensus.status().commit
+    if (scrubber.isRunning) this.#lastScrubbingMs = nowMs
+    const isRepeat = running === this.#scrubbedWith
+    if (isRepeat && nowMs - this.#lastScrubbingMs < backOffMs(this.#rescrubs, rescrub.firstMs, rescrub.maxMs)) return
+    this.#rescrubs = isRepeat ? this.#rescrubs + 1 : 0
+    this.#scrubbedWith = running
+    this.#lastScrubbingMs = nowMs
+    scrubber.scrubNow({ background: false })
   }
 
   async describe(peers: readonly PeerReport[]): ReturnType<RepairTarget['describe']> {

@@ -128,6 +128,10 @@ export class Scrubber {
     await Promise.all([this.#watching, this.#verifyingLogs, this.#rechecking, this.#scrub?.done])
   }
 
+  get isRunning(): boolean {
+    return this.#scrub?.status.running === true
+  }
+
   /** Starts a scrub of all files. It replaces a running one, which may have passed a file before that was damaged. */
   scrubNow({ background }: { readonly background: boolean }): void {
     this.#begin({ ...(background ? backgroundRate : requestedRate), lastTable: 0 })
@@ -216,7 +220,7 @@ export class Scrubber {
       if (checksWithDamage === checksBeforeAdvice) logger.error(neededSegmentAdvice)
       // The wall clock may have been set back.
       const isDue = Math.abs(clock.wallMs() - this.completedMs) >= scrubIntervalMs
-      if (!isDue || clock.monotonicMs() < earliestMs || this.#scrub?.status.running) continue
+      if (!isDue || clock.monotonicMs() < earliestMs || this.isRunning) continue
       earliestMs = clock.monotonicMs() + retryMs
       this.#begin({ ...backgroundRate, lastTable: this.#record.lastTable })
     }

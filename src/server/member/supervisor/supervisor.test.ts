@@ -102,6 +102,14 @@ test('two members with different hashes both stay suspect, also after a restart,
   await a.becomes('healthy')
 })
 
+test('a suspect member repeats a scrub that could not compare its hash', async (t) => {
+  await using cluster = await startHosts(['a', 'b'])
+  const { history, condition } = cluster.b.host.member
+  t.mock.method(history, 'compareFullHashes', async () => undefined, { times: 1 })
+  condition.report({ kind: 'hashCompared', differs: true })
+  await cluster.b.becomes('healthy')
+})
+
 test('a leader neither expires leases nor compacts during a dispute', async (t) => {
   await using cluster = await startHosts(['a'])
   const { condition, leases, background } = cluster.a.host.member
