@@ -36,6 +36,7 @@ export const stages = {
       'src/server/member/bulk/',
       'src/server/member/history/start-check.test.ts',
       'src/server/member/log-cleanup.test.ts',
+      'src/server/member/repair/read-error.test.ts',
       'src/server/member/repair/running-target.test.ts',
       'src/server/member/repair/source.test.ts',
       'src/server/member/repair/stateless-target.test.ts',
