@@ -97,7 +97,15 @@ export const mutants: Readonly<Record<string, Mutant>> = {
     violates: /^the old state stays/,
   },
   'new-state-without-directory-sync': {
-    patches: ['incoming, next', 'current, old', 'next, current'].map(skipSyncAfter),
+    patches: [
+      ...['incoming, next', 'current, old', 'next, current'].map(skipSyncAfter),
+      // Counting the repair syncs the same directory.
+      before(
+        'server/member/repair/records.ts',
+        'replaceFile(files, join(member, memberNames.repairHistory)',
+        'BROKEN ||',
+      ),
+    ],
     scenario: scenarios['while running'],
     violates: /^the old state stays/,
   },
