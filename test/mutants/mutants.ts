@@ -58,7 +58,8 @@ export const mutants: readonly Mutant[] = [
   ...mutate('server/member/background/log-truncator.ts', {
     'a marker does not wait for a flush': ['memtables?.track() ?? ', ''],
     'waiting markers have no bound': ['waitingLogFactor * this.#bytesMax', 'Infinity'],
-    'a requested marker is not flushed': ['{ flush = true }', '{ flush = false }'],
+    'a requested marker is not flushed': ["{ flush = 'now' }", "{ flush = 'none' }"],
+    'a flush fills the disk': ['await memtables?.hasRoomToFlush()', 'true'],
   }),
   ...mutate('storage/engine/rocksdb-memtables.ts', {
     'a running flush counts as finished': [" - handle.property('num-entries-imm-mem-tables')", ''],

@@ -200,7 +200,7 @@ export class Member implements MemberPort {
     const { machine, truncator } = this.#parts
     await machine.drain()
     try {
-      await truncator.truncate(0, { flush: (await machine.engine.memtables?.hasRoomToFlush()) !== false })
+      await truncator.truncate(0, { flush: 'ifRoom' })
     } catch (error) {
       if (!this.condition.needsRepair) throw error
       this.#logger.warn('failed to flush the damaged state', { error })

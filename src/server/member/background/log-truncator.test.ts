@@ -285,8 +285,9 @@ test('a repair holds the marker up to its memory limit, and a stopped truncator 
 
 /** A member that syncs every ten entries, and whose engine has flushed up to `tables.index`. */
 async function memberWithMemtables(overrides: Partial<LogTruncatorOptions> = {}) {
-  const tables = { index: 0 }
+  const tables = { index: 0, hasRoom: true }
   const memtables = {
+    hasRoomToFlush: async () => tables.hasRoom,
     flush: async (): Promise<void> => {
       tables.index = machine.appliedIndex
     },
@@ -327,6 +328,14 @@ test('the log on disk is kept back to the last entry in a table file, but the lo
 test('entries that never fill a memtable cause a flush before a restart would load too many', async () => {
   const { log, apply } = await memberWithMemtables({ appliedBytesMax: () => 2_000 })
   assert.deepEqual(await apply(10, 20, 30, 40, 50), [10, 10, 10, 40, 40])
+  await log.close()
+})
+
+test('a nearly full disk postpones the first flush, until a restart would load too many entries', async () => {
+  const { log, truncator, tables, apply } = await memberWithMemtables({ appliedBytesMax: () => 2_000 })
+  const { markedIndex } = truncator
+  tables.hasRoom = false
+  assert.deepEqual(await apply(10, 20, 30), [markedIndex, markedIndex, 30])
   await log.close()
 })
 

@@ -46,6 +46,9 @@ const damagedSnapshotCount = 100_000
 /** The log behind waiting markers, as a multiple of `limits.logInMemory`, that forces a flush. It exceeds a memtable. */
 const waitingLogFactor = 2
 
+/** `ifRoom` leaves out a flush that could fill the disk. */
+type FlushNeed = 'now' | 'ifRoom' | 'none'
+
 interface WaitingMarker {
   readonly marker: SnapshotMarker
   /** The memory that a restart needs for the entries since the previous sync. */
@@ -64,7 +67,7 @@ export interface LogTruncatorOptions {
   readonly snapshotCount: number
   readonly keepEntries: number
   readonly damage?: Pick<DamageLatch, 'first'>
-  readonly memtables?: Pick<Memtables, 'flush' | 'track'> | undefined
+  readonly memtables?: Pick<Memtables, 'flush' | 'track' | 'hasRoomToFlush'> | undefined
   /** The highest index that this member has applied and all members have stored, or 0 if that is unknown. */
   readonly replicatedIndex?: (() => number) | undefined
   readonly isFollower?: () => boolean
@@ -138,7 +141,7 @@ export class LogTruncator {
     const { retiredIndex } = log
     const retained = this.#retainedIndex
     if (this.#isMarkerDue(entries, machine.appliedBytes)) {
-      this.#run(this.truncate(this.#options.keepEntries, { flush: this.#isFlushDue }))
+      this.#run(this.truncate(this.#options.keepEntries, { flush: this.#flushNeed }))
     } else if (retiredIndex !== undefined && retiredIndex <= machine.appliedIndex) {
       const isCovered = retiredIndex <= this.#markedIndex
       this.#run(isCovered ? log.release(retiredIndex).then(() => undefined) : this.truncate(this.#options.keepEntries))
@@ -151,8 +154,9 @@ export class LogTruncator {
    * Bounds the log that a restart loads. Entries that write no rows never fill a memtable, and a member that keeps
    * crashing forgets its waiting markers.
    */
-  get #isFlushDue(): boolean {
-    return !this.#hasMarked || this.#waitingBytes >= waitingLogFactor * this.#bytesMax
+  get #flushNeed(): FlushNeed {
+    if (this.#waitingBytes >= waitingLogFactor * this.#bytesMax) return 'now'
+    return this.#hasMarked ? 'none' : 'ifRoom'
   }
 
   #isMarkerDue(entries: number, bytes: number): boolean {
@@ -228,9 +232,9 @@ export class LogTruncator {
 
   /**
    * Syncs the engine, writes a snapshot marker, and truncates the log to at most `keepEntries` before the marker.
-   * @param flush if false, the marker and the truncation on disk wait until the engine flushes by itself
+   * @param flush without a flush, the marker and the truncation on disk wait until the engine flushes by itself
    */
-  async truncate(keepEntries: number, { flush = true } = {}): Promise<void> {
+  async truncate(keepEntries: number, { flush = 'now' }: { flush?: FlushNeed } = {}): Promise<void> {
     const { machine, storage, memtables, logger, retention } = this.#options
     const pinnedBytesMax = this.#options.pinnedBytesMax?.() ?? Number.POSITIVE_INFINITY
     const bytes = machine.appliedBytes
@@ -238,7 +242,7 @@ export class LogTruncator {
     const confState = machine.confStateRecord
     const synced = await machine.sync()
     const isInTables = memtables?.track() ?? (() => true)
-    if (flush) await memtables?.flush()
+    if (flush === 'now' || (flush === 'ifRoom' && (await memtables?.hasRoomToFlush()))) await memtables?.flush()
     await retention?.refresh(this.#pins.size > 0 ? pinnedBytesMax : 0)
     if (synced <= this.#markedIndex) return
     assert(
