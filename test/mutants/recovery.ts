@@ -28,6 +28,7 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 5: the member may vote again in the same term', 'repair/log-plan', 'vote : leader.id', 'vote : 0n', 'repair/log-plan'],
   ['rule 5: a member without a state counts for a membership change', 'members/voting-members', 'isUnknownCall(error)', 'true', 'members/voting-members'],
   ['rule 5: a promotion costs the quorum', 'members/member-changes', ' ?? this.#checkQuorumAfter(change, voting)', '', 'members/member-changes'],
+  ['rule 10: the only intact member is removed', 'members/voting-members', '!staying.some(mayBeIntact)', 'false', 'members/member-changes'],
   ['rule 5: a second snapshot follows the repair', 'loop/consensus', 'this.#node.reportStateSent(id, index)', ';', stateless],
   ['rule 6: an empty mount point counts as damage', 'host', 'await waitForVolumes(options)', '', lateVolume],
   ['rule 7: a snapshot replaces another history', supervisor, 'await member?.history.requireSameHistory(message.from)', '', supervisor],

@@ -14,7 +14,7 @@ import { memberId } from '../../state/cluster/ids.ts'
 import type { Member, Membership } from '../../state/cluster/membership.ts'
 import { isRegionName, regionNameRule } from '../config/topology.ts'
 import { requestTimeoutMs } from '../member/member-config.ts'
-import { checkQuorumAfter, findVotingMembers } from '../member/members/voting-members.ts'
+import { checkQuorumAfter, findVotingMembers, type VotingMembers } from '../member/members/voting-members.ts'
 import type { RegionsParts } from '../member/regions-port.ts'
 import { initialMemberPlacement, type PlacedMember, type Region } from './layout.ts'
 import type { RegionMember } from './region-member.ts'
@@ -201,13 +201,13 @@ export class RegionChanges {
   }
 
   /** A member has client URLs once it has received a snapshot and published itself. */
-  #findVoting({ members }: Region): Promise<ReadonlySet<bigint>> {
+  #findVoting({ members }: Region): Promise<VotingMembers> {
     const { core, peers, options } = this.#parts
     const published = members.filter(({ row }) => row.clientUrls.length > 0)
     return findVotingMembers({ memberId: core.id, peers, logger: options.logger }, published)
   }
 
-  #lacksQuorum(voters: readonly { readonly id: bigint }[], voting: ReadonlySet<bigint>): boolean {
+  #lacksQuorum(voters: readonly { readonly id: bigint }[], voting: VotingMembers): boolean {
     const ids = voters.map(({ id }) => id)
     return this.#parts.options.config.strictReconfigCheck && checkQuorumAfter(ids, voting) !== undefined
   }

@@ -31,7 +31,7 @@ function setUp(options: Partial<MemberChangesOptions> = {}) {
   const changes = new MemberChanges({
     membership,
     connectivity: { isConnected: () => true, isStablyConnected: () => true },
-    findVoting: async () => new Set([1n, 2n, 3n]),
+    findVoting: async () => new Map([1n, 2n, 3n].map((id) => [id, 'healthy'])),
     clock: new SimulatedClock(),
     logger: silentLogger,
     strict: true,
@@ -148,9 +148,26 @@ for (const [name, change, voting, want, options] of [
   ['a removal that the guard allows', remove(2n), [1n, 2n], 'QuorumAtRisk', { strict: false, guard: () => undefined }],
 ] as const) {
   test(`while a connected voter cannot vote, the result of ${name} is ${want}`, async () => {
-    const { changes, proposed, membership } = setUp({ findVoting: async () => new Set(voting), ...options })
+    const { changes, proposed, membership } = setUp({
+      findVoting: async () => new Map(voting.map((id) => [id, 'healthy'])),
+      ...options,
+    })
     membership.add({ id: 5n, name: 'm5', peerUrls: ['http://m5:1'], clientUrls: [], isLearner: true })
     const rejected = changes.execute(change).catch(({ reason }) => reason)
+    await new Promise((resolve) => setImmediate(resolve))
+    assert.equal(proposed.length > 0 ? 'proposed' : await rejected, want)
+  })
+}
+
+for (const [conditions, want] of [
+  [['damaged', 'healthy', 'halted'], 'Unhealthy'],
+  [['healthy', 'healthy', 'halted'], 'proposed'],
+  [['damaged', 'damaged', 'halted'], 'proposed'],
+] as const) {
+  test(`the result of removing the second of the voters ${conditions.join(', ')} is ${want}`, async () => {
+    const voting = new Map(conditions.map((condition, i) => [BigInt(i + 1), condition]))
+    const { changes, proposed } = setUp({ findVoting: async () => voting })
+    const rejected = changes.execute(remove(2n)).catch(({ reason }) => reason)
     await new Promise((resolve) => setImmediate(resolve))
     assert.equal(proposed.length > 0 ? 'proposed' : await rejected, want)
   })

@@ -40,14 +40,14 @@ import {
 import { memberId } from '../../../state/cluster/ids.ts'
 import type { Member, MemberRow, Membership } from '../../../state/cluster/membership.ts'
 import type { Leadership } from './leadership.ts'
-import { checkQuorumAfter } from './voting-members.ts'
+import { checkIntactStateAfter, checkQuorumAfter, type VotingMembers } from './voting-members.ts'
 
 export interface MemberChangesOptions {
   readonly ownId: bigint
   readonly membership: Membership
   readonly connectivity: PeerConnectivity
   /** See `findVotingMembers`. */
-  readonly findVoting: () => Promise<ReadonlySet<bigint>>
+  readonly findVoting: () => Promise<VotingMembers>
   readonly clock: Clock
   readonly logger: Logger
   readonly strict: boolean
@@ -264,7 +264,7 @@ export class MemberChanges {
   }
 
   /** A new voter is left to the strict check, which lets a single member grow. */
-  #checkQuorumAfter(change: Reconfiguration, voting: ReadonlySet<bigint>): string | undefined {
+  #checkQuorumAfter(change: Reconfiguration, voting: VotingMembers): string | undefined {
     const { membership, connectivity } = this.#options
     const voters = membership.members().flatMap(({ id, isLearner }) => (isLearner ? [] : [id]))
     if (change.kind === 'promote') return checkQuorumAfter([...voters, change.id], voting)
@@ -272,7 +272,7 @@ export class MemberChanges {
     if (change.kind !== 'remove' || !voters.includes(change.id) || !connectivity.isConnected(change.id))
       return undefined
     const staying = voters.filter((id) => id !== change.id)
-    return checkQuorumAfter(staying, voting)
+    return checkQuorumAfter(staying, voting) ?? checkIntactStateAfter(change.id, staying, voting)
   }
 
   /** Resolves with the change's span once it is applied. */

@@ -21,7 +21,7 @@ for (const [name, response, counts] of [
     const peers = { call, connectivity: { isConnected: (id: bigint) => id !== 3n, isStablyConnected: () => true } }
     const members = [{ id: 1n }, { id: 2n }, { id: 3n }]
     const voting = await findVotingMembers({ memberId: 1n, peers, logger: silentLogger }, members)
-    assert.deepEqual([...voting], counts ? [1n, 2n] : [1n])
+    assert.deepEqual([...voting.keys()], counts ? [1n, 2n] : [1n])
   })
 }
 

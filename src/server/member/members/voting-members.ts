@@ -8,7 +8,7 @@
 import { hexId } from '../../../base/bytes.ts'
 import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import { conditionTable } from '../condition/permits.ts'
+import { type Condition, conditionTable, errorOf } from '../condition/permits.ts'
 import { isUnknownCall } from '../history/messages.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import { readCondition } from '../peers/queries.ts'
@@ -16,21 +16,26 @@ import { readCondition } from '../peers/queries.ts'
 interface Asker {
   readonly memberId: bigint
   readonly peers: Pick<PeerLink, 'call' | 'connectivity'>
+  readonly condition?: { readonly current: Condition }
   readonly logger: Logger
 }
 
+/** The members that can vote, each with its condition if that is known. */
+export type VotingMembers = ReadonlyMap<bigint, Condition | undefined>
+
 /** Returns those of `members` that can vote now, or could after a promotion. The asking member is one of them. */
 export async function findVotingMembers(
-  { memberId, peers, logger }: Asker,
+  { memberId, peers, condition: own, logger }: Asker,
   members: readonly { readonly id: bigint }[],
-): Promise<ReadonlySet<bigint>> {
-  const voting = new Set([memberId])
+): Promise<VotingMembers> {
+  const voting = new Map([[memberId, own?.current]])
   const ask = async ({ id }: { readonly id: bigint }): Promise<void> => {
     try {
-      if (conditionTable[(await readCondition(peers, id)).condition].votes) voting.add(id)
+      const { condition } = await readCondition(peers, id)
+      if (conditionTable[condition].votes) voting.set(id, condition)
     } catch (error) {
       // For release 0.4, the connection has to do.
-      if (isUnknownCall(error)) voting.add(id)
+      if (isUnknownCall(error)) voting.set(id, undefined)
       else logger.info('a connected member does not count for the quorum', { 'remote-peer-id': hexId(id), error })
     }
   }
@@ -39,7 +44,17 @@ export async function findVotingMembers(
 }
 
 /** Returns the reason if the voters after a change would have no quorum. */
-export function checkQuorumAfter(voters: readonly bigint[], voting: ReadonlySet<bigint>): string | undefined {
+export function checkQuorumAfter(voters: readonly bigint[], voting: VotingMembers): string | undefined {
   const [count, needed] = [voters.filter((id) => voting.has(id)).length, majoritySize(voters.length)]
   return count >= needed ? undefined : `${count} of ${voters.length} voters could vote, ${needed} are needed`
+}
+
+/** Returns the reason if only the leaving voter could repair those that stay. */
+export function checkIntactStateAfter(
+  leaving: bigint,
+  staying: readonly bigint[],
+  voting: VotingMembers,
+): string | undefined {
+  const mayBeIntact = (id: bigint): boolean => voting.has(id) && errorOf(voting.get(id) ?? 'healthy') !== 'StateDamaged'
+  return mayBeIntact(leaving) && !staying.some(mayBeIntact) ? `${hexId(leaving)} has the only intact state` : undefined
 }
