@@ -23,7 +23,7 @@ export interface StartOptions extends Pick<ProcessOptions, 'env' | 'logLinesMax'
   readonly node?: readonly string[]
   /** Options for Node itself. */
   readonly nodeArgs?: readonly string[]
-  /** Lets the server size V8's thread pool as in production. */
+  /** Lets the server size V8's thread pool and young generation, and restart for that, as in production. */
   readonly sizesV8Pool?: boolean
   /** Port to bind; 0 lets the system choose. */
   readonly port?: number

@@ -22,6 +22,7 @@ for (const told of [false, true]) {
     await using server = await KeelsonProcess.start({
       program,
       told,
+      sizesV8Pool: true,
       dataDir: `${program}.data`,
       args: ['--name=last'],
     })
