@@ -659,7 +659,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: keelson-backup-bind-8886cfcb
+  name: keelson-backup-bind-7244f414
   namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.6.0
