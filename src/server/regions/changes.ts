@@ -207,7 +207,7 @@ export class RegionChanges {
     return findVotingMembers({ memberId: core.id, peers, logger: options.logger }, published)
   }
 
-  #lacksQuorum(voters: readonly { readonly id: bigint }[], voting: VotingMembers): boolean {
+  #lacksQuorum(voters: readonly { readonly id: bigint }[], voting: Pick<VotingMembers, 'has'>): boolean {
     const ids = voters.map(({ id }) => id)
     return this.#parts.options.config.strictReconfigCheck && checkQuorumAfter(ids, voting) !== undefined
   }
