@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { parseShaped, shape } from './shape.ts'
+
+const report = shape.object({ files: shape.list(shape.object({ bytes: shape.count })), id: shape.optional(shape.hex) })
+const parse = (text: string) => parseShaped(text, report, 'report', 'Upgrade')
+
+test('optional fields may be absent, and the fields of a later release are kept', () => {
+  const value = { files: [{ bytes: 0, later: true }] }
+  assert.deepEqual(parse(JSON.stringify(value)), value)
+})
+
+test('an error names the field, its value and the remedy', () => {
+  for (const [text, error] of [
+    ['{"files":[{"bytes":"1"}]}', /invalid report: files\[0\].bytes must be a whole number, but is "1". Upgrade$/],
+    ['{"files":[{"bytes":-1}]}', /but is -1/],
+    ['{"files":[],"id":12}', /id must be a string in hex/],
+    ['{}', /files must be a list, but is missing/],
+    ['null', /it must be an object/],
+    ['Welcome', /invalid report: .*JSON/],
+  ] as const)
+    assert.throws(() => parse(text), error)
+})
