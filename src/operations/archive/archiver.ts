@@ -7,6 +7,7 @@
 
 import { defined } from '../../base/assert.ts'
 import { backOffMs } from '../../base/back-off.ts'
+import { errorMessage } from '../../base/error-message.ts'
 import { AbortScope } from '../../client/background.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import { isOutOfSpace } from '../backup/snapshot-store.ts'
@@ -63,6 +64,8 @@ export class Archiver {
   readonly totals = { baseSnapshots: 0, gaps: 0, failures: 0 }
   /** When the latest gap was found, or 0. */
   lastGapMs = 0
+  /** The latest failed attempt. `atMs` is monotonic. */
+  lastFailure: { readonly message: string; readonly atMs: number } | undefined
   readonly upkeep: Upkeep
   readonly options: ArchiverOptions
   readonly #startMs = realClock.monotonicMs()
@@ -328,11 +331,8 @@ export class Archiver {
   }
 
   #retryWhileSlow<T>(attempt: () => Promise<T>): Promise<T> {
-    const { waitForClusterMs: startupMs = 0, logger, signal } = this.options
-    const onRetry = (error: unknown): void => {
-      this.totals.failures++
-      logger.warn('cannot reach the cluster; retrying', { error })
-    }
+    const { waitForClusterMs: startupMs = 0, signal } = this.options
+    const onRetry = (error: unknown): void => this.#noteFailure('reach the cluster', error)
     return retryWhileSlow(attempt, { clock: realClock, startupMs, onRetry, signal })
   }
 
@@ -377,6 +377,12 @@ export class Archiver {
     return this.#current?.writer.clock.nowMs() ?? (this.options.clock ?? realClock).wallMs()
   }
 
+  #noteFailure(action: string, error: unknown): void {
+    this.totals.failures++
+    this.lastFailure = { message: `cannot ${action}: ${errorMessage(error)}`, atMs: realClock.monotonicMs() }
+    this.options.logger.warn(`cannot ${action}; retrying`, { error })
+  }
+
   async #retry<T>(action: string, signal: AbortSignal, attempt: () => Promise<T>): Promise<T> {
     for (let failures = 0; ; failures++) {
       signal.throwIfAborted()
@@ -388,8 +394,7 @@ export class Archiver {
       } catch (error) {
         if ([ArchiveInUse, HistoryBroken, OtherCluster].some((type) => error instanceof type) || signal.aborted)
           throw error
-        this.totals.failures++
-        this.options.logger.warn(`cannot ${action}; retrying`, { error })
+        this.#noteFailure(action, error)
       }
       if (realClock.monotonicMs() - startMs > heartbeatMs) failures = 0
       await sleep(realClock, backOffMs(failures, 100, 5000, Math.random()), signal)

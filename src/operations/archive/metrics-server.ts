@@ -1,18 +1,25 @@
-/** Serves the archiver's metrics. */
+/** Serves the archiver's metrics and status. */
 
 import { everyInterface, formatHostPort, type HostPort } from '../../base/address.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { realClock } from '../../platform/io/clock.ts'
 import { listen } from '../../platform/io/listen.ts'
 import { createServer } from '../../platform/io/node-http.ts'
 import { archiveMetricTable } from '../../platform/telemetry/archive-table.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { createMetricSet, metricsContentType } from '../../platform/telemetry/metrics.ts'
 import type { Archiver } from './archiver.ts'
+import { type ArchiverStatus, archiverStatusPath } from './status.ts'
 
 export async function serveMetrics(archiver: Archiver, { host, port }: HostPort, logger: Logger): Promise<Disposable> {
   const { cells, render } = createMetricSet(archiveMetricTable)
   const server = createServer((request, response) => {
-    if (request.url?.split('?')[0] !== '/metrics') return void response.writeHead(404).end('404 page not found\n')
+    const path = request.url?.split('?')[0]
+    if (path === archiverStatusPath)
+      return void response
+        .writeHead(200, { 'content-type': 'application/json' })
+        .end(JSON.stringify(getStatus(archiver)))
+    if (path !== '/metrics') return void response.writeHead(404).end('404 page not found\n')
     const { totals, upkeep, options } = archiver
     cells.lag.value = Math.max(0, archiver.lagMs) / 1000
     cells.revision.value = archiver.revision
@@ -39,4 +46,14 @@ export async function serveMetrics(archiver: Archiver, { host, port }: HostPort,
   )
   logger.info('serving metrics', { port: (server.address() as { readonly port: number }).port })
   return { [Symbol.dispose]: () => server.close().closeAllConnections() }
+}
+
+function getStatus({ revision, lagMs, options, upkeep, lastFailure }: Archiver): ArchiverStatus {
+  return {
+    revision,
+    lagMs: Math.max(0, lagMs),
+    intervalMs: options.segmentIntervalMs,
+    damagedFiles: upkeep.damagedFiles,
+    lastFailure: lastFailure && { message: lastFailure.message, ageMs: realClock.monotonicMs() - lastFailure.atMs },
+  }
 }
