@@ -111,6 +111,10 @@ const groups: Readonly<Record<string, Group>> = {
         'test/bench/compare/main.ts',
         'find where this build is worse than etcd or the last release (needs Go)',
       ],
+      'sick-member': [
+        'test/bench/sick-member/main.ts',
+        'what clients see of one sick member, compared with etcd (needs Go)',
+      ],
       client: ['test/bench/client.ts', 'the TypeScript client, compared with etcd3'],
       pipeline: ['test/bench/pipeline.ts', 'the write path in one process, without gRPC'],
       'test-server': ['test/bench/test-server.ts', 'the time to start, reset and stop a TestServer'],

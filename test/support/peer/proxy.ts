@@ -13,6 +13,7 @@ export type Direction = 'toTarget' | 'toClient'
 interface Link {
   readonly client: Socket
   readonly target: Socket
+  readonly clientPort: number
   /** The first bytes received from the client. The request line identifies the stream. */
   head: string
   readonly held: Record<Direction, (() => void)[]>
@@ -20,7 +21,7 @@ interface Link {
 
 interface Hold {
   readonly directions: readonly Direction[]
-  readonly only: (head: string, clientPort: number) => boolean
+  readonly only: (head: string, clientPort: number, direction: Direction) => boolean
 }
 
 /** A TCP address or a Unix socket. */
@@ -57,13 +58,15 @@ export class TcpProxy {
   /** Selects the connections that `latencyMs` applies to. */
   isLong: (head: string) => boolean = () => true
   /** How long a chunk on such a connection waits for its share of a limited bandwidth. */
-  queueMs: (head: string, direction: Direction, bytes: number) => number = () => 0
+  queueMs: (head: string, direction: Direction, bytes: number, clientPort: number) => number = () => 0
   /** Bytes carried by such connections, in both directions. */
   longBytes = 0
   /** Receives each chunk that is due, and may deliver it later, in parts or changed. */
   intercept: (chunk: Buffer, flow: Flow) => void = (chunk, flow) => flow.deliver(chunk)
   /** Number of connections accepted. */
   accepted = 0
+  /** Runs before anything of a new connection is forwarded. */
+  onAccept: (clientPort: number) => void = () => {}
 
   private constructor(server: Server, target: ProxyTarget) {
     this.#server = server
@@ -137,10 +140,12 @@ export class TcpProxy {
       return
     }
     this.accepted++
+    const clientPort = client.remotePort ?? 0
+    this.onAccept(clientPort)
     const target = connect({ ...this.#target, allowHalfOpen: true })
     client.setNoDelay(true)
     target.setNoDelay(true)
-    const link: Link = { client, target, head: '', held: { toTarget: [], toClient: [] } }
+    const link: Link = { client, target, clientPort, head: '', held: { toTarget: [], toClient: [] } }
     this.#links.add(link)
     const end = (): void => {
       this.#links.delete(link)
@@ -174,7 +179,7 @@ export class TcpProxy {
         if (to.destroyed) return
         const isLong = this.isLong(link.head)
         if (isLong) this.longBytes += chunk.length
-        line.add(isLong ? this.latencyMs + this.queueMs(link.head, direction, chunk.length) : 0, () =>
+        line.add(isLong ? this.latencyMs + this.queueMs(link.head, direction, chunk.length, link.clientPort) : 0, () =>
           this.intercept(chunk, { head: link.head, direction, deliver }),
         )
         if (to.writableNeedDrain) to.once('drain', () => from.resume())
@@ -188,6 +193,6 @@ export class TcpProxy {
 
   #isHeld(link: Link, direction: Direction): boolean {
     const hold = this.#hold
-    return hold?.directions.includes(direction) === true && hold.only(link.head, link.client.remotePort ?? 0)
+    return hold?.directions.includes(direction) === true && hold.only(link.head, link.clientPort, direction)
   }
 }

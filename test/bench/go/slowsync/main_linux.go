@@ -2,6 +2,8 @@
 //
 //	slowsync DELAY PROGRAM [ARG...]
 //
+// DELAY is a duration, or @FILE for a file that holds one and may be replaced while the program runs.
+//
 // It delays fsync, fdatasync, and positional writes to files that were opened with O_DSYNC. A seccomp filter suspends
 // those calls until a child process lets them continue, which needs Linux 5.5. LD_PRELOAD would be simpler, but has no
 // effect on etcd, because Go programs bypass the C library.
@@ -14,6 +16,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"strings"
 	"syscall"
 	"time"
 	"unsafe"
@@ -56,18 +59,31 @@ func main() {
 	if len(os.Args) < 3 && !isSupervisor {
 		log.Fatal("usage: slowsync DELAY PROGRAM [ARG...]")
 	}
-	delay, err := time.ParseDuration(os.Args[1])
-	if err != nil {
-		log.Fatal(err)
-	}
+	delay := os.Args[1]
 	if isSupervisor {
 		log.Fatal(supervise(delay))
 	}
+	readDelay(delay) // Reject a bad value before the program starts.
 	log.Fatal(execute(delay, os.Args[2:]))
 }
 
+func readDelay(text string) time.Duration {
+	if path, isFile := strings.CutPrefix(text, "@"); isFile {
+		content, err := os.ReadFile(path)
+		if err != nil {
+			log.Fatal(err)
+		}
+		text = strings.TrimSpace(string(content))
+	}
+	delay, err := time.ParseDuration(text)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return delay
+}
+
 // execute replaces this process with command. It returns only on failure.
-func execute(delay time.Duration, command []string) error {
+func execute(delay string, command []string) error {
 	program, err := exec.LookPath(command[0])
 	if err != nil {
 		return err
@@ -78,7 +94,7 @@ func execute(delay time.Duration, command []string) error {
 	}
 	supervisor := exec.Cmd{
 		Path:        "/proc/self/exe",
-		Args:        []string{supervisorName, delay.String()},
+		Args:        []string{supervisorName, delay},
 		Stderr:      os.Stderr,
 		ExtraFiles:  []*os.File{listener},
 		SysProcAttr: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL},
@@ -109,7 +125,7 @@ func intercept(calls ...uint32) (*os.File, error) {
 	return os.NewFile(fd, "seccomp"), nil
 }
 
-func supervise(delay time.Duration) error {
+func supervise(delay string) error {
 	for {
 		var call notification
 		switch err := ioctl(unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(&call)); {
@@ -117,7 +133,7 @@ func supervise(delay time.Duration) error {
 		case err != nil:
 			return err
 		case call.isSync():
-			time.AfterFunc(delay, call.resume)
+			time.AfterFunc(readDelay(delay), call.resume)
 		default:
 			call.resume()
 		}
