@@ -20,6 +20,8 @@ async function serve(t: TestContext) {
       // OpenSSL calls this while it processes a ClientHello.
       ALPNCallback: ({ protocols }) => {
         state.started++
+        // Outlast the queue's pause, as a handshake does on a slow machine.
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2)
         return protocols[0]
       },
     },
@@ -62,8 +64,8 @@ test('handshakes that are ready together are spread over iterations of the event
   while (state.started < clients) {
     const before = state.started
     await nextIteration()
-    // One can start when its bytes are read, and one whenever timers run, which is twice an iteration in Node.js 20.
-    assert.ok(state.started - before <= 3, `${state.started - before} handshakes in one iteration`)
+    // One can start when its bytes are read, and one from the queue.
+    assert.ok(state.started - before <= 2, `${state.started - before} handshakes in one iteration`)
   }
 })
 

@@ -35,7 +35,8 @@ export function queueHandshakes(server: Server, options: HandshakeQueueOptions):
     let socket: Socket | undefined
     while (socket === undefined && waiting.length > 0) socket = waiting.shift()?.release()
     if (socket === undefined) return
-    pause = setTimeout(startNext, pauseMs)
+    // After a slow handshake the timer is already due, and Node may run it before it polls for I/O.
+    pause = setTimeout(() => setImmediate(startNext), pauseMs)
     for (const listener of deferred) listener.call(server, socket)
   }
   const enqueue = (connection: WaitingConnection): void => {
