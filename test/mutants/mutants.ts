@@ -3,6 +3,7 @@
  * wake-up, a mistaken boundary, or a stale result that replaces newer state.
  */
 import { type Mutant, mutate } from './mutate.ts'
+import { podMutants } from './pod.ts'
 import { recoveryMutants } from './recovery.ts'
 
 function chunkIdWithout(field: string): [find: string, put: string] {
@@ -88,6 +89,7 @@ export const mutants: readonly Mutant[] = [
   ...mutate('platform/tls/watched-files.ts', {
     'a lack of descriptors hides a renewal': ['if (isResourceShortage(error)) return this.#value', ''],
   }),
+  ...podMutants,
   ...mutate('server/managed/former-members.ts', {
     'a member that was forced out is deleted': ['!isRemovedByQuorum || ', ''],
     'another history is deleted': [' || (await holdsOtherHistory(this.#files, this.#member))', ''],

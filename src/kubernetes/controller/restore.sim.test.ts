@@ -78,6 +78,28 @@ test('a restore finishes by itself after any pod is killed at any step, and ever
   }
 })
 
+test('a restore finishes by itself after the pods crash between any two writes, and keeps only the old data', () => {
+  for (let afterWrites = 0; afterWrites < 5; afterWrites++) {
+    const world = startWorld()
+    const volumes = [...world.volumes.values()]
+    const old = volumes.map(({ data }) => [data])
+    for (const volume of volumes) volume.writesUntilCrash = afterWrites
+    const id = world.requestRestore(1)
+    assert.ok(
+      settle(world, 200, () => isRestored(world, id)),
+      `after ${afterWrites} writes`,
+    )
+    assert.ok(
+      volumes.every(({ writesUntilCrash }) => writesUntilCrash < 0),
+      'every pod has crashed',
+    )
+    assert.deepEqual(
+      volumes.map(({ kept }) => kept),
+      old,
+    )
+  }
+})
+
 test('a majority that was down during a restore joins the new cluster', () => {
   const world = startWorld()
   for (const down of [0, 1]) {

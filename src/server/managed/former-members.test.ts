@@ -28,6 +28,7 @@ for (const [path, left] of Object.entries({
   test(`with ${path}, a removal by a quorum leaves ${left.join() || 'nothing'}`, async (t) => {
     const { former, aside } = volumeWith(t, path)
     await former.setAside(10n, true)
+    assert.equal(await former.mayHoldOnlyCopy(), left.length > 0)
     await former.deleteObsolete(() => true)
     assert.deepEqual([aside(), await former.mayHoldOnlyCopy()], [left, left.length > 0])
   })

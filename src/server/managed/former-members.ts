@@ -5,6 +5,7 @@
  * committed its removal. Everything else becomes kept data, under a name that no release deletes.
  */
 import { join } from 'node:path'
+import { assert } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import type { Files } from '../../platform/io/files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -45,7 +46,7 @@ export class FormerMembers {
     if (!isRemovedByQuorum || (await holdsOtherHistory(this.#files, this.#member))) await this.#keep(this.#member, id)
     else {
       const directory = join(this.#dataDir, dataNames.obsoletePrefix + hexId(id))
-      await this.#files.remove(directory)
+      await this.#delete(directory)
       await this.#move(this.#member, directory)
       this.#logger.warn('moved aside the data of a removed member', { directory, 'member-id': hexId(id) })
     }
@@ -55,7 +56,7 @@ export class FormerMembers {
   /** Empties `member` after an interrupted first start, which acknowledged nothing. */
   async discardFirstStart(): Promise<void> {
     if (await holdsOtherHistory(this.#files, this.#member)) await this.#keep(this.#member, 0n)
-    else await this.#files.remove(this.#member)
+    else await this.#delete(this.#member)
     await this.#files.makeDirectory(this.#member)
   }
 
@@ -65,8 +66,15 @@ export class FormerMembers {
       const hex = name.slice(dataNames.obsoletePrefix.length)
       if (!name.startsWith(dataNames.obsoletePrefix) || !/^[\da-f]+$/.test(hex)) continue
       const [path, id] = [join(this.#dataDir, name), BigInt(`0x${hex}`)]
-      await (isRemovedByQuorum(id) ? this.#files.remove(path) : this.#keep(path, id))
+      const isObsolete = isRemovedByQuorum(id) && !(await holdsOtherHistory(this.#files, path))
+      await (isObsolete ? this.#delete(path) : this.#keep(path, id))
     }
+  }
+
+  async #delete(path: string): Promise<void> {
+    assert(!(await holdsOtherHistory(this.#files, path)), 'another history is never deleted', path)
+    await this.#files.remove(path)
+    await this.#files.syncDirectory(this.#dataDir)
   }
 
   async #keep(path: string, id: bigint): Promise<void> {

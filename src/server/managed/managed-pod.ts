@@ -1,24 +1,15 @@
 /**
- * Runs this process as a pod of a StatefulSet. The volume alone determines whether a member may start. If none may, the
- * process waits in quarantine, outside the cluster. On termination it delays exit until stopping is safe.
- *
- *   volume                    action
- *   replaced by a restore     move the data aside and keep it, continue as if empty
- *   has a member's WAL        start at once: after a power loss on all nodes, no leader exists to grant permission
- *   marked as removed         wait for a quorum to confirm the removal, move the data aside, continue as if empty
- *   damaged state             let `Host.open` repair it; if it cannot, `replacement.ts` decides
- *   corrupt or rolled back    report the problem and do not vote; replace the data once the member is removed
- *   marked as diverged        the same, but only an operator removes the member
- *   empty                     write a volume ID and wait for admission
+ * Runs this process as a pod of a StatefulSet. `volume-plan.ts` decides whether a member may start, and this file performs the I/O.
+ * If no member may start, the process waits in quarantine, outside the cluster.
  */
 
-import { hexId } from '../../base/bytes.ts'
+import { defined, unreachable } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { RequestError } from '../../base/errors.ts'
 import { LifecycleClient } from '../../consensus/peer/lifecycle-client.ts'
 import { PeerClient } from '../../consensus/peer/peer-client.ts'
 import type { Signing } from '../../consensus/peer/signed-call.ts'
-import { MemberChangeKind, SlotPhase } from '../../generated/keelson/lifecycle.ts'
+import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { sleep } from '../../platform/io/clock.ts'
 import { isReplaced } from '../../platform/kubernetes/replaced-ids.ts'
 import { Wal } from '../../storage/wal/wal.ts'
@@ -28,12 +19,21 @@ import { describeObstacle, type RepairStatus } from '../member/repair/status.ts'
 import { type DataDirectory, lockDataDirectory } from '../member/start/data-directory.ts'
 import { findPeers } from './find-peers.ts'
 import { FormerMembers } from './former-members.ts'
-import { fetchIntent, type IntentResponse } from './intent.ts'
 import { type LocalPodStatus, lifecycleHandlers, type RestoreHooks, responseDelayMs } from './lifecycle-calls.ts'
-import { type Admission, pollForAdmission, type QuarantineOptions, waitInQuarantine } from './quarantine.ts'
+import { pollForAdmission, type QuarantineOptions, waitInQuarantine } from './quarantine.ts'
 import { isBadSector, phaseAfterFailedOpen, phaseWhileRunning } from './replacement.ts'
-import { waitUntilSafeToStop } from './safe-stop.ts'
 import { StagedRestores } from './staged-restores.ts'
+import { Termination, type TerminationOptions } from './termination.ts'
+import {
+  type Admission,
+  assertSafeWrite,
+  type FirstStart,
+  type Outcome,
+  planOpened,
+  planVolume,
+  type Quarantine,
+  type VolumeWrite,
+} from './volume-plan.ts'
 import {
   newVolumeRecord,
   readVolumeRecord,
@@ -42,16 +42,8 @@ import {
   writeVolumeRecord,
 } from './volume-record.ts'
 
-export interface ManagedOptions {
-  /** The pod name. */
-  readonly slot: string
-  /** Tried in order. If empty, the pod does not ask the controller why it is being terminated. */
-  readonly controllerUrls: readonly string[]
+export interface ManagedOptions extends TerminationOptions {
   readonly secret: Buffer | undefined
-  /** The pod's termination grace period. */
-  readonly graceMs: number
-  /** How long a restart waits for the leader's permit. */
-  readonly leaveTimeoutMs: number
   /** Peer URLs to query in addition to those found in DNS. */
   readonly peers: readonly string[]
   /** The backup to restore if this volume bootstraps the cluster. Without one, the cluster starts empty. */
@@ -60,28 +52,12 @@ export interface ManagedOptions {
   readonly restoreFrom: string
   /** See `isReplaced`. */
   readonly replacedIds: readonly string[]
-  readonly host: HostOptions
-  /** Aborted on process shutdown, which also interrupts quarantine. */
-  readonly signal: AbortSignal
-  /** Requests that the process exit so that its supervisor restarts it. */
-  readonly onRestart: (why: string) => void
-  /**
-   * Called if the pod is terminating but this process missed the signal, which arrived before a handler was installed.
-   */
-  readonly onMissedShutdownSignal: () => void
-}
-
-/** The reason that this process may not run as a member now. */
-export interface Quarantine {
-  readonly phase: SlotPhase
-  readonly reason: string
 }
 
 const rpcTimeoutMs = 2_000
 /** How long startup waits for a leader to report this member's match index before continuing without it. */
 const regressionTimeoutMs = 1_000
 const cleanupIntervalMs = 10_000
-const intentPollMs = 5_000
 /** How long the status mentions a completed repair, so that the controller sees it. */
 const repairReportMs = 60_000
 
@@ -93,13 +69,12 @@ export class ManagedPod {
   readonly #formerMembers: FormerMembers
   readonly #staged: StagedRestores
   readonly #restoreHooks: RestoreHooks
+  readonly #termination: Termination
   readonly #closed = new AbortController()
   /** Cached, so that a stalled disk does not delay the status. */
   #mayHoldOnlyCopy = false
   #volume: VolumeRecord | undefined
   #host: Host | undefined
-  /** The reason that shutdown is delayed, or undefined before the termination signal. */
-  #shutdownDelayReason: string | undefined
   #removed = false
   #repair: RepairStatus = { phase: 'healthy', damage: '', repairs: 0 }
   #lastRepair: { readonly damage: string; readonly atMs: number } | undefined
@@ -120,6 +95,11 @@ export class ManagedPod {
       addressOf: (_host, url) => this.#host?.peers?.transport.addressOf(url),
     })
     this.#lifecycle = new LifecycleClient({ client: this.#client, signing: this.#signing, timeoutMs: rpcTimeoutMs })
+    this.#termination = new Termination(options, this.#lifecycle, {
+      member: () => this.#host?.running,
+      memberId: () => this.#volume?.memberId,
+      isRemoved: () => this.#removed,
+    })
   }
 
   /**
@@ -127,34 +107,72 @@ export class ManagedPod {
    * @param initialQuarantine a reason for quarantine that the previous start found
    */
   async openMember(initialQuarantine?: Quarantine): Promise<Host> {
-    this.#detectLostSignal().catch(this.#options.host.onFatal)
-    let quarantine = initialQuarantine
-    for (;;) {
-      const { admission, recover } = await this.#inspectVolume(quarantine)
-      quarantine = undefined
-      const isNewMember = admission?.kind === 'permit' || admission?.kind === 'admitted'
-      try {
-        const host = await this.#open(admission, recover)
-        // If the volume record was lost, only the log names the cluster.
-        if (isReplaced(this.#options.replacedIds, host)) {
-          await host.stop()
-          continue
-        }
-        const reason = await this.#checkLogRegression(host)
-        if (reason === undefined) {
-          this.#tendVolume().catch(this.#options.host.onFatal)
-          return host
-        }
-        await host.stop()
-        quarantine = { phase: SlotPhase.CORRUPT, reason }
-      } catch (error) {
-        const phase = phaseAfterFailedOpen(error)
-        if (isNewMember || phase === undefined) throw error
-        quarantine = { phase, reason: errorMessage(error) }
-        this.#options.host.logger.error('member data is unusable; staying outside the cluster', { error })
-      } finally {
-        await this.#removeStaged(admission)
+    const { onFatal } = this.#options.host
+    this.#termination.detectLostSignal().catch(onFatal)
+    let result: Host | Outcome | undefined = initialQuarantine && { kind: 'unusable', ...initialQuarantine }
+    while (!(result instanceof Host)) result = await this.#tryOpen(await this.#prepareVolume(result))
+    this.#tendVolume().catch(onFatal)
+    return result
+  }
+
+  /** Executes plans until one opens the volume. */
+  async #prepareVolume(lastOutcome: Outcome | undefined): Promise<FirstStart | undefined> {
+    const { files, config } = this.#options.host
+    const directory = await lockDataDirectory(files, config.dataDir, '')
+    try {
+      this.#volume = await this.#readVolumeRecord(directory)
+      await this.#staged.refresh()
+      for (let outcome = lastOutcome; ; ) {
+        // What an interrupted first start has left is no log, and may not be readable.
+        const hasLog = !this.#record.beginning && (await Wal.exists(files, directory.wal))
+        const facts = { record: this.#record, hasLog, hasData: hasLog || (await this.#formerMembers.hasMemberData()) }
+        const { writes, next } = planVolume(facts, this.#options.replacedIds, outcome)
+        for (const write of writes) await this.#write(write)
+        this.#mayHoldOnlyCopy = await this.#formerMembers.mayHoldOnlyCopy()
+        if (next.kind === 'open') return next.firstStart
+        outcome = next.kind === 'wait' ? await this.#waitInQuarantine(next) : undefined
       }
+    } finally {
+      await directory.release()
+    }
+  }
+
+  async #write(write: VolumeWrite): Promise<void> {
+    assertSafeWrite(write, { record: this.#record, hasData: await this.#formerMembers.hasMemberData() })
+    switch (write.kind) {
+      case 'discardFirstStart':
+        return this.#formerMembers.discardFirstStart()
+      case 'setAside':
+        return this.#formerMembers.setAside(write.id, write.isRemovedByQuorum)
+      case 'renewRecord':
+        return this.#saveVolume(newVolumeRecord(this.#options.host.entropy, this.#options.slot))
+      case 'updateRecord':
+        return this.#saveVolume({ ...this.#record, ...write.change })
+      default:
+        unreachable(write)
+    }
+  }
+
+  /** Returns the member if it may run, and otherwise the outcome for the next plan. */
+  async #tryOpen(firstStart: FirstStart | undefined): Promise<Host | Outcome | undefined> {
+    try {
+      const host = await this.#open(firstStart, this.#record.recover !== '')
+      // If the volume record was lost, only the log has named the cluster.
+      if (isReplaced(this.#options.replacedIds, host)) {
+        await host.stop()
+        return undefined
+      }
+      const reason = await this.#checkLogRegression(host)
+      if (reason === undefined) return host
+      await host.stop()
+      return { kind: 'unusable', phase: SlotPhase.CORRUPT, reason }
+    } catch (error) {
+      const phase = phaseAfterFailedOpen(error)
+      if (firstStart !== undefined || phase === undefined) throw error
+      this.#options.host.logger.error('member data is unusable; staying outside the cluster', { error })
+      return { kind: 'unusable', phase, reason: errorMessage(error) }
+    } finally {
+      await this.#removeStaged(firstStart)
     }
   }
 
@@ -162,43 +180,9 @@ export class ManagedPod {
    * A snapshot that has failed to load is removed too. Loading it again would keep the pod in a crash loop, where no other backup
    * can be copied to it.
    */
-  async #removeStaged(admission: Admission | undefined): Promise<void> {
+  async #removeStaged(admission: FirstStart | undefined): Promise<void> {
     if (admission?.kind === 'permit' && admission.restore !== undefined && !this.#options.signal.aborted)
       await this.#staged.remove(admission.restore.id)
-  }
-
-  /** Inspects the volume and waits in quarantine for as long as necessary. */
-  async #inspectVolume(
-    initialQuarantine: Quarantine | undefined,
-  ): Promise<{ admission: Admission | undefined; recover: boolean }> {
-    const { files, config } = this.#options.host
-    const directory = await lockDataDirectory(files, config.dataDir, '')
-    try {
-      for (let quarantine = initialQuarantine; ; ) {
-        const volume = await this.#readVolumeRecord(directory)
-        this.#volume = volume
-        if (isReplaced(this.#options.replacedIds, volume)) {
-          if (volume.beginning) await this.#formerMembers.discardFirstStart()
-          // The cluster's ID gives the kept data the same name in every pod.
-          await this.#setAside(volume.clusterId, false)
-          quarantine = undefined
-          continue
-        }
-        await this.#staged.refresh()
-        quarantine ??= await this.#checkQuarantine(directory, volume)
-        this.#mayHoldOnlyCopy = await this.#formerMembers.mayHoldOnlyCopy()
-        if (quarantine === undefined) return { admission: undefined, recover: volume.recover !== '' }
-        const admission = await this.#waitInQuarantine(quarantine, volume)
-        // Data without a log and a volume record has an unknown origin.
-        if (admission.kind === 'admitted') await this.#formerMembers.setAside(0n, false)
-        if (admission.kind === 'permit' || admission.kind === 'admitted') return { admission, recover: false }
-        if (admission.kind === 'removed') await this.#setAside(volume.memberId, admission.isByQuorum)
-        else await this.#saveVolume({ ...volume, removed: false })
-        quarantine = undefined
-      }
-    } finally {
-      await directory.release()
-    }
   }
 
   /**
@@ -218,37 +202,12 @@ export class ManagedPod {
     return volume
   }
 
-  async #checkQuarantine(directory: DataDirectory, volume: VolumeRecord): Promise<Quarantine | undefined> {
-    const { files, entropy } = this.#options.host
-    if (volume.beginning) {
-      await this.#formerMembers.discardFirstStart()
-      await this.#saveVolume({ ...volume, beginning: false })
-    }
-    if (await Wal.exists(files, directory.wal)) {
-      return volume.removed
-        ? { phase: SlotPhase.REMOVED, reason: 'this member was notified of its removal' }
-        : undefined
-    }
-    if (volume.removed) {
-      // The data was moved aside, but the process exited before updating the volume record.
-      await this.#saveVolume(newVolumeRecord(entropy, this.#options.slot))
-    } else if (volume.clusterId !== 0n) {
-      return { phase: SlotPhase.CORRUPT, reason: `the log of member ${hexId(volume.memberId)} is missing` }
-    }
-    return { phase: SlotPhase.AWAITING_ADMISSION, reason: 'the volume is empty' }
+  get #record(): VolumeRecord {
+    return defined(this.#volume, 'the volume record has been read')
   }
 
-  async #waitInQuarantine(quarantine: Quarantine, volume: VolumeRecord): Promise<Admission> {
-    const { host, onRestart } = this.#options
-    // A quarantined pod holds no data that the cluster needs, so it may exit once its ordinal is no longer desired.
-    const intentPoll = host.clock.every(intentPollMs, () => {
-      void this.#queryIntent().then((response) => {
-        if (response !== undefined && response.intent !== 'restart') {
-          onRestart(`this pod is no longer needed: ${response.intent}`)
-        }
-      }) // never rejects
-    })
-    return waitInQuarantine(this.#quarantineOptions(quarantine, volume)).finally(() => intentPoll.cancel())
+  #waitInQuarantine(quarantine: Quarantine): Promise<Admission> {
+    return this.#termination.exitIfUnneededDuring(waitInQuarantine(this.#quarantineOptions(quarantine, this.#record)))
   }
 
   #quarantineOptions({ phase, reason }: Quarantine, volume: VolumeRecord): QuarantineOptions {
@@ -273,19 +232,13 @@ export class ManagedPod {
     }
   }
 
-  /** Moves the member's data aside, and gives the volume a new ID. */
-  async #setAside(id: bigint, isRemovedByQuorum: boolean): Promise<void> {
-    await this.#formerMembers.setAside(id, isRemovedByQuorum)
-    await this.#saveVolume(newVolumeRecord(this.#options.host.entropy, this.#options.slot))
-  }
-
   async #saveVolume(volume: VolumeRecord): Promise<void> {
     const { files, config } = this.#options.host
     await writeVolumeRecord(files, config.dataDir, volume)
     this.#volume = volume
   }
 
-  async #open(admission: Admission | undefined, recover: boolean): Promise<Host> {
+  async #open(admission: FirstStart | undefined, recover: boolean): Promise<Host> {
     const { host: options, slot } = this.#options
     const restore = admission?.kind === 'permit' ? admission.restore : undefined
     const backup = restore ? () => this.#staged.open(restore.id, restore.minRevision) : this.#options.backup
@@ -298,10 +251,7 @@ export class ManagedPod {
       ...(admission?.kind === 'permit' ? { initialClusterToken: admission.token } : {}),
       ...(admission?.kind === 'admitted' ? { admitted: admission } : {}),
     }
-    const volume = this.#volume ?? newVolumeRecord(options.entropy, slot)
-    // The cleanup after an interrupted first start must delete only what that start has written.
-    if (admission !== undefined && !(await this.#formerMembers.hasMemberData()))
-      await this.#saveVolume({ ...volume, beginning: true })
+    const volume = this.#record
     const opened = new AbortController()
     const host = await Host.open({
       ...options,
@@ -316,11 +266,7 @@ export class ManagedPod {
       },
     }).finally(() => opened.abort())
     this.#host = host
-    const { clusterId, memberId } = host
-    const idsDiffer = volume.clusterId !== clusterId || volume.memberId !== memberId
-    if (admission !== undefined || idsDiffer || volume.recover !== '') {
-      await this.#saveVolume({ ...volume, clusterId, memberId, beginning: false, recover: '' })
-    }
+    for (const write of planOpened(this.#record, host)) await this.#write(write)
     return host
   }
 
@@ -376,7 +322,8 @@ export class ManagedPod {
   }
 
   #phase(): Pick<LocalPodStatus, 'phase' | 'reason'> {
-    if (this.#shutdownDelayReason !== undefined) return { phase: SlotPhase.LEAVING, reason: this.#shutdownDelayReason }
+    const { delayReason } = this.#termination
+    if (delayReason !== undefined) return { phase: SlotPhase.LEAVING, reason: delayReason }
     if (this.#host === undefined || this.#host.condition.is('stateless'))
       return { phase: SlotPhase.STARTING, reason: '' }
     const { obstacle } = this.#repair
@@ -448,82 +395,8 @@ export class ManagedPod {
   }
 
   /** Call after the termination signal. Resolves when the process may exit. */
-  async delayShutdown(): Promise<'stop' | 'removed'> {
-    this.#shutdownDelayReason = ''
-    const { host, graceMs, leaveTimeoutMs } = this.#options
-    await this.#host?.running?.leadership.stepDown()
-    return waitUntilSafeToStop({
-      clock: host.clock,
-      logger: host.logger,
-      graceMs,
-      leaveTimeoutMs,
-      queryIntent: async () => (await this.#queryIntent())?.intent,
-      requestRestartPermit: () => this.#requestRestartPermit(),
-      isRemoved: () => this.#removed,
-      removeSelf: () => this.#removeSelf(),
-      onWait: (why) => {
-        this.#shutdownDelayReason = why
-      },
-    })
-  }
-
-  /**
-   * Detects a missed termination signal. A container's first process ignores SIGTERM until it has installed a handler,
-   * so a pod that is deleted just as it starts never sees the signal. This method polls the controller until the first
-   * response, which states whether the pod is terminating.
-   */
-  async #detectLostSignal(): Promise<void> {
-    const { host, controllerUrls, signal, onMissedShutdownSignal } = this.#options
-    if (controllerUrls.length === 0) return
-    while (!signal.aborted && this.#shutdownDelayReason === undefined) {
-      const response = await this.#queryIntent()
-      if (response !== undefined) {
-        if (response.ending) onMissedShutdownSignal()
-        return
-      }
-      await sleep(host.clock, intentPollMs)
-    }
-  }
-
-  async #queryIntent(): Promise<IntentResponse | undefined> {
-    const { slot, controllerUrls, host } = this.#options
-    const memberId = this.#volume === undefined ? '' : hexId(this.#volume.memberId)
-    for (const url of controllerUrls) {
-      try {
-        return await fetchIntent(url, { slot, memberId }, rpcTimeoutMs)
-      } catch (error) {
-        host.logger.debug('the controller did not respond', { url, error })
-      }
-    }
-    return undefined
-  }
-
-  /** Requests a restart permit. A member without a leader serves no clients, so it need not wait. */
-  async #requestRestartPermit(): Promise<string | undefined> {
-    const member = this.#host?.running
-    if (member === undefined || member.isLearner || !member.hasLeader()) return undefined
-    const view = member.cluster.leaderView()
-    if (view !== undefined) return member.leavePermits.requestRestart(member.memberId, view.voters)
-    const leader = member.machine.membership.member(member.consensus.leader)
-    const [url] = leader?.peerUrls ?? []
-    if (url === undefined) return undefined
-    try {
-      const { granted, reason } = await this.#lifecycle.leave(url, member.memberId)
-      return granted ? undefined : reason
-    } catch (error) {
-      this.#options.host.logger.debug('the leader did not respond', { 'peer-url': url, error })
-      return 'the leader did not respond'
-    }
-  }
-
-  async #removeSelf(): Promise<void> {
-    const member = this.#host?.running
-    if (member === undefined) return
-    try {
-      await member.cluster.changes.execute({ kind: MemberChangeKind.REMOVE, memberId: member.memberId })
-    } catch (error) {
-      this.#options.host.logger.warn('cannot remove this member now; it remains a voter', { error })
-    }
+  delayShutdown(): Promise<'stop' | 'removed'> {
+    return this.#termination.delayShutdown()
   }
 
   close(): void {

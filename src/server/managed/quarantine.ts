@@ -16,22 +16,18 @@ import { PeerCallError, PeerClient } from '../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../consensus/peer/peer-tls.ts'
 import type { Signing } from '../../consensus/peer/signed-call.ts'
 import { PeerTransport } from '../../consensus/peer/transport.ts'
-import { type LifecycleMembersResponse, type PermittedRestore, SlotPhase } from '../../generated/keelson/lifecycle.ts'
+import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import type { MemberRow } from '../../state/cluster/membership.ts'
 import { lifecycleHandlers, type RestoreHooks, responseDelayMs } from './lifecycle-calls.ts'
-import type { VolumeRecord } from './volume-record.ts'
+import { type Admission, decideAdmission, type WaitingPod } from './volume-plan.ts'
 
-export interface QuarantineOptions {
-  readonly phase: SlotPhase
+export interface QuarantineOptions extends WaitingPod {
   readonly reason: string
-  readonly volume: VolumeRecord
   readonly mayHoldOnlyCopy?: boolean
   readonly restore?: RestoreHooks
   readonly version: string
-  readonly advertisePeerUrls: readonly string[]
   readonly listenPeerUrls: readonly string[]
   readonly findPeers: () => Promise<readonly string[]>
   readonly signing: Signing
@@ -42,20 +38,6 @@ export interface QuarantineOptions {
   /** Aborted on process shutdown. */
   readonly signal: AbortSignal
 }
-
-/** The decision that ends quarantine. */
-export type Admission =
-  | { readonly kind: 'permit'; readonly token: string; readonly restore: PermittedRestore | undefined }
-  | {
-      readonly kind: 'admitted'
-      readonly clusterId: bigint
-      readonly memberId: bigint
-      readonly members: readonly MemberRow[]
-    }
-  /** The removal is confirmed, so the data may be moved aside. */
-  | { readonly kind: 'removed'; readonly isByQuorum: boolean }
-  /** The member was not removed after all: it is in the member list. */
-  | { readonly kind: 'listed' }
 
 const pollIntervalMs = 1_000
 const rpcTimeoutMs = 2_000
@@ -175,33 +157,6 @@ export async function pollForAdmission(
     await sleep(clock, pollIntervalMs)
   }
   return new Promise(() => undefined)
-}
-
-/** Derives the decision for this volume from a linearizable member list. Returns undefined to keep waiting. */
-function decideAdmission(
-  { phase, volume, advertisePeerUrls }: QuarantineOptions,
-  { clusterId, members, aboutRemoved, aboutRemovedByQuorum }: LifecycleMembersResponse,
-): Admission | undefined {
-  if (phase === SlotPhase.AWAITING_ADMISSION) {
-    const own = members.find(
-      ({ peerUrls, volumeId }) =>
-        volumeId === volume.volumeId && peerUrls.some((url) => advertisePeerUrls.includes(url)),
-    )
-    // A member that has a name has already run. An empty volume must not take over its identity.
-    return own === undefined || own.name !== '' ? undefined : { kind: 'admitted', clusterId, memberId: own.id, members }
-  }
-  // The volume record was lost and the data cannot be opened, so only the pod's name and URLs identify the member.
-  if (phase === SlotPhase.CORRUPT && volume.memberId === 0n) {
-    const hasMember = members.some(
-      ({ name, peerUrls }) => name === volume.slot || peerUrls.some((url) => advertisePeerUrls.includes(url)),
-    )
-    return hasMember ? undefined : { kind: 'removed', isByQuorum: false }
-  }
-  // Only the member's own cluster can confirm its removal.
-  if (clusterId !== volume.clusterId) return undefined
-  if (aboutRemoved) return { kind: 'removed', isByQuorum: aboutRemovedByQuorum }
-  const listed = members.some(({ id }) => id === volume.memberId)
-  return phase === SlotPhase.REMOVED && listed ? { kind: 'listed' } : undefined
 }
 
 const phaseNames: Readonly<Record<SlotPhase, string>> = {

@@ -1,4 +1,7 @@
-/** A simulated StatefulSet with its pods, volumes and members. It asserts the controller's invariants after every step. */
+/**
+ * A simulated StatefulSet with its pods, volumes and members. The controller and the pods decide with their real planners, and the
+ * invariants are asserted after every step.
+ */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { majoritySize } from '../../../src/consensus/raft/quorum/majority.ts'
@@ -8,6 +11,7 @@ import {
   checkVoterRemoval,
   type VoterActivity,
 } from '../../../src/consensus/raft/quorum-guard.ts'
+import { LifecycleMembersResponse, SlotPhase } from '../../../src/generated/keelson/lifecycle.ts'
 import type { Step } from '../../../src/kubernetes/controller/actions.ts'
 import { permitToken } from '../../../src/kubernetes/controller/bootstrap.ts'
 import {
@@ -22,23 +26,35 @@ import {
   type RestoreRequest,
 } from '../../../src/kubernetes/controller/observed.ts'
 import { plan } from '../../../src/kubernetes/controller/plan.ts'
-import { isReplaced } from '../../../src/platform/kubernetes/replaced-ids.ts'
+import { decideAdmission, type Outcome } from '../../../src/server/managed/volume-plan.ts'
 import { claimOf, defaultPolicy } from '../fixtures/controller.ts'
+import { PodVolume } from './pod-volume.ts'
 
-interface Volume {
-  id: string
-  clusterId: bigint
-  memberId: bigint
+class Volume extends PodVolume {
   /** Set while the state is damaged: the time from which an intact peer repairs it. The member keeps voting. */
   repairAt?: number | undefined
   /** The ID of the restore whose snapshot is on the volume. */
   staged?: string | undefined
-  /** Set if a restore has set data aside. */
-  hasKeptData?: boolean | undefined
   /** The mark on the volume's claim. */
   isMarked?: boolean | undefined
+
+  get id(): string {
+    return this.record.volumeId
+  }
+
+  /** The member that can run on this volume, or 0n. */
+  get memberId(): bigint {
+    return this.data?.hasLog ? this.record.memberId : 0n
+  }
+
+  get hasKeptData(): boolean {
+    return this.kept.length > 0
+  }
 }
 interface Pod {
+  phase: SlotPhase
+  /** The list as it was when the container started. */
+  readonly replacedIds: readonly string[]
   readonly uid: string
   /** The time at which the pod exits, or undefined if it is not terminating. */
   endsAt: number | undefined
@@ -55,6 +71,13 @@ interface Member {
 }
 
 const policy: Policy = { ...defaultPolicy, pvcReclaim: 'Delete' }
+const phaseNames: Partial<Record<SlotPhase, ObservedStatus['phase']>> = {
+  [SlotPhase.AWAITING_ADMISSION]: 'awaitingAdmission',
+  [SlotPhase.RUNNING]: 'running',
+  [SlotPhase.REMOVED]: 'removed',
+  [SlotPhase.CORRUPT]: 'corrupt',
+}
+const peerUrlOf = (slot: number): string => `http://k-${slot}.x:2380`
 const graceSeconds = 600
 const steadySeconds = 5
 /** How late the controller learns that a container has started. */
@@ -145,14 +168,14 @@ export class World {
       // A terminating pod exits immediately, unless it was scaled down and is still a voter.
       const holds = decommissioned && mine && pod.endsAt !== undefined && pod.endsAt > this.now
       if (pod.endsAt !== undefined && !holds) this.endPod(slot)
-      else this.#process(slot, member)
+      else this.#process(slot, pod)
     }
     this.#assertOneClusterServes()
   }
 
   /** A pod on an unresponsive node may still serve clients. */
   #assertOneClusterServes(): void {
-    const ids = [...this.pods.keys()].flatMap((slot) => this.volumes.get(slot)?.clusterId || [])
+    const ids = [...this.pods.keys()].flatMap((slot) => this.volumes.get(slot)?.record.clusterId || [])
     assert.ok(new Set(ids).size <= 1, 'no old member runs next to a restored one')
   }
 
@@ -166,12 +189,33 @@ export class World {
   }
 
   startPod(slot: number): void {
-    this.pods.set(slot, { uid: `pod-${this.#id()}`, endsAt: undefined, silentUntil: 0, since: this.now })
+    const { replacedIds, now: since } = this
+    this.pods.set(slot, {
+      uid: `pod-${this.#id()}`,
+      phase: SlotPhase.STARTING,
+      replacedIds,
+      endsAt: undefined,
+      silentUntil: 0,
+      since,
+    })
     this.podGoneAt.delete(slot)
-    const volume = this.volumes.get(slot) ?? this.#empty()
-    this.volumes.set(slot, volume)
-    if (isReplaced(this.replacedIds, { ...volume, volumeId: volume.id }))
-      Object.assign(volume, { hasKeptData: volume.hasKeptData || volume.memberId !== 0n }, this.#empty())
+    if (!this.volumes.has(slot)) this.volumes.set(slot, new Volume(() => this.#id()))
+    this.#runPod(slot)
+  }
+
+  /** Runs the pod's plans until it waits or crashes, or its member runs. Returns true in the last case. */
+  #runPod(slot: number, outcome?: Outcome): boolean {
+    const [pod, volume] = [this.pods.get(slot), this.volumes.get(slot)]
+    assert.ok(pod !== undefined && volume !== undefined)
+    const state = volume.run(pod.replacedIds, outcome)
+    assert.ok(
+      volume.obsolete.every(({ memberId }) => this.removed.has(memberId)),
+      "I6: only a removed member's data is deleted",
+    )
+    if (volume.data === undefined) volume.repairAt = undefined
+    if (state === 'crashed') this.endPod(slot)
+    else pod.phase = state === 'running' ? SlotPhase.RUNNING : state.phase
+    return state === 'running'
   }
 
   endPod(slot: number): void {
@@ -179,34 +223,41 @@ export class World {
     this.podGoneAt.set(slot, this.now)
   }
 
-  #empty(): Volume {
-    return { id: `volume-${this.#id()}`, clusterId: 0n, memberId: 0n }
-  }
-
   /** Simulates what a server does without the controller. */
-  #process(slot: number, member: Member | undefined): void {
+  #process(slot: number, pod: Pod): void {
     const volume = this.volumes.get(slot)
     assert.ok(volume !== undefined)
     if (volume.repairAt !== undefined && volume.repairAt <= this.now && this.intactVoters.some((m) => this.runs(m)))
       volume.repairAt = undefined
-    if (volume.memberId !== 0n && this.removed.has(volume.memberId)) {
-      if (!this.hasQuorum) return
-      // I6: data is set aside only when a quorum of the same cluster confirms the removal.
-      assert.ok(this.clusters.has(volume.clusterId))
-      Object.assign(volume, this.#empty(), { repairAt: undefined })
-    } else if (volume.memberId === 0n && member !== undefined && member.volumeId === volume.id && this.hasQuorum) {
-      Object.assign(volume, { clusterId: [...this.clusters][0], memberId: member.id })
-      this.#change(this.members.map((m) => (m === member ? { ...m, started: true } : m)))
+    const isRemoved = this.removed.has(volume.record.memberId)
+    if (pod.phase === SlotPhase.RUNNING && isRemoved) {
+      volume.record = { ...volume.record, removed: true }
+      this.#runPod(slot)
     }
+    if (pod.phase === SlotPhase.RUNNING || !this.hasQuorum) return
+    const response = LifecycleMembersResponse.create({
+      clusterId: [...this.clusters][0] ?? 0n,
+      members: this.members.map((m) => ({ ...m, name: m.started ? `k-${m.slot}` : '', peerUrls: [peerUrlOf(m.slot)] })),
+      aboutRemoved: isRemoved,
+      aboutRemovedByQuorum: isRemoved,
+    })
+    const admission = decideAdmission(
+      { phase: pod.phase, volume: volume.record, advertisePeerUrls: [peerUrlOf(slot)] },
+      response,
+    )
+    if (admission !== undefined && this.#runPod(slot, admission))
+      this.#change(this.members.map((m) => (m.id === volume.memberId ? { ...m, started: true } : m)))
   }
 
-  /** Loses a volume only if a majority of the voters keep their data. No plan can recover from a larger loss. */
-  loseVolume(slot: number): void {
+  /** Loses a volume or its log only if a majority of the voters keep their data. No plan can recover from a larger loss. */
+  loseVolume(slot: number, part: 'all' | 'log' = 'all'): void {
     const member = this.members.find((m) => m.slot === slot && !m.isLearner)
     const keep = this.voters.filter((m) => m !== member && this.volumes.get(m.slot)?.memberId === m.id)
     if (member !== undefined && keep.length < majoritySize(this.voters.length)) return
     if (member === undefined && this.members.length === 0) return
-    this.volumes.delete(slot)
+    const data = this.volumes.get(slot)?.data
+    if (part === 'all') this.volumes.delete(slot)
+    else if (data !== undefined) data.hasLog = false
     if (this.pods.has(slot)) this.endPod(slot)
   }
 
@@ -218,7 +269,7 @@ export class World {
         const pod = this.pods.get(slot)
         const status = this.#status(slot)
         const member = this.members.find((m) => m.slot === slot)
-        const lost = status !== undefined && status.memberId === 0n && member?.started === true
+        const lost = status?.phase === 'awaitingAdmission' && member?.started === true
         const key = `${pod?.uid}/${status?.volumeId}`
         const before = this.#lost.get(slot)
         if (!lost) this.#lost.delete(slot)
@@ -243,7 +294,7 @@ export class World {
           stuckForMs: 0,
           silentForMs: 0,
           stoppedForMs: this.#stoppedForMs(slot),
-          peerUrl: `http://k-${slot}.x:2380`,
+          peerUrl: peerUrlOf(slot),
         }
         return [slot, seen] as const
       }),
@@ -296,9 +347,9 @@ export class World {
   #status(slot: number): ObservedStatus | undefined {
     const volume = this.volumes.get(slot)
     if (!this.isUp(slot) || volume === undefined) return undefined
-    const { id: volumeId, clusterId, memberId } = volume
-    const members = memberId === 0n ? [] : this.#listed()
-    const phase = memberId === 0n ? 'awaitingAdmission' : this.removed.has(memberId) ? 'removed' : 'running'
+    const { volumeId, clusterId, memberId } = volume.record
+    const phase = phaseNames[this.pods.get(slot)?.phase ?? SlotPhase.STARTING] ?? 'starting'
+    const members = phase === 'running' ? this.#listed() : []
     const damage = volume.repairAt === undefined ? '' : 'a table fails its checksum'
     return {
       phase,
@@ -306,7 +357,7 @@ export class World {
       damage,
       repairedDamage: '',
       stagedRestores: volume.staged === undefined ? [] : [volume.staged],
-      mayHoldOnlyCopy: volume.hasKeptData === true,
+      mayHoldOnlyCopy: volume.hasKeptData,
       volumeId,
       clusterId,
       memberId,
@@ -317,7 +368,7 @@ export class World {
   }
 
   #listed(): ObservedMember[] {
-    return this.members.map((m) => ({ ...m, ordinal: m.slot, peerUrls: [`http://k-${m.slot}.x:2380`] }))
+    return this.members.map((m) => ({ ...m, ordinal: m.slot, peerUrls: [peerUrlOf(m.slot)] }))
   }
 
   #cluster(): ObservedState['cluster'] {
@@ -402,18 +453,18 @@ export class World {
 
   #permit({ slot, volumeId, token, restore }: Extract<Step, { kind: 'permit' }>): 'done' | 'refused' {
     const volume = this.volumes.get(slot)
-    if (!this.isUp(slot) || volume?.id !== volumeId || volume.memberId !== 0n) return 'refused'
+    if (!this.isUp(slot) || volume?.id !== volumeId || this.pods.get(slot)?.phase !== SlotPhase.AWAITING_ADMISSION)
+      return 'refused'
     if (restore === undefined) assert.equal(token, permitToken({ uid: 'u' }, this.record ?? { nonce: '' }))
     else if (volume.staged !== restore.id) return 'refused'
-    else {
+    if (!this.#runPod(slot, { kind: 'permit', token, restore: undefined })) return 'done'
+    if (restore !== undefined) {
       volume.staged = undefined
       this.restoredFrom = restore.id
       this.members = []
       this.clusters.clear()
     }
-    const clusterId = BigInt(this.#id())
-    this.clusters.add(clusterId)
-    Object.assign(volume, { clusterId, memberId: BigInt(1000 + this.#id()) })
+    this.clusters.add(volume.record.clusterId)
     this.#change([{ id: volume.memberId, slot, isLearner: false, started: true, volumeId }])
     this.#assertOneClusterServes()
     return 'done'
@@ -441,7 +492,8 @@ function show(record: BootstrapRecord | undefined): unknown {
 
 export type Disturbance =
   | { readonly kind: 'scale'; readonly to: number }
-  | { readonly kind: 'kill' | 'lose' | 'silence' | 'terminate'; readonly slot: number }
+  | { readonly kind: 'kill' | 'lose' | 'loseLog' | 'silence' | 'terminate'; readonly slot: number }
+  | { readonly kind: 'crash'; readonly slot: number; readonly afterWrites: number }
   | { readonly kind: 'look' | 'act'; readonly controller: 0 | 1 }
   | { readonly kind: 'wait'; readonly seconds: number }
 
@@ -449,7 +501,11 @@ const slot = fc.nat(6)
 const controller = fc.constantFrom<0 | 1>(0, 1)
 export const disturbance: fc.Arbitrary<Disturbance> = fc.oneof(
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('scale' as const), to: fc.nat(7) }) },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constantFrom('kill', 'lose', 'silence', 'terminate'), slot }) },
+  {
+    weight: 2,
+    arbitrary: fc.record({ kind: fc.constantFrom('kill', 'lose', 'loseLog', 'silence', 'terminate'), slot }),
+  },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant('crash' as const), slot, afterWrites: fc.nat(5) }) },
   { weight: 4, arbitrary: fc.record({ kind: fc.constant('look' as const), controller }) },
   { weight: 6, arbitrary: fc.record({ kind: fc.constant('act' as const), controller }) },
   { weight: 5, arbitrary: fc.record({ kind: fc.constant('wait' as const), seconds: fc.integer({ min: 1, max: 15 }) }) },
@@ -472,6 +528,14 @@ export function disturb(world: World, saw: (ObservedState | undefined)[], what: 
     case 'lose':
       world.loseVolume(what.slot)
       break
+    case 'loseLog':
+      world.loseVolume(what.slot, 'log')
+      break
+    case 'crash': {
+      const volume = world.volumes.get(what.slot)
+      if (volume !== undefined) volume.writesUntilCrash = what.afterWrites
+      break
+    }
     case 'silence': {
       const pod = world.pods.get(what.slot)
       if (pod !== undefined) pod.silentUntil = world.now + 40
