@@ -22,6 +22,7 @@ import {
   type ObservedReplica,
   type ObservedSet,
   type ObservedState,
+  type ObservedStatus,
 } from './observed.ts'
 
 /** Maps each observed cluster ID to a description of where it was seen, such as `pod 2`. Omits replaced clusters. */
@@ -81,13 +82,24 @@ export function permitToken({ uid }: Pick<ObservedSet, 'uid'>, { nonce }: Pick<B
 
 /** Records the ID of a running cluster, even if this controller did not bootstrap that cluster. */
 function recordCluster(
-  { bootstrapRecord: record, nonce }: ObservedState,
+  { bootstrapRecord: record, nonce, byOrdinal }: ObservedState,
   set: ObservedSet,
   clusterId: bigint,
 ): Decision | undefined {
   if (record?.phase === 'cluster') return undefined
   const before: BootstrapRecord = record ?? { phase: 'permit', nonce, slot: set.start, volumeId: '', clusterId: 0n }
-  return { step: { kind: 'latch', record: { ...before, phase: 'cluster', clusterId }, from: record } }
+  const founder = record && byOrdinal.get(record.slot)?.status
+  return { step: { kind: 'latch', record: completeRecord(before, clusterId, founder), from: record } }
+}
+
+/** Records the founder's `restore.from` anew, because the user may have corrected it since the permit. */
+export function completeRecord(
+  record: BootstrapRecord,
+  clusterId: bigint,
+  founder: ObservedStatus | undefined,
+): BootstrapRecord {
+  const restoreFrom = founder?.restoreFrom
+  return { ...record, phase: 'cluster', clusterId, ...(restoreFrom ? { restoreFrom } : {}) }
 }
 
 /**

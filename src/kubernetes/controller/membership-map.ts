@@ -1,5 +1,7 @@
 /** The contents of the StatefulSet's membership ConfigMap: the bootstrap record, and a status for operators. */
 import { parse, stringify } from 'yaml'
+import { assert } from '../../base/assert.ts'
+import { parseShaped, shape } from '../../base/shape.ts'
 import type { Condition, Plan } from './actions.ts'
 import type { KubeSet, MembershipConfigMap } from './kube.ts'
 import type { BootstrapRecord, ObservedMember, RestoreRequest } from './observed.ts'
@@ -38,6 +40,27 @@ export const restoreRequestKey = 'restore.json'
 const replacedIdsKey = 'replaced-ids'
 const statusKey = 'status.yaml'
 
+const { count, hex, list, number, object, optional, string } = shape
+const restoreFields = { backup: string, code: string, expiresMs: number, minRevision: count }
+const restoreRequest = object({ id: hex, ...restoreFields })
+const storedRecord = object({
+  phase: shape.oneOf(['permit', 'restore', 'cluster']),
+  nonce: string,
+  slot: count,
+  volumeId: string,
+  clusterId: string,
+  restoreFrom: optional(string),
+  restore: optional(object(restoreFields)),
+})
+const storedStatus = object({
+  summary: string,
+  replicas: optional(count),
+  conditions: list(
+    object({ type: string, status: string, reason: string, message: string, lastTransitionTime: string }),
+  ),
+  members: list(object({ pod: string, state: string, memberId: string, role: string, node: string })),
+})
+
 /**
  * Reads the bootstrap record from the ConfigMap, or from the StatefulSet's annotation if the ConfigMap is gone.
  * @throws Error if the record exists but is invalid, in which case no cluster may be bootstrapped
@@ -48,8 +71,8 @@ export function readBootstrapRecord(
 ): BootstrapRecord | undefined {
   const text = map?.data[bootstrapRecordKey]
   if (text !== undefined && text !== '') {
-    const { clusterId, ...rest } = JSON.parse(text) as Omit<BootstrapRecord, 'clusterId'> & { clusterId: string }
-    if (!['permit', 'restore', 'cluster'].includes(rest.phase)) throw new Error(`invalid bootstrap record: ${text}`)
+    const remedy = `Correct the key ${bootstrapRecordKey} of the ConfigMap`
+    const { clusterId, ...rest } = parseShaped(text, storedRecord, 'bootstrap record', remedy)
     return { ...rest, clusterId: parseId(clusterId) }
   }
   const annotated = set.annotations[metadataKeys.clusterId]
@@ -73,9 +96,8 @@ export function withBootstrapRecord(
 export function readRestoreRequest(map: MembershipConfigMap | undefined, nowMs = 0): RestoreRequest | undefined {
   const text = map?.data[restoreRequestKey]
   if (!text) return undefined
-  const { id, backup, code, expiresMs, minRevision } = JSON.parse(text) as RestoreRequest
-  if (!/^[\da-f]+$/.test(id) || !Number.isSafeInteger(minRevision))
-    throw new Error(`invalid restore request ${text}: remove the key ${restoreRequestKey} from the ConfigMap`)
+  const remedy = `Remove the key ${restoreRequestKey} from the ConfigMap`
+  const { id, backup, code, expiresMs, minRevision } = parseShaped(text, restoreRequest, 'restore request', remedy)
   return nowMs < expiresMs ? { id, backup, code, expiresMs, minRevision } : undefined
 }
 
@@ -89,6 +111,8 @@ export function withRestore(
   record: BootstrapRecord,
   replacedIds: readonly string[],
 ): Record<string, string> {
+  const dropped = readReplacedIds(map).find((id) => !replacedIds.includes(id))
+  assert(dropped === undefined, 'the list of replaced IDs only grows', dropped)
   const data: Record<string, string> = { ...withBootstrapRecord(map, record), [replacedIdsKey]: replacedIds.join() }
   if (readRestoreRequest(map)?.id === record.nonce) {
     delete data[restoreRequestKey]
@@ -124,6 +148,8 @@ export function summaryLine(setName: string, { summary }: Plan): string {
 /** The cluster status, for operators and for `keelsonctl k8s status`. */
 export interface MembershipStatus {
   readonly summary: string
+  /** The desired number of members, which the chart reads. Absent before 0.6. */
+  readonly replicas?: number
   /** `lastTransitionTime` is in ISO 8601. */
   readonly conditions: readonly (Condition & { readonly lastTransitionTime: string })[]
   readonly members: readonly {
@@ -140,6 +166,7 @@ export interface MembershipStatus {
 export function statusYaml(setName: string, plan: Plan, since: (condition: Condition) => string): string {
   const status: MembershipStatus = {
     summary: summaryLine(setName, plan),
+    replicas: plan.summary.desired,
     conditions: plan.conditions.map((condition) => ({ ...condition, lastTransitionTime: since(condition) })),
     members: plan.pods
       .filter(({ state }) => state !== 'absent')
@@ -162,7 +189,7 @@ function getRole(member: ObservedMember | undefined, isLeader: boolean): string 
 /** Parses the status that a controller has written. Returns undefined if there is none yet. */
 export function parseStatus(data: Readonly<Record<string, string>> | undefined): MembershipStatus | undefined {
   const text = data?.[statusKey]
-  return text === undefined ? undefined : (parse(text) as MembershipStatus)
+  return text === undefined ? undefined : (storedStatus(parse(text), statusKey) as MembershipStatus)
 }
 
 export function withStatus(data: Readonly<Record<string, string>>, status: string): Record<string, string> {

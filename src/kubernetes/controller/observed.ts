@@ -83,10 +83,10 @@ export interface BootstrapRecord {
   readonly volumeId: string
   /** 0n until the phase is `cluster`. */
   readonly clusterId: bigint
-  /** The `--restore-from` of the pod that got the permit. */
-  readonly restoreFrom?: string
+  /** The `--restore-from` of the pod that got the permit. `restore` takes precedence. */
+  readonly restoreFrom?: string | undefined
   /** Set if a restore in place has created this record. */
-  readonly restore?: Omit<RestoreRequest, 'id'>
+  readonly restore?: Omit<RestoreRequest, 'id'> | undefined
 }
 
 /** What `kubectl keelson restore` asks for. */

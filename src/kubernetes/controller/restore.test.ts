@@ -68,3 +68,36 @@ test('an event names the command if restore.from was not applied, but not if the
   const record = { ...step.record, phase: 'cluster', clusterId: 0xc1n } as const
   assert.deepEqual(plan(draw({ slots: 'LVV', replicas: 3, status, record })).notices, [])
 })
+
+test('no RestoreNotApplied follows a restore in place, or a restore whose restore.from was corrected', () => {
+  const status = { 0: { restoreFrom: 'latest' }, 1: { restoreFrom: 'misspelled' } }
+  const inPlace = { ...record, volumeId: 'volume-0' }
+  for (const before of [inPlace, { ...inPlace, phase: 'permit', restore: undefined, restoreFrom: 'first' } as const]) {
+    const { step } = plan(draw({ slots: 'Lww', replicas: 3, status, record: before }))
+    assert.ok(step?.kind === 'latch')
+    const { notices } = plan(draw({ slots: 'LVV', replicas: 3, status, record: step.record }))
+    assert.ok(!notices.some(({ reason }) => reason === 'RestoreNotApplied'))
+  }
+})
+
+test('a volume gets the permit only once the record names it, and the previous volume is then listed', () => {
+  const stepFrom = (volumeId: string) =>
+    plan({ ...draw({ slots: 'www', replicas: 3, status, record: { ...record, volumeId } }), replacedIds: ['c1'] }).step
+  const [moved, permit] = [stepFrom('lost'), stepFrom('volume-0')]
+  assert.ok(moved?.kind === 'restore' && permit?.kind === 'permit')
+  assert.deepEqual([moved.record.volumeId, moved.replacedIds], ['volume-0', ['c1', 'lost']])
+  assert.equal(permit.restore?.minRevision, request.minRevision)
+})
+
+test('the permit waits for a pod that has only just stopped, or that returns with old data', () => {
+  const drawing = { replicas: 3, status, record: { ...record, volumeId: 'volume-0' } }
+  const stepAfter = (stoppedForMs: number) =>
+    plan(draw({ ...drawing, slots: 'ww.', more: { 2: { stoppedForMs } } })).step?.kind
+  assert.deepEqual([stepAfter(1000), stepAfter(60_000)], [undefined, 'permit'])
+  assert.equal(plan(draw({ ...drawing, slots: 'wwF' })).step?.kind, 'restore')
+})
+
+test('a request with an invalid field is rejected', () => {
+  const map = { version: '1', data: { [restoreRequestKey]: JSON.stringify({ ...request, id: undefined }) } }
+  assert.throws(() => readRestoreRequest(map), /id must be a string in hex, but is missing. Remove the key/)
+})

@@ -12,10 +12,11 @@
  *  2. Only the volume in the record may bootstrap. A volume that loses this right is listed, because its permit may be in flight.
  *  3. The controller stops no member before a permit unless a pod has the snapshot.
  */
+import { assert } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { isReplaced } from '../../platform/kubernetes/replaced-ids.ts'
 import { type Decision, type Notice, warning } from './actions.ts'
-import { permitToken } from './bootstrap.ts'
+import { completeRecord, permitToken } from './bootstrap.ts'
 import {
   type BootstrapRecord,
   isDesiredOrdinal,
@@ -58,7 +59,12 @@ function continueRestore(observed: ObservedState, set: ObservedSet, record: Boot
   const pods = listResponding(observed)
   const restored = pods.find(({ volumeId, clusterId }) => volumeId === record.volumeId && clusterId !== 0n)
   if (restored !== undefined) {
-    const next: BootstrapRecord = { ...record, phase: 'cluster', clusterId: restored.clusterId }
+    assert(
+      !isReplaced(observed.replacedIds, restored),
+      'the restored cluster is not listed as replaced',
+      restored.volumeId,
+    )
+    const next = completeRecord(record, restored.clusterId, restored)
     const notices = [progress(`${set.name}-${restored.ordinal} has loaded the backup`)]
     return { step: { kind: 'latch', record: next, from: record }, notices }
   }
@@ -79,6 +85,8 @@ function continueRestore(observed: ObservedState, set: ObservedSet, record: Boot
   const { ordinal: slot, volumeId } = holder
   const loading = describeLoading(set, slot)
   if (volumeId !== record.volumeId) return recordRestore(observed, { ...record, slot, volumeId }, loading)
+  assert(!pods.some(hasData), 'no old member responds when the restored cluster begins')
+  assert(!observed.replacedIds.includes(volumeId), 'a replaced volume gets no permit', volumeId)
   const restore = { id: record.nonce, minRevision: record.restore?.minRevision ?? 0 }
   return {
     step: { kind: 'permit', slot, volumeId, token: permitToken(set, record), restore },
@@ -93,6 +101,7 @@ function recordRestore(observed: ObservedState, record: BootstrapRecord, message
     .flatMap(({ clusterId, volumeId }) => [clusterId === 0n ? '' : hexId(clusterId), volumeId])
     .filter((id) => id !== '' && id !== record.volumeId)
   const replacedIds = [...new Set([...observed.replacedIds, ...ids])]
+  assert(!replacedIds.includes(record.volumeId), 'the volume in the record is not listed as replaced', record.volumeId)
   return { step: { kind: 'restore', record, from, replacedIds }, notices: [progress(message)] }
 }
 
@@ -127,8 +136,10 @@ export function restoreNotices(observed: ObservedState, set: ObservedSet): Notic
   const { restoreRequest: request, bootstrapRecord: record } = observed
   const obstacle = request && findObstacle(observed, set, request)
   const notices = obstacle === undefined ? [] : [{ ...progress(obstacle), reason: 'RestoreRequested' as const }]
-  const from = listResponding(observed).find(({ restoreFrom }) => restoreFrom)?.restoreFrom
-  if (from === undefined || record?.phase !== 'cluster' || record.restoreFrom === from) return notices
+  // The pods differ until a corrected value has been rolled out.
+  const values = listResponding(observed).flatMap(({ restoreFrom }) => restoreFrom || [])
+  const [from] = values
+  if (from === undefined || record?.phase !== 'cluster' || values.includes(record.restoreFrom ?? '')) return notices
   const message = `restore.from=${from} is not applied to volumes that already hold a cluster. Only if you meant to replace its data, run kubectl keelson restore`
   // `latest` is meant to be set ahead of a disaster, and release 0.4 did not record which backup a cluster began from.
   const isUnexpected = from !== 'latest' && (record.volumeId === '' || record.restoreFrom !== undefined)
