@@ -40,10 +40,19 @@ What a pod needs to reach S3, as a JSON object with `env`, `envFrom` and `volume
 {{ toJson $access }}
 {{- end }}
 
+{{/* The labels and annotations of a workload that writes backups. `kubectl keelson` reads its `location` from them. */}}
+{{- define "keelson.backupMetadata" -}}
+{{- $flags := ternary (include "keelson.s3Access" .root | fromJson).flags list (eq .root.Values.backup.target "s3") -}}
+{{- $target := toJson (dict "location" .location "storeFlags" $flags) -}}
+{{- include "keelson.metadata" (dict "root" .root "component" .component "annotations" (dict "keelson/backup-target" $target)) -}}
+{{- end }}
+
 {{/* A client pod with access to backup.target: the bucket's flags and credentials, or `claim` mounted at /backup. */}}
 {{- define "keelson.backupPod" -}}
 {{- $backup := .root.Values.backup }}
 {{- $pod := set (omit . "claim") "serviceAccountName" $backup.serviceAccountName }}
+{{- /* `kubectl keelson doctor` shows the termination message of a failed pod. */}}
+{{- $_ := set $pod "terminationMessagePolicy" "FallbackToLogsOnError" }}
 {{- if eq $backup.target "s3" }}
 {{- $s3 := include "keelson.s3Access" .root | fromJson }}
 {{- $_ := set $pod "command" (concat .command $s3.flags) }}

@@ -63,6 +63,9 @@ containers:
     image: {{ include "keelson.image" .root }}
     imagePullPolicy: {{ .root.Values.image.pullPolicy }}
     command: {{ toJson .command }}
+    {{- with .terminationMessagePolicy }}
+    terminationMessagePolicy: {{ . }}
+    {{- end }}
     {{- with .ports }}
     ports: {{ toJson . }}
     {{- end }}

@@ -60,7 +60,9 @@ would remove a member.
 {{- define "keelson.lastReplicas" -}}
 {{- $pods := include "keelson.liveObjects" (dict "root" . "kind" "Pod") | fromJsonArray -}}
 {{- $membership := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-membership" (include "keelson.fullname" .)) -}}
-{{- $desired := dig "data" "status.yaml" "" $membership | fromYaml | dig "summary" "" | regexFind "/[0-9]+" | trimPrefix "/" -}}
+{{- $status := dig "data" "status.yaml" "" $membership | fromYaml -}}
+{{- /* A controller before 0.6 has the count only in its summary. */ -}}
+{{- $desired := dig "replicas" (dig "summary" "" $status | regexFind "/[0-9]+" | trimPrefix "/") $status | toString -}}
 {{- if or $pods $desired -}}
 {{ max (len $pods) (atoi $desired) }}
 {{- else -}}

@@ -68,7 +68,7 @@ Volumes survive `helm uninstall`. To delete the data:
 {{- end }}
 {{- if .Values.backup.enabled }}
 Backups ({{ .Values.backup.schedule }}): {{ if eq .Values.backup.target "s3" }}{{ include "keelson.backupTarget" . }}{{ else }}on the volume {{ default (printf "%s-backup" $name) .Values.backup.existingClaim }}{{ end }}. To take one now:
-  kubectl -n {{ $namespace }} create job --from=cronjob/{{ $name }}-backup {{ $name }}-backup-now
+  {{ $plugin }} backup
 {{- end }}
 
 If no pod appears, or one stays Pending:

@@ -337,6 +337,8 @@ metadata:
     app.kubernetes.io/component: archive
     app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
+  annotations:
+    keelson/backup-target: '{"location":"s3://backups/keelson/keelson-archive","storeFlags":["--s3-addressing-style=auto","--s3-endpoint=https://minio.example:9000"]}'
 spec:
   replicas: 1
   # A second archiver on the same archive would exit.
@@ -370,6 +372,7 @@ spec:
           image: keelson:0.6.0
           imagePullPolicy: IfNotPresent
           command: ["keelsonctl","archive","run","--to=s3://backups/keelson/keelson-archive","--every=10s","--keep=3","--listen-metrics=:2381","--base-every=24h","--verify-every=24h","--recipient=age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p","--take-over=cdf818194e3a8c32","--s3-addressing-style=auto","--s3-endpoint=https://minio.example:9000"]
+          terminationMessagePolicy: FallbackToLogsOnError
           ports: [{"containerPort":2381,"name":"metrics"}]
           envFrom:
             - secretRef: { name: keelson-s3 }

@@ -601,6 +601,8 @@ metadata:
     app.kubernetes.io/component: script
     app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
+  annotations:
+    keelson/backup-target: '{"location":"s3://backups/berlin/keelson/keelson-{time}.db","storeFlags":["--s3-addressing-style=auto","--s3-endpoint=https://minio.example:9000"]}'
 spec:
   schedule: "0 */6 * * *"
   concurrencyPolicy: Forbid
@@ -640,6 +642,7 @@ spec:
               image: keelson:0.6.0
               imagePullPolicy: IfNotPresent
               command: ["keelsonctl","snapshot","save","s3://backups/berlin/keelson/keelson-{time}.db","--keep=28","--s3-addressing-style=auto","--s3-endpoint=https://minio.example:9000"]
+              terminationMessagePolicy: FallbackToLogsOnError
               envFrom:
                 - secretRef: { name: minio }
               env:

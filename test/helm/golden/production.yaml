@@ -755,6 +755,8 @@ metadata:
     app.kubernetes.io/component: script
     app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
+  annotations:
+    keelson/backup-target: '{"location":"/backup/keelson-{time}.db","storeFlags":[]}'
 spec:
   schedule: "0 * * * *"
   concurrencyPolicy: Forbid
@@ -796,6 +798,7 @@ spec:
               image: registry.example/keelson@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef
               imagePullPolicy: IfNotPresent
               command: ["keelsonctl","snapshot","save","/backup/keelson-{time}.db","--keep=28"]
+              terminationMessagePolicy: FallbackToLogsOnError
               env:
                 - name: KEELSONCTL_ENDPOINTS
                   value: https://keelson.keelson.svc:2379

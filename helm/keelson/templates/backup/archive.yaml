@@ -12,7 +12,7 @@ kind: Deployment
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace | quote }}
-  {{- include "keelson.metadata" (dict "root" $ "component" "archive") | nindent 2 }}
+  {{- include "keelson.backupMetadata" (dict "root" $ "component" "archive" "location" $location) | nindent 2 }}
 spec:
   replicas: 1
   # A second archiver on the same archive would exit.

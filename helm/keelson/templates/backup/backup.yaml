@@ -10,7 +10,7 @@ kind: CronJob
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace | quote }}
-  {{- include "keelson.metadata" (dict "root" $ "component" "script") | nindent 2 }}
+  {{- include "keelson.backupMetadata" (dict "root" $ "component" "script" "location" (include "keelson.backupTarget" .)) | nindent 2 }}
 spec:
   schedule: {{ .Values.backup.schedule | quote }}
   concurrencyPolicy: Forbid
