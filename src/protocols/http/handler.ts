@@ -46,6 +46,8 @@ export interface HttpHandlerOptions {
   readonly versions: () => Versions
   /** The contents of `/debug/vars`. */
   readonly debugVars: () => Readonly<Record<string, unknown>>
+  /** The store's revision, or undefined while no member runs. `kubectl keelson restore` reads it on the metrics port. */
+  readonly revision?: () => number | undefined
   readonly log: Log
   /**
    * Origins that may read responses. By default all origins may, except that cross-origin access to keys is denied
@@ -181,6 +183,9 @@ function createRoutes(options: HttpHandlerOptions): Router<Route> {
     [metricsPath]: (request, response) => serveMetrics(options.metricsText, request, response),
   }
   const { mount, profiles } = options
+  if (mount === 'metrics')
+    routes['/revision'] = (_request, response) =>
+      sendJson(response, 200, JSON.stringify({ revision: options.revision?.() }))
   if (mount === 'client') {
     routes['/version'] = (_request, response) => sendJson(response, 200, versionsJson(options.versions()))
     routes['/debug/vars'] = (_request, response) => sendJson(response, 200, debugJson(options.debugVars()))

@@ -167,6 +167,7 @@ function monitoringRoutes(
       storage: host.storageVersion() ?? 'unknown',
     }),
     debugVars: () => debugVars(host),
+    revision: () => host.running?.machine.store.revision,
     log: logger.child('protocols/http/handler.ts'),
   }
 }
