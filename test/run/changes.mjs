@@ -100,7 +100,7 @@ export const rows = [
   { paths: ['src/tools/keelsonctl/'], features: ['cli'] },
   { paths: commands('access/', 'auth', 'role', 'user', 'shared/'), features: ['security'] },
   {
-    paths: commands('archive/', 'snapshot-', 'shared/encryption-', 'shared/revert', 'shared/snapshot-'),
+    paths: commands('archive/', 'revert', 'snapshot-', 'shared/encryption-', 'shared/revert', 'shared/snapshot-'),
     features: ['backup'],
   },
   {
@@ -117,7 +117,7 @@ export const rows = [
     tests: below('test/e2e/api', 'encodings', 'explorer'),
   },
   { paths: commands('console', 'k8s-status', 'kubernetes/', 'shared/deployment'), kubernetes: ['cli/'] },
-  { paths: commands('restore/'), kubernetes: ['backup/restore'] },
+  { paths: commands('restore/'), kubernetes: ['backup/restore', 'backup/guides'] },
 
   // Kubernetes
   { paths: ['helm/', 'deploy/manifests/'], tests: ['test/helm/'], kubernetes: ['packaging/chart.test.ts'] },
@@ -162,6 +162,7 @@ export const rows = [
   { paths: guides('install.md'), tests: ['test/deploy/image', 'test/e2e/packaging/package-systemd.test.ts'] },
   { paths: guides('point-in-time.md'), tests: ['test/e2e/backup/archive.test.ts'] },
   { paths: guides('kubernetes'), tests: ['test/helm/gitops'], kubernetes: ['packaging/guide'] },
+  { paths: guides('kubernetes-backup.md', 'kubernetes-restore.md'), kubernetes: ['backup/guides'] },
   { paths: guides('kube-apiserver.md'), kubernetes: ['api/kubeadm'] },
   { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: ['docs/reference/access-control.md'], tests: ['test/e2e/security/security-table'] },

@@ -1,5 +1,6 @@
-/** Reads the key history of a replay as rows of etcd's `key` bucket. */
+/** Reads the key history of a replay or a snapshot as rows of etcd's `key` bucket. */
 import { inRange, type KeyRange } from '../../base/bytes.ts'
+import type { EtcdDatabase } from '../../state/etcd-database/database.ts'
 import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
 import { decodeRow, RowReader } from '../../state/mvcc/row.ts'
@@ -15,14 +16,9 @@ export interface HistoryRow extends RevisionKey {
 
 /** Yields all rows up to the replay's target time or revision, in revision order. */
 export async function* readHistory(replay: Replay, progressLabel: string): AsyncGenerator<readonly HistoryRow[]> {
-  const reader = new RowReader()
-  for await (const rows of replay.base.bolt.scan('key')) {
+  for await (const rows of readSnapshotRows(replay.base)) {
     replay.throwIfAborted()
-    yield rows.map(({ key, value }) => {
-      reader.read(value)
-      const { main, sub, tombstone } = parseRevisionKey(spaceKey('revisions', key))
-      return { main, sub, tombstone, key: reader.key, row: value }
-    })
+    yield rows
   }
   let main = 0
   let sub = 0
@@ -45,13 +41,42 @@ export async function* readHistory(replay: Replay, progressLabel: string): Async
  */
 export async function readKeys<T>(replay: Replay, range: KeyRange, keep: (kv: KeyValue) => T): Promise<Map<string, T>> {
   const keys = new Map<string, T>()
-  for await (const rows of readHistory(replay, 'reading the archive')) {
-    for (const { key, tombstone, row } of rows) {
-      // The row that `--bump-revision` leaves has no key.
-      if (key === '' || !inRange(range, key)) continue
-      if (tombstone) keys.delete(key)
-      else keys.set(key, keep(decodeRow(Buffer.from(row))))
-    }
-  }
+  for await (const rows of readHistory(replay, 'reading the archive'))
+    for (const row of rows) applyRow(keys, row, range, keep)
   return keys
+}
+
+/** Returns the keys in `range` at a revision that the snapshot has not compacted. */
+export async function readSnapshotKeys(
+  database: EtcdDatabase,
+  range: KeyRange,
+  revision: number,
+): Promise<Map<string, KeyValue>> {
+  const keys = new Map<string, KeyValue>()
+  for await (const rows of readSnapshotRows(database))
+    for (const row of rows) if (row.main <= revision) applyRow(keys, row, range, (kv) => kv)
+  return keys
+}
+
+async function* readSnapshotRows({ bolt }: EtcdDatabase): AsyncGenerator<readonly HistoryRow[]> {
+  const reader = new RowReader()
+  for await (const rows of bolt.scan('key')) {
+    yield rows.map(({ key, value }) => {
+      reader.read(value)
+      const { main, sub, tombstone } = parseRevisionKey(spaceKey('revisions', key))
+      return { main, sub, tombstone, key: reader.key, row: value }
+    })
+  }
+}
+
+function applyRow<T>(
+  keys: Map<string, T>,
+  { key, tombstone, row }: HistoryRow,
+  range: KeyRange,
+  keep: (kv: KeyValue) => T,
+): void {
+  // The row that `--bump-revision` leaves has no key.
+  if (key === '' || !inRange(range, key)) return
+  if (tombstone) keys.delete(key)
+  else keys.set(key, keep(decodeRow(Buffer.from(row))))
 }

@@ -5,6 +5,7 @@ import { type Finding, findWorstSeverity, type Severity } from '../../operations
 import { badArguments, Failure } from '../../platform/command-line/failure.ts'
 import { bool } from '../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
+import { checkBackups } from './doctor/backups.ts'
 import { gatherCertificates, gatherHashes, gatherReplica } from './doctor/gather.ts'
 import { scrubMembers } from './doctor/scrub.ts'
 import { diagnoseStalledLogin } from './doctor/stalled-login.ts'
@@ -30,7 +31,8 @@ export const doctor = command({
 disk latency, damaged files, CPU load, versions, clocks, certificate expiry, open files and the state of a replica. With --hash
 it also checks that all members, and a cluster that they follow or feed, hold the same data, which reads the whole database.
 With --scrub, one member after another verifies the checksums in all of its files. One endpoint is enough: a member
-that cannot be reached from here is checked through the members that can.
+that cannot be reached from here is checked through the members that can. On Kubernetes, the plugin also checks the
+release's snapshots and archive.
 
 Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. Changes nothing, but a member repairs
 the damage that a scrub finds.`,
@@ -47,7 +49,7 @@ the damage that a scrub finds.`,
     const client = await session.client()
     const [{ credentials }, endpoints] = [await session.clientOptions(), await session.endpoints()]
     const stalled = await diagnoseStalledLogin(client, { credentials, endpoints, access, timeoutMs })
-    if (stalled !== undefined) return report(session, stalled)
+    if (stalled !== undefined) return report(session, [...stalled, ...(await checkBackups(session))])
     const observer = new ClusterObserver(client, endpoints, { access, timeoutMs, asksPeers: true })
     const onProgress = (line: string): void => session.printStderr(escapeForTerminal(line))
     const before = await observer.observe()
@@ -65,10 +67,7 @@ the damage that a scrub finds.`,
       replica: await gatherReplica(client, view, { verify: flags.hash, timeoutMs }),
       nowMs: Date.now(),
     }
-    await report(
-      session,
-      checks.flatMap((check) => check(evidence)),
-    )
+    await report(session, [...checks.flatMap((check) => check(evidence)), ...(await checkBackups(session))])
   },
 })
 

@@ -100,3 +100,20 @@ test('k8s status: errors explain why the status is unavailable', async () => {
     assert.ok(err.includes(why), err)
   }
 })
+
+test('k8s status: shows the last snapshot, and why it cannot show the archive', async () => {
+  tell(Date.now())
+  assert.match((await run()).out, /\nsnapshots: not enabled\narchive: not enabled\n$/)
+  const status = { lastSuccessfulTime: '2026-01-31T12:00:00Z' }
+  answers.set('/apis/batch/v1/namespaces/stores/cronjobs/k-backup', { code: 200, body: { status } })
+  answers.set('/apis/batch/v1/namespaces/stores/jobs', { code: 200, body: { items: [] } })
+  answers.set('/api/v1/namespaces/stores/pods?labelSelector=keelson%2Fbackup-of%3Dk', {
+    code: 200,
+    body: { items: [] },
+  })
+  answers.set('/apis/apps/v1/namespaces/stores/deployments/k-archive', { code: 403, body: { message: 'forbidden' } })
+  assert.match(
+    (await run()).out,
+    /\nsnapshots: ok, last success 2026-01-31T12:00:00Z .*\narchive: not known: .*permission to get/,
+  )
+})

@@ -6,6 +6,7 @@ import { describeFlags } from '../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { formatSeconds } from '../../platform/command-line/progress.ts'
 import type { KubeNamespace } from './kubernetes/namespace.ts'
+import { type BackupHealth, describeHealth } from './restore/health.ts'
 import { command } from './shared/command.ts'
 import { kubernetesFlags } from './shared/global-flags.ts'
 import { formatColumns } from './shared/table.ts'
@@ -15,6 +16,7 @@ interface StatefulSetReport extends MembershipStatus {
   readonly name: string
   /** A description of the active controller. */
   readonly controller: string
+  readonly backups: BackupHealth
 }
 
 const { pod: _pod, ...selectionFlags } = kubernetesFlags
@@ -25,7 +27,8 @@ export const k8sStatus = command({
   summary: 'Shows the members and conditions of a StatefulSet, as reported by keelson-controller',
   description: `Shows keelson-controller's status for a StatefulSet, or for all in the namespace: a summary, each pod, and the
 conditions. Like kubectl, it contacts only the API server. It needs permission to read ConfigMaps, and to read Leases
-in order to report whether a controller is running. Of the global options, these apply:
+in order to report whether a controller is running. It also shows the last successful snapshot, the archive's lag and their
+errors, if you may read the release's workloads and forward a port. Of the global options, these apply:
 
 ${describeFlags(selectionFlags).trimEnd()}`,
   async run({ session, args }) {
@@ -36,7 +39,7 @@ ${describeFlags(selectionFlags).trimEnd()}`,
       args.length > 0 || release === '' ? args : [await findStatefulSet(await session.namespace(), release)]
     const found = await fetchStatuses(await session.namespace(), name)
     await session.print({
-      simple: () => found.map(formatStatus),
+      simple: () => [found.map(formatStatus).join('\n')],
       json: () =>
         found.map(({ conditions, members, ...rest }) => ({
           ...rest,
@@ -65,6 +68,7 @@ async function fetchStatuses(
   const { membershipLabels, membershipSuffix, leaseSuffix, parseStatus } = await import(
     '../../kubernetes/controller/membership-map.ts'
   )
+  const { readBackupHealth } = await import('./restore/read-health.ts')
   const labelSelector = Object.entries(membershipLabels)
     .map((pair) => pair.join('='))
     .join()
@@ -92,7 +96,8 @@ async function fetchStatuses(
           throw error
         },
       )
-      return { namespace: namespace.name, name: set, controller, ...status }
+      const backups = await readBackupHealth({ namespace, statefulSet: set })
+      return { namespace: namespace.name, name: set, controller, ...status, backups }
     }),
   )
 }
@@ -119,5 +124,8 @@ function formatStatus(report: StatefulSetReport): string {
     }),
   }
   const head = `${namespace}/${name}: ${escapeForTerminal(summary)}\ncontroller: ${escapeForTerminal(controller)}\n`
-  return `${head}\n${formatColumns(members)}\n${formatColumns(states)}`
+  const backups = Object.entries(report.backups).map(
+    ([kind, health]) => `${kind}: ${escapeForTerminal(describeHealth(health, Date.now()))}\n`,
+  )
+  return [head, formatColumns(members), formatColumns(states), backups.join('')].join('\n')
 }

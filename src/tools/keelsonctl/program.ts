@@ -40,7 +40,7 @@ import { put } from './put.ts'
 import { quota } from './quota.ts'
 import { regionCommands } from './region.ts'
 import { replica } from './replica/commands.ts'
-import { backups, k8sAgent, restore } from './restore/commands.ts'
+import { backup, backups, k8sAgent, restore } from './restore/commands.ts'
 import { revert } from './revert.ts'
 import { role } from './role.ts'
 import { search } from './search.ts'
@@ -82,6 +82,7 @@ export const program: Program = {
             archiveVerify,
           ],
         },
+        backup,
         backups,
         clients,
         webConsole,

@@ -3,12 +3,14 @@
 import { createHash } from 'node:crypto'
 import { EditResponse, ExplorerService, type RevertInit } from '../../generated/keelson/explorer.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
-import { integer } from '../../platform/command-line/flags.ts'
+import { integer, text } from '../../platform/command-line/flags.ts'
 import { command } from './shared/command.ts'
 import { callExplorer, parseKeyArgument } from './shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from './shared/revert.ts'
 import { writeBatches } from './shared/revert-batches.ts'
+import { backupRevertFlags, txnKeysMax } from './shared/revert-keys.ts'
 import type { Session } from './shared/session.ts'
+import { sourceFlags } from './shared/snapshot-source.ts'
 
 /** One transaction of a revert. */
 interface Batch {
@@ -18,23 +20,37 @@ interface Batch {
 
 const resumeAdvice = 'run the same command again, without --digest, to revert the remaining keys'
 
+const snapshotFlags = { ...backupRevertFlags, ...sourceFlags }
+
 export const revert = command({
   name: 'revert',
-  usage: 'revert [options] <prefix> --to-revision <revision>',
-  summary: 'Restores the keys under a prefix to their state at a revision',
+  usage: 'revert [options] <prefix> --to-revision <revision> | --from-snapshot <filename>',
+  summary: 'Restores the keys under a prefix to their state at a revision or in a snapshot',
   description: `Restores changed and deleted keys, and deletes newly created ones. This creates a new revision, so a revert can itself be
 reverted. Up to 10,000 keys or the member's --max-request-bytes are written in one transaction, and more in several. If a key
 changes concurrently, the command stops before that key's transaction. After an interruption, run the command again
-before the revision is compacted: keys that are already restored stay as they are.`,
+before the revision is compacted: keys that are already restored stay as they are.
+
+With --from-snapshot, the old keys come from a snapshot file, an s3:// name or a data directory. On Kubernetes, they can also
+come from a name that 'backups' lists. This works after a compaction, and with etcd. A transaction then has up to ${txnKeysMax} keys,
+and --to-revision defaults to the snapshot's revision.`,
   flags: {
     'to-revision': integer('the revision to restore'),
+    'from-snapshot': { ...text('the snapshot that has the old keys'), isFile: true },
     ...revertFlags,
+    ...snapshotFlags,
   },
   async run({ session, flags, args, given }) {
     const key = checkRevertArguments(session, args, flags, given)
     const revision = flags['to-revision']
-    if (revision < 1)
+    if (revision < 1 && (given.has('to-revision') || !given.has('from-snapshot')))
       throw badArguments('revert needs --to-revision, 1 or higher: keelsonctl history shows those of a key')
+    if (given.has('from-snapshot')) {
+      if (flags['from-snapshot'] === '') throw badArguments('--from-snapshot is empty: give the name of a snapshot')
+      return (await import('./revert-snapshot.ts')).revertFromSnapshot(session, parseKeyArgument(key), flags)
+    }
+    const unused = Object.keys(snapshotFlags).find((flag) => given.has(flag))
+    if (unused !== undefined) throw badArguments(`--${unused} needs --from-snapshot`)
     const value = {
       key: parseKeyArgument(key),
       prefix: !flags.exact,

@@ -75,14 +75,15 @@ test('an encrypted snapshot on the backup volume replaces the data, and a client
     requestTimeoutMs: 30_000,
   })
   const { header } = await eventually('the application writes', () => shop.kv.put('/shop/order', 'saved'))
-  await plane.kubectl('create', 'job', '--from=cronjob/keelson-backup', 'now')
-  await plane.kubectl('wait', '--for=condition=complete', 'job/now', '--timeout=3m')
+  assert.match(await succeed('backup'), /^Snapshot saved at \/backup\/keelson-/)
   await shop.put('/shop/order', 'later')
 
   const listing = await succeed('backups')
   snapshot =
     RegExp(`^(keelson-\\S+) +\\S+Z +${header.revision} .*encrypted`, 'm').exec(listing)?.[1] ?? assert.fail(listing)
-  const command = await confirmed(snapshot, identity)
+  const preview = await succeed('restore', snapshot, identity, '--dry-run')
+  assert.match(preview, RegExp(`^Replaces: default/keelson, at revision ${header.revision + 1}$`, 'm'))
+  const command = ['restore', snapshot, identity, /--confirm=\w+/.exec(preview)?.[0] ?? assert.fail(preview)]
   assert.deepEqual(await readOrder(), { value: 'later', billions: 0 })
   await succeed(...command)
   assert.deepEqual(await readOrder(), { value: 'saved', billions: 1 })
@@ -95,7 +96,7 @@ test('an encrypted snapshot on the backup volume replaces the data, and a client
   assert.equal(await plane.kubectl('get', 'pods', '--selector=keelson/reader-of', '--output=name'), '')
 
   await shop.put('/shop/order', 'after the restore')
-  await succeed(...command)
+  assert.match(await succeed(...command), /^Nothing was changed(?!.*\nRestored)/s)
   assert.deepEqual(await readOrder(), { value: 'after the restore', billions: 1 })
 })
 

@@ -1,21 +1,11 @@
 /** `archive revert`: like `revert`, but with the old keys from an archive. It uses only etcd's API. */
 
-import { createHash } from 'node:crypto'
-import { hexId, prefixEnd } from '../../../base/bytes.ts'
 import { formatTime } from '../../../base/human-time.ts'
-import type { Client } from '../../../client/index.ts'
-import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
-import { KvService, type RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
-import { EditResponse } from '../../../generated/keelson/explorer.ts'
-import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
-import { bool } from '../../../platform/command-line/flags.ts'
-import type { EditPlan } from '../../../protocols/api/explorer/plan.ts'
-import type { KeyValue } from '../../../state/mvcc/key-value.ts'
+import { badArguments } from '../../../platform/command-line/failure.ts'
 import { command } from '../shared/command.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
-import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from '../shared/revert.ts'
-import { writeBatches } from '../shared/revert-batches.ts'
-import type { Session } from '../shared/session.ts'
+import { checkRevertArguments, revertFlags } from '../shared/revert.ts'
+import { backupRevertFlags, revertKeys, txnKeysMax } from '../shared/revert-keys.ts'
 import { readArchivedKeys } from './diff.ts'
 import {
   archiveHelp,
@@ -27,11 +17,6 @@ import {
   readPointFlags,
   timeHelp,
 } from './flags.ts'
-
-/** Below the defaults of --max-txn-ops and --max-request-bytes. */
-const txnKeysMax = 128
-const txnBytesMax = 1 << 20
-const pageKeys = 500
 
 export const archiveRevert = command({
   name: 'revert',
@@ -47,8 +32,7 @@ ${archiveHelp}`,
     ...readFlags,
     ...revertFlags,
     ...pointFlags,
-    'only-deleted': bool('only recreate the keys that no longer exist; keep later updates and new keys'),
-    'other-cluster': bool('allow an archive of another cluster, such as the one that this cluster was restored from'),
+    ...backupRevertFlags,
   },
   async run({ session, flags, args: [location, ...args], given }) {
     if (location === undefined) throw badArguments('archive revert expects two arguments, the archive and a prefix')
@@ -57,108 +41,12 @@ ${archiveHelp}`,
     if (Object.keys(point).length === 0)
       throw badArguments("archive revert needs --to-time or --to-revision: 'archive list' shows what is archived")
     const archive = await openArchive(location, flags, session)
-    const { keys: old, clusterId, ...reached } = await readArchivedKeys(archive, point, prefix, (kv) => kv, flags.exact)
-    const client = await session.client()
-    const { header, keys: current } = await readCurrent(client, prefix, flags.exact)
-    const targetId = hexId(header?.clusterId ?? 0n)
-    if (targetId !== clusterId && !flags['other-cluster']) {
-      throw badArguments(
-        `the archive is of cluster ${clusterId}, but --endpoints is cluster ${targetId}: correct it, or add --other-cluster`,
-      )
+    const { keys, clusterId, ...reached } = await readArchivedKeys(archive, point, prefix, (kv) => kv, flags.exact)
+    const json = {
+      to_revision: reached.revision,
+      to_time: formatTime(reached.timeMs),
+      complete_until: formatCompleteUntil(reached),
     }
-    if (flags['only-deleted']) {
-      for (const key of current.keys()) old.delete(key)
-      current.clear()
-    }
-    const print = (edit: EditResponse, dryRun: boolean): Promise<void> => {
-      const report = editReport(session, edit, dryRun)
-      const chosen = {
-        to_revision: reached.revision,
-        to_time: formatTime(reached.timeMs),
-        complete_until: formatCompleteUntil(reached),
-      }
-      return session.print({
-        simple: () => [...report.simple(), `The old keys are those of ${describeChoice(point, reached)}\n`],
-        json: () => Object.assign(chosen, report.json()),
-      })
-    }
-    const plans = await planRevert(client, current, old, flags['drop-ended-leases'])
-    const preview = summarize(plans, header)
-    if (flags['dry-run']) return print(preview, true)
-    if (flags.digest === '') rejectAmbiguousPrefix(session, prefix, preview)
-    else if (flags.digest !== preview.digest)
-      throw new Failure(ExitCode.Error, 'the changes differ from the dry run: repeat it, and check them again')
-    await print({ ...preview, header: (await apply(session, plans)) ?? header }, false)
+    await revertKeys(session, prefix, { keys, clusterId, description: describeChoice(point, reached), json }, flags)
   },
 })
-
-async function readCurrent(
-  client: Client,
-  prefix: string,
-  exact: boolean,
-): Promise<{ readonly header: ResponseHeader | undefined; readonly keys: Map<string, KeyValue> }> {
-  const keys = new Map<string, KeyValue>()
-  let header: ResponseHeader | undefined
-  for (let key: string | undefined = prefix || '\0'; key !== undefined; ) {
-    const request = { key, rangeEnd: exact ? '' : prefixEnd(prefix), limit: pageKeys, revision: header?.revision }
-    const page: RangeResponse = await client.call(KvService.methods.range, request)
-    header ??= page.header
-    for (const kv of page.kvs) keys.set(kv.key, kv)
-    key = page.more ? `${page.kvs.at(-1)?.key}\0` : undefined
-  }
-  return { header, keys }
-}
-
-/** Returns one plan for each transaction. */
-async function planRevert(
-  client: Client,
-  current: ReadonlyMap<string, KeyValue>,
-  old: ReadonlyMap<string, KeyValue>,
-  dropEndedLeases: boolean,
-): Promise<EditPlan[]> {
-  const { EditPlan } = await import('../../../protocols/api/explorer/plan.ts')
-  const { readGrantedTtl } = await import('../../../operations/archive/source.ts')
-  const leaseExists = new Map<bigint, boolean>()
-  for (const { lease } of old.values()) {
-    if (lease !== 0n && !leaseExists.has(lease))
-      leaseExists.set(lease, (await readGrantedTtl(client, lease)) !== undefined)
-  }
-  let plan = new EditPlan(Number.POSITIVE_INFINITY)
-  const plans = [plan]
-  for (const key of [...new Set([...current.keys(), ...old.keys()])].sort()) {
-    const wanted = old.get(key)
-    const bytes = 2 * key.length + (wanted?.value.length ?? 0)
-    if (plan.changes.length >= txnKeysMax || (plan.changes.length > 0 && plan.bytes + bytes > txnBytesMax)) {
-      plan = new EditPlan(Number.POSITIVE_INFINITY)
-      plans.push(plan)
-    }
-    plan.restore(key, current.get(key), wanted, { leaseExists: (id) => leaseExists.get(id) === true, dropEndedLeases })
-  }
-  return plans
-}
-
-function summarize(plans: readonly EditPlan[], header: ResponseHeader | undefined): EditResponse {
-  const digest = createHash('sha256')
-    .update(plans.map((plan) => plan.digest).join())
-    .digest('hex')
-  const unchanged = plans.reduce((sum, plan) => sum + plan.unchanged, 0)
-  return EditResponse.create({ header, changes: plans.flatMap((plan) => plan.changes), unchanged, digest })
-}
-
-/** Returns the header of the last transaction, if there was one. */
-async function apply(session: Session, plans: readonly EditPlan[]): Promise<ResponseHeader | undefined> {
-  const batches = plans.filter(({ txn }) => txn.success.length > 0)
-  const total = batches.reduce((sum, { txn }) => sum + txn.success.length, 0)
-  let header: ResponseHeader | undefined
-  let written = 0
-  await writeBatches(session, batches, async ({ txn }) => {
-    const response = await session.call(KvService.methods.txn, txn)
-    if (!response.succeeded) throw new Error('a key has changed in the meantime')
-    header = response.header
-    written += txn.success.length
-  }).catch((cause: Error) => {
-    const progress = `${written} of ${total} keys are reverted: run the command again`
-    throw new Failure(ExitCode.Error, `${cause.message}. ${progress}`, { cause })
-  })
-  return header
-}

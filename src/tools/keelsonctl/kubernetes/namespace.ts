@@ -81,7 +81,16 @@ export class KubeNamespace implements Disposable {
 /** Resolves to undefined if the object of a `KubeNamespace.call` does not exist. */
 export function unlessMissing<T>(call: Promise<T>): Promise<T | undefined> {
   return call.catch((error: unknown) => {
-    if (error instanceof Failure && error.cause instanceof ApiError && error.cause.code === 404) return undefined
+    if (statusCodeOf(error) === 404) return undefined
     throw error
   })
+}
+
+/** True if the API server could not be reached, or is overloaded. */
+export function isTransient(error: unknown): boolean {
+  return error instanceof Failure && error.cause !== undefined && (statusCodeOf(error) ?? 503) >= 429
+}
+
+export function statusCodeOf(error: unknown): number | undefined {
+  return error instanceof Failure && error.cause instanceof ApiError ? error.cause.code : undefined
 }

@@ -43,6 +43,7 @@ export async function findRelease(namespace: KubeNamespace, selection: ReleaseSe
   const tlsSecret = pods.find((pod) => pod.url.startsWith('https:'))?.tlsSecret
   const login = pods.find((pod) => pod.login !== undefined)?.login
   return {
+    statefulSet: first.statefulSet,
     endpoints: pods.map(({ url }) => url),
     servingEndpoints: (ready.length > 0 ? ready : pods).map(({ url }) => url),
     resolveAddress,

@@ -6,44 +6,22 @@ import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { defined } from '../../../base/assert.ts'
 import { errorMessage } from '../../../base/error-message.ts'
+import { shape } from '../../../base/shape.ts'
 import { defaultStoreFlags, openSnapshotStore } from '../../../operations/backup/snapshot-store.ts'
-import { MetricsText } from '../../../operations/metrics/metrics-text.ts'
-import { scrapeMetrics } from '../../../operations/metrics/scrape.ts'
 import { describeSnapshot, listSnapshots } from '../../../operations/retention/catalog.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { dataNames, stagedRestorePath } from '../../../server/member/data-files.ts'
-import { type KeptData, listKeptData } from '../../../server/member/kept-data.ts'
+import { listKeptData } from '../../../server/member/kept-data.ts'
 import { describeDatabase } from '../../../state/etcd-database/describe.ts'
 import { openSnapshotDatabase } from '../../../state/etcd-database/open-snapshot.ts'
+import { httpGet } from '../shared/member-http.ts'
 import type { Session } from '../shared/session.ts'
 import { withSnapshotFile } from '../shared/snapshot-file.ts'
 import type { SourceFlags } from '../shared/snapshot-source.ts'
+import type { ListedSnapshot, VerifiedSnapshot, VolumeReport } from './results.ts'
 
-export interface VolumeReport {
-  readonly freeBytes: number
-  readonly kept: readonly KeptData[]
-  /** Absent if the pod runs no member. */
-  readonly revision?: number | undefined
-}
-
-export interface ListedSnapshot {
-  readonly name: string
-  readonly timeMs: number
-  readonly revision?: number
-  readonly bytes?: number
-  readonly isEncrypted?: boolean
-  /** Why the other fields are absent. */
-  readonly problem?: string
-}
-
-export interface VerifiedSnapshot {
-  readonly revision: number
-  readonly keys: number
-  readonly bytes: number
-  /** Of the whole unencrypted file, in hex. */
-  readonly sha256: string
-}
+const revisionTimeoutMs = 10_000
 
 export async function runAgentStep(session: Session, args: readonly string[], flags: SourceFlags): Promise<void> {
   const [step, path = '', ...rest] = args
@@ -74,12 +52,18 @@ async function inspectVolume(
 ): Promise<VolumeReport> {
   let freeBytes = defined(await realFiles.freeBytes?.(dataDir), 'a real volume reports its free space')
   for (const path of await listStaged(dataDir)) freeBytes += (await realFiles.stat(path))?.bytes ?? 0
-  const page = await scrapeMetrics(metricsUrl, undefined).catch((error: unknown) => {
+  const revision = await readRevision(metricsUrl).catch((error: unknown) => {
     session.printStderr(`Warning: a member's revision is not known: ${errorMessage(error)}`)
-    return ''
+    return undefined
   })
-  const revision = new MetricsText(page).sum('etcd_debugging_mvcc_current_revision') || undefined
   return { freeBytes, kept: await listKeptData(realFiles, dataDir), revision }
+}
+
+/** Uses the metrics port, because a login needs a quorum. Returns undefined if the pod runs no member. */
+async function readRevision(metricsUrl: string): Promise<number | undefined> {
+  const { status, body } = await httpGet(metricsUrl, '/revision', {}, revisionTimeoutMs)
+  if (status !== 200) throw new Error(`HTTP status ${status}`)
+  return shape.object({ revision: shape.optional(shape.count) })(JSON.parse(body), '').revision
 }
 
 async function list(session: Session, pattern: string, flags: SourceFlags): Promise<ListedSnapshot[]> {

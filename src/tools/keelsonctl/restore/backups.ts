@@ -4,18 +4,22 @@ import { errorMessage } from '../../../base/error-message.ts'
 import { formatByteSize } from '../../../base/format-size.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
-import { Interrupt } from '../shared/interrupt.ts'
-import type { Session } from '../shared/session.ts'
 import { formatColumns } from '../shared/table.ts'
-import { type ArchiveSpan, listTargetArchive, listTargetSnapshots } from './listings.ts'
 import { startReaderPod } from './reader-pod.ts'
+import type { ArchiveSpan } from './results.ts'
 import type { Runner } from './runner.ts'
-import { type BackupTarget, findArchiveTarget, findSite, findSnapshotTarget, inspectVolumes } from './site.ts'
+import { inspectVolumes, type Site } from './site.ts'
+import {
+  type BackupTarget,
+  findArchiveTarget,
+  findSnapshotTarget,
+  listTargetArchive,
+  listTargetSnapshots,
+} from './targets.ts'
 
 /** Prints what it can read, and then fails if a part could not be read. */
-export async function printBackups(session: Session): Promise<void> {
-  using interrupt = new Interrupt({ once: true })
-  const site = await findSite(session, interrupt.signal)
+export async function printBackups(site: Site): Promise<void> {
+  const { session, signal } = site
   const [snapshotTarget, archiveTarget] = [await findSnapshotTarget(site), await findArchiveTarget(site)]
   const problems: string[] = []
   async function read<T>(
@@ -36,7 +40,7 @@ export async function printBackups(session: Session): Promise<void> {
     read(snapshotTarget, listTargetSnapshots),
     read(archiveTarget, listTargetArchive),
   ])
-  interrupt.signal.throwIfAborted()
+  signal.throwIfAborted()
   problems.push(...(archive?.problems ?? []))
   const snapshots = listed?.map(({ name, timeMs, isEncrypted, ...rest }) => ({
     name: posix.basename(name),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { checkMembers, chooseRevision, chooseVolume } from './checks.ts'
+import { checkMembers, chooseRevision, chooseVolume, confirmationCode } from './checks.ts'
 
 const volumes = (...gigabytes: number[]) => gigabytes.map((free, i) => ({ name: `k-${i}`, freeBytes: free * 1e9 }))
 
@@ -33,4 +33,10 @@ test('the new revision exceeds that of the members, of other backups and of an e
   assert.equal(chooseRevision({ highestRevision: 5 }, [{ revision: 1e9 + 7 }, {}], undefined), 2e9 + 7)
   assert.equal(chooseRevision({ highestRevision: 2e9 }, [{ revision: 1 }], undefined), 3e9)
   assert.equal(chooseRevision({ highestRevision: 5 }, [{}], { restore }), 4e9)
+})
+
+test('a confirmation code is valid for one backup and one cluster', () => {
+  const code = (revision: number, nonce: string) =>
+    confirmationCode({ revision, keys: 1, bytes: 1 }, { nonce, clusterId: 1n })
+  assert.equal(new Set([code(1, 'a'), code(1, 'a'), code(2, 'a'), code(1, 'b')]).size, 3)
 })

@@ -1,10 +1,10 @@
 /** What `restore` checks and reports before it changes anything. */
-import { createHash } from 'node:crypto'
 import { formatByteSize } from '../../../base/format-size.ts'
 import type { BootstrapRecord } from '../../../kubernetes/controller/observed.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { replacedIdsVariable } from '../../../platform/kubernetes/replaced-ids.ts'
 import { defaultRevisionBump } from '../../../state/mvcc/revision-bump.ts'
+import { deriveCode } from './confirmation.ts'
 import { type MemberVolume, readFlag, type SiteMember } from './site.ts'
 import type { Source } from './source.ts'
 
@@ -69,11 +69,11 @@ export function chooseRevision(
 }
 
 /** The code is valid only for this backup and this cluster, so a repeated command cannot restore a second time. */
-export function confirmationCode({ revision, keys, bytes }: Source, record: BootstrapRecord | undefined): string {
-  return createHash('sha256')
-    .update([record?.nonce, record?.clusterId, revision, keys, bytes].join())
-    .digest('hex')
-    .slice(0, 8)
+export function confirmationCode(
+  { revision, keys, bytes }: Pick<Source, 'revision' | 'keys' | 'bytes'>,
+  record: Pick<BootstrapRecord, 'nonce' | 'clusterId'> | undefined,
+): string {
+  return deriveCode([record?.nonce, record?.clusterId, revision, keys, bytes])
 }
 
 export function describeRestore(release: string, source: Source, volumes: readonly MemberVolume[]): string {

@@ -1,13 +1,44 @@
-/** `backups` and `restore`. Their modules are imported lazily, because the Kubernetes client takes long to load. */
+/** The backup commands for Kubernetes. Their modules are imported lazily, because the Kubernetes client takes long to load. */
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { bool, text } from '../../../platform/command-line/flags.ts'
 import { pointFlags, readPointFlags } from '../archive/flags.ts'
 import { command } from '../shared/command.ts'
 import { identity } from '../shared/encryption-flags.ts'
+import { Interrupt } from '../shared/interrupt.ts'
+import type { Session } from '../shared/session.ts'
 import { sourceFlags } from '../shared/snapshot-source.ts'
+import type { ConfirmationFlags } from './confirmation.ts'
+import type { Site } from './site.ts'
 import type { Selection } from './source.ts'
 
 const accessHelp = `It needs kubectl on the PATH, and reads the backups through a temporary pod, so you need no access to the bucket or volume.`
+
+const confirm = text('the confirmation code that an earlier run has printed, instead of the prompt')
+
+function checkConfirmationFlags(flags: ConfirmationFlags): void {
+  if (flags['dry-run'] && flags.confirm !== '') throw badArguments('give either --dry-run or --confirm, not both')
+}
+
+async function withSite(session: Session, run: (site: Site) => Promise<void>): Promise<void> {
+  using interrupt = new Interrupt({ once: true })
+  await run(await (await import('./site.ts')).findSite(session, interrupt.signal))
+}
+
+export const backup = command({
+  name: 'backup',
+  usage: 'backup',
+  summary: 'Backs up a release on Kubernetes now',
+  description: `Runs a Job of the release's backup CronJob, waits for it, and prints its log or its error. Like a scheduled backup, the Job
+saves and verifies a snapshot, and then deletes the oldest ones beyond backup.retention.`,
+  async run({ session, args }) {
+    session.rejectFormats('fields', 'protobuf', 'table', 'json')
+    if (args.length > 0 || session.globals.pod !== '')
+      throw badArguments(
+        "backup accepts no arguments and no --pod: 'backups' lists, and 'snapshot save' writes a local file",
+      )
+    await withSite(session, (await import('./backup-job.ts')).runBackupJob)
+  },
+})
 
 export const backups = command({
   name: 'backups',
@@ -20,7 +51,7 @@ ${accessHelp}`,
   async run({ session, args }) {
     session.rejectFormats('fields', 'protobuf', 'table')
     if (args.length > 0) throw badArguments('backups accepts no arguments')
-    await (await import('./backups.ts')).printBackups(session)
+    await withSite(session, (await import('./backups.ts')).printBackups)
   },
 })
 
@@ -36,7 +67,7 @@ The command verifies the backup, prints what will be lost, and asks for a confir
 their old data on their volumes. The revision is raised, so watchers list their keys again.
 
 Once the members stop, the controller finishes the restore even if this command exits. Without an argument, the command
-waits for a restore that is in progress.
+waits for a restore that is in progress. Repeating a confirmed command changes nothing.
 
 ${accessHelp}`,
   flags: {
@@ -46,19 +77,25 @@ ${accessHelp}`,
       help: "file with the age private key, or - for stdin (default: the release's restore.identitySecret)",
     },
     'allow-stale-users': bool('restore a revision even if users or roles changed at an unknown point of its outage'),
-    confirm: text('the confirmation code that an earlier run has printed, instead of the prompt'),
+    'dry-run': bool('decrypt and verify the backup, and check the free space, but change nothing'),
+    confirm,
   },
   async run({ session, args, flags, given }) {
     session.rejectFormats('fields', 'protobuf', 'table', 'json')
+    checkConfirmationFlags(flags)
+    if (session.globals.pod !== '') throw badArguments('a restore replaces all members: remove --pod')
     const [name] = args
     const count = args.length + Object.keys(pointFlags).filter((flag) => given.has(flag)).length
     if (count > 1) throw badArguments('give only one of a name, a file, --to-time and --to-revision')
+    if (count === 0 && flags['dry-run'])
+      throw badArguments("--dry-run needs a name that 'backups' lists, a file, or --to-time")
     if (name === '') throw badArguments("the backup's name is empty: see 'kubectl keelson backups'")
     const point = flags['to-time'] === 'latest' ? {} : readPointFlags(flags, given)
     const allowsStaleUsers = flags['allow-stale-users']
     if (allowsStaleUsers && point.revision === undefined) throw badArguments('--allow-stale-users needs --to-revision')
     const selection: Selection = name === undefined ? { point, allowsStaleUsers } : { name }
-    await (await import('./restore.ts')).restoreInPlace(session, count === 0 ? undefined : selection, flags)
+    const { restoreInPlace } = await import('./restore.ts')
+    await withSite(session, (site) => restoreInPlace(site, count === 0 ? undefined : selection, flags))
   },
 })
 

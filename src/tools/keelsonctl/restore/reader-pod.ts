@@ -9,6 +9,7 @@ import { errorMessage } from '../../../base/error-message.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { realClock, sleep } from '../../../platform/io/clock.ts'
 import { unlessMissing } from '../kubernetes/namespace.ts'
+import { findStartProblem, podStartTimeoutMs } from './pod-problems.ts'
 import { Runner } from './runner.ts'
 import { listPods, type Site, type SiteMember } from './site.ts'
 
@@ -20,7 +21,6 @@ const readerLabel = 'keelson/reader-of'
 const container = 'reader'
 const heartbeatFile = '/tmp/heartbeat'
 const heartbeatMs = 30_000
-const startTimeoutMs = 300_000
 const pollMs = 500
 
 export async function startReaderPod(site: Site, template: V1PodTemplateSpec): Promise<ReaderPod> {
@@ -123,21 +123,21 @@ function describeReaderPod(
   }
 }
 
-async function waitUntilRunning({ namespace, statefulSet, signal }: Site, name: string): Promise<void> {
+async function waitUntilRunning({ namespace, statefulSet, signal, kubectl }: Site, name: string): Promise<void> {
   for (const startMs = realClock.monotonicMs(); ; await sleep(realClock, pollMs, signal)) {
     signal.throwIfAborted()
     const pod = (await listPods(namespace, `${readerLabel}=${statefulSet}`)).find(
       ({ metadata }) => metadata?.name === name,
     )
-    const state = pod?.status?.containerStatuses?.find((each) => each.name === container)?.state
-    if (state?.running !== undefined) return
-    const isHopeless = pod === undefined || hasExited(pod) || /BackOff|ConfigError/.test(state?.waiting?.reason ?? '')
-    if (!isHopeless && realClock.monotonicMs() - startMs < startTimeoutMs) continue
-    const why =
-      state?.waiting?.message ?? pod?.status?.conditions?.find(({ message }) => message)?.message ?? 'it was stopped'
+    const problem =
+      pod === undefined || hasExited(pod)
+        ? { message: 'it was stopped', isPermanent: true }
+        : findStartProblem(pod, container)
+    if (problem === undefined) return
+    if (!problem.isPermanent && realClock.monotonicMs() - startMs < podStartTimeoutMs) continue
     throw new Failure(
       ExitCode.Error,
-      `the temporary pod did not start: ${why}. See kubectl -n ${namespace.name} events --for pod/${name}`,
+      `the temporary pod did not start: ${problem.message}. See ${kubectl} events --for pod/${name}`,
     )
   }
 }

@@ -4,7 +4,6 @@
  */
 import { CoreV1Api } from '@kubernetes/client-node'
 import { errorMessage } from '../../../base/error-message.ts'
-import { ApiError } from '../../../kubernetes/api/api-error.ts'
 import {
   type MembershipStatus,
   membershipSuffix,
@@ -16,6 +15,7 @@ import {
 import type { BootstrapRecord, RestoreRequest } from '../../../kubernetes/controller/observed.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { realClock, sleep } from '../../../platform/io/clock.ts'
+import { isTransient, statusCodeOf } from '../kubernetes/namespace.ts'
 import { findPods } from '../kubernetes/release.ts'
 import type { Site } from './site.ts'
 
@@ -94,7 +94,7 @@ export async function followRestore(site: Site, id: string): Promise<void> {
       return false
     }
     if (record?.nonce !== id)
-      throw new Failure(ExitCode.Error, "this restore was withdrawn or superseded: see 'kubectl keelson k8s status'")
+      throw new Failure(ExitCode.Error, `this restore was withdrawn or superseded: see '${site.plugin} k8s status'`)
     if (condition?.reason === 'RestoreFailed') throw new Failure(ExitCode.Error, condition.message)
     if (condition !== undefined) report(condition.message)
     if (condition !== undefined || record.phase !== 'cluster' || status === undefined) return false
@@ -112,7 +112,7 @@ export async function followRestore(site: Site, id: string): Promise<void> {
     if (isLastRound)
       throw new Failure(
         ExitCode.Interrupted,
-        "interrupted. The controller continues the restore: follow it with 'kubectl keelson restore'",
+        `interrupted. The controller continues the restore: follow it with '${site.plugin} restore'`,
       )
   }
 }
@@ -134,13 +134,4 @@ async function hasSettled(
     `Warning: these pods do not run, and join when they start: ${unfinished.map(({ pod }) => pod).join(', ')}`,
   )
   return true
-}
-
-/** True if the API server could not be reached, or is overloaded. */
-function isTransient(error: unknown): boolean {
-  return error instanceof Failure && error.cause !== undefined && (statusCodeOf(error) ?? 503) >= 429
-}
-
-function statusCodeOf(error: unknown): number | undefined {
-  return error instanceof Failure && error.cause instanceof ApiError ? error.cause.code : undefined
 }

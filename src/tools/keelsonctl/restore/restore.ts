@@ -1,102 +1,91 @@
 /** Implements `restore`. Until the request is written, the only change is a copy of the backup on one volume. */
 import { randomBytes } from 'node:crypto'
-import { errorMessage } from '../../../base/error-message.ts'
+import { assert } from '../../../base/assert.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import type { BootstrapRecord, RestoreRequest } from '../../../kubernetes/controller/observed.ts'
-import { readIdentityKeys } from '../../../operations/backup/age-keys.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { showProgress } from '../../../platform/command-line/progress.ts'
-import { memberPod } from '../../../platform/kubernetes/member-pod.ts'
-import { readSecret } from '../kubernetes/release.ts'
-import { Interrupt } from '../shared/interrupt.ts'
-import type { Session } from '../shared/session.ts'
 import { checkMembers, chooseRevision, chooseVolume, confirmationCode, describeRestore } from './checks.ts'
+import { chooseAction, type LatestRestore } from './choice.ts'
+import { beforeAnyChange, type ConfirmationFlags, confirm } from './confirmation.ts'
 import { followRestore, readControllerState, writeRequest } from './request.ts'
-import { findSite, inspectVolumes, type MemberVolume, type Site } from './site.ts'
+import { stagedSnapshot } from './results.ts'
+import { inspectVolumes, type MemberVolume, type Site } from './site.ts'
 import { type Selection, type Source, SourceOpener } from './source.ts'
 
-interface RestoreFlags {
+interface RestoreFlags extends ConfirmationFlags {
   readonly identity: readonly string[]
-  readonly confirm: string
 }
 
 const requestLifetimeMs = 5 * 60_000
 
 /** @param selection undefined to wait for the latest restore */
-export async function restoreInPlace(
-  session: Session,
-  selection: Selection | undefined,
-  flags: RestoreFlags,
-): Promise<void> {
-  if (session.globals.pod !== '') throw badArguments('a restore replaces all members: remove --pod')
-  using interrupt = new Interrupt({ once: true })
-  const site = await findSite(session, interrupt.signal)
+export async function restoreInPlace(site: Site, selection: Selection | undefined, flags: RestoreFlags): Promise<void> {
+  const { session, signal, plugin } = site
   checkMembers(site.members)
-  const { record, request: requested, status } = await readControllerState(site)
-  const pending = requested !== undefined && Date.now() < requested.expiresMs ? requested : undefined
-  const latest = pending ?? (record?.restore && { ...record.restore, id: record.nonce })
-  const isStuck = status?.conditions.some(({ reason }) => /^Restore(Failed|Held|Requested)$/.test(reason)) === true
-  let request: RestoreRequest
-  if (selection === undefined || (latest?.code === identifyCommand(flags.confirm, selection) && !isStuck)) {
-    if (latest === undefined)
-      throw badArguments("give a name from 'kubectl keelson backups', a local file, or --to-time")
-    request = latest
-    session.printStderr(`Following the restore of ${request.backup}, which was confirmed earlier`)
-  } else {
-    if (latest !== undefined && (pending !== undefined || record?.phase === 'restore'))
-      session.printStderr(
-        `Warning: this supersedes the unfinished restore of ${latest.backup}. To wait for that one, give no backup.`,
-      )
-    request = await prepare(site, selection, flags, record).catch((cause: unknown) => {
-      const problem = interrupt.signal.aborted ? 'interrupted' : errorMessage(cause)
-      throw new Failure(cause instanceof Failure ? cause.code : ExitCode.Error, `${problem}\nNothing was changed.`, {
-        cause,
-      })
-    })
-    if (!(await writeRequest(site, request, (state) => state.record?.nonce === record?.nonce)))
-      throw new Failure(
-        ExitCode.Error,
-        'the cluster was replaced while this command ran, so the backup was not restored',
-      )
-    session.printStderr('Restoring')
+  const state = await readControllerState(site)
+  const choice = chooseAction(state, selection && identifyCommand(flags.confirm, selection), Date.now())
+  if (choice.action === 'follow') return followEarlier(site, choice)
+  if (selection === undefined) throw badArguments(`give a name from '${plugin} backups', a local file, or --to-time`)
+  if (choice.supersedes !== undefined)
+    session.printStderr(
+      `Warning: a new restore supersedes the unfinished restore of ${choice.supersedes.backup}. To wait for that one, give no backup.`,
+    )
+  const request = await beforeAnyChange(signal, prepare(site, selection, flags, state.record))
+  if (request === undefined) return
+  assert(!flags['dry-run'], 'a dry run requests no restore')
+  if (!(await writeRequest(site, request, ({ record }) => record?.nonce === state.record?.nonce)))
+    throw new Failure(ExitCode.Error, 'the cluster was replaced while this command ran, so the backup was not restored')
+  session.printStderr('Restoring')
+  await finish(site, request)
+}
+
+async function followEarlier(site: Site, { request, isFinished }: LatestRestore): Promise<void> {
+  if (!isFinished) {
+    site.session.printStderr(`Following the restore of ${request.backup}, which was confirmed earlier`)
+    return finish(site, request)
   }
+  await site.session.out(
+    `Nothing was changed: an earlier command has restored ${request.backup}, and the cluster keeps all changes since then.\n` +
+      'To restore again, name the backup without --confirm.\n',
+  )
+  // The other members may still be joining.
   await followRestore(site, request.id)
-  await session.out(
-    `Restored ${request.backup}. Revisions continue from ${request.minRevision}.\n` +
-      "Any old data is kept until you remove it. To go back, restore the kept data that 'kubectl keelson backups' lists.\n",
+}
+
+async function finish(site: Site, { id, backup, minRevision }: RestoreRequest): Promise<void> {
+  await followRestore(site, id)
+  await site.session.out(
+    `Restored ${backup}. Revisions continue from ${minRevision}.\n` +
+      `To go back, restore the kept data that '${site.plugin} backups' lists. To remove it, run '${site.plugin} cleanup'.\n`,
   )
 }
 
+/** Verifies the backup, asks for the confirmation, and copies the backup to a volume. Returns undefined in a dry run. */
 async function prepare(
   site: Site,
   selection: Selection,
   flags: RestoreFlags,
   record: BootstrapRecord | undefined,
-): Promise<RestoreRequest> {
-  const { session, signal, namespace, statefulSet } = site
-  await using opener = new SourceOpener(site, await readPrivateKeys(site, flags.identity))
+): Promise<RestoreRequest | undefined> {
+  const { session, namespace, statefulSet } = site
+  await using opener = await SourceOpener.create(site, flags.identity)
   session.printStderr('Verifying the backup')
   const volumes = await inspectVolumes(site)
   if (volumes.length === 0)
     throw new Error(
-      `no pod can take the backup. If none starts, add an empty one: kubectl scale statefulset ${statefulSet} --replicas=${site.members.length + 1}`,
+      `no pod can take the backup. If none starts, add an empty one: ${site.kubectl} scale statefulset ${statefulSet} --replicas=${site.members.length + 1}`,
     )
   const progress = showProgress({ label: 'reading', unit: 'seconds' })
   const source = await opener.open(selection, volumes).finally(() => progress[Symbol.dispose]())
   const volume = chooseVolume(volumes, source.bytes)
   const code = confirmationCode(source, record)
   await session.out(describeRestore(`${namespace.name}/${statefulSet}`, source, volumes))
-  const answer = flags.confirm || (await session.prompt(`To restore, type ${code}: `, signal))
-  if (answer.trim() !== code) {
-    // A relative time would select another revision in the next run.
-    const timeMs = 'point' in selection ? selection.point.timeMs : undefined
-    const time = timeMs === undefined ? '' : `--to-time=${formatTime(timeMs)} `
-    const problem =
-      flags.confirm === ''
-        ? 'the restore was not confirmed'
-        : `the code ${flags.confirm} is for another backup or cluster`
-    throw new Error(`${problem}. To confirm, repeat the command with ${time}--confirm=${code}`)
-  }
+  // A relative time would select another revision in the next run.
+  const pointMs = 'point' in selection ? selection.point.timeMs : undefined
+  const exactTime = pointMs === undefined ? [] : [`--to-time=${formatTime(pointMs)}`]
+  const question = { verb: 'restore', code, otherSubject: 'another backup or cluster', flags: exactTime }
+  if (!(await confirm(site, flags, question))) return undefined
   const id = randomBytes(8).toString('hex')
   session.printStderr(`Copying the backup to ${volume.name}`)
   // Another restore may have been requested or committed while the prompt was waiting.
@@ -129,14 +118,7 @@ async function stage(
       yield chunk
     }
   }
-  return await runner.json(['k8s', 'agent', 'stage', dataDir, id, source.sha256, ...inProgress], { input: input() })
-}
-
-/** Returns the content of an identity file with the keys of `--identity`, or else of the chart's `restore.identitySecret`. */
-async function readPrivateKeys({ namespace, members }: Site, files: readonly string[]): Promise<Buffer | undefined> {
-  if (files.length > 0) return Buffer.from((await readIdentityKeys(files)).join('\n'))
-  const { volume, file } = memberPod.restoreIdentity
-  const name = members.flatMap(({ pod }) => pod.spec?.volumes ?? []).find((each) => each.name === volume)
-    ?.secret?.secretName
-  return name === undefined ? undefined : (await readSecret(namespace, name, 'pass --identity'))?.get(file)
+  return await runner.json(stagedSnapshot, ['k8s', 'agent', 'stage', dataDir, id, source.sha256, ...inProgress], {
+    input: input(),
+  })
 }

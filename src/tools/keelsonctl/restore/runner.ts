@@ -7,6 +7,7 @@ import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { errorMessage } from '../../../base/error-message.ts'
+import { parseShaped, type Shape } from '../../../base/shape.ts'
 import { defaultKubeconfigs } from '../../../kubernetes/api/kubeconfig.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { isSharedFile } from '../../../platform/io/input-file.ts'
@@ -110,8 +111,9 @@ export class Runner {
     return text(this.stream(args, options))
   }
 
-  async json<T>(args: readonly string[], options?: RunOptions): Promise<T> {
-    return JSON.parse(await this.run(args, options)) as T
+  async json<T>(result: Shape<T>, args: readonly string[], options?: RunOptions): Promise<T> {
+    const remedy = 'Use the plugin of the release that the pods run'
+    return parseShaped(await this.run(args, options), result, `output of '${args.slice(0, 3).join(' ')}'`, remedy)
   }
 }
 

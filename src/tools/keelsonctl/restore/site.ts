@@ -1,23 +1,17 @@
-/** A release as `backups` and `restore` see it: its members' volumes, and the workloads that write its backups. */
-import {
-  AppsV1Api,
-  BatchV1Api,
-  CoreV1Api,
-  type V1Container,
-  type V1Pod,
-  type V1PodTemplateSpec,
-} from '@kubernetes/client-node'
+/** A release as the backup commands see it: its members and their volumes. */
+import { CoreV1Api, type V1Container, type V1Pod } from '@kubernetes/client-node'
 import { defined } from '../../../base/assert.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { memberPod } from '../../../platform/kubernetes/member-pod.ts'
+import { type CommandPrefixes, formatCommandPrefixes } from '../kubernetes/advice.ts'
 import { memberSelector, selectCluster, toMemberPods } from '../kubernetes/member-pods.ts'
-import { type KubeNamespace, unlessMissing } from '../kubernetes/namespace.ts'
+import type { KubeNamespace } from '../kubernetes/namespace.ts'
 import type { Session } from '../shared/session.ts'
-import type { VolumeReport } from './agent.ts'
+import { type VolumeReport, volumeReport } from './results.ts'
 import { Runner } from './runner.ts'
 
-export interface Site {
+export interface Site extends CommandPrefixes {
   readonly session: Session
   readonly signal: AbortSignal
   readonly namespace: KubeNamespace
@@ -36,14 +30,6 @@ export interface SiteMember {
 }
 
 export type MemberVolume = SiteMember & VolumeReport
-
-/** Where a workload of the chart writes, and the pod with which it gets there. */
-export interface BackupTarget {
-  readonly template: V1PodTemplateSpec
-  /** A pattern of snapshot names, or an archive. */
-  readonly location: string
-  readonly storeFlags: readonly string[]
-}
 
 const inspectTimeoutMs = 90_000
 
@@ -68,7 +54,8 @@ export async function findSite(session: Session, signal: AbortSignal): Promise<S
     }
   })
   members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
-  return { session, signal, namespace, statefulSet: defined(selected[0], 'a release has a pod').statefulSet, members }
+  const { statefulSet } = defined(selected[0], 'a release has a pod')
+  return { session, signal, namespace, statefulSet, members, ...formatCommandPrefixes(session.globals, namespace.name) }
 }
 
 export async function listPods(namespace: KubeNamespace, labelSelector = ''): Promise<V1Pod[]> {
@@ -86,7 +73,7 @@ export async function inspectVolumes({ session, signal, members }: Site): Promis
     try {
       if (!member.isRunning) throw new Failure(ExitCode.Error, 'the pod is not running')
       const step = ['k8s', 'agent', 'volume', dataDir, `http://127.0.0.1:${port}`]
-      return [{ ...member, ...(await runner.json<VolumeReport>(step, { timeoutMs: inspectTimeoutMs })) }]
+      return [{ ...(await runner.json(volumeReport, step, { timeoutMs: inspectTimeoutMs })), ...member }]
     } catch (error) {
       signal.throwIfAborted()
       session.printStderr(`Warning: cannot inspect the volume of ${name}: ${errorMessage(error)}`)
@@ -94,36 +81,6 @@ export async function inspectVolumes({ session, signal, members }: Site): Promis
     }
   }
   return (await Promise.all(members.map(inspect))).flat()
-}
-
-export async function findSnapshotTarget({ namespace, statefulSet }: Site): Promise<BackupTarget | undefined> {
-  const name = `${statefulSet}-backup`
-  const cronJob = await unlessMissing(
-    namespace.call(BatchV1Api, { verb: 'get', resource: `cronjobs/${name}` }, (batch, namespace) =>
-      batch.readNamespacedCronJob({ namespace, name }),
-    ),
-  )
-  return toTarget(cronJob?.spec?.jobTemplate.spec?.template, (command) => command[command.indexOf('save') + 1])
-}
-
-export async function findArchiveTarget({ namespace, statefulSet }: Site): Promise<BackupTarget | undefined> {
-  const name = `${statefulSet}-archive`
-  const deployment = await unlessMissing(
-    namespace.call(AppsV1Api, { verb: 'get', resource: `deployments/${name}` }, (apps, namespace) =>
-      apps.readNamespacedDeployment({ namespace, name }),
-    ),
-  )
-  return toTarget(deployment?.spec?.template, (command) => readFlag(command, 'to'))
-}
-
-function toTarget(
-  template: V1PodTemplateSpec | undefined,
-  findLocation: (command: readonly string[]) => string | undefined,
-): BackupTarget | undefined {
-  const command = template?.spec?.containers[0]?.command ?? []
-  const location = findLocation(command)
-  if (template === undefined || location === undefined) return undefined
-  return { template, location, storeFlags: command.filter((word) => word.startsWith('--s3-')) }
 }
 
 /** The chart writes every flag as `--name=value`. */

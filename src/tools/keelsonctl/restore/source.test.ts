@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { describeArchivePoint } from './source.ts'
+import { toTarget } from './targets.ts'
 
 test('a point of the archive is never described by a time before its last change', () => {
   const [earlier, time, later] = ['08.016', '08.921', '10.000'].map((seconds) => `2027-01-01T06:39:${seconds}Z`) as [
@@ -14,4 +15,13 @@ test('a point of the archive is never described by a time before its last change
     describeArchivePoint({ time, complete_until: earlier }),
     `the archive at ${time} (changes after ${earlier} may be missing)`,
   )
+})
+
+test("a target is read from the chart's annotation, or from the command of release 0.5", () => {
+  const command = ['keelsonctl', 'snapshot', 'save', 's3://old', '--keep=2', '--s3-region=r']
+  const template = { spec: { containers: [{ name: 'backup', command }] } }
+  const annotated = (text: string) => toTarget({ annotations: { 'keelson/backup-target': text } }, template)
+  assert.deepEqual(toTarget({}, template), { template, location: 's3://old', storeFlags: ['--s3-region=r'] })
+  assert.equal(annotated('{"location":"/new","storeFlags":[]}')?.location, '/new')
+  assert.throws(() => annotated('{"location":"/new"}'), /storeFlags must be a list/)
 })

@@ -3,15 +3,18 @@ import { posix, resolve } from 'node:path'
 import { errorMessage } from '../../../base/error-message.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import type { RestorePoint } from '../../../operations/archive/choose-generation.ts'
+import { readIdentityKeys } from '../../../operations/backup/age-keys.ts'
 import { isS3 } from '../../../operations/backup/snapshot-store.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { isSharedFile } from '../../../platform/io/input-file.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
-import type { VerifiedSnapshot } from './agent.ts'
-import { listTargetArchive, listTargetSnapshots } from './listings.ts'
+import { memberPod } from '../../../platform/kubernetes/member-pod.ts'
+import { readSecret } from '../kubernetes/release.ts'
 import { type ReaderPod, startReaderPod, volumeTemplate } from './reader-pod.ts'
+import { type ReachedPoint, reachedPoint, type VerifiedSnapshot, verifiedSnapshot } from './results.ts'
 import { Runner } from './runner.ts'
-import { findArchiveTarget, findSnapshotTarget, type MemberVolume, type Site } from './site.ts'
+import type { MemberVolume, Site } from './site.ts'
+import { findArchiveTarget, findSnapshotTarget, listTargetArchive, listTargetSnapshots } from './targets.ts'
 
 type ArchiveSelection = { readonly point: RestorePoint; readonly allowsStaleUsers: boolean }
 export type Selection = { readonly name: string } | ArchiveSelection
@@ -22,13 +25,6 @@ export interface Source extends VerifiedSnapshot {
   readonly highestRevision: number
   /** Yields the unencrypted file. */
   read(): AsyncIterable<Buffer>
-}
-
-/** From the JSON output of `archive restore`. */
-interface ReachedPoint {
-  /** When the last restored change was archived. */
-  readonly time: string
-  readonly complete_until?: string
 }
 
 /** Never names a time before a restored change, because users compare it with the time of their mistake. */
@@ -48,9 +44,13 @@ export class SourceOpener implements AsyncDisposable {
   readonly #readers: ReaderPod[] = []
 
   /** @param identities the content of an identity file, which reaches a pod only through stdin */
-  constructor(site: Site, identities: Buffer | undefined) {
+  private constructor(site: Site, identities: Buffer | undefined) {
     this.#site = site
     this.#identities = identities
+  }
+
+  static async create(site: Site, identityFiles: readonly string[]): Promise<SourceOpener> {
+    return new SourceOpener(site, await readPrivateKeys(site, identityFiles))
   }
 
   async open(selection: Selection, volumes: readonly MemberVolume[]): Promise<Source> {
@@ -79,7 +79,9 @@ export class SourceOpener implements AsyncDisposable {
     const isFullName = isS3(given) || given.startsWith(`${posix.dirname(target.location)}/`)
     const name = isFullName ? given : listed.find((each) => posix.basename(each.name) === given)?.name
     if (name === undefined)
-      throw badArguments(`${given} is neither a local file nor a backup of this release: see 'kubectl keelson backups'`)
+      throw badArguments(
+        `${given} is neither a local file nor a backup of this release: see '${this.#site.plugin} backups'`,
+      )
     const revisions = listed.map(({ revision }) => revision)
     return this.#verify(runner, [name, ...target.storeFlags], `the snapshot ${name}`, revisions)
   }
@@ -88,7 +90,7 @@ export class SourceOpener implements AsyncDisposable {
     const target = await findArchiveTarget(this.#site)
     if (target === undefined)
       throw badArguments(
-        "the release has no archive, because backup.archive.enabled is not set: name a snapshot from 'kubectl keelson backups'",
+        `the release has no archive, because backup.archive.enabled is not set: name a snapshot from '${this.#site.plugin} backups'`,
       )
     const runner = await this.#startReader(target.template)
     const flags = [
@@ -99,7 +101,7 @@ export class SourceOpener implements AsyncDisposable {
     ]
     if (timeMs !== undefined) flags.push(`--to-time=${formatTime(timeMs)}`)
     if (revision !== undefined) flags.push(`--to-revision=${revision}`)
-    const reached = await runner.json<ReachedPoint>(['archive', 'restore', target.location, scratchFile, ...flags], {
+    const reached = await runner.json(reachedPoint, ['archive', 'restore', target.location, scratchFile, ...flags], {
       input: this.#identities,
     })
     const revisions = (await listTargetArchive(runner, target)).generations.flatMap((each) => [
@@ -140,7 +142,7 @@ export class SourceOpener implements AsyncDisposable {
   ): Promise<Source> {
     const step = (name: string): string[] => ['k8s', 'agent', name, ...file, ...this.#identityFlags]
     const options = { input: this.#identities }
-    const verified = await runner.json<VerifiedSnapshot>(step('verify'), options)
+    const verified = await runner.json(verifiedSnapshot, step('verify'), options)
     const highestRevision = Math.max(verified.revision, ...revisions.filter((each) => typeof each === 'number'))
     return { ...verified, description, highestRevision, read: () => runner.stream(step('send'), options) }
   }
@@ -158,4 +160,13 @@ export class SourceOpener implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#readers.map((reader) => reader[Symbol.asyncDispose]()))
   }
+}
+
+/** Returns the content of an identity file with the keys of `--identity`, or else of the chart's `restore.identitySecret`. */
+async function readPrivateKeys({ namespace, members }: Site, files: readonly string[]): Promise<Buffer | undefined> {
+  if (files.length > 0) return Buffer.from((await readIdentityKeys(files)).join('\n'))
+  const { volume, file } = memberPod.restoreIdentity
+  const name = members.flatMap(({ pod }) => pod.spec?.volumes ?? []).find((each) => each.name === volume)
+    ?.secret?.secretName
+  return name === undefined ? undefined : (await readSecret(namespace, name, 'pass --identity'))?.get(file)
 }

@@ -7,6 +7,8 @@ import { memberPod, parseLogin } from '../../../platform/kubernetes/member-pod.t
 
 /** The credentials are read on demand, because flags can replace them. */
 export interface Deployment extends Disposable {
+  /** Set for a release that is reached through the API server. */
+  readonly statefulSet?: string
   /** One for each member, starting with the member that is most likely to be up to date. */
   readonly endpoints: readonly string[]
   /** The endpoints for requests that any member can serve. */

@@ -85,6 +85,10 @@ export class Session implements AsyncDisposable {
     this.#flags = flags
   }
 
+  get usesKubernetes(): boolean {
+    return this.#flags.usesKubernetes
+  }
+
   /** The namespace that the flags for Kubernetes select. */
   namespace(): Promise<KubeNamespace> {
     this.#namespace ??= import('../kubernetes/namespace.ts').then(async ({ KubeNamespace }) =>

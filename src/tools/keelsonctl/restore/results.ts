@@ -1,0 +1,55 @@
+/** The JSON that the plugin reads from the commands that it runs in pods. The two can be of different releases, so a new field is optional. */
+import { type ShapeOf, shape } from '../../../base/shape.ts'
+
+const { boolean, count, hex, list, number, object, optional, string } = shape
+
+export const volumeReport = object({
+  freeBytes: number,
+  kept: list(object({ name: string, bytes: count })),
+  /** Absent if the pod runs no member. */
+  revision: optional(count),
+})
+export type VolumeReport = ShapeOf<typeof volumeReport>
+
+export const listedSnapshot = object({
+  name: string,
+  timeMs: number,
+  revision: optional(count),
+  bytes: optional(count),
+  isEncrypted: optional(boolean),
+  /** Why the optional fields are absent. */
+  problem: optional(string),
+})
+export type ListedSnapshot = ShapeOf<typeof listedSnapshot>
+
+export const verifiedSnapshot = object({
+  revision: count,
+  keys: count,
+  bytes: count,
+  /** Of the whole unencrypted file. */
+  sha256: hex,
+})
+export type VerifiedSnapshot = ShapeOf<typeof verifiedSnapshot>
+
+/** `timeMs` is by the pod's clock. */
+export const stagedSnapshot = object({ timeMs: number })
+
+const span = {
+  from_time: string,
+  to_time: string,
+  from_revision: count,
+  to_revision: (value: unknown, path: string): number | 'damaged' => (value === 'damaged' ? value : count(value, path)),
+}
+
+/** The output of `archive list`. */
+export const archiveListing = object({
+  generations: list(object({ ...span, cluster_id: string, location: optional(string) })),
+  outages: list(object({ ...span, kind: string })),
+  problems: list(string),
+})
+export type ArchiveListing = ShapeOf<typeof archiveListing>
+export type ArchiveSpan = ArchiveListing['generations' | 'outages'][number]
+
+/** The output of `archive restore`. `time` is when the last restored change was archived. */
+export const reachedPoint = object({ time: string, complete_until: optional(string) })
+export type ReachedPoint = ShapeOf<typeof reachedPoint>

@@ -1,0 +1,35 @@
+/** One fault for each rule of a restore in place, and of the cleanup after it. */
+import { type Mutant, mutate } from './mutate.ts'
+
+// biome-ignore format: one row per fault
+export const restoreMutants: readonly Mutant[] = [
+  ...mutate('kubernetes/controller/restore.ts', {
+    'the list of replaced IDs shrinks': ['[...observed.replacedIds, ...ids]', 'ids'],
+    'a volume keeps its permit when another gets one': ['...(from === undefined ? [] : [from])', ''],
+    'a volume bootstraps before the record names it': ['if (volumeId !== record.volumeId)', 'if (false)'],
+    'members stop although the snapshot is lost': ['return { notices: [missingHolderNotice', 'return retireNext(observed, set, undefined) ?? { notices: [missingHolderNotice'],
+    'a restore is committed while a pod is silent': [' && findUnfenced(observed, 0) === undefined', ''],
+    'the new cluster starts while an old member may run': ['findUnfenced(observed, stoppedAfterMs)', 'findUnfenced(observed, 0)'],
+    'a pod that returns with old data is not listed': ['hasData(pod) && !isReplaced(observed.replacedIds, pod)', 'false'],
+    'the revision is not raised': ['record.restore?.minRevision ?? 0', '0'],
+    'a successful restore posts RestoreNotApplied': ['restored.clusterId, restored)', 'restored.clusterId, undefined)'],
+  }),
+  ...mutate('tools/keelsonctl/restore/choice.ts', {
+    'a repeated command starts again': ['command === request.code', 'false'],
+    'another backup passes for a repeat': ['command === request.code', 'true'],
+    'a repeated command reports a restore': ["record.phase === 'cluster'", 'false'],
+    'a failed restore cannot be retried': [' && !isStuck', ''],
+    'an expired request is followed': [' && nowMs < request.expiresMs', ''],
+  }),
+  ...mutate('tools/keelsonctl/restore/confirmation.ts', {
+    'any response confirms': ['response.trim() === code', "response !== ''"],
+    'a dry run proceeds': ['return false', 'return true'],
+  }),
+  ...mutate('tools/keelsonctl/restore/checks.ts', {
+    'a code outlives its cluster': ['record?.nonce, record?.clusterId, ', ''],
+    'a code confirms another backup': [', revision, keys, bytes]', ']'],
+    'an older image may keep serving': ['images.length > 1', 'false'],
+    'only one volume needs space': ['volumes.every(', 'volumes.some('],
+    'a second restore reuses revisions': ['record?.restore?.minRevision ?? 0', '0'],
+  }),
+]
