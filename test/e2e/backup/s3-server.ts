@@ -21,9 +21,9 @@ export class S3Server implements AsyncDisposable {
   }
 
   /** @throws Error with the server's output if it exits during startup */
-  static async start(): Promise<S3Server> {
+  static async start(host = '127.0.0.1'): Promise<S3Server> {
     if (program === undefined) throw new Error(String(noS3))
-    const child = spawn(program, ['--host=127.0.0.1', '--port=0'], { stdio: ['ignore', 'ignore', 'pipe'] })
+    const child = spawn(program, [`--host=${host}`, '--port=0'], { stdio: ['ignore', 'ignore', 'pipe'] })
     const told: string[] = []
     for await (const line of createInterface({ input: child.stderr })) {
       told.push(line)

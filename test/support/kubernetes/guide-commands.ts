@@ -1,4 +1,4 @@
-/** The examples of the Kubernetes guides, which `test/k8s/packaging/guide.test.ts` runs as they are written. */
+/** The examples of the Kubernetes guides, which the nightly tests run as they are written. */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 
@@ -33,4 +33,21 @@ export function kubernetesGuideCommands(): string[] {
     sectionOrder,
   )
   return sections.flatMap(({ blocks }) => blocks).flatMap((block) => block.split(/(?<!\\)\n/))
+}
+
+type GuideStep = { readonly command: string } | { readonly yaml: string }
+
+/** The commands and the files of values in the backup and restore guides, by heading. */
+export function backupGuideSections(): Map<string, GuideStep[]> {
+  const toSteps = ([, language, block = '']: RegExpMatchArray): GuideStep[] => {
+    if (language === 'yaml') return [{ yaml: block }]
+    return (block.match(language === 'sh' ? /.+/g : /(?<=^\$ ).+/gm) ?? []).map((command) => ({ command }))
+  }
+  const sections = ['kubernetes-backup.md', 'kubernetes-restore.md']
+    .flatMap((name) => readFileSync(new URL(name, guides), 'utf8').split(/^## /m))
+    .map(
+      (text) =>
+        [text.slice(0, text.indexOf('\n')), [...text.matchAll(/```(\w+)\n([^`]+)```/g)].flatMap(toSteps)] as const,
+    )
+  return new Map(sections.filter(([, steps]) => steps.length > 0))
 }
