@@ -4,9 +4,10 @@
  */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { findImports } from './support/find-imports.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 
@@ -200,12 +201,6 @@ function findOwner(file: string): string {
   const [top, first = '', second = ''] = file.split('/')
   if (top !== 'src') return `${top}/${first}`
   return first in allowed ? first : `${first}/${second}`
-}
-
-/** The files that `file` imports by a relative path, including those that only provide types. */
-function findImports(file: string): string[] {
-  const matches = read(file).matchAll(/(?:from|import)\s*\(?\s*'(\.[^']+)'/g)
-  return [...matches].map(([, specifier = '']) => join(dirname(file), specifier))
 }
 
 /** Returns at least one cycle of each set of `files` that import each other. */

@@ -5,10 +5,10 @@
  * An outcome is `passed`, `failed`, `partial` or `aborted`. A partial run left out tests, so it does not count as a pass. An aborted
  * command failed outside its test files, for example while it built a tool.
  */
-import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { appendFileSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { git } from './git.mjs'
 
 const historyFile = '.cache/test-results.jsonl'
 export const rerunOptions = ['--resume', '--failed']
@@ -18,8 +18,7 @@ const variantVariable =
 
 /** The commit, followed by a digest of any uncommitted changes. Undefined outside a git checkout. */
 function describeSources() {
-  const git = (...args) => spawnSync('git', args, { encoding: 'utf8', maxBuffer: Number.POSITIVE_INFINITY })
-  const [head, status] = [git('rev-parse', 'HEAD'), git('status', '--porcelain', '-z', '--no-renames', '-uall')]
+  const [head, status] = [git(['rev-parse', 'HEAD']), git(['status', '--porcelain', '-z', '--no-renames', '-uall'])]
   if (head.status !== 0 || status.status !== 0) return undefined
   const paths = status.stdout
     .split('\0')

@@ -1,8 +1,7 @@
 /** Finds the changed files, and applies the table of `changes.mjs` to them. */
-import { spawnSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
-import { join, posix } from 'node:path'
+import { findImports } from '../support/find-imports.mjs'
 import { always, rows } from './changes.mjs'
+import { git } from './git.mjs'
 import { hasVariants, root, sourceFiles, testFiles } from './sources.mjs'
 import { stageOf, stages } from './stages.mjs'
 
@@ -13,10 +12,9 @@ const everyChange = testFiles.filter((file) => !stages[stageOf(file)].nightly)
  * @param base by default `origin/main`, or `main` in a repository without that branch
  */
 export function changedPaths(base, cwd = root) {
-  const git = (...args) => spawnSync('git', args, { cwd, encoding: 'utf8', maxBuffer: Number.POSITIVE_INFINITY })
-  const name = base ?? (git('rev-parse', '--verify', 'origin/main').status === 0 ? 'origin/main' : 'main')
+  const name = base ?? (git(['rev-parse', '--verify', 'origin/main'], cwd).status === 0 ? 'origin/main' : 'main')
   const output = (...args) => {
-    const { status, stdout, stderr, error } = git(...args)
+    const { status, stdout, stderr, error } = git(args, cwd)
     if (status === 0) return stdout
     const cause = error?.message ?? (stderr.trim() || 'no common ancestor')
     throw new Error(
@@ -30,18 +28,7 @@ export function changedPaths(base, cwd = root) {
   return { base: name, paths: listing.split('\0').slice(0, -1).sort() }
 }
 
-const importsOf = new Map()
-
-function imports(file, path) {
-  if (!importsOf.has(file)) {
-    const matches = readFileSync(join(root, file), 'utf8').matchAll(/from '(\.[^']+)'/g)
-    importsOf.set(
-      file,
-      [...matches].map(([, target]) => posix.join(file, '..', target)),
-    )
-  }
-  return importsOf.get(file).includes(path)
-}
+const imports = (file, path) => findImports(file).includes(path)
 
 /** The test files that import a helper, directly or through other helpers. */
 function testsUsing(helper) {

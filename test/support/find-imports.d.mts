@@ -1,0 +1,1 @@
+export function findImports(file: string): readonly string[]
