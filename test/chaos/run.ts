@@ -90,7 +90,7 @@ export class ChaosRun implements AsyncDisposable {
       clients,
       entropy: new SeededEntropy(seed + 3),
       workloads: this.#workloads,
-      gentle,
+      beatMs: gentle ? 20 : 0,
       pauseMs: fastPath ? fastPathPauseMs : 0,
     })
     this.#holders = Array.from({ length: holders }, (_, turn) => {

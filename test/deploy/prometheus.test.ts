@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { goToolEnv } from '../support/go-environment.ts'
 import { alertRules } from '../support/monitoring.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -19,7 +20,12 @@ for (const args of [
   ['test', 'rules', ...testFiles],
 ]) {
   test(`promtool ${args.join(' ')}`, { skip }, () => {
-    const { status, stdout, stderr } = spawnSync(promtool, args, { cwd: folder, encoding: 'utf8', timeout: 600_000 })
+    const { status, stdout, stderr } = spawnSync(promtool, args, {
+      cwd: folder,
+      env: goToolEnv,
+      encoding: 'utf8',
+      timeout: 600_000,
+    })
     assert.equal(status, 0, `${stdout}${stderr}`)
   })
 }

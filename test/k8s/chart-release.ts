@@ -1,6 +1,7 @@
 /** Installs the chart as the release `keelson`, on a control plane shared by the tests of one file. */
 import assert from 'node:assert/strict'
 import { after, before } from 'node:test'
+import { fileURLToPath } from 'node:url'
 import { eventually } from '../support/eventually.ts'
 import { at, chartFolder } from '../support/kubernetes/chart.ts'
 import { ControlPlane, type Images, programsFolder } from '../support/kubernetes/control-plane.ts'
@@ -46,6 +47,11 @@ export class ChartRelease {
 
   upgradeWithOnly(...settings: readonly string[]): Promise<string> {
     return this.plane.helm('upgrade', 'keelson', chartFolder, ...asFlags(settings))
+  }
+
+  /** Creates the storage class `late`. */
+  async addLateStorageClass(): Promise<void> {
+    await this.plane.kubectl('apply', '--filename', fileURLToPath(new URL('late-storage-class.yaml', import.meta.url)))
   }
 
   async replicas(): Promise<number> {

@@ -4,7 +4,7 @@ import { after, before } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { eventually } from '../support/eventually.ts'
-import { ControlPlane, kubectlPollMs, type Pod } from '../support/kubernetes/control-plane.ts'
+import { ControlPlane, full, apiPollMs, type Pod } from '../support/kubernetes/control-plane.ts'
 import { SeededEntropy } from '../support/simulated/entropy.ts'
 import { Journal } from '../support/workloads/journal.ts'
 import { Load } from '../support/workloads/load.ts'
@@ -88,6 +88,8 @@ export class LoadedSet implements AsyncDisposable {
     this.#load = new Load({
       endpoints: () => this.#endpoints,
       clients: 4,
+      // Unthrottled clients take all the CPU time that other test files leave.
+      beatMs: full ? 0 : 100,
       entropy: new SeededEntropy(seed + 1),
       workloads: [this.#registers],
     })
@@ -120,7 +122,7 @@ export class LoadedSet implements AsyncDisposable {
       async () => {
         const ready = (await this.plane.pods('keelson')).filter((pod) => pod.ready && !pod.terminating)
         if (ready.length > 0) this.#endpoints = ready.map(({ ip }) => `${ip}:2379`)
-        await pause(kubectlPollMs)
+        await pause(apiPollMs)
         return this.#stopped ? true : undefined
       },
       Number.POSITIVE_INFINITY,

@@ -117,7 +117,7 @@ export const rows = [
     tests: below('test/e2e/api', 'encodings', 'explorer'),
   },
   { paths: commands('console', 'k8s-status', 'kubernetes/', 'shared/deployment'), kubernetes: ['cli/'] },
-  { paths: commands('restore/'), kubernetes: ['backup/restore', 'backup/guides'] },
+  { paths: commands('restore/'), tests: ['test/k8s/backup/restore.test.ts'] },
 
   // Kubernetes
   { paths: ['helm/', 'deploy/manifests/'], tests: ['test/helm/'], kubernetes: ['packaging/chart.test.ts'] },

@@ -11,6 +11,7 @@ import { skip, skipLong } from '../../support/kubernetes/control-plane.ts'
 import { pluginEnvironment, runPlugin, startPlugin } from '../../support/kubernetes/kubectl-plugin.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 import { ChartRelease } from '../chart-release.ts'
+import { definePluginTests, pluginValues } from '../cli/plugin-tests.ts'
 
 const release = new ChartRelease(skip)
 const home = testDirectory({ after })
@@ -58,19 +59,21 @@ test('an encrypted snapshot on the backup volume replaces the data, and a client
   const key = await generateX25519Identity()
   writeFileSync(join(home, 'right.key'), `\ufeff# saved on Windows\r\n${key}\r\n`)
   await release.install(
-    'controller.replicas=1,minReadySeconds=0,tls.client.mode=auto,auth.enabled=true',
+    'controller.replicas=1,minReadySeconds=0',
+    pluginValues,
     '--set-json=auth.users={"shop":{"permissions":[{"prefix":"/shop/","access":"readwrite"}]}}',
     `backup.enabled=true,backup.schedule=0 0 29 2 *,backup.recipients={${await identityToRecipient(key)}}`,
   )
   await plane.settled(3, restoreLimitMs)
   env = pluginEnvironment(home, plane.kubeconfig)
-  const password = atob(at(await plane.json('secret', 'keelson-user-shop'), 'data', 'password'))
+  const secret = await plane.json('secret', 'keelson-user-shop')
+  const read = (name: string) => Buffer.from(at<string>(secret, 'data', name), 'base64')
   const [host = ''] = (await release.endpoint()).split(':')
   shop = new Client({
     endpoints: 'https://keelson.default.svc:2379',
     resolveAddress: async ({ port }) => ({ host, port }),
-    tls: { ca: await release.clientFile('ca.crt') },
-    credentials: { user: 'shop', password },
+    tls: { ca: read('ca.crt'), cert: read('tls.crt'), key: read('tls.key') },
+    credentials: { user: 'shop', password: String(read('password')) },
     dialTimeoutMs: 30_000,
     requestTimeoutMs: 30_000,
   })
@@ -99,6 +102,8 @@ test('an encrypted snapshot on the backup volume replaces the data, and a client
   assert.match(await succeed(...command), /^Nothing was changed(?!.*\nRestored)/s)
   assert.deepEqual(await readOrder(), { value: 'after the restore', billions: 1 })
 })
+
+definePluginTests(release, 'keelson-root', skip)
 
 test('a missing or damaged backup, a wrong key and a wrong code change nothing', { skip: skipLong }, async () => {
   await succeed('snapshot', 'save', join(home, 'my backup.db'))

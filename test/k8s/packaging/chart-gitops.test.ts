@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
 import { at, chartFolder } from '../../support/kubernetes/chart.ts'
-import { skip, skipLong } from '../../support/kubernetes/control-plane.ts'
+import { skipLong as skip } from '../../support/kubernetes/control-plane.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 import { ChartRelease } from '../chart-release.ts'
 
@@ -35,14 +35,7 @@ test('helm install --wait binds the backup volume on a WaitForFirstConsumer clas
   skip,
 }, async () => {
   const { plane } = release
-  const storageClass = {
-    apiVersion: 'storage.k8s.io/v1',
-    kind: 'StorageClass',
-    metadata: { name: 'late' },
-    provisioner: 'minikubelet/directory',
-    volumeBindingMode: 'WaitForFirstConsumer',
-  }
-  await apply(JSON.stringify(storageClass))
+  await release.addLateStorageClass()
   await plane.kubectl(
     'create',
     'secret',
@@ -70,7 +63,7 @@ test('an upgrade replaces the binding Job, and keeps the secret that the control
   assert.equal((await release.plane.kubectl('get', 'jobs')).match(/backup-bind/g)?.length, 1)
 })
 
-test('a backup Job that cannot start fails at its deadline, so the next one can run', { skip: skipLong }, async () => {
+test('a backup Job that cannot start fails at its deadline, so the next one can run', { skip }, async () => {
   const { plane } = release
   await release.upgrade('--no-hooks', 'backup.timeoutSeconds=2,auth.existingSecret=missing')
   await plane.kubectl('create', 'job', '--from=cronjob/keelson-backup', 'stuck')
@@ -88,7 +81,7 @@ test('helm uninstall removes the secret that the controller created', { skip }, 
   await eventually('the secret is collected', async () => (await left()) === '' || undefined)
 })
 
-test('a secret that an earlier chart generated survives upgrades', { skip: skipLong }, async () => {
+test('a secret that an earlier chart generated survives upgrades', { skip }, async () => {
   const earlier = join(folder, 'earlier')
   await cp(chartFolder, earlier, { recursive: true })
   const generated = `apiVersion: v1
@@ -112,7 +105,7 @@ data:
 })
 
 test('manifests rendered without a cluster survive a second sync, a deleted secret and a move to peer TLS', {
-  skip: skipLong,
+  skip,
 }, async () => {
   const { plane } = release
   const sync = async (tls: string): Promise<void> => {

@@ -12,16 +12,18 @@ async function secret(name: string): Promise<unknown> {
   return (await release.plane.json('secret', name))['data']
 }
 
-test('helm install creates three voters with peer and client TLS', { skip }, async (t) => {
+test('helm install --wait creates three voters with TLS, and binds a late backup volume', { skip }, async () => {
+  await release.addLateStorageClass()
   const notes = await release.plane.helm(
     'install',
     'keelson',
     chart,
     '--set=tls.client.mode=auto,backup.enabled=true,persistence.size=1Gi,backup.size=1Gi',
-    '--set=defrag.schedule=@yearly',
+    '--set=defrag.schedule=@yearly,backup.storageClass=late',
+    '--wait',
   )
   assert.match(notes, /Keelson \S+ is installed as keelson in namespace default\./)
-  t.diagnostic(`from helm install to three voters: ${await release.plane.settled(3)} s`)
+  await release.plane.settled(3)
 })
 
 test('helm test passes the smoke and cluster tests', { skip }, async () => {

@@ -9,6 +9,7 @@ import { basename, delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { parse, parseAllDocuments, stringify } from 'yaml'
+import { goToolEnv } from '../go-environment.ts'
 
 const run = promisify(execFile)
 export const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -53,7 +54,7 @@ const kubeVersion = '--kube-version=1.31.0'
 export async function helm(...words: readonly string[]): Promise<string> {
   const program = helmProgram()
   if (program === undefined) throw new Error(String(noHelm))
-  const { stdout } = await run(program, [...words], { maxBuffer: 64 * 1024 * 1024, timeout: 60_000 })
+  const { stdout } = await run(program, [...words], { env: goToolEnv, maxBuffer: 64 * 1024 * 1024, timeout: 60_000 })
   return stdout
 }
 

@@ -12,14 +12,16 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { eventually } from '../eventually.ts'
 import { isFullForm } from '../full-form.ts'
+import { goToolEnv } from '../go-environment.ts'
 import { commandOutput } from '../run-command.ts'
+import { KubeApi } from './kube-api.ts'
 
 const run = promisify(execFile)
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const images = fileURLToPath(new URL('../../k8s/images.json', import.meta.url))
 const upLimitMs = 180_000
-/** Each poll starts kubectl, and polls without a pause take a whole processor from the pods. */
-export const kubectlPollMs = 400
+/** The pause between two polls of the API server. */
+export const apiPollMs = 400
 
 /** The path of one of the control plane's scripts. */
 export function script(name: 'build' | 'up' | 'down' | 'fault' | 'smoke'): string {
@@ -64,21 +66,22 @@ export interface Event {
 
 export class ControlPlane implements AsyncDisposable {
   readonly #work: string
+  readonly #api: KubeApi
 
   private constructor(work: string) {
     this.#work = work
+    this.#api = new KubeApi(this.kubeconfig, 4)
   }
 
   /** `programs` is the directory of the binaries. `extraImages` take precedence over those of `images.json`. */
   static async up(programs = programsFolder(), extraImages: Images = {}): Promise<ControlPlane> {
     const work = await mkdtemp(join(tmpdir(), 'keelson-k8s-'))
-    const plane = new ControlPlane(work)
     // The pods run the same Node.js as the tests.
-    const env = { ...process.env, KEELSON_NODE: process.execPath }
+    const env = { ...goToolEnv, KEELSON_NODE: process.execPath }
     const extra = join(work, 'extra-images.json')
     await writeFile(extra, JSON.stringify({ images: extraImages }))
     await run(script('up'), [programs, work, '--images', extra, '--images', images], { env, timeout: upLimitMs })
-    return plane
+    return new ControlPlane(work)
   }
 
   get kubeconfig(): string {
@@ -87,6 +90,7 @@ export class ControlPlane implements AsyncDisposable {
 
   async kubectl(...words: readonly string[]): Promise<string> {
     const { stdout } = await run(join(programsFolder(), 'kubectl'), [`--kubeconfig=${this.kubeconfig}`, ...words], {
+      env: goToolEnv,
       maxBuffer: 64 * 1024 * 1024,
       timeout: upLimitMs,
     })
@@ -96,7 +100,10 @@ export class ControlPlane implements AsyncDisposable {
   /** Runs the Helm that was built with the control plane. */
   async helm(...words: readonly string[]): Promise<string> {
     const access = `--kubeconfig=${this.kubeconfig}`
-    const { stdout } = await run(join(programsFolder(), 'helm'), [access, ...words], { timeout: upLimitMs })
+    const { stdout } = await run(join(programsFolder(), 'helm'), [access, ...words], {
+      env: goToolEnv,
+      timeout: upLimitMs,
+    })
     return stdout
   }
 
@@ -131,8 +138,13 @@ export class ControlPlane implements AsyncDisposable {
     return JSON.parse(await this.kubectl('get', ...words, '-o', 'json')) as Record<string, unknown>
   }
 
+  /** Reads what the tests poll without kubectl, whose starts would take most of a processor from the pods. */
+  async #read<T>(group: string, resource: string): Promise<T> {
+    return JSON.parse(await this.#api.text(`/${group}/namespaces/default/${resource}`))
+  }
+
   async pods(app: string): Promise<Pod[]> {
-    const { items } = (await this.json('pods', '-l', `app=${app}`)) as unknown as { items: RawPod[] }
+    const { items } = await this.#read<{ items: RawPod[] }>('api/v1', `pods?labelSelector=app=${app}`)
     return items.map(({ metadata, status }) => ({
       name: metadata.name,
       uid: metadata.uid,
@@ -145,18 +157,18 @@ export class ControlPlane implements AsyncDisposable {
 
   /** The controller's events, oldest first. */
   async events(): Promise<Event[]> {
-    const { items } = (await this.json('events')) as unknown as { items: RawEvent[] }
+    const { items } = await this.#read<{ items: RawEvent[] }>(
+      'api/v1',
+      'events?fieldSelector=reportingComponent=keelson-controller',
+    )
     return items
-      .filter(({ reportingComponent }) => reportingComponent === 'keelson-controller')
       .sort((a, b) => (a.eventTime < b.eventTime ? -1 : 1))
       .map(({ reason, message }) => ({ reason, message }))
   }
 
   /** The controller's status annotation on the StatefulSet: `3/3 voters, leader keelson-0, synced`. */
   async membershipSummary(): Promise<string> {
-    const { metadata } = (await this.json('statefulset', 'keelson')) as {
-      metadata: { annotations?: Record<string, string> }
-    }
+    const { metadata } = await this.#read<RawSet>('apis/apps/v1', 'statefulsets/keelson')
     return metadata.annotations?.['keelson/membership'] ?? ''
   }
 
@@ -172,7 +184,7 @@ export class ControlPlane implements AsyncDisposable {
           membershipSummary.endsWith(', synced')
         )
           return true
-        await pause(kubectlPollMs)
+        await pause(apiPollMs)
         throw new Error(membershipSummary)
       },
       limitMs,
@@ -197,8 +209,13 @@ export class ControlPlane implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#api[Symbol.dispose]()
     await run(script('down'), [this.#work, '--purge'], { timeout: upLimitMs })
   }
+}
+
+interface RawSet {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> }
 }
 
 interface RawPod {
@@ -214,5 +231,4 @@ interface RawEvent {
   readonly reason: string
   readonly message: string
   readonly eventTime: string
-  readonly reportingComponent: string
 }

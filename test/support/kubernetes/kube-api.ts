@@ -2,10 +2,11 @@
  * A Kubernetes API client with keep-alive connections, for large numbers of calls. `kubectl` needs a process and a
  * handshake per call.
  */
+import { readFileSync } from 'node:fs'
 import { Agent, type RequestOptions, request } from 'node:https'
 import type { Readable } from 'node:stream'
 import { json, text } from 'node:stream/consumers'
-import { KubeConfig } from '@kubernetes/client-node'
+import { parse } from 'yaml'
 import { withDeadline } from '../deadline.ts'
 
 export interface KubeObject {
@@ -34,19 +35,21 @@ export class KubeApi implements Disposable {
   readonly #server: URL
   readonly #agent: Agent
 
-  /** `connections` is the number of concurrent calls. Watches use additional connections. */
+  /**
+   * @param kubeconfig a file with one cluster and one user. Kubernetes' client library would take a second to load.
+   * @param connections the number of concurrent calls. Watches use additional connections.
+   */
   constructor(kubeconfig: string, connections: number) {
-    const config = new KubeConfig()
-    config.loadFromFile(kubeconfig)
-    const [cluster, user] = [config.getCurrentCluster(), config.getCurrentUser()]
-    this.#server = new URL(cluster?.server ?? '')
-    const decoded = (data: string | undefined) => Buffer.from(data ?? '', 'base64')
+    const { clusters, users } = parse(readFileSync(kubeconfig, 'utf8'))
+    const [{ cluster }, { user }] = [clusters[0], users[0]]
+    this.#server = new URL(cluster.server)
+    const decoded = (data: string) => Buffer.from(data, 'base64')
     this.#agent = new Agent({
       keepAlive: true,
       maxSockets: connections,
-      ca: decoded(cluster?.caData),
-      cert: decoded(user?.certData),
-      key: decoded(user?.keyData),
+      ca: decoded(cluster['certificate-authority-data']),
+      cert: decoded(user['client-certificate-data']),
+      key: decoded(user['client-key-data']),
     })
   }
 
@@ -55,7 +58,7 @@ export class KubeApi implements Disposable {
     return { status, body: (await withDeadline(`the body of ${path} arrives`, json(stream))) as KubeObject }
   }
 
-  /** Reads a page that is not JSON, such as `/metrics`. Rejects unless the status is 200. */
+  /** Reads a page as text, such as `/metrics`. Rejects unless the status is 200. */
   async text(path: string): Promise<string> {
     const { status, stream } = await this.#send({ path })
     const page = await withDeadline(`the body of ${path} arrives`, text(stream))

@@ -13,8 +13,6 @@ import type { SeededEntropy } from '../simulated/entropy.ts'
 const movesOneOf = 50
 /** Pause after a failed call, so that a member that is down is not called in a tight loop. */
 const failedPauseMs = 20
-/** Interval between the calls of a gentle load. All clients wait for the same instant, so their calls still overlap. */
-const beatMs = 20
 
 /** Timeout for each call. */
 export const callMs = 3_000
@@ -44,8 +42,8 @@ export interface LoadOptions {
   readonly clients: number
   readonly entropy: SeededEntropy
   readonly workloads: readonly Workload[]
-  /** Throttles the load, leaving most of the machine to other tests. */
-  readonly gentle?: boolean
+  /** Throttles each client to one call in this interval. All clients wait for the same instant, so their calls still overlap. */
+  readonly beatMs?: number
   /** Each client pauses for a random time below this between calls, so that only some writes overlap. */
   readonly pauseMs?: number
 }
@@ -79,14 +77,14 @@ export class Load {
   }
 
   async #run(client: number): Promise<void> {
-    const { endpoints, connect = connectPlain, entropy, workloads, gentle = false, pauseMs = 0 } = this.#options
+    const { endpoints, connect = connectPlain, entropy, workloads, beatMs = 0, pauseMs = 0 } = this.#options
     let turn = client
     let connection: TestClient | undefined
     for (let i = 0; !this.#stopped; i++) {
       const all = endpoints()
       connection ??= connect(all[turn % all.length] ?? '')
       const workload = workloads[entropy.below(workloads.length)]
-      if (gentle) await pause(beatMs - (performance.now() % beatMs))
+      if (beatMs > 0) await pause(beatMs - (performance.now() % beatMs))
       if (pauseMs > 0) await pause(entropy.below(pauseMs))
       this.calls++
       try {
