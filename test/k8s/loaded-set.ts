@@ -4,7 +4,8 @@ import { after, before } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { eventually } from '../support/eventually.ts'
-import { ControlPlane, full, apiPollMs, type Pod } from '../support/kubernetes/control-plane.ts'
+import { apiPollMs, ControlPlane, full, type Pod } from '../support/kubernetes/control-plane.ts'
+import { TcpProxy } from '../support/peer/proxy.ts'
 import { SeededEntropy } from '../support/simulated/entropy.ts'
 import { Journal } from '../support/workloads/journal.ts'
 import { Load } from '../support/workloads/load.ts'
@@ -46,6 +47,11 @@ export class LoadedSet implements AsyncDisposable {
   #registers: Registers | undefined
   /** Client endpoints: the ready pods, as in the Service. */
   #endpoints: readonly string[] = ['127.0.0.1:1']
+  /**
+   * A relay to each pod, by its address. grpc-js cannot abort a connection attempt, so a direct attempt to a deleted pod would keep
+   * this process running for two minutes.
+   */
+  readonly #relays = new Map<string, TcpProxy>()
   #polling: Promise<void> = Promise.resolve()
   #stopped = false
 
@@ -112,7 +118,14 @@ export class LoadedSet implements AsyncDisposable {
     this.#stopped = true
     await this.#polling
     await this.#load?.stop()
+    for (const relay of this.#relays.values()) await relay.close()
     await this.plane[Symbol.asyncDispose]()
+  }
+
+  async #endpointOf({ ip }: Pod): Promise<string> {
+    const relay = this.#relays.get(ip) ?? (await TcpProxy.start({ host: ip, port: 2379 }))
+    this.#relays.set(ip, relay)
+    return `127.0.0.1:${relay.port}`
   }
 
   /** This promise must be awaited, so that a control plane failure fails the test. */
@@ -121,7 +134,7 @@ export class LoadedSet implements AsyncDisposable {
       'the end of this test',
       async () => {
         const ready = (await this.plane.pods('keelson')).filter((pod) => pod.ready && !pod.terminating)
-        if (ready.length > 0) this.#endpoints = ready.map(({ ip }) => `${ip}:2379`)
+        if (ready.length > 0) this.#endpoints = await Promise.all(ready.map((pod) => this.#endpointOf(pod)))
         await pause(apiPollMs)
         return this.#stopped ? true : undefined
       },
