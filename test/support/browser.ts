@@ -8,9 +8,9 @@ import axe from 'axe-core'
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core'
 import { withDeadline } from './deadline.ts'
 
-export const chromiumPath = (process.env['PATH'] ?? '')
-  .split(delimiter)
-  .flatMap((folder) => ['chromium', 'chromium-browser', 'google-chrome'].map((name) => join(folder, name)))
+/** The headless shell comes first, because a whole browser also renders its own toolbars and menus. */
+export const chromiumPath = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']
+  .flatMap((name) => (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, name)))
   .find(existsSync)
 
 export const desktop = { width: 1360, height: 940 }
@@ -118,16 +118,14 @@ export class Tab implements AsyncDisposable {
   }
 
   /**
-   * Saves a screenshot in `screenshots/`. Asserts that the page fits its window and that axe-core finds no serious
-   * violations.
+   * Asserts that the page fits its window and that axe-core finds no serious violations. Saves a screenshot in
+   * `screenshots/`, except in CI, which does not keep them.
    */
   async inspect(name: string): Promise<void> {
     const { page } = this
     await this.loaded()
-    await page.screenshot({
-      path: fileURLToPath(new URL(`../console/screenshots/${name}.png`, import.meta.url)),
-      caret: 'initial',
-    })
+    const path = fileURLToPath(new URL(`../console/screenshots/${name}.png`, import.meta.url))
+    if (process.env['CI'] !== 'true') await page.screenshot({ path, caret: 'initial' })
     assert.ok(await this.#evaluate('document.documentElement.scrollWidth <= innerWidth'), `${name} is too wide`)
     if (await this.#evaluate('typeof axe === "undefined"')) await this.#evaluate(axe.source)
     const violations = await this.#evaluate<axe.Result[]>(
