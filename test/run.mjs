@@ -106,6 +106,8 @@ const words = [
   ...(isFiltered ? [] : [`--record=${JSON.stringify(run)}`]),
   ...[atOnce, timeoutMs, ...files.map((file) => (sourceFiles.includes(file) ? compiledPath(file) : file))],
 ]
+// Node.js 20 parses all CAs at each start if this is set, which takes longer than most unit tests. They download nothing.
+if (files.every((file) => stageOf(file) === firstStage)) delete inherited.NODE_EXTRA_CA_CERTS
 const child = spawn(process.execPath, words, {
   stdio: 'inherit',
   env: { KEELSON_VERIFY: '1', NODE_COMPILE_CACHE: join(root, '.cache/v8'), ...inherited },

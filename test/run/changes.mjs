@@ -121,6 +121,7 @@ export const rows = [
 
   // Kubernetes
   { paths: ['helm/', 'deploy/manifests/'], tests: ['test/helm/'], kubernetes: ['packaging/chart.test.ts'] },
+  { paths: templates('lifecycle-secret', 'backup/'), kubernetes: ['packaging/chart-gitops'] },
   { paths: ['helm/keelson/files/'], tests: ['test/e2e/membership/chart-scripts'] },
   {
     paths: ['src/kubernetes/', 'src/server/managed/'],

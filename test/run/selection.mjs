@@ -1,4 +1,5 @@
 /** Finds the changed files, and applies the table of `changes.mjs` to them. */
+import { dirname } from 'node:path'
 import { findImports } from '../support/find-imports.mjs'
 import { always, rows } from './changes.mjs'
 import { git } from './git.mjs'
@@ -66,11 +67,12 @@ function needsOf(path) {
   // A helper of one test directory counts as a change to its tests. The shared kit has no row, and adds only its direct users.
   const users = path.startsWith('test/') && matching.length > 0 ? testsUsing(path) : []
   const directUsers = path.startsWith('test/') ? testFiles.filter((file) => imports(file, path)) : []
+  const siblings = path.startsWith('src/') ? everyChange.filter((file) => dirname(file) === dirname(path)) : []
   return {
     everything: matching.length === 0 || matching.some(({ everything }) => everything),
     files: [...testsNear(path), ...users, ...directUsers, ...matching.flatMap(testsOf)],
     full: [
-      ...users.filter(hasFullForm),
+      ...[...users, ...siblings].filter(hasFullForm),
       ...matching.flatMap(({ kubernetes = [] }) => kubernetes.map((start) => `test/k8s/${start}`)),
     ],
   }

@@ -91,6 +91,10 @@ test('a changed test runs whatever its stage, in its full form, and a deleted te
   })
 })
 
+test('a changed source runs the tests of its own directory in their full form', () => {
+  assert.ok(selectTests(['src/state/mvcc/range.ts']).fullForm.includes('src/state/mvcc/store.test.ts'))
+})
+
 test('a changed helper selects its tests in their full form, also through another helper', () => {
   assert.ok(selects('test/chaos/watcher.ts', 'test/chaos/chaos.test.ts'))
   assert.ok(selectTests(['test/k8s/loaded-set.ts']).fullForm.includes('test/k8s/recovery/faults.test.ts'))
