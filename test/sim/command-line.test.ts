@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
+import { compiledPath } from '../support/compiled.mjs'
 
 const cases: readonly [command: string, status: number, output: RegExp][] = [
   ['main.ts --help', 0, /--seed SEED/],
@@ -10,8 +11,8 @@ const cases: readonly [command: string, status: number, output: RegExp][] = [
 ]
 for (const [command, status, output] of cases) {
   test(`${command} explains the flags and exits with ${status}`, () => {
-    const options = { cwd: new URL('.', import.meta.url), encoding: 'utf8' } as const
-    const result = spawnSync(process.execPath, ['--import', 'tsx', ...command.split(' ')], options)
+    const [script, ...args] = command.split(' ')
+    const result = spawnSync(process.execPath, [compiledPath(`test/sim/${script}`), ...args], { encoding: 'utf8' })
     assert.match(result.stdout + result.stderr, output)
     assert.equal(result.status, status)
   })

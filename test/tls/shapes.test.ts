@@ -20,7 +20,7 @@ import { contextOptions } from '../../src/platform/tls/context.ts'
 import { etcdMissing } from '../support/etcd-process.ts'
 import { etcdctlProgram, etcdProgram } from '../support/etcd-programs.ts'
 import { freePorts } from '../support/free-port.ts'
-import { fullFormOnly } from '../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../support/full-form.ts'
 import { ca, leaf, pairOf, toPem } from '../support/issue-certificate.ts'
 import { builtProgram } from '../support/keelson-process.ts'
 import { minimalEnv } from '../support/minimal-env.ts'
@@ -188,7 +188,9 @@ for (const { name, server, ctl, skip } of products) {
       await using started = member(client, peer, [`--listen-metrics-urls=https://127.0.0.1:${metrics}`])
       for (const port of [client, peer, metrics]) await started.listensOn(port)
       await t.test('client port', () => checkListener(client, shapes))
-      await t.test('client port with TLS 1.2', () => checkListener(client, shapes, { maxVersion: 'TLSv1.2' }))
+      await t.test('client port with TLS 1.2', { skip: fullFormOnly }, () =>
+        checkListener(client, shapes, { maxVersion: 'TLSv1.2' }),
+      )
       await t.test('peer port', () => checkListener(peer, shapes))
       await t.test('metrics port', () => {
         // This listener also matches the client's address against its names. The wildcards would have to be looked up.
@@ -220,9 +222,14 @@ for (const { name, server, ctl, skip } of products) {
     test('peer dialer', async () => {
       // A member dials all its peers at once, with a short time limit, which a busy machine cannot meet for all shapes together.
       const peersMax = 16
-      for (let first = 0; first < shapes.length; first += peersMax) {
+      // Each group needs a member. The short form takes one sample, because the controller's test dials every shape with the same client.
+      const groups = Math.ceil(shapes.length / peersMax)
+      for (let group = 0; group < (isFullForm ? groups : 1); group++) {
         const [client = 0, peer = 0] = await freePorts(2)
-        await checkDialer(shapes.slice(first, first + peersMax), (urls) => member(client, peer, [], urls))
+        await checkDialer(
+          shapes.filter((_, i) => i % groups === group),
+          (urls) => member(client, peer, [], urls),
+        )
       }
     })
 

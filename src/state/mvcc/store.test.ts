@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { putOf, rangeOf, TestStore, tinySteps, yieldToLoop } from '../../../test/support/fixtures/store.ts'
+import { isFullForm } from '../../../test/support/full-form.ts'
 import { crc32c } from '../../base/crc32c.ts'
 import { RequestError } from '../../base/errors.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
@@ -269,7 +270,7 @@ for (const kind of kinds) {
       for (const one of commands) await pair.run(one)
       await pair.finish()
     })
-    await fc.assert(property, { numRuns: 150, seed: 7 })
+    await fc.assert(property, { numRuns: isFullForm ? 150 : 50, seed: 7 })
   })
 }
 

@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { methods } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 import { VolatileDisk, volatileDiskMissing } from '../volatile-disk.ts'
@@ -17,8 +18,10 @@ const cases = [
   ['CURRENT', 'state', /^CURRENT/],
 ] as const
 
-for (const [what, folder, pattern] of cases) {
-  test(`a scrub finds damage to ${what} that the page cache hides`, { skip: volatileDiskMissing }, async (t) => {
+for (const [index, [what, folder, pattern]] of cases.entries()) {
+  test(`a scrub finds damage to ${what} that the page cache hides`, {
+    skip: (index > 1 && fullFormOnly) || volatileDiskMissing,
+  }, async (t) => {
     const directory = join(testDirectory(t), 'disk')
     await using disk = await VolatileDisk.mount(directory)
     await using cluster = await startCluster({ members: 1, directory })

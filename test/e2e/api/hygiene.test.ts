@@ -13,6 +13,7 @@ import { methods, StreamReader, TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -53,7 +54,9 @@ for (const host of ['native', 'grpc-js']) {
     assert.deepEqual([code, String(debug)], [11, 'too_many_pings'])
   })
 
-  test(`${host}: a connection that does not respond to a ping is closed`, async () => {
+  test(`${host}: a connection that does not respond to a ping is closed`, {
+    skip: host !== 'native' && fullFormOnly,
+  }, async () => {
     await using data = await temporaryDirectory()
     const flags = ['--grpc-keepalive-interval=1s', '--grpc-keepalive-timeout=1s', `--grpc-host=${host}`]
     await using server = await KeelsonProcess.start({ dataDir: data.path, args: flags })

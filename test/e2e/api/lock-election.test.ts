@@ -14,6 +14,7 @@ import { methods, StreamReader, TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -194,7 +195,9 @@ async function watchers({ endpoint }: KeelsonProcess): Promise<number> {
 }
 
 for (const host of ['native', 'grpc-js']) {
-  test(`${host}: a lock waiter is released when its lease expires, when it cancels, and when the member stops`, async () => {
+  test(`${host}: a lock waiter is released when its lease expires, when it cancels, and when the member stops`, {
+    skip: host !== 'native' && fullFormOnly,
+  }, async () => {
     await using data = await temporaryDirectory()
     await using server = await KeelsonProcess.start({ dataDir: data.path, args: [`--grpc-host=${host}`] })
     using client = new TestClient(server.endpoint)

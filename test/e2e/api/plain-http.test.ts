@@ -5,6 +5,7 @@ import { request as sendRequest } from 'node:http'
 import { connect } from 'node:net'
 import { after, before, test } from 'node:test'
 import { methods, TestClient } from '../../support/client.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -209,7 +210,9 @@ test('a HEAD request for a stream completes immediately', async () => {
   assert.deepEqual([status, headers['content-type']], [200, 'text/event-stream; charset=utf-8'])
 })
 
-test('a value whose JSON exceeds the maximum string length reaches watchers and readers without a crash', async () => {
+test('a value whose JSON exceeds the maximum string length reaches watchers and readers without a crash', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   const args = ['--http-api=vault,meta', '--max-request-bytes=100000000']
   await using large = await KeelsonProcess.start({ dataDir: data.path, args })

@@ -45,7 +45,7 @@ test('VaultDB: one node, then five that tolerate the loss of two', { skip: noSes
 })
 
 test('a member stopped while joining resumes the join instead of bootstrapping a cluster', {
-  skip: noSession,
+  skip: fullFormOnly || noSession,
 }, async () => {
   await using shell = await ShellSession.open()
   const node1 = 'keelson vault -id node1 -haddr localhost:11001 -raddr localhost:12001'

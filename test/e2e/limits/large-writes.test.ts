@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type RequestOpInit, SortTarget } from '../../../src/generated/etcdserverpb/kv.ts'
 import { methods, TestClient } from '../../support/client.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -14,7 +15,9 @@ const all = { key: 'k', rangeEnd: 'l' }
 const value = Buffer.alloc(1_000_000, 'v')
 
 for (const host of ['native', 'grpc-js']) {
-  test(`with the ${host} host, a write is rejected only if its values would be in memory at once`, async () => {
+  test(`with the ${host} host, a write is rejected only if its values would be in memory at once`, {
+    skip: host !== 'native' && fullFormOnly,
+  }, async () => {
     await using data = await temporaryDirectory()
     await using server = await KeelsonProcess.start({
       dataDir: data.path,

@@ -137,7 +137,7 @@ test('deleting all keys in one request and compacting at that revision ends NOSP
   await member.client.put('and', 'again')
 })
 
-test('a lease can always be revoked, however many keys were attached to it', async () => {
+test('a lease can always be revoked, however many keys were attached to it', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using member = await smallMember(data.path)
   await member.client.call(methods.leaseGrant, { id: 1n, ttl: 3600 })

@@ -13,6 +13,7 @@ import { startCluster, type TestCluster } from '../../support/cluster.ts'
 import { EtcdProcess, etcdMissing, etcdUrls } from '../../support/etcd-process.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { scrape } from '../../support/metrics-session.ts'
 import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
@@ -163,7 +164,7 @@ const modes: Readonly<Record<string, Parameters<typeof startCluster>[0]>> = {
   'C-Raft': { proxied: true, prepare: (cluster) => enableCRaft(splitIntoRegions(cluster)) },
 }
 for (const [name, options] of Object.entries(modes)) {
-  test(`with ${name}, writers that race through all members fill a quota exactly`, async () => {
+  test(`with ${name}, writers that race through all members fill a quota exactly`, { skip: fullFormOnly }, async () => {
     await using cluster = await startCluster(options)
     const [follower] = await cluster.followers()
     await using admin = connect(follower?.endpoint ?? '')

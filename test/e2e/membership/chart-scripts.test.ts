@@ -8,6 +8,7 @@ import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import type { TestCluster } from '../../support/cluster.ts'
 import { startCluster } from '../../support/cluster.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -49,7 +50,7 @@ function script(name: string, env: Readonly<Record<string, string>> = {}): Promi
   })
 }
 
-test('smoke: all calls succeed and leave no data behind', async () => {
+test('smoke: all calls succeed and leave no data behind', { skip: fullFormOnly }, async () => {
   const ran = await script('smoke.mjs')
   assert.deepEqual(ran, {
     failed: false,

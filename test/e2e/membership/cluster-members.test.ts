@@ -118,7 +118,7 @@ test('etcdctl member: add a voter, update its peer URL, remove it', { skip: full
   await cluster.assertConsistent()
 })
 
-test('a member that joined with --join restarts without the flag', async () => {
+test('a member that joined with --join restarts without the flag', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster({ members: 1 })
   const first = cluster.member(0)
   const joined = await cluster.newMember([`--join=${first.peerUrl}`])
@@ -156,7 +156,9 @@ test('a member responds to its own removal, even if it only learns of it from it
   assert.equal(members.length, 2)
 })
 
-test('with two voters, one confirms its own removal only once the other can continue alone after a kill', async () => {
+test('with two voters, one confirms its own removal only once the other can continue alone after a kill', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ members: 2, args: ['--strict-reconfig-check=false'] })
   const stays = await cluster.leader()
   const [leaves] = await cluster.followers()

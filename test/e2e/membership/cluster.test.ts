@@ -11,6 +11,7 @@ import { methods, StreamReader } from '../../support/client.ts'
 import type { ClusterMember } from '../../support/cluster.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 
 /** Returns the milliseconds until a write through `member` succeeds, retrying on failure. */
 async function untilWritten(member: ClusterMember, key: string): Promise<number> {
@@ -149,7 +150,7 @@ test('SIGTERM makes the leader transfer leadership, in one term and without an e
   assert.equal((await follower.status()).raftTerm, raftTerm + 1)
 })
 
-test('a paused leader does not expire a lease that was renewed during the pause', async () => {
+test('a paused leader does not expire a lease that was renewed during the pause', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster()
   const leader = await cluster.leader()
   const [follower] = await cluster.followers()

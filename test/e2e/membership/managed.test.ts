@@ -26,6 +26,7 @@ import { Wal } from '../../../src/storage/wal/wal.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -302,7 +303,9 @@ test('a removed volume that returns has its data set aside and joins as a new me
   )
 })
 
-test('a member removed by an operator while its pod is still wanted starts over in the same process', async () => {
+test('a member removed by an operator while its pod is still wanted starts over in the same process', {
+  skip: fullFormOnly,
+}, async () => {
   const { memberId, volumeId } = await lifecycle.status(peerUrl(2))
   const { pid } = running(2)
   await change(MemberChangeKind.REMOVE, { memberId })
@@ -377,7 +380,9 @@ test('a pod with a damaged state waits while repair is turned off, and then repa
   assert.match(status.repairedDamage, /no state/)
 })
 
-test('a pod stops waiting for a repair if its member was removed while it was down', async () => {
+test('a pod stops waiting for a repair if its member was removed while it was down', {
+  skip: fullFormOnly,
+}, async () => {
   const { memberId } = await lifecycle.status(peerUrl(2))
   await loseState(2)
   await change(MemberChangeKind.REMOVE, { memberId })
@@ -385,7 +390,9 @@ test('a pod stops waiting for a repair if its member was removed while it was do
   await admit(2)
 })
 
-test('a member with a damaged log is replaced, even if its volume record is empty too', async () => {
+test('a member with a damaged log is replaced, even if its volume record is empty too', {
+  skip: fullFormOnly,
+}, async () => {
   const { memberId } = await lifecycle.status(peerUrl(2))
   await running(2).kill()
   await writeFile(join(dataDir(2), 'volume.json'), '')

@@ -1,4 +1,4 @@
-/** Runs `npm pack` in a fresh clone and installs the tarball without a compiler. */
+/** Runs `npm pack` in a clone and installs the tarball without a compiler. In the full form, `npm pack` must also build. */
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { readFirstSnippet } from '../../support/client-guide.ts'
 import { etcdctl, etcdctlMissing } from '../../support/etcdctl.ts'
 import { freePorts } from '../../support/free-port.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import {
   assertProgramsWork,
   emptyProject,
@@ -26,14 +26,15 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
   const machine = await machineWithoutCompiler(t)
   const { home, clone, run } = machine
   const orphan = 'dist/consensus/raft/source-is-gone.js'
-  await mkdir(join(clone, 'dist/consensus/raft'), { recursive: true })
-  await writeFile(join(clone, orphan), '')
+  if (isFullForm) {
+    await mkdir(join(clone, 'dist/consensus/raft'), { recursive: true })
+    await writeFile(join(clone, orphan), '')
+  } else await cp(join(projectRoot, 'dist'), join(clone, 'dist'), { recursive: true })
   const packed = join(home, (await run(clone, 'npm', 'pack', '--silent', '--pack-destination', home)).trim())
   const project = await emptyProject(machine)
 
   await t.test('as a dependency, with the console and the client', async () => {
     await run(project, 'npm', 'install', packed)
-    assert.ok(!existsSync(join(project, 'node_modules/keelson', orphan)), 'output without a source is not packed')
     await assertProgramsWork(machine, join(project, 'node_modules/.bin'))
 
     const program = join(project, 'node_modules/.bin/keelson')
@@ -45,6 +46,10 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
     const { code, output } = readFirstSnippet(server.endpoint)
     await writeFile(join(project, 'example.mjs'), code.replace('keelson-client', 'keelson/client'))
     assert.equal(await run(project, 'node', 'example.mjs'), output)
+  })
+
+  await t.test('output without a source is not packed', { skip: fullFormOnly }, () => {
+    assert.ok(!existsSync(join(project, 'node_modules/keelson', orphan)))
   })
 
   await t.test('the examples for node:test and Vitest pass', { skip: fullFormOnly }, async () => {

@@ -116,7 +116,9 @@ test('--force-new-cluster: a removed member serves again, but only as the sole m
   )
 })
 
-test('after a compaction the leader clears the NOSPACE alarm of a member that is down', async () => {
+test('after a compaction the leader clears the NOSPACE alarm of a member that is down', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster()
   const { client } = await cluster.leader()
   const [down] = await cluster.followers()
@@ -138,7 +140,9 @@ const corruptionChecks = [
   },
 ]
 for (const { name, args, compact = false } of corruptionChecks) {
-  test(`a member with divergent data is detected by ${name}`, () => findsCorruption(args, compact))
+  test(`a member with divergent data is detected by ${name}`, { skip: compact && fullFormOnly }, () =>
+    findsCorruption(args, compact),
+  )
 }
 
 async function findsCorruption(args: readonly string[], compact: boolean): Promise<void> {

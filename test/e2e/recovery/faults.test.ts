@@ -10,6 +10,7 @@ import { test } from 'node:test'
 import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
 import { methods, StreamReader, TestClient } from '../../support/client.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { FailingSync } from '../../support/preload/failing-sync.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -329,7 +330,7 @@ test('one failed sync, even of the index checkpoint, rejects writes and keeps th
   assert.ok(count === written || count === written + 100, `${written} were acknowledged, ${count} are there`)
 })
 
-test('reopening after a disk failure does not repeat --force-new-cluster', async (t) => {
+test('reopening after a disk failure does not repeat --force-new-cluster', { skip: fullFormOnly }, async (t) => {
   const failing = FailingSync.prepare()
   if (typeof failing === 'string') return t.skip(failing)
   t.after(() => failing[Symbol.dispose]())

@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { changeOldestValue } from '../../support/change-value.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 
 const read = async (member: ClusterMember, key: string) => (await member.client.get(key))?.toString()
@@ -54,7 +55,9 @@ test('members restored from different backups serve only once a majority agrees,
 })
 
 for (const isRecent of [true, false]) {
-  test(`a member with a wrong value is stopped by ${isRecent ? 'its start' : 'a scrub'}, and stays down`, async () => {
+  test(`a member with a wrong value is stopped by ${isRecent ? 'its start' : 'a scrub'}, and stays down`, {
+    skip: !isRecent && fullFormOnly,
+  }, async () => {
     await using cluster = await startCluster()
     const { client, clientUrl } = await cluster.leader()
     const [member = assert.fail()] = await cluster.followers()

@@ -122,7 +122,9 @@ test('--force-new-cluster is rejected while the cluster runs without the member'
   await put(leader, 'k')
 })
 
-test('--force-new-cluster does not take the word of an outdated peer that the member was removed', async () => {
+test('--force-new-cluster does not take the word of an outdated peer that the member was removed', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ args: ['--strict-reconfig-check=false'] })
   const [outdated = assert.fail(), follower = assert.fail()] = await cluster.followers()
   const leader = await cluster.leader()
@@ -137,7 +139,9 @@ test('--force-new-cluster does not take the word of an outdated peer that the me
   assert.match(forced.transcript(), /keep this data directory/)
 })
 
-test('the wrong port, a name instead of an ID and an outdated --initial-cluster each get a remedy', async () => {
+test('the wrong port, a name instead of an ID and an outdated --initial-cluster each get a remedy', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ members: 1 })
   const member = cluster.member(0)
 

@@ -62,7 +62,9 @@ test('a diverged replica rejects anonymous writes once the source has enabled au
   await eventually('the anonymous write is rejected', isRejected, copyLimitMs)
 })
 
-test("a diverged replica does not let a user revoke the lease of another user's key", { skip }, async () => {
+test("a diverged replica does not let a user revoke the lease of another user's key", {
+  skip: fullFormOnly || skip,
+}, async () => {
   await using etcd = await startEtcd()
   await using anonymous = connect(etcd.urls)
   await enableAuth(anonymous)
@@ -93,7 +95,7 @@ test('--source-lost is rejected while members that --follow does not name have a
   await assert.rejects(replicaCalls(client).promote({ sourceLost: true }), /the source is not lost/)
 })
 
-test('two overlapping promotions without the source skip revisions once', { skip }, async () => {
+test('two overlapping promotions without the source skip revisions once', { skip: fullFormOnly || skip }, async () => {
   await using etcd = await startEtcd()
   await using replica = await startReplica(etcd.urls, { args: fast })
   await using client = connect(replica.endpoints)

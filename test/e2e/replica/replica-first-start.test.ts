@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { LongLink } from '../../support/long-link.ts'
 import { startReplica } from '../../support/replica.ts'
@@ -56,7 +57,7 @@ test('a first start waits for a source that does not respond, with a growing tim
   await keelson.waitForLine(({ msg }) => msg === "bootstrapping a new cluster from its source's snapshot")
 })
 
-test('a joined member logs why it cannot connect to the source', async (t) => {
+test('a joined member logs why it cannot connect to the source', { skip: fullFormOnly }, async (t) => {
   await using source = await startCluster({ members: 1 })
   await using replica = await startReplica(source.endpoints.map((endpoint) => endpoint.replace(/^(?!http)/, 'http://')))
   const missing = join(testDirectory(t), 'ca.crt')

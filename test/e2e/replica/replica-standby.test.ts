@@ -11,6 +11,7 @@ import { fingerprintArchive, fingerprintCluster, openArchive, startArchiver } fr
 import { EtcdCluster } from '../../support/etcd-cluster.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { LongLink } from '../../support/long-link.ts'
 import { replicaCalls, startReplica } from '../../support/replica.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
@@ -69,7 +70,9 @@ test('a replica and an archiver detect a restored source that has repeated their
   await running.until('the archiver starts a new history', () => running.archiver.totals.gaps === 1)
 })
 
-test('a standby keeps its users if the restored source has the same keys, but older users', { skip }, async (t) => {
+test('a standby keeps its users if the restored source has the same keys, but older users', {
+  skip: fullFormOnly || skip,
+}, async (t) => {
   await using source = await startSource()
   const { client, link } = source
   const backup = join(testDirectory(t), 'backup')

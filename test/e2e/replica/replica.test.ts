@@ -15,6 +15,7 @@ import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { assertSameState, replicaCalls, startReplica } from '../../support/replica.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -277,7 +278,7 @@ test('a replica whose source was restored keeps its data and proxies its clients
   await assert.rejects(calls.promote(), /diverged: .*rebuild it/)
 })
 
-test('a replica that the source has compacted past becomes diverged', { skip }, async () => {
+test('a replica that the source has compacted past becomes diverged', { skip: fullFormOnly || skip }, async () => {
   await using etcd = await startEtcd()
   await using replica = await startReplica([etcd.url], { args: fast })
   await using client = connect(replica.endpoints)

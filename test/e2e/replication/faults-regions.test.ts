@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { type ClusterMember, TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
 
 const put = (at: ClusterMember) => eventually('a put', () => at.client.put('key', ''))
@@ -28,7 +29,9 @@ test('a leading region whose disk hangs logs it, steps down and rejects requests
   await cluster.assertConsistent()
 })
 
-test('a region of three that was down catches up under writes with one snapshot from another region', async () => {
+test('a region of three that was down catches up under writes with one snapshot from another region', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await TestCluster.create({
     members: 5,
     args: ['--snapshot-count=50', '--snapshot-catchup-entries=25'],

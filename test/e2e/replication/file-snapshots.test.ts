@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import {
   addLearner,
   assertCaughtUp,
@@ -17,7 +18,7 @@ import { SmallDisk } from '../../support/small-disk.ts'
 const waitForError = ({ running }: ClusterMember, pattern: RegExp): Promise<unknown> =>
   running.waitForLine((line) => pattern.test(JSON.stringify(line['error'] ?? '')))
 
-test('a receiver with a full disk says so, and catches up once there is space', async (t) => {
+test('a receiver with a full disk says so, and catches up once there is space', { skip: fullFormOnly }, async (t) => {
   await using cluster = await startCluster({ members: 1, args: shortLogArgs })
   const sender = cluster.member(0)
   await fillStore(sender)

@@ -7,6 +7,7 @@ import { Client } from '../../../src/client/index.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { LoggedProcess } from '../../support/logged-process.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../../support/run-keelsonctl.ts'
@@ -25,7 +26,9 @@ const users = `auth:
 `
 
 for (const server of ['Keelson', 'etcd']) {
-  test(`access apply, diff and export on ${server}`, { skip: server === 'etcd' && etcdMissing() }, async (t) => {
+  test(`access apply, diff and export on ${server}`, {
+    skip: server === 'etcd' && (fullFormOnly || etcdMissing()),
+  }, async (t) => {
     const cwd = testDirectory(t)
     await using member = await (server === 'etcd'
       ? EtcdProcess.start(cwd, [cheapHashes])

@@ -9,6 +9,7 @@ import { methods, TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { ConsoleApiClient } from '../../support/console-api-client.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { scrape } from '../../support/metrics-session.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -44,7 +45,9 @@ const put = '/etcdserverpb.KV/Put'
 const range = '/etcdserverpb.KV/Range'
 
 for (const host of ['native', 'grpc-js']) {
-  test(`${host}: the audit log covers gRPC, HTTP and the console, and has no secrets`, async () => {
+  test(`${host}: the audit log covers gRPC, HTTP and the console, and has no secrets`, {
+    skip: host !== 'native' && fullFormOnly,
+  }, async () => {
     await using data = await temporaryDirectory()
     const path = join(data.path, 'audit.log')
     const args = [`--audit-log=${path}`, `--grpc-host=${host}`, '--bcrypt-cost=4', '--http-api=vault', '--name=m1']

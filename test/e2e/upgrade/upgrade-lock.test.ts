@@ -2,13 +2,16 @@ import assert from 'node:assert/strict'
 import { readdir } from 'node:fs/promises'
 import { test } from 'node:test'
 import { startCluster } from '../../support/cluster.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
 
 const oldProgram = builtRelease('0.3.0')
 const skip = oldProgram === undefined && missingRelease('0.3.0')
 
 for (const engine of ['rocksdb', 'memory']) {
-  test(`this build and 0.3 exclude each other from a data directory on ${engine}`, { skip }, async () => {
+  test(`this build and 0.3 exclude each other from a data directory on ${engine}`, {
+    skip: (engine !== 'rocksdb' && fullFormOnly) || skip,
+  }, async () => {
     const args = [`--storage-engine=${engine}`]
     await using cluster = await startCluster({
       members: 1,

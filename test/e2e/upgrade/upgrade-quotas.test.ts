@@ -8,6 +8,7 @@ import { QuotasService } from '../../../src/generated/keelson/quota.ts'
 import { methods } from '../../support/client.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { addLearner, assertCaughtUp } from '../../support/large-store.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
 
@@ -21,7 +22,7 @@ async function restart(member: ClusterMember, program: string | undefined): Prom
   await member.start()
 }
 
-test('the allowance of quotas and release 0.3', { skip }, async (t) => {
+test('the allowance of quotas and release 0.3', { skip: fullFormOnly || skip }, async (t) => {
   await using cluster = await startCluster({ members: 1 })
   const leader = cluster.member(0)
   const learner = await addLearner(cluster)

@@ -5,6 +5,7 @@
  */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { directedPlan, plainProfile } from './directed-plans.ts'
 import { formatRunLog } from './runner/report.ts'
 import { Simulator } from './runner/simulator.ts'
@@ -42,7 +43,9 @@ for (const [mutant, name] of Object.entries(findings)) {
 
 // A stale peer still lists a removed member in place of the new one. The lists have the same length but different URLs,
 // so the new member resolves them before it reports the mismatch.
-test('a new member that gets a stale member list exits, and joins after a restart', async () => {
+test('a new member that gets a stale member list exits, and joins after a restart', {
+  skip: fullFormOnly,
+}, async () => {
   const profile = { ...plainProfile, members: 5, workloads: [], config: { strictReconfigCheck: false } }
   const faults = ['isolate', 'removeMember', 'addVoter'] as const
   for (let seed = 1; seed <= seedsMax; seed++) {

@@ -9,7 +9,7 @@ import { runSeeds } from './run-seeds.ts'
 import { emptyRunStats, type RunStats } from './run-stats.ts'
 
 const program = compiledPath('test/sim/raft/seed-worker.ts')
-const seeds = isFullForm ? 500 : 200
+const seeds = isFullForm ? 500 : 100
 /** Enough seeds to detect each broken rule several times. */
 const seedsToNotice = 2_000
 
@@ -24,7 +24,7 @@ test(`${seeds} simulated groups keep every invariant for ${defaultSteps} steps a
 })
 
 for (const [rule, meaning] of Object.entries(brokenRules)) {
-  test(`the simulation detects when ${meaning}`, async () => {
+  test(`the simulation detects when ${meaning}`, { skip: rule !== 'skip-fsync' && fullFormOnly }, async () => {
     const { failure } = await runSeeds({
       program,
       first: 1,

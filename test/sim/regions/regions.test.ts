@@ -6,7 +6,7 @@ import { RegionEarlyCommitLeader } from '../../../src/server/regions/tiers/decis
 import { Fetcher } from '../../../src/server/regions/tiers/fetcher.ts'
 import { GlobalStore } from '../../../src/server/regions/tiers/global-store.ts'
 import { WriteQueue } from '../../../src/server/regions/tiers/write-queue.ts'
-import { isFullForm } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { encodeRoleCommand } from './global-log-model.ts'
 import { type SimMember, tickMs } from './member.ts'
 import { isolateFromOwnRegion, runSeed } from './run-seed.ts'
@@ -54,7 +54,9 @@ test("the last member of a region recovers if it crashes just after announcing t
 })
 
 for (const shape of shapes) {
-  test(`${shape.regions}x${shape.members}, fast path ${shape.fast}: each role crashes or is partitioned at each step of a write`, () => {
+  test(`${shape.regions}x${shape.members}, fast path ${shape.fast}: each role crashes or is partitioned at each step of a write`, {
+    skip: shape.regions > 3 && fullFormOnly,
+  }, () => {
     const calm = settled(shape)
     const steps = timeWrite(calm.world, calm.proposer)
     // Each hop and each disk write takes at least one millisecond.

@@ -4,7 +4,7 @@ import { after, test } from 'node:test'
 import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { Simulator } from '../cluster/runner/simulator.ts'
 import { mutants } from './mutants.ts'
-import { generatePlan, scenarioNames } from './plan.ts'
+import { generatePlan, type ScenarioName, scenarioNames } from './plan.ts'
 import { findKillingRun, formatReport, openSimulator, planSweep } from './search.ts'
 import type { Outcome, RunRequest } from './worker.ts'
 
@@ -13,6 +13,7 @@ after(() => simulator[Symbol.dispose]())
 
 /** Coprime with the number of faults per call, so that the sample moves through both the steps and the faults. */
 const sampleStride = isFullForm ? 59 : 239
+const mainScenarios: readonly ScenarioName[] = ['promote', 'source-lost', 'demote', 'restore-unnoticed']
 
 async function pass(request: RunRequest): Promise<Outcome> {
   const outcome = await simulator.run(request)
@@ -21,7 +22,9 @@ async function pass(request: RunRequest): Promise<Outcome> {
 }
 
 for (const scenario of scenarioNames) {
-  test(`the scenario ${scenario} keeps the guarantees without faults, and in a sample of its sweep`, async () => {
+  test(`the scenario ${scenario} keeps the guarantees without faults, and in a sample of its sweep`, {
+    skip: !mainScenarios.includes(scenario) && fullFormOnly,
+  }, async () => {
     const plans = await planSweep(simulator, { seed: 1, scenario })
     assert.ok(plans.length > 1, 'the scenario has no steps')
     for (const plan of plans.filter((_, i) => i % sampleStride === 0)) {

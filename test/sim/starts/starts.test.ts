@@ -268,7 +268,9 @@ for (const { name, again } of [
   })
 }
 
-test('an interrupted restore with a separate WAL directory starts over, and no member starts on a partial one', async (t) => {
+test('an interrupted restore with a separate WAL directory starts over, and no member starts on a partial one', {
+  skip: fullFormOnly,
+}, async (t) => {
   const [older, newer] = [await backupOf('a', 'b', 'gone'), await backupOf('a', 'c')]
   const restore = (files: Files, openState: () => Promise<BackupState>) =>
     restoreBackup({

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { flipBit } from '../../../../test/support/flip-bit.ts'
+import { fullFormOnly } from '../../../../test/support/full-form.ts'
 import { startHosts, type TestHost, until } from '../../../../test/support/host-cluster.ts'
 import { keysOf, put } from '../../../../test/support/starts/member-on-disk.ts'
 import { errorTable } from '../../../base/errors.ts'
@@ -126,7 +127,9 @@ test('a halted member stops storing entries at its memory limit, and is still re
 })
 
 for (const fault of ['is full', 'is damaged after the state'] as const) {
-  test(`a halted member that the quorum needs fetches another state if its log ${fault}`, async () => {
+  test(`a halted member that the quorum needs fetches another state if its log ${fault}`, {
+    skip: fault === 'is full' && fullFormOnly,
+  }, async () => {
     await using cluster = await startHosts(['a', 'b', 'c'])
     const { a, b, c } = cluster
     await b.stop()

@@ -2,4 +2,4 @@ import { etcdMissing } from '../../../support/etcd-process.ts'
 import { startFaultyEtcd } from './faulty-etcd.ts'
 import { defineFailoverTable } from './table.ts'
 
-defineFailoverTable('etcd', startFaultyEtcd, etcdMissing() ?? false)
+defineFailoverTable('etcd', startFaultyEtcd, { skip: etcdMissing() ?? false })

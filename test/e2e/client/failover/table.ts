@@ -22,6 +22,11 @@ export type FaultyCluster = AsyncDisposable &
 
 type StartCluster = (flags: readonly string[], credentials: typeof root) => Promise<FaultyCluster>
 
+interface Skips {
+  readonly skip?: string | false
+  readonly skipVariants?: string | false
+}
+
 type Role = 'leader' | 'follower'
 
 interface Column {
@@ -56,13 +61,18 @@ const columns: readonly Column[] = [false, true].flatMap((hasTokens) => [
   { ...faults[hasTokens ? 1 : 2], used: 'follower', failed: 'follower', hasTokens, isBalanced: true },
 ])
 
-export function defineFailoverTable(product: string, start: StartCluster, skip: string | false = false): void {
+/** `skipVariants` leaves one column for each failure, the one with expiring tokens. */
+export function defineFailoverTable(
+  product: string,
+  start: StartCluster,
+  { skip = false, skipVariants = false }: Skips,
+): void {
   describe(`failover with ${product}`, { concurrency: 2, skip }, () => {
     for (const column of columns) {
       const tokens = column.hasTokens ? 'with expiring tokens' : 'without tokens'
       const place = column.isBalanced ? 'behind a load balancer' : 'in use'
       const name = `everything works again when the ${column.used} ${place} ${column.failure}, ${tokens}`
-      test(name, { timeout: 300_000 }, (t) => checkColumn(t, start, column))
+      test(name, { timeout: 300_000, skip: !column.hasTokens && skipVariants }, (t) => checkColumn(t, start, column))
     }
   })
 }
