@@ -179,7 +179,7 @@ test('deleting all pods by label does not deadlock', { skip: skipLong }, async (
   assert.deepEqual(await eventsSince(from, 'MemberAdded', 'MemberRemoved', 'MemberReplaced'), [])
 })
 
-test('the cluster recovers with its data after all members are killed at once', { skip }, async (t) => {
+test('the cluster recovers with its data after all members are killed at once', { skip: skipLong }, async (t) => {
   t.diagnostic(
     `longest time without a write so far: ${Math.round(set().journal.longestGapMs)} ms (while scaled to zero)`,
   )

@@ -82,13 +82,16 @@ test('each member is defragmented, the leader last', { skip: skipLong }, async (
   )
 })
 
-test('helm upgrade keeps a replica count set by kubectl scale until replicaCount changes', { skip }, async () => {
+test('helm upgrade keeps a replica count set by kubectl scale', { skip }, async () => {
   const before = await secret('keelson-peer-tls')
   await release.plane.scale(4)
   await release.upgrade('service.annotations.example=one')
   assert.equal(await release.replicas(), 4)
   await release.plane.settled(4)
   assert.deepEqual(await secret('keelson-peer-tls'), before)
+})
+
+test('the replica count survives a change of policy, until replicaCount changes', { skip: skipLong }, async () => {
   // Upgrade twice, because only the second is compared with a manifest rendered for `external`.
   await release.upgrade('replicaPolicy=external')
   await release.upgrade('service.annotations.example=two')
