@@ -143,8 +143,8 @@ export const errorTable = {
   /** etcd returns this raw message, without its usual prefix, when a write times out while there is no leader. */
   DeadlineExceeded: { code: Code.DeadlineExceeded, text: 'context deadline exceeded' },
   /**
-   * The request was rejected before it had any effect, because the client has too many in flight. etcd's Go client
-   * retries a write only if the error has exactly this code and text.
+   * The request was rejected before it had any effect, because the client has too many in flight or this member cannot
+   * serve it. etcd's Go client retries a write only if the error has exactly this code and text.
    */
   Overloaded: { code: Code.Unavailable, text: 'there is no connection available' },
   ProposalDropped: { code: Code.Unknown, text: 'raft proposal dropped' },
@@ -184,6 +184,7 @@ export const errorTable = {
     code: Code.Unavailable,
     text: 'keelson: the disk of this member is not responding: try another member',
   },
+  CutOff: { code: Code.Unavailable, text: 'keelson: this member cannot reach a leader: try another member' },
   NoQuorum: {
     code: Code.Unavailable,
     text: 'keelson: this member has had no quorum since its start: it serves only endpoint status, member list --consistency=s and snapshot save',

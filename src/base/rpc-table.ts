@@ -52,6 +52,8 @@ export interface RpcProperties {
   readonly onLearner?: 'always' | 'ifSerializable'
   /** A member that restarted without a quorum serves the method, unless the request is linearizable. */
   readonly withoutQuorum?: true
+  /** The call is meant for the member that receives it, so a sick member does not send it to another. */
+  readonly isLocal?: true
   /** A stream that a stopping member lets finish. Other streams are closed. */
   readonly isFinite?: true
   /**
@@ -125,12 +127,12 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
   '/etcdserverpb.Lease/LeaseLeases':     { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
 
   '/etcdserverpb.Maintenance/Alarm':      { kind: 'admin', isReadOnly: false, recovery: 'repeat' },
-  '/etcdserverpb.Maintenance/Status':     { kind: 'read',  isReadOnly: true,  recovery: 'repeat', onLearner: 'always', withoutQuorum: true },
-  '/etcdserverpb.Maintenance/Defragment': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
-  '/etcdserverpb.Maintenance/Hash':       { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
-  '/etcdserverpb.Maintenance/HashKV':     { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
-  '/etcdserverpb.Maintenance/Snapshot':   { kind: 'admin', isReadOnly: true,  recovery: 'download', onLearner: 'always', isFinite: true, withoutQuorum: true },
-  '/etcdserverpb.Maintenance/MoveLeader': { kind: 'admin', isReadOnly: false, recovery: 'repeat' },
+  '/etcdserverpb.Maintenance/Status':     { kind: 'read',  isReadOnly: true,  recovery: 'repeat', onLearner: 'always', withoutQuorum: true, isLocal: true },
+  '/etcdserverpb.Maintenance/Defragment': { kind: 'admin', isReadOnly: false, recovery: 'wait', isLocal: true },
+  '/etcdserverpb.Maintenance/Hash':       { kind: 'read',  isReadOnly: true,  recovery: 'repeat', isLocal: true },
+  '/etcdserverpb.Maintenance/HashKV':     { kind: 'read',  isReadOnly: true,  recovery: 'repeat', isLocal: true },
+  '/etcdserverpb.Maintenance/Snapshot':   { kind: 'admin', isReadOnly: true,  recovery: 'download', onLearner: 'always', isFinite: true, withoutQuorum: true, isLocal: true },
+  '/etcdserverpb.Maintenance/MoveLeader': { kind: 'admin', isReadOnly: false, recovery: 'repeat', isLocal: true },
   '/etcdserverpb.Maintenance/Downgrade':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },
 
   '/etcdserverpb.Watch/Watch': { kind: 'read',  isReadOnly: true,  recovery: 'resume' },
@@ -142,11 +144,11 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
   '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo':      { kind: 'probe', isReadOnly: true,  recovery: 'resume', onLearner: 'always' },
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': { kind: 'probe', isReadOnly: true,  recovery: 'resume', onLearner: 'always' },
 
-  '/keelson.clients.Clients/ClientList':       { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
-  '/keelson.clients.Clients/ClientDisconnect': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
-  '/keelson.clients.Clients/Authors':          { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
+  '/keelson.clients.Clients/ClientList':       { kind: 'read',  isReadOnly: true,  recovery: 'repeat', isLocal: true },
+  '/keelson.clients.Clients/ClientDisconnect': { kind: 'admin', isReadOnly: false, recovery: 'wait', isLocal: true },
+  '/keelson.clients.Clients/Authors':          { kind: 'read',  isReadOnly: true,  recovery: 'repeat', isLocal: true },
 
-  '/keelson.diagnostics.Diagnostics/MemberReports': { kind: 'read', isReadOnly: true, recovery: 'repeat', onLearner: 'always', withoutQuorum: true },
+  '/keelson.diagnostics.Diagnostics/MemberReports': { kind: 'read', isReadOnly: true, recovery: 'repeat', onLearner: 'always', withoutQuorum: true, isLocal: true },
 
   '/keelson.explorer.Explorer/Tree':    { kind: 'read',  isReadOnly: true,  recovery: 'wait' },
   '/keelson.explorer.Explorer/Search':  { kind: 'read',  isReadOnly: true,  recovery: 'resume' },
@@ -161,14 +163,14 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
   '/keelson.quota.Quotas/QuotaList':   { kind: 'read',  isReadOnly: true,  recovery: 'repeat', onLearner: 'ifSerializable' },
   '/keelson.quota.Quotas/QuotaRemove': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
 
-  '/keelson.admin.Regions/RegionList':    { kind: 'read',  isReadOnly: true,  recovery: 'wait', onLearner: 'always', withoutQuorum: true },
+  '/keelson.admin.Regions/RegionList':    { kind: 'read',  isReadOnly: true,  recovery: 'wait', onLearner: 'always', withoutQuorum: true, isLocal: true },
   '/keelson.admin.Regions/RegionAdd':     { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/keelson.admin.Regions/RegionPromote': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/keelson.admin.Regions/RegionRemove':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },
 
-  '/keelson.scrub.Scrubber/Scrub': { kind: 'admin', isReadOnly: false, recovery: 'wait', onLearner: 'always' },
+  '/keelson.scrub.Scrubber/Scrub': { kind: 'admin', isReadOnly: false, recovery: 'wait', onLearner: 'always', isLocal: true },
 
-  '/keelson.replica.Replica/Status':  { kind: 'read',  isReadOnly: true,  recovery: 'wait' },
+  '/keelson.replica.Replica/Status':  { kind: 'read',  isReadOnly: true,  recovery: 'wait', isLocal: true },
   '/keelson.replica.Replica/Promote': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/keelson.replica.Replica/Feed':    { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/keelson.replica.Replica/Demote':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },

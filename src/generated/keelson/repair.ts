@@ -116,7 +116,7 @@ export function fromJsonConditionRequest(json: unknown, depth = 0): ConditionReq
 }
 
 export interface ConditionResponse {
-  /** A name from src/server/member/condition/permits.ts. */
+  /** The condition of the member's data, by its name in src/server/member/condition/permits.ts. */
   readonly condition: string
   readonly isLeader: boolean
   /** The end of the log. */
@@ -126,6 +126,8 @@ export interface ConditionResponse {
   readonly entryChecksum: number
   /** The caller has compared its history with the state that this member runs on now. */
   readonly hasCompared: boolean
+  /** The member asks its clients to use other members. */
+  readonly isSick: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -136,6 +138,7 @@ export interface ConditionResponseInit {
   readonly entryTerm?: number | undefined
   readonly entryChecksum?: number | undefined
   readonly hasCompared?: boolean | undefined
+  readonly isSick?: boolean | undefined
 }
 
 export const ConditionResponse: Codec<ConditionResponse, ConditionResponseInit> = {
@@ -188,6 +191,9 @@ export function sizeConditionResponse(m: ConditionResponseInit): number {
   if (m.hasCompared !== undefined && m.hasCompared) {
     bytes += 1 + 1
   }
+  if (m.isSick !== undefined && m.isSick) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -217,6 +223,10 @@ export function writeConditionResponse(m: ConditionResponseInit, buffer: Buffer,
     buffer[at++] = 48
     at = writeBool(buffer, at, m.hasCompared)
   }
+  if (m.isSick !== undefined && m.isSick) {
+    buffer[at++] = 56
+    at = writeBool(buffer, at, m.isSick)
+  }
   return at
 }
 
@@ -227,6 +237,7 @@ const fieldsOfConditionResponse: FieldNames = {
   4: 'entry_term',
   5: 'entry_checksum',
   6: 'has_compared',
+  7: 'is_sick',
 }
 
 export function readConditionResponse(r: Reader): ConditionResponse {
@@ -236,6 +247,7 @@ export function readConditionResponse(r: Reader): ConditionResponse {
   let entryTerm: number = 0
   let entryChecksum: number = 0
   let hasCompared: boolean = false
+  let isSick: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -258,11 +270,14 @@ export function readConditionResponse(r: Reader): ConditionResponse {
       case 48:
         hasCompared = r.bool()
         break
+      case 56:
+        isSick = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.repair.ConditionResponse', fieldsOfConditionResponse)
     }
   }
-  return { condition, isLeader, lastIndex, entryTerm, entryChecksum, hasCompared }
+  return { condition, isLeader, lastIndex, entryTerm, entryChecksum, hasCompared, isSick }
 }
 
 export function createConditionResponse(init?: ConditionResponseInit): ConditionResponse {
@@ -273,6 +288,7 @@ export function createConditionResponse(init?: ConditionResponseInit): Condition
     entryTerm: init?.entryTerm ?? 0,
     entryChecksum: init?.entryChecksum ?? 0,
     hasCompared: init?.hasCompared ?? false,
+    isSick: init?.isSick ?? false,
   }
 }
 
@@ -284,6 +300,7 @@ export function toJsonConditionResponse(m: ConditionResponseInit, _lists?: Lists
   if (m.entryTerm !== undefined && m.entryTerm !== 0) json['entry_term'] = String(m.entryTerm)
   if (m.entryChecksum !== undefined && m.entryChecksum !== 0) json['entry_checksum'] = m.entryChecksum
   if (m.hasCompared !== undefined && m.hasCompared) json['has_compared'] = m.hasCompared
+  if (m.isSick !== undefined && m.isSick) json['is_sick'] = m.isSick
   return json
 }
 
@@ -300,6 +317,7 @@ export function fromJsonConditionResponse(json: unknown, depth = 0): ConditionRe
       'keelson.repair.ConditionResponse.entry_checksum',
     ),
     hasCompared: fromBool(pick(from, 'has_compared', 'hasCompared'), 'keelson.repair.ConditionResponse.has_compared'),
+    isSick: fromBool(pick(from, 'is_sick', 'isSick'), 'keelson.repair.ConditionResponse.is_sick'),
   }
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { FakeCall, FakeStream, FakeTimers, fakeMemberPort, type Overrides } from '../../../test/support/fakes/api.ts'
+import { RequestError } from '../../base/errors.ts'
 import { KvService, RangeRequest } from '../../generated/etcdserverpb/kv.ts'
 import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { WatchService } from '../../generated/etcdserverpb/watch.ts'
@@ -116,22 +117,22 @@ const unaryRows: readonly {
 for (const { name, method, request, backend, metadata, want } of unaryRows) {
   test(`admission: ${name}: ${want ?? 'passes'}`, () => {
     const { admission } = gate(backend)
-    assert.equal(admission.unary(method, request, new FakeCall(metadata))?.reason, want)
+    assert.equal(reasonOf(admission.unary(method, request, new FakeCall(metadata))), want)
   })
 }
 
 test('calls are counted by client API version', () => {
   const { admission, seen } = gate()
-  admission.unary(put, undefined, new FakeCall({ 'client-api-version': '3.7' }))
-  admission.unary(put, undefined, new FakeCall())
-  admission.stream(watch, new FakeStream({ 'client-api-version': '3.6' }))
+  void admission.unary(put, undefined, new FakeCall({ 'client-api-version': '3.7' }))
+  void admission.unary(put, undefined, new FakeCall())
+  void admission.stream(watch, new FakeStream({ 'client-api-version': '3.6' }))
   assert.deepEqual(seen, ['unary 3.7', 'unary unknown', 'stream 3.6'])
 })
 
 test('a learner serves snapshot streams but not watch streams', () => {
   const { admission } = gate({ isLearner: true })
-  assert.equal(admission.stream(watch, new FakeStream())?.reason, 'NotSupportedForLearner')
-  assert.equal(admission.stream(snapshot, new FakeStream())?.reason, undefined)
+  assert.equal(reasonOf(admission.stream(watch, new FakeStream())), 'NotSupportedForLearner')
+  assert.equal(reasonOf(admission.stream(snapshot, new FakeStream())), undefined)
 })
 
 test('a stream that requires a leader is closed after three consecutive election timeouts without one', () => {
@@ -158,7 +159,7 @@ test('a stream that requires a leader is closed after three consecutive election
 test('a closed stream is no longer tracked', () => {
   const { admission, timers } = gate()
   const stream = new FakeStream({ hasleader: 'true' })
-  admission.stream(watch, stream)
+  void admission.stream(watch, stream)
   stream.cancel()
   timers.pass(1_000)
   assert.equal(timers.waiting, 0)
@@ -167,11 +168,15 @@ test('a closed stream is no longer tracked', () => {
 test('stop closes long-lived streams, lets a snapshot finish, and rejects new calls', () => {
   const { admission } = gate()
   const [endless, finite] = [new FakeStream(), new FakeStream()]
-  admission.stream(watch, endless)
-  admission.stream(snapshot, finite)
+  void admission.stream(watch, endless)
+  void admission.stream(snapshot, finite)
   admission.stop()
   assert.equal(endless.failure?.message, 'etcdserver: server stopped')
   assert.equal(finite.ended, false)
-  assert.equal(admission.unary(put, undefined, new FakeCall())?.reason, 'Stopped')
-  assert.equal(admission.stream(watch, new FakeStream())?.reason, 'Stopped')
+  assert.equal(reasonOf(admission.unary(put, undefined, new FakeCall())), 'Stopped')
+  assert.equal(reasonOf(admission.stream(watch, new FakeStream())), 'Stopped')
 })
+
+function reasonOf(rejection: unknown): unknown {
+  return rejection instanceof RequestError ? rejection.reason : rejection
+}

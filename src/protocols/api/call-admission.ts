@@ -5,6 +5,8 @@
  * 3. The client API version is valid UTF-8.
  * 4. There is a leader, if the call requires one.
  *
+ * Before step 3, a member that is stalled or cut off sends the call to another member (`outage.ts`).
+ *
  * Open streams are tracked. A stream that requires a leader is closed after three consecutive election timeouts without
  * one, and long-lived streams are closed when the member stops.
  */
@@ -13,7 +15,9 @@ import { RequestError } from '../../base/errors.ts'
 import { rpcTable } from '../../base/rpc-table.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
 import type { MemberPort } from './member-port.ts'
-import type { CallContext, CallInterceptor, Observer, ResponseStream, Timer, Timers } from './service.ts'
+import { requiresLeader, toRetryable } from './outage.ts'
+import { OutageAdmission } from './outage-admission.ts'
+import type { CallContext, CallInterceptor, Observer, Rejection, ResponseStream, Timer, Timers } from './service.ts'
 
 /** Streams that require a leader close after this many consecutive checks, one per election timeout, find no leader. */
 const maxChecksWithoutLeader = 3
@@ -26,8 +30,9 @@ export class CallAdmission implements CallInterceptor {
   readonly #backend: MemberPort
   readonly #observer: Pick<Observer, 'onClientRequest'>
   readonly #leaderLossMonitor: LeaderLossMonitor
-  /** Maps each long-lived stream to its method path. */
-  readonly #longLivedStreams = new Map<OpenStream, string>()
+  readonly #timers: Timers
+  readonly #longLivedStreams = new Map<OpenStream, MethodDefinition>()
+  #outageAdmission: OutageAdmission | undefined
   #stopped = false
   /** Nearly all calls send the same `client-api-version`, so it is validated once. */
   #lastValidApiVersion = ''
@@ -36,28 +41,29 @@ export class CallAdmission implements CallInterceptor {
 
   constructor(backend: MemberPort, timers: Timers, observer: Pick<Observer, 'onClientRequest'>) {
     this.#backend = backend
+    this.#timers = timers
     this.#observer = observer
     this.#leaderLossMonitor = new LeaderLossMonitor(backend, timers)
   }
 
-  unary(definition: MethodDefinition, request: unknown, call: CallContext): RequestError | undefined {
+  unary(definition: MethodDefinition, request: unknown, call: CallContext): Rejection | undefined {
     if (this.#stopped) return new RequestError('Stopped')
     const unavailable = this.#checkAvailable(definition, request, call)
     if (unavailable !== undefined) return unavailable
     if (!this.#isCapable()) return new RequestError('NotCapable')
     if (this.#backend.isLearner && !learnerServes(definition, request))
       return new RequestError('NotSupportedForLearner')
-    return this.#checkMetadata('unary', call)
+    return this.#checkOutage(definition, request, call) ?? this.#checkMetadata('unary', call)
   }
 
-  stream(definition: MethodDefinition, stream: OpenStream): RequestError | undefined {
+  stream(definition: MethodDefinition, stream: OpenStream, request: unknown = {}): Rejection | undefined {
     if (this.#stopped) return new RequestError('Stopped')
     const unavailable = this.#checkAvailable(definition, {}, stream)
     if (unavailable !== undefined) return unavailable
     if (!this.#isCapable()) return new RequestError('NotCapable')
     if (this.#backend.isLearner && rpcTable.get(definition.path)?.onLearner !== 'always')
       return new RequestError('NotSupportedForLearner')
-    const rejection = this.#checkMetadata('stream', stream)
+    const rejection = this.#checkOutage(definition, request, stream) ?? this.#checkMetadata('stream', stream)
     if (rejection === undefined) this.#track(definition, stream)
     return rejection
   }
@@ -70,8 +76,34 @@ export class CallAdmission implements CallInterceptor {
 
   /** Closes long-lived streams. Their clients reconnect and resume. */
   interrupt(exceptPath?: string): void {
-    for (const [stream, path] of this.#longLivedStreams)
+    for (const [stream, { path }] of this.#longLivedStreams)
       if (path !== exceptPath) stream.end(new RequestError('Stopped'))
+  }
+
+  /** Call it when the member's outage may have changed. An open stream is then treated like a new one. */
+  onOutage(): void {
+    const { outage } = this.#backend
+    if (outage === undefined) {
+      this.#outageAdmission = undefined
+      return
+    }
+    this.#outageAdmission ??= new OutageAdmission(this.#backend, this.#timers)
+    for (const [stream, definition] of this.#longLivedStreams) {
+      const error = this.#outageAdmission.check(outage, definition, {}, stream)
+      if (error !== undefined) stream.end(error)
+    }
+  }
+
+  isStranded(connection: object): boolean {
+    return this.#outageAdmission?.stranded.has(connection) ?? false
+  }
+
+  #checkOutage(definition: MethodDefinition, request: unknown, call: CallContext): Rejection | undefined {
+    const admission = this.#outageAdmission
+    const outage = admission && this.#backend.outage
+    if (admission === undefined || outage === undefined) return undefined
+    const error = admission.check(outage, definition, request, call)
+    return error && admission.delay(outage, call, error)
   }
 
   #checkAvailable(definition: MethodDefinition, request: unknown, call: CallContext): RequestError | undefined {
@@ -84,7 +116,7 @@ export class CallAdmission implements CallInterceptor {
   #track(definition: MethodDefinition, stream: OpenStream): void {
     if (requiresLeader(stream)) this.#leaderLossMonitor.add(stream)
     if (rpcTable.get(definition.path)?.isFinite) return
-    this.#longLivedStreams.set(stream, definition.path)
+    this.#longLivedStreams.set(stream, definition)
     stream.onEnd(() => this.#longLivedStreams.delete(stream))
   }
 
@@ -120,24 +152,15 @@ function isInspection({ path }: MethodDefinition): boolean {
   return kind === 'probe' || (kind === 'read' && withoutQuorum === true)
 }
 
-/** etcd's Go client sends a write to another member only after the text of `Overloaded`. */
-function toRetryable({ path }: MethodDefinition, error: RequestError): RequestError {
-  return rpcTable.get(path)?.isReadOnly ? error : new RequestError('Overloaded')
-}
-
 function learnerServes(definition: MethodDefinition, request: unknown): boolean {
   const onLearner = rpcTable.get(definition.path)?.onLearner
   if (onLearner === 'always') return true
   return onLearner === 'ifSerializable' && (request as { readonly serializable: boolean }).serializable
 }
 
-function requiresLeader(call: CallContext): boolean {
-  return call.metadata('hasleader') === 'true'
-}
-
 /** True if this member has a leader and keeps up with it. A lagging member could not show new writes to clients. */
 function isFollowingLeader(backend: MemberPort): boolean {
-  return backend.hasLeader() && !backend.isBlockedByDisk()
+  return backend.hasLeader() && !backend.isBlockedByDisk() && backend.outage === undefined
 }
 
 /** Closes streams that require a leader when there is none. It polls only while such a stream is open. */

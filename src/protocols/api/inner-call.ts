@@ -46,6 +46,7 @@ export class DelegatingCall<Caller extends CallContext = CallContext> {
 }
 
 class InnerCall<Response> extends DelegatingCall implements UnaryCall<Response> {
+  readonly isInner = true
   readonly reply: (response: Response) => void
   readonly fail: (error: unknown) => void
 

@@ -38,10 +38,19 @@ export interface Call extends CallOrigin {
   readonly canceled: boolean
   /** Set on the member's own calls and the controller's, which have root's permissions. No transport sets it. */
   readonly isTrusted?: true
+  /** Set on one step of a call, whose earlier steps may have taken effect. */
+  readonly isInner?: true
   /** Undefined if the response must be in memory whole. See `UnaryCall`. */
   readonly replyInChunks?: unknown
   /** Set before the call is handled, if the call is traced. */
   span?: Span | undefined
+}
+
+/** A member's disk or network keeps it from serving the requests that need a quorum. */
+export interface Outage {
+  readonly reason: 'DiskStalled' | 'CutOff'
+  /** True if another member is known to serve. */
+  readonly hasServingPeer: boolean
 }
 
 /** Receives a request's error or result. Called exactly once, and never synchronously. */
@@ -90,6 +99,8 @@ export interface Identity {
 
 /** Authentication for the services. Methods named after an RPC read local state, so the caller must linearize first. */
 export interface AuthPort {
+  /** True if this member must catch up before it can validate the call's token. */
+  isTokenAhead?(call: Call): boolean
   readonly enabled: boolean
   /**
    * Returns an error if the call is denied. Returns a promise if this member must first catch up to validate the token.
@@ -262,6 +273,9 @@ export interface MemberPort {
   readonly installing?: Promise<void> | undefined
   /** True if damage keeps this member from serving, or if it has damage and a peer is known that has none. */
   readonly isUnfit?: boolean
+  readonly outage?: Outage | undefined
+  /** Set while a member that serves should get no new clients. */
+  readonly unreadyReason?: string | undefined
   /** Returns an error while this member serves nothing but its status. */
   checkAvailable?(): RequestError | undefined
   /** True after a failed disk write: every write is rejected. */

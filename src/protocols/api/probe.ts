@@ -1,4 +1,5 @@
 /** The member operations that health checks use. */
+import { RequestError } from '../../base/errors.ts'
 import { RangeRequest } from '../../generated/etcdserverpb/kv.ts'
 import type { Alarm, Call, MemberPort } from './member-port.ts'
 import type { Timers } from './service.ts'
@@ -11,6 +12,8 @@ export interface Probe {
   isReadOnly(): boolean
   /** Damage alone does not fail a check, because every member may have some. */
   isUnfit(): boolean
+  /** See `MemberPort.unreadyReason`. */
+  unreadyReason?(): string | undefined
   /** Needs a quorum, and has its own timeout. Both reads reject with the error that a client would get. */
   linearizableRead(): Promise<void>
   serializableRead(): Promise<void>
@@ -31,10 +34,12 @@ export function createProbe(backend: MemberPort, timers: Timers): Probe {
     alarms: () => (backend.installing === undefined ? backend.maintenance.alarms() : []),
     isReadOnly: () => backend.isReadOnly(),
     isUnfit: () => backend.isUnfit === true,
+    unreadyReason: () => backend.unreadyReason,
     hasLeader: () => backend.hasLeader(),
     isLearner: () => backend.isLearner,
     serializableRead,
     linearizableRead: async () => {
+      if (backend.outage !== undefined) throw new RequestError(backend.outage.reason)
       const call: Call = {
         deadlineMs: timers.nowMs() + backend.limits.requestTimeoutMs,
         canceled: false,

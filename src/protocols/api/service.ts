@@ -161,9 +161,17 @@ export interface HostedService {
 
 /** Checks every call before its handler runs. Returning a failure rejects the call. */
 export interface CallInterceptor {
-  unary(definition: MethodDefinition, request: unknown, call: CallContext): Failure | undefined
+  unary(definition: MethodDefinition, request: unknown, call: CallContext): Rejection | undefined
   /** May also close the stream later, if the admission conditions stop holding. */
-  stream(definition: MethodDefinition, stream: ResponseStream<never>): Failure | undefined
+  stream(definition: MethodDefinition, stream: ResponseStream<never>, request?: unknown): Rejection | undefined
+}
+
+/** A promise delays the error, and never rejects. */
+export type Rejection = Failure | Promise<Failure>
+
+function reject(rejection: Rejection, fail: (failure: Failure) => void): void {
+  if (rejection instanceof Promise) void rejection.then(fail)
+  else fail(rejection)
 }
 
 /** Combines a service definition, its handlers and an interceptor. */
@@ -187,8 +195,9 @@ export function hostMethod(definition: MethodDefinition, handler: unknown, inter
       definition,
       handle: (stream) => {
         const rejection = interceptor.stream(definition, stream)
-        if (rejection === undefined) handle(stream)
-        else stream.end(rejection)
+        if (rejection === undefined) return handle(stream)
+        if (rejection instanceof Promise) stream.pause()
+        reject(rejection, (error) => stream.end(error))
       },
     }
   }
@@ -198,9 +207,9 @@ export function hostMethod(definition: MethodDefinition, handler: unknown, inter
       kind: 'serverStream',
       definition,
       handle: (request, stream) => {
-        const rejection = interceptor.stream(definition, stream)
+        const rejection = interceptor.stream(definition, stream, request)
         if (rejection === undefined) handle(request, stream)
-        else stream.end(rejection)
+        else reject(rejection, (error) => stream.end(error))
       },
     }
   }
@@ -211,7 +220,7 @@ export function hostMethod(definition: MethodDefinition, handler: unknown, inter
     handle: (request, call) => {
       const rejection = interceptor.unary(definition, request, call)
       if (rejection === undefined) handle(request, call)
-      else call.fail(rejection)
+      else reject(rejection, (error) => call.fail(error))
     },
   }
 }

@@ -63,7 +63,11 @@ export interface Services {
    * the new state.
    */
   onSnapshotInstall(): void
-  /** While the member rejects writes because of its disk, grpc.health.v1 reports NOT_SERVING. */
+  /** Call it when `MemberPort.outage` may have changed. Ends the streams and waits that belong at another member. */
+  onOutage(): void
+  /** True if, during the present outage, the connection has carried a call that needs another member. */
+  isStranded(connection: object): boolean
+  /** While the member rejects all writes, grpc.health.v1 reports NOT_SERVING. */
   setWritable(isWritable: boolean): void
 }
 
@@ -120,6 +124,11 @@ export function createServices(
       admission.interrupt(WatchService.methods.watch.path)
       lockQueue.interrupt()
     },
+    onOutage: () => {
+      admission.onOutage()
+      if (backend.outage?.hasServingPeer) lockQueue.interrupt()
+    },
+    isStranded: (connection) => admission.isStranded(connection),
     setWritable: (isWritable) => health.setServing(isWritable),
   }
 }

@@ -25,6 +25,7 @@ export interface HealthPort extends Probe {
 /** etcd lacks these checks. They are listed only when they fail, so that the output of a healthy member equals etcd's. */
 const writableCheck = 'disk_writable'
 const servingCheck = 'serving_clients'
+const keepingUpCheck = 'keeping_up'
 
 /**
  * Serves `GET /health`. `?serializable=true` skips checks that need other members, and `?exclude=NOSPACE` ignores that
@@ -88,6 +89,7 @@ const checksByProbe: Readonly<Record<'livez' | 'readyz', ReadonlyMap<string, Hea
     ['linearizable_read', (port) => getReadError(() => port.linearizableRead())],
     [writableCheck, async (port) => (port.isReadOnly() ? errorTable.DiskFailed.text : undefined)],
     [servingCheck, async (port) => (port.servesClients() ? undefined : 'the client port is not serving')],
+    [keepingUpCheck, async (port) => port.unreadyReason?.()],
     ['non_learner', async (port) => (port.isLearner() ? 'not supported for learner' : undefined)],
   ]),
 }
@@ -112,6 +114,7 @@ export async function serveProbe(
   const excluded = new Set(query.getAll('exclude'))
   if (!port.isReadOnly()) excluded.add(writableCheck)
   if (port.servesClients()) excluded.add(servingCheck)
+  if (port.unreadyReason?.() === undefined) excluded.add(keepingUpCheck)
   const checks = [...checksByProbe[probe]].filter(([name]) =>
     checkName === undefined ? !excluded.has(name) : name === checkName,
   )

@@ -18,18 +18,27 @@ import { logRejectedConnection, tlsHandshakeRecordType } from '../../platform/io
 import { httpServerOptions } from '../../platform/io/http-server-options.ts'
 import { listen } from '../../platform/io/listen.ts'
 import { createServer as createHttpServer } from '../../platform/io/node-http.ts'
+import { getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
 import { installTlsChecks } from '../../platform/tls/accept.ts'
 import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
 import type { Log } from '../api/service.ts'
 import { Http1Connection } from './http1-connection.ts'
+
+/** Which of the present connections to close gracefully. */
+export interface Dismissal {
+  /** Receives the `connection` of the calls. */
+  readonly selects: (connection: object) => boolean
+  /** HTTP/1 can announce a close only in a response, so closing an idle connection may fail a request on its way. */
+  readonly closesIdle: boolean
+}
 
 /** Accepts HTTP/2 connections. */
 export interface ConnectionHost {
   accept(connection: Duplex): void
   /** Sets the handler for non-gRPC requests over TLS. */
   setHttpHandler(listener: RequestListener): void
-  /** Closes the present connections gracefully, and keeps accepting new ones. */
-  dismiss?(): void
+  /** Sends GOAWAY on the selected connections, and keeps accepting new ones. */
+  dismiss?(selects: Dismissal['selects']): void
   drain(): Promise<void>
 }
 
@@ -92,6 +101,9 @@ export class ClientPort {
   /** Plaintext listeners, keyed by address. */
   readonly #plaintextListeners = new Map<string, PlaintextListener>()
   readonly #connections = new Set<Socket>()
+  /** By socket, the HTTP/1 response that is being sent, or `idle` between two requests. */
+  readonly #responses = new WeakMap<object, ServerResponse | 'idle'>()
+  readonly #dismissed = new WeakSet<object>()
   #draining = false
   #onEmpty: (() => void) | undefined
 
@@ -105,7 +117,9 @@ export class ClientPort {
         connectionsCheckingInterval: Math.min(this.#firstBytesTimeoutMs, checkIntervalMs),
       },
       (request, response) => {
-        if (this.#draining) response.setHeader('connection', 'close')
+        const socket = getUnderlyingConnection(request.socket)
+        this.#responses.set(socket, response)
+        if (this.#draining || this.#dismissed.has(socket)) response.setHeader('connection', 'close')
         this.#resumeAfterResponse(response)
         closeOnError(options.log, request.socket, () => options.http(request, response))
       },
@@ -116,6 +130,7 @@ export class ClientPort {
     })
     this.#http.on('clientError', (error, socket) => respondToClientError(error, asConnection(socket)))
     this.#http.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+      this.#responses.delete(getUnderlyingConnection(socket))
       closeOnError(options.log, socket, () => {
         if (!this.#draining && options.upgrade?.(request, socket, head) === true) asConnection(socket).startTunnel()
         else this.#replayWithoutUpgrade(request, socket, head)
@@ -160,6 +175,19 @@ export class ClientPort {
 
   get connectionCount(): number {
     return this.#connections.size
+  }
+
+  /** Asks clients to reconnect. An idle HTTP/1 connection is closed only if an earlier call has selected it too. */
+  dismiss({ selects, closesIdle }: Dismissal): void {
+    this.#options.grpc?.dismiss?.(selects)
+    for (const socket of this.#connections) {
+      const response = this.#responses.get(socket)
+      if (response === undefined || !selects(socket)) continue
+      if (response === 'idle') {
+        if (closesIdle && this.#dismissed.has(socket)) socket.destroySoon()
+      } else if (!response.headersSent) response.setHeader('connection', 'close')
+      this.#dismissed.add(socket)
+    }
   }
 
   /**
@@ -291,6 +319,7 @@ export class ClientPort {
   #resumeAfterResponse(response: ServerResponse): void {
     const connection = asConnection(response.req.socket)
     response.once('finish', () => {
+      this.#responses.set(getUnderlyingConnection(connection), 'idle')
       if (this.#draining) connection.end()
       else connection.onResponseSent()
     })

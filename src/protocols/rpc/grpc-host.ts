@@ -3,6 +3,7 @@
  * after it detects the protocol. Each call is counted when its status is sent, whether by a handler or by grpc-js.
  */
 import type { RequestListener } from 'node:http'
+import type { Http2Session } from 'node:http2'
 import type { Duplex } from 'node:stream'
 import {
   type ConnectionInjector,
@@ -36,6 +37,7 @@ export class GrpcHost {
   readonly #injector: ConnectionInjector
   readonly #options: GrpcHostOptions
   readonly #paths: ReadonlySet<string>
+  readonly #sessions = new Set<Http2Session>()
   #httpHandler: RequestListener | undefined
 
   constructor(options: GrpcHostOptions) {
@@ -76,6 +78,14 @@ export class GrpcHost {
     const http2Server = getHttp2Server(this.#server)
     enforcePingPolicy(http2Server, minTimeMs, () => options.timers.nowMs())
     closeDeadConnections(http2Server, options.timers)
+    http2Server.on('session', (session) => {
+      this.#sessions.add(session)
+      session.once('close', () => this.#sessions.delete(session))
+    })
+  }
+
+  dismiss(selects: (connection: object) => boolean): void {
+    for (const session of this.#sessions) if (selects(session)) session.close()
   }
 
   /** Accepts a plaintext or already decrypted HTTP/2 connection, with all its bytes unread. */

@@ -148,7 +148,7 @@ export class NativeHost {
   /** Sends GOAWAY and rejects new connections. Resolves once all connections have closed. */
   async drain(): Promise<void> {
     this.#draining = true
-    this.dismiss()
+    for (const connection of this.#connections.keys()) connection.drain()
     if (this.#connections.size > 0) {
       await new Promise<void>((resolve) => {
         this.#onEmpty = resolve
@@ -157,8 +157,11 @@ export class NativeHost {
     this.#deadlines.close()
   }
 
-  dismiss(): void {
-    for (const connection of this.#connections.keys()) connection.drain()
+  /** Spares a connection during its handshake, which could only be aborted. An HTTP request names the socket. */
+  dismiss(selects: (connection: object) => boolean): void {
+    for (const [connection, { session }] of this.#connections) {
+      if (connection.isEstablished && (selects(connection) || selects(session.socket ?? connection))) connection.drain()
+    }
   }
 
   /** Closes all connections immediately. */

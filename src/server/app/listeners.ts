@@ -4,23 +4,23 @@ import { isSecureScheme } from '../../base/address.ts'
 import { defined } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { errorTable } from '../../base/errors.ts'
-import { realClock, type Timer } from '../../platform/io/clock.ts'
+import { realClock } from '../../platform/io/clock.ts'
 import { connectionLimits } from '../../platform/io/connection-limit.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { metricsContentType } from '../../platform/telemetry/metrics.ts'
 import type { Services } from '../../protocols/api/services.ts'
 import { formatHealth, isLivenessProbe } from '../../protocols/http/health.ts'
 import { sendText } from '../../protocols/http/reply.ts'
-import { ClientPort, type ConnectionHost, canReusePort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
+import { ClientPort, canReusePort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
 import type { Url } from '../config/urls.ts'
 import type { MemberCondition } from '../member/condition/member-condition.ts'
 import type { ClientTls } from '../tls-policy/client-tls.ts'
+import { ClientDismissal } from './client-dismissal.ts'
 import type { Handlers } from './handlers.ts'
 import type { ProcessContext } from './process-context.ts'
 
 /** How long shutdown waits for in-flight requests. The whole shutdown should take less than five seconds. */
 const drainMs = 3_000
-const dismissIntervalMs = 1_000
 /** Scripts wait for this line of etcd's, after a start and after a recovery. */
 const readyMessage = 'ready to serve client requests'
 
@@ -39,8 +39,8 @@ export class Listeners {
   readonly #clients: readonly { readonly port: ClientPort; readonly urls: readonly Url[]; readonly traffic: string }[]
   /** A removal can stop a member that is still starting, and the next one needs the same ports. */
   #binding: Promise<BoundUrl[]> | undefined
-  readonly #grpc: ConnectionHost
-  #dismissing: Timer | undefined
+  readonly #dismissal: ClientDismissal
+  #servesReads = true
   #awaitsRecovery = false
   /** `binding`: the ports that are already open serve requests. */
   #phase: 'starting' | 'binding' | 'serving' = 'starting'
@@ -57,7 +57,13 @@ export class Listeners {
     }
     this.#context = context
     this.#services = services
-    this.#grpc = grpc
+    this.#dismissal = new ClientDismissal({
+      clock: realClock,
+      isStranded: services.isStranded,
+      dismiss: (dismissal) => {
+        for (const { port } of this.#clients) port.dismiss(dismissal)
+      },
+    })
     this.#console = handlers.console
     this.#logFields = { 'local-member-id': hexId(memberId) }
     const portOptions = {
@@ -121,25 +127,19 @@ export class Listeners {
     })
   }
 
-  /**
-   * Sends the clients of a member that serves only its status elsewhere. A client behind a load balancer has a single
-   * connection, and reaches another member only once that connection has closed.
-   */
+  /** Sends the clients elsewhere if the member's condition calls for it. */
   onCondition(condition: MemberCondition): void {
     if (this.#phase === 'starting' || this.#isStopped) return
     if (condition.needsRepair || condition.is('diskFailed')) this.#awaitsRecovery = true
-    else if (this.#awaitsRecovery && condition.is('healthy')) {
+    else if (this.#awaitsRecovery && condition.ofData === 'healthy') {
       this.#awaitsRecovery = false
       this.#context.logger.info(readyMessage)
     }
-    this.#services.setWritable(condition.isWritable)
-    if (condition.permits.reads) {
-      this.#dismissing?.cancel()
-      this.#dismissing = undefined
-    } else if (this.#dismissing === undefined) {
-      this.#services.interrupt()
-      this.#dismissing = realClock.every(dismissIntervalMs, () => this.#grpc.dismiss?.())
-    }
+    this.#services.setWritable(condition.isWritable && !condition.outage?.hasServingPeer)
+    this.#services.onOutage()
+    if (this.#servesReads && !condition.permits.reads) this.#services.interrupt()
+    this.#servesReads = condition.permits.reads
+    this.#dismissal.onCondition(condition)
   }
 
   async #bindClients(): Promise<BoundUrl[]> {
@@ -165,7 +165,7 @@ export class Listeners {
 
   async stopClients(): Promise<void> {
     this.#isStopped = true
-    this.#dismissing?.cancel()
+    this.#dismissal.stop()
     await Promise.allSettled([this.#binding])
     // Requests that arrive while the ports drain are still served, because a client cannot safely retry a rejected
     // write.

@@ -234,6 +234,14 @@ export class Host implements MemberPort {
     return this.#member === undefined ? new RequestError('Stopped') : this.#member.condition.check('reads')
   }
 
+  get outage(): MemberPort['outage'] {
+    return this.#member?.condition.outage
+  }
+
+  get unreadyReason(): string | undefined {
+    return this.#member?.availability.unreadyReason
+  }
+
   isReadOnly(): boolean {
     return this.#member?.isReadOnly() ?? false
   }

@@ -50,7 +50,8 @@ export class Maintenance implements MaintenancePort {
       errors.push(memberId === 0n ? `alarm:${name}` : `memberID:${memberId} alarm:${name}`)
     }
     for (const reason of condition.errors) errors.push(new RequestError(reason).message)
-    if (consensus.disk.isStalled && !condition.is('diskFailed')) errors.push(new RequestError('DiskStalled').message)
+    if (consensus.disk.isStalled && !condition.is('diskFailed') && !condition.is('stalled'))
+      errors.push(new RequestError('DiskStalled').message)
     if (this.#isDiverged) errors.push(new RequestError('ReplicaDiverged').message)
     this.#background.refreshSizes()
     const { sizes } = this.#background

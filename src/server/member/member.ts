@@ -21,6 +21,7 @@ import type { Access } from './access/access.ts'
 import type { KeyReads } from './access/key-reads.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
 import type { LogTruncator } from './background/log-truncator.ts'
+import { AvailabilityMonitor } from './condition/availability-monitor.ts'
 import type { MemberCondition } from './condition/member-condition.ts'
 import { mayDiffer, toDamage } from './condition/transitions.ts'
 import type { HistoryCheck } from './history/history-check.ts'
@@ -62,6 +63,7 @@ export class Member implements MemberPort {
   readonly resources: Resources
   readonly writes: WriteAdmission
   readonly condition: MemberCondition
+  readonly availability: AvailabilityMonitor
   readonly machine: StateMachine
   /** The durable part of the log, as far as it is in memory. */
   readonly storage: MemoryStorage
@@ -106,6 +108,7 @@ export class Member implements MemberPort {
     this.clusterId = parts.clusterId
     this.memberId = parts.memberId
     this.condition = parts.condition
+    this.availability = new AvailabilityMonitor(parts, (ids) => this.isQuorum(ids))
     this.machine = machine
     this.storage = parts.storage
     this.truncator = parts.truncator
@@ -231,6 +234,7 @@ export class Member implements MemberPort {
   async #stopWork(): Promise<void> {
     this.#stopping = true
     for (const timer of this.#timers) timer.cancel()
+    this.availability.stop()
     this.writes.stop()
     this.leases.lessor.stop()
     this.background.stop()
@@ -457,6 +461,7 @@ export class Member implements MemberPort {
 
   #onTick(): void {
     this.consensus.tick()
+    this.availability.tick()
     this.#services.stalled.tick()
   }
 

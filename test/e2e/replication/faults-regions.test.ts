@@ -21,7 +21,7 @@ test('a leading region whose disk hangs logs it, steps down and rejects requests
   await eventually('the member rejects writes', () =>
     leader.client.put('key', '').then(
       () => undefined,
-      (error: unknown) => /disk/.exec(String(error)) ?? undefined,
+      (error: unknown) => /disk|no connection available/.exec(String(error)) ?? undefined,
     ),
   )
   await leader.running.tell({ diskHangs: false })

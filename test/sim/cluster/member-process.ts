@@ -196,7 +196,10 @@ export class MemberProcess extends Process {
         checkWriteBehind(this.#world, this.#machine)
       },
       onFatal,
-      onStatus: (status) => this.#machine.repairs.onStatus(status),
+      onStatus: (status) => {
+        this.#machine.repairs.onStatus(status)
+        this.#services?.onOutage()
+      },
       onRemoved: () => void this.setTimer(removedLingerMs, () => this.#onRemoved()),
       onReplaced: () => this.#onReplaced(),
     }

@@ -35,7 +35,7 @@ export interface Profile {
   readonly workloads: readonly WorkloadName[]
   /** Probability that a member has `--enable-fast-path`, chosen at each start. */
   readonly fastPath: number
-  /** Enables C-Raft with this many regions. Only the repair scenarios and the recovery runs set it. */
+  /** Enables C-Raft with this many regions. A generated plan never sets it. */
   readonly regions?: number
   readonly wal: { readonly segmentBytes: number; readonly preparedBytes: number }
   readonly config: Partial<HostOptions['config']>

@@ -210,6 +210,10 @@ export class Connection {
     this.sender.windowUpdate(stream.id, bytes)
   }
 
+  get isEstablished(): boolean {
+    return this.#sawSettings
+  }
+
   /** Stops accepting new streams, and closes once the open ones finish. */
   drain(): void {
     if (this.#closed || this.#goAwayState !== 'no') return

@@ -167,8 +167,7 @@ export class Access implements AuthPort {
     return undefined
   }
 
-  /** True if this member must catch up before it can validate the call's token. */
-  #isTokenAhead(call: Call): boolean {
+  isTokenAhead(call: Call): boolean {
     const token = readToken(call)
     return token !== undefined && this.#options.tokens.isFromUnappliedEntry(token, this.#options.appliedIndex())
   }
@@ -189,7 +188,7 @@ export class Access implements AuthPort {
    * @param parent the request's span, if it is traced
    */
   propose(request: CommandRequest, call: Call, done: Done<unknown>, parent?: Span): void {
-    const first = this.#isTokenAhead(call) ? 'TokenAhead' : this.#checkCommand(request, call)
+    const first = this.isTokenAhead(call) ? 'TokenAhead' : this.#checkCommand(request, call)
     if (typeof first === 'object') this.#options.propose(request, done, first.caller, parent, call)
     else {
       this.#options.linearize((error) => {
@@ -254,7 +253,7 @@ export class Access implements AuthPort {
   }
 
   async *rangeStream<T>(call: Call, { key, rangeEnd }: KeyRange, get: () => AsyncIterable<T>): AsyncGenerator<T> {
-    if (this.#isTokenAhead(call)) await this.#catchUp()
+    if (this.isTokenAhead(call)) await this.#catchUp()
     const caller = this.#identifyCaller(call)
     throwIfFailed(this.#auth.checkRangeAccess(caller, 'read', key, rangeEnd))
     yield* get()
@@ -290,7 +289,7 @@ export class Access implements AuthPort {
         return value
       })
     }
-    return this.#isTokenAhead(call) ? this.#catchUp().then(read) : read()
+    return this.isTokenAhead(call) ? this.#catchUp().then(read) : read()
   }
 
   /** Fails a read if users or roles changed while it ran, because a permission may have been revoked. */
@@ -302,7 +301,7 @@ export class Access implements AuthPort {
 
   authorize(call: Call, need: RequiredPermission): RequestError | undefined | Promise<RequestError | undefined> {
     if (!this.#auth.enabled) return undefined
-    if (!this.#isTokenAhead(call)) return this.#authorizeNow(call, need)
+    if (!this.isTokenAhead(call)) return this.#authorizeNow(call, need)
     return this.#catchUp().then(
       () => this.#authorizeNow(call, need),
       (error: unknown) => {

@@ -28,3 +28,14 @@ export const findings = {
   alarm: { kind: 'corruptAlarm', isActive: true },
   disarmed: { kind: 'corruptAlarm', isActive: false },
 } as const satisfies Record<string, Finding>
+
+/** The findings that say nothing about the member's data. */
+export const sickFindings = {
+  stalled: { kind: 'availability', availability: 'stalled', hasServingPeer: true },
+  cutOff: { kind: 'availability', availability: 'cutOff', hasServingPeer: true },
+  isolated: { kind: 'availability', availability: 'isolated', hasServingPeer: false },
+  recovering: { kind: 'availability', availability: 'recovering', hasServingPeer: false },
+  available: { kind: 'availability', availability: 'available', hasServingPeer: false },
+  slow: { kind: 'slow', cause: 'disk' },
+  fast: { kind: 'slow', cause: undefined },
+} as const satisfies Record<string, Finding>

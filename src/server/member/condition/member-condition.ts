@@ -1,4 +1,5 @@
 import { type Reason, RequestError } from '../../../base/errors.ts'
+import type { Outage } from '../../../protocols/api/member-port.ts'
 import { type Condition, errorOf, findDenial, type Permits, permitsOf } from './permits.ts'
 import { type Action, conditionsOf, type Facts, type Finding, initialFacts, seeksHelp, step } from './transitions.ts'
 
@@ -21,6 +22,17 @@ export class MemberCondition {
     return this.#conditions[0]
   }
 
+  /** The worst condition of the member's data. Repairs go by it, and release 0.5 knows no other conditions. */
+  get ofData(): Condition {
+    return conditionsOf({ ...this.#facts, availability: 'available', slowCause: undefined })[0]
+  }
+
+  get outage(): Outage | undefined {
+    const { availability, hasServingPeer } = this.#facts
+    if (availability === 'available' || availability === 'recovering') return undefined
+    return { reason: availability === 'stalled' ? 'DiskStalled' : 'CutOff', hasServingPeer }
+  }
+
   get permits(): Permits {
     return this.#permits
   }
@@ -38,7 +50,7 @@ export class MemberCondition {
     return this.#facts.state === 'halted' || this.#facts.state === 'haltedAlone'
   }
 
-  /** True if the member admits calls, and its loop accepts proposals. gRPC's health service reports this. */
+  /** True if the member admits calls, and its loop accepts proposals. */
   get isWritable(): boolean {
     return this.#permits.reads && this.checkProposal() === undefined
   }

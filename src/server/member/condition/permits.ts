@@ -12,6 +12,8 @@ export interface Permits {
   readonly reads: boolean
   /** Serves writes and linearizable reads, as far as its disk allows. */
   readonly serves: boolean
+  /** Keeps its clients' connections. Without this permit, a member asks them to reconnect, and is not ready. */
+  readonly keepsClients: boolean
   /** As the leader, expires leases, compacts, and exchanges data with another cluster. */
   readonly maintains: boolean
   /** Sends a snapshot to a member that is behind. That member first compares its own state with the sender's. */
@@ -41,24 +43,35 @@ const _ = false
  *   damaged       a part of the state cannot be read
  *   suspect       a scrub found another hash than a peer's, or the member has a CORRUPT alarm
  *   uncompared    the member has started, and has not yet compared its history
+ *   stalled       the disk does not respond, and the others commit without it
+ *   cutOff        the member reaches no leader, and a peer serves
+ *   isolated      the member reaches no quorum, and cannot tell whether the others have one
+ *   slow          the disk, the links or the CPU are much slower than those of a healthy majority
+ *   recovering    the member was stalled, cut off or isolated a moment ago
  *   unconfirmed   no voter differs, but too few could be compared
  *
- * The last two send snapshots, because a leader may have no quorum, and so no comparison, until a follower catches up.
+ * `uncompared` and `unconfirmed` send snapshots, because a leader may have no quorum, and so no comparison, until a
+ * follower catches up. The five between them say nothing about the data, so they restrict neither Raft nor a repair.
  */
 // biome-ignore format: one row per condition
 export const conditionTable = {
-  outvoted:    { votes: _, applies: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
-  stateless:   { votes: _, applies: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
-  abstaining:  { votes: _, applies: Y, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
-  halted:      { votes: Y, applies: _, leads: _, reads: _, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
-  haltedAlone: { votes: Y, applies: _, leads: Y, reads: Y, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
-  diskFailed:  { votes: _, applies: Y, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'DiskFailed' },
-  disputed:    { votes: Y, applies: Y, leads: Y, reads: Y, serves: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
-  damaged:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
-  suspect:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, maintains: Y, sendsSnapshot: _, repairs: _ },
-  uncompared:  { votes: Y, applies: Y, leads: Y, reads: _, serves: _, maintains: Y, sendsSnapshot: Y, repairs: _ },
-  unconfirmed: { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, maintains: Y, sendsSnapshot: Y, repairs: _ },
-  healthy:     { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, maintains: Y, sendsSnapshot: Y, repairs: Y },
+  outvoted:    { votes: _, applies: _, leads: _, reads: _, serves: _, keepsClients: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
+  stateless:   { votes: _, applies: _, leads: _, reads: _, serves: _, keepsClients: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  abstaining:  { votes: _, applies: Y, leads: _, reads: _, serves: _, keepsClients: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
+  halted:      { votes: Y, applies: _, leads: _, reads: _, serves: _, keepsClients: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  haltedAlone: { votes: Y, applies: _, leads: Y, reads: Y, serves: _, keepsClients: Y, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  diskFailed:  { votes: _, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'DiskFailed' },
+  disputed:    { votes: Y, applies: Y, leads: Y, reads: Y, serves: _, keepsClients: Y, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
+  damaged:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
+  suspect:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: _, repairs: _ },
+  uncompared:  { votes: Y, applies: Y, leads: Y, reads: _, serves: _, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: _ },
+  stalled:     { votes: Y, applies: Y, leads: _, reads: Y, serves: _, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, error: 'DiskStalled' },
+  cutOff:      { votes: Y, applies: Y, leads: _, reads: Y, serves: _, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, error: 'CutOff' },
+  isolated:    { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y },
+  slow:        { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y },
+  recovering:  { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y },
+  unconfirmed: { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: Y, repairs: _ },
+  healthy:     { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: Y, repairs: Y },
 } as const satisfies Record<string, Row>
 
 export type Condition = keyof typeof conditionTable
@@ -88,6 +101,7 @@ export function permitsOf(conditions: readonly Condition[]): Permits {
     leads: has('leads'),
     reads: has('reads'),
     serves: has('serves'),
+    keepsClients: has('keepsClients'),
     maintains: has('maintains'),
     sendsSnapshot: has('sendsSnapshot'),
     repairs: has('repairs'),

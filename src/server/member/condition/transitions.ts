@@ -25,6 +25,9 @@ export function toDamage(error: Error): Damage {
   return { message: error.message, mayPass: isReadError(error) }
 }
 
+export type Availability = 'available' | 'stalled' | 'cutOff' | 'isolated' | 'recovering'
+export type SlowCause = 'disk' | 'link' | 'cpu'
+
 export type Finding =
   | { readonly kind: 'stateless' | 'damaged'; readonly damage: Damage }
   | { readonly kind: 'halted'; readonly damage: Damage; readonly isSoleVoter: boolean }
@@ -40,6 +43,9 @@ export type Finding =
   /** The result of a scrub's comparison. */
   | { readonly kind: 'hashCompared'; readonly differs: boolean }
   | { readonly kind: 'corruptAlarm'; readonly isActive: boolean }
+  | { readonly kind: 'availability'; readonly availability: Availability; readonly hasServingPeer: boolean }
+  /** Without a cause, the member is no longer slow. */
+  | { readonly kind: 'slow'; readonly cause: SlowCause | undefined }
 
 export type Action =
   | { readonly kind: 'reportDamage' }
@@ -64,6 +70,10 @@ export interface Facts {
   readonly hasOtherHash: boolean
   readonly hasCorruptAlarm: boolean
   readonly hasDiskFailed: boolean
+  readonly availability: Availability
+  /** True if this member cannot serve, and has evidence that another member does. */
+  readonly hasServingPeer: boolean
+  readonly slowCause: SlowCause | undefined
 }
 
 export const initialFacts: Facts = {
@@ -73,6 +83,9 @@ export const initialFacts: Facts = {
   hasOtherHash: false,
   hasCorruptAlarm: false,
   hasDiskFailed: false,
+  availability: 'available',
+  hasServingPeer: false,
+  slowCause: undefined,
 }
 
 type Transitions<T extends string> = Readonly<Record<T, readonly T[]>>
@@ -96,7 +109,8 @@ const historyTransitions: Transitions<Facts['history']> = {
 
 /** The worst is first. `healthy` is listed only on its own. */
 export function conditionsOf(facts: Facts): readonly [Condition, ...Condition[]] {
-  const holding = new Set<string>([facts.state, facts.history])
+  const holding = new Set<string>([facts.state, facts.history, facts.availability])
+  if (facts.slowCause !== undefined) holding.add('slow')
   if (facts.hasDiskFailed) holding.add('diskFailed')
   if (facts.hasOtherHash || facts.hasCorruptAlarm) holding.add('suspect')
   const [worst = 'healthy', ...others] = allConditions.filter((condition) => holding.has(condition))
@@ -149,6 +163,10 @@ function changesOf(before: Facts, finding: Finding): Partial<Facts> {
       return { hasOtherHash: finding.differs }
     case 'corruptAlarm':
       return { hasCorruptAlarm: finding.isActive }
+    case 'availability':
+      return { availability: finding.availability, hasServingPeer: finding.hasServingPeer }
+    case 'slow':
+      return { slowCause: finding.cause }
   }
 }
 

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { BrokenInvariant } from '../../../base/assert.ts'
-import { findings } from './findings.fixture.ts'
+import { findings, sickFindings } from './findings.fixture.ts'
 import { allConditions, type Permits, permitsOf } from './permits.ts'
 import { awaitsFiles, conditionsOf, type Facts, type Finding, initialFacts, seeksHelp, step } from './transitions.ts'
 
@@ -54,6 +54,12 @@ const canCompare = (state: State): boolean => permits(state).applies && permits(
 const waysOut: Record<string, (state: State) => State | false> = {
   'the start check finds a majority': (state) => isAbstaining(state) && report(state, findings.admitted),
   'the history check finds a majority': (state) => canCompare(state) && report(state, findings.agreed),
+  'the disk and a quorum respond': (state) =>
+    state.facts.availability !== 'available' &&
+    canCompare(state) &&
+    report(state, state.facts.availability === 'recovering' ? sickFindings.available : sickFindings.recovering),
+  'the member is as fast as its peers': (state) =>
+    state.facts.slowCause !== undefined && canCompare(state) && report(state, sickFindings.fast),
   'the repair loop starts a scrub': (state) =>
     seeksHelp(state.facts) && canCompare(state) && state.facts.state === 'intact' && report(state, findings.sameHash),
   'the files are readable again': (state) =>
@@ -101,7 +107,22 @@ function becomesHealthy(state: State): boolean {
   return reached.some(({ facts }) => conditionsOf(facts)[0] === 'healthy')
 }
 
-const reachable = walk([start(false), start(true)], afterAnyFinding)
+const dataStates = walk([start(false), start(true)], afterAnyFinding)
+/** Sickness is independent of the other facts, so one state stands for each combination of conditions. */
+const samples = [...new Map(dataStates.toReversed().map((state) => [conditionsOf(state.facts).join(), state])).values()]
+const sickStates = walk(samples, (state) => Object.values(sickFindings).map((finding) => report(state, finding)))
+const reachable = [...dataStates, ...sickStates]
+
+test('a sick member is neither stopped, repaired nor marked, and keeps its part in Raft', () => {
+  for (const state of sickStates) {
+    for (const finding of Object.values(sickFindings)) {
+      const { facts, actions } = step(state.facts, finding)
+      const [before, after] = [permits(state), permitsOf(conditionsOf(facts))]
+      assert.deepEqual([actions, seeksHelp(facts)], [[], seeksHelp(state.facts)])
+      for (const permit of ['votes', 'applies', 'reads'] as const) assert.equal(after[permit], before[permit])
+    }
+  }
+})
 
 test('the walk reaches every condition', () => {
   assert.deepEqual(new Set(reachable.map(({ facts }) => conditionsOf(facts)[0])), new Set(allConditions))
@@ -120,7 +141,7 @@ test('each decision has its runbook', () => {
 })
 
 test('no finding restores a permit without which the loop has dropped work', () => {
-  for (const state of reachable.filter((each) => !isAbstaining(each))) {
+  for (const state of dataStates.filter((each) => !isAbstaining(each))) {
     for (const permit of ['votes', 'applies'] as const) {
       const isRestored = !permits(state)[permit] && afterAnyFinding(state).some((next) => permits(next)[permit])
       assert.ok(!isRestored, `${permit} in ${JSON.stringify(state)}`)

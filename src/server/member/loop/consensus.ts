@@ -30,7 +30,7 @@ import type { Message } from '../../../consensus/raft/message.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { ProposeResult, Role } from '../../../consensus/raft/ready.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
-import { type CommandRequest, toPromise } from '../../../protocols/api/member-port.ts'
+import { type Call, type CommandRequest, toPromise } from '../../../protocols/api/member-port.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
@@ -90,6 +90,8 @@ export class Consensus {
   earlyCommitIndex = 0
   leader = 0n
   role: Role = 'follower'
+  /** The number of heartbeats received. */
+  heartbeats = 0
   /** Metric: leader changes observed. */
   leaderChanges = 0
   /** Metric: elections that this member started, excluding pre-votes. */
@@ -187,8 +189,21 @@ export class Consensus {
   }
 
   /** See `Proposer.propose`. */
-  propose(request: CommandRequest, finish: Finish, caller?: Caller, parent?: Span): void {
-    this.proposer.propose(request, finish, caller, parent)
+  propose(request: CommandRequest, finish: Finish, caller?: Caller, parent?: Span, call?: Call): void {
+    this.proposer.propose(request, finish, caller, parent, call)
+  }
+
+  /** Fails those of the clients' waiting requests that have had no effect, and for which `findError` returns an error. */
+  withdrawRequests(findError: (call: Call, kind: 'read' | 'write') => RequestError | undefined): void {
+    this.proposer.withdraw((call) => findError(call, 'write'))
+    this.#options.reads.withdraw((call) => findError(call, 'read'))
+  }
+
+  /** Asks for a read index that no read waits for. See `LinearizableReads.takeLatestIndex`. */
+  probeQuorum(): void {
+    if (this.#stopped || this.leader === 0n) return
+    this.#node.readIndex(this.#options.reads.newContext())
+    this.#schedule()
   }
 
   /** Calls `finish` once the local state includes everything committed at the time of the call. */
@@ -366,6 +381,7 @@ export class Consensus {
     const { spans, onHeartbeatResponse } = this.#options
     if (message.type === 'MsgHeartbeatResp') onHeartbeatResponse?.(message)
     else if (message.type === 'MsgHeartbeat') {
+      this.heartbeats++
       this.#announcedIndex = message.index
       this.#leaderlessTicks = 0
     } else if (message.type === 'MsgApp' && !this.#isHalted)

@@ -30,7 +30,7 @@ import type { RequestError } from '../../../base/errors.ts'
 import { Slab } from '../../../base/slab.ts'
 import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { Call, CommandRequest } from '../../../protocols/api/member-port.ts'
 import {
   buildCommandPrefix,
   hasProposalId,
@@ -60,6 +60,8 @@ export interface Proposal extends PendingRequest {
   finish: Finish
   /** The `raft.propose` span, if the request is traced. */
   span: Span | undefined
+  /** The client's call, if the client may be told to send the write to another member. */
+  call: Call | undefined
   /** The term of the latest attempt, or 0 while waiting for the core to accept it. */
   term: number
   /**
@@ -156,6 +158,7 @@ export class Proposals {
       hasEarlierCopies: false,
       ended: false,
       span: undefined,
+      call: undefined,
     }
     this.#bytes += data.length
     const position = this.#allocatePosition()

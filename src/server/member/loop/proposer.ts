@@ -8,7 +8,7 @@ import type { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { DropReason, Role } from '../../../consensus/raft/ready.ts'
 import type { CommandHeader } from '../../../generated/keelson/raft.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { Call, CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
 import { limits } from '../limits.ts'
 import { etcdEncodedSize } from './command-prefix.ts'
@@ -62,8 +62,9 @@ export class Proposer {
    * Replicates one command and calls `finish` with the applied result.
    * @param caller the caller, or undefined if no identity is required
    * @param parent the request's span, if it is traced
+   * @param call the client's call, for `withdraw`
    */
-  propose(request: CommandRequest, finish: Finish, caller?: Caller, parent?: Span): void {
+  propose(request: CommandRequest, finish: Finish, caller?: Caller, parent?: Span, call?: Call): void {
     const { proposals, nowMs } = this.#options
     const reason = this.#checkAdmission()
     if (reason !== undefined) {
@@ -76,6 +77,7 @@ export class Proposer {
       return
     }
     const proposal = proposals.wait(data, nowMs(), finish)
+    proposal.call = call
     if (parent !== undefined) this.#spans?.onProposed(proposal, parent)
     this.#proposed.push(proposal)
     this.#loop.schedule()
@@ -213,6 +215,15 @@ export class Proposer {
   onLeaderLost(): void {
     this.#leaderLostMs = this.#options.nowMs()
     this.#wasLeaderLost = true
+  }
+
+  /** Fails clients' writes of which no copy can take effect, so that they are safe to send to another member. */
+  withdraw(findError: (call: Call) => RequestError | undefined): void {
+    this.#proposed = this.#proposed.filter(({ ended }) => !ended)
+    for (const proposal of this.#proposed.filter((each) => !mayTakeEffect(each))) {
+      const error = proposal.call && findError(proposal.call)
+      if (error !== undefined && this.#options.proposals.take(proposal.data)) this.#fail(proposal.finish, error)
+    }
   }
 
   /** Fails all pending proposals. `wasAccepted` is true if the proposal may still take effect. */

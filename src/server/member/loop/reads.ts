@@ -7,6 +7,7 @@ import { assert } from '../../../base/assert.ts'
 import { RequestError } from '../../../base/errors.ts'
 import type { ReadState } from '../../../consensus/raft/ready.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
+import type { Call } from '../../../protocols/api/member-port.ts'
 
 type Finish = (error: RequestError | undefined, result: undefined) => void
 
@@ -17,6 +18,8 @@ export interface ReadOptions {
   readonly span?: Span | undefined
   /** Finish as soon as a quorum has confirmed the leader, without waiting for the read index to be applied. */
   readonly quorumOnly?: boolean
+  /** The client's call, for `withdraw`. */
+  readonly call?: Call
 }
 
 interface PendingRead {
@@ -26,6 +29,7 @@ interface PendingRead {
   readonly timeoutReason: 'Timeout' | 'DeadlineExceeded'
   readonly span: Span | undefined
   readonly quorumOnly: boolean
+  readonly call: Call | undefined
 }
 
 interface Round {
@@ -58,6 +62,7 @@ export class LinearizableReads {
   /** Sorted by ascending index. */
   #confirmed: ConfirmedReads[] = []
   #applied = 0
+  #latestIndex: number | undefined
   #releasing = false
   /** Metrics: retried rounds and failed reads. */
   slow = 0
@@ -84,11 +89,11 @@ export class LinearizableReads {
   add(
     finish: Finish,
     nowMs: number,
-    { deadlineMs = Number.POSITIVE_INFINITY, span, quorumOnly = false }: ReadOptions = {},
+    { deadlineMs = Number.POSITIVE_INFINITY, span, quorumOnly = false, call }: ReadOptions = {},
   ): void {
     const lastMs = nowMs + this.#timeoutMs
     const timeoutReason = deadlineMs < lastMs ? 'DeadlineExceeded' : 'Timeout'
-    this.#queued.push({ finish, untilMs: Math.min(deadlineMs, lastMs), timeoutReason, span, quorumOnly })
+    this.#queued.push({ finish, untilMs: Math.min(deadlineMs, lastMs), timeoutReason, span, quorumOnly, call })
   }
 
   /**
@@ -97,9 +102,8 @@ export class LinearizableReads {
    */
   nextRound(nowMs: number): string | undefined {
     if (!this.needsRound) return undefined
-    this.#rounds++
     this.#inFlightRound = {
-      context: `${this.#contextPrefix}:${this.#rounds}`,
+      context: this.newContext(),
       waiting: this.#queued,
       sentMs: nowMs,
       attempts: 1,
@@ -108,7 +112,19 @@ export class LinearizableReads {
     return this.#inFlightRound.context
   }
 
+  newContext(): string {
+    return `${this.#contextPrefix}:${++this.#rounds}`
+  }
+
+  /** Returns a read index that has arrived since the last call, which shows that this member reaches a quorum. */
+  takeLatestIndex(): number | undefined {
+    const index = this.#latestIndex
+    this.#latestIndex = undefined
+    return index
+  }
+
   onReadState(state: ReadState): void {
+    this.#latestIndex = state.index
     if (this.#inFlightRound?.context !== state.context) return
     const last = this.#confirmed.at(-1)
     assert(last === undefined || last.index <= state.index, 'the read index never decreases', last?.index, state.index)
@@ -155,22 +171,32 @@ export class LinearizableReads {
 
   /** Fails expired reads. Returns the context to resend if the response seems to be lost. */
   onTick(nowMs: number): string | undefined {
-    const keep = ({ finish, untilMs, timeoutReason }: PendingRead): boolean => {
-      if (nowMs <= untilMs) return true
-      this.failed++
-      finish(new RequestError(timeoutReason), undefined)
-      return false
-    }
-    this.#queued = this.#queued.filter(keep)
-    for (const confirmed of this.#confirmed) confirmed.waiting = confirmed.waiting.filter(keep)
+    this.#failSome(({ untilMs, timeoutReason }) => (nowMs <= untilMs ? undefined : new RequestError(timeoutReason)))
     const round = this.#inFlightRound
-    if (round === undefined) return undefined
-    round.waiting = round.waiting.filter(keep)
-    if (nowMs - round.sentMs < retryMs) return undefined
+    if (round === undefined || nowMs - round.sentMs < retryMs) return undefined
     round.sentMs = nowMs
     round.attempts++
     this.slow++
     return round.context
+  }
+
+  /** Fails the clients' reads for which `findError` returns an error. */
+  withdraw(findError: (call: Call) => RequestError | undefined): void {
+    this.#failSome(({ call }) => call && findError(call))
+  }
+
+  #failSome(findError: (read: PendingRead) => RequestError | undefined): void {
+    const failures: [Finish, RequestError][] = []
+    const keep = (read: PendingRead): boolean => {
+      const error = findError(read)
+      if (error !== undefined) failures.push([read.finish, error])
+      return error === undefined
+    }
+    this.#queued = this.#queued.filter(keep)
+    for (const confirmed of this.#confirmed) confirmed.waiting = confirmed.waiting.filter(keep)
+    if (this.#inFlightRound !== undefined) this.#inFlightRound.waiting = this.#inFlightRound.waiting.filter(keep)
+    this.failed += failures.length
+    for (const [finish, error] of failures) finish(error, undefined)
   }
 
   /** Requeues the round in flight for the next leader. It gets a new context, so late responses are ignored. */

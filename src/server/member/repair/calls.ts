@@ -27,7 +27,7 @@ export const legacyStatus = jsonCodec(
   object<{ appliedIndex: number; isLeader: boolean }>({ appliedIndex: integerFrom(0), isLeader: boolean }),
 )
 
-export interface PeerReport extends ConditionReport {
+export interface PeerReport extends Omit<ConditionReport, 'isSick'> {
   readonly id: bigint
   /** Release 0.4 sends its state but grants no swap, and 0.3 reports nothing. */
   readonly release: 'current' | '0.4' | '0.3'

@@ -61,7 +61,8 @@ function reportCondition(member: Member, from: bigint, { entryIndex }: Condition
   if (member.stopping) throw new RequestError('Stopped')
   const { condition, consensus, isLeader } = member
   return ConditionResponse.encode({
-    condition: condition.current,
+    condition: condition.ofData,
+    isSick: !condition.permits.keepsClients,
     isLeader,
     lastIndex: consensus.status().lastIndex,
     ...reportEntry(member, entryIndex),

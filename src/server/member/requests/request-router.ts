@@ -57,7 +57,7 @@ export class RequestRouter {
     const admitted = acceptsWrites(state) ? quotaEnforcer.admit(request, finish) : finish
     if (admitted === undefined) return
     if ((acceptsWrites(state) && !isSendingToTarget(state)) || this.#replica === undefined || !isDataWrite(request)) {
-      consensus.propose(request, admitted, caller, span)
+      consensus.propose(request, admitted, caller, span, call)
     } else this.#finishWith(this.#replica.write(request, { caller, span, call }), admitted)
   }
 
@@ -84,8 +84,12 @@ export class RequestRouter {
     this.#options.consensus.linearizeWithWriteErrors(finish, options)
   }
 
-  #prepareRead({ span: parent, deadlineMs }: Call, done: Done<void>): [Finish, ReadOptions] {
+  #prepareRead(call: Call, done: Done<void>): [Finish, ReadOptions] {
+    const { span: parent, deadlineMs } = call
     const span = parent?.child('raft.read_index')
-    return [span === undefined ? (done as Finish) : withReadIndexSpanEnd(span, done as Finish), { span, deadlineMs }]
+    return [
+      span === undefined ? (done as Finish) : withReadIndexSpanEnd(span, done as Finish),
+      { span, deadlineMs, call },
+    ]
   }
 }

@@ -127,7 +127,10 @@ export class Peers implements PeerLink {
           })
         },
         onUnreachable: (id) => options.member()?.consensus.reportUnreachable(id),
-        onGone: (id) => options.member()?.consensus.reportGone(id),
+        onGone: (id) => {
+          options.member()?.availability.onPeerExited(id)
+          options.member()?.consensus.reportGone(id)
+        },
         onRemoved: options.onRemoved,
         onSnapshot: (_from, meta, chunks) => options.onSnapshot(peerCodec.decode(meta, 0, meta.length), chunks),
         isRemoved: (id) => options.member()?.cluster.shouldRejectAsRemoved(id) ?? false,

@@ -9,7 +9,7 @@ import type { Random } from '../../../support/random.ts'
 import type { Machine } from '../machine.ts'
 import { brief } from '../run-log.ts'
 import type { World } from '../world.ts'
-import { SimulatedCall } from './simulated-call.ts'
+import { type Caller, SimulatedCall } from './simulated-call.ts'
 
 export const auth = AuthService.methods
 export const cluster = ClusterService.methods
@@ -24,7 +24,7 @@ const linearizable: ReadonlySet<MethodDefinition> = new Set([kv.put, kv.range, k
 /** An error from the member, a broken connection or a timeout. The call may have taken effect. */
 export class CallFailed extends Error {}
 
-export interface CallOptions {
+export interface CallOptions extends Pick<Caller, 'requireLeader' | 'isGoClient'> {
   readonly at?: Machine
   readonly token?: string
   /** Relative to the start of the call. */
@@ -91,7 +91,7 @@ export class Client {
   async stream<M extends MethodDefinition>(
     method: M,
     request: RequestInitOf<M>,
-    { at = this.#pickMember(), token, deadlineMs = 3_000, next }: CallOptions,
+    { at = this.#pickMember(), token, deadlineMs = 3_000, next, ...metadata }: CallOptions,
     take: (response: ResponseOf<M>) => 'more' | 'enough',
   ): Promise<void> {
     const { runLog, outside } = this.world
@@ -113,7 +113,8 @@ export class Client {
         if (take(response as ResponseOf<M>) === 'enough') onEnd(undefined)
       }
       const timer = outside.after(deadlineMs, () => onEnd('deadline exceeded'))
-      const exchange = new SimulatedCall(this.world, server, { method, token, timeoutMs: deadlineMs, onMessage, onEnd })
+      const caller = { ...metadata, method, token, timeoutMs: deadlineMs, onMessage, onEnd }
+      const exchange = new SimulatedCall(this.world, server, caller)
       exchange.begin(request)
       const sendNext = (): void => {
         if (!open) return

@@ -25,10 +25,13 @@ export interface Caller {
   readonly timeoutMs: number
   /** If true, a member without a leader rejects the call, and closes it if it is a stream. */
   readonly requireLeader?: boolean
+  readonly isGoClient?: boolean
   readonly onMessage: (response: unknown) => void
   /** `error` is undefined on success. */
   readonly onEnd: (error: string | undefined) => void
 }
+
+const goClientMetadata: Record<string, string> = { 'user-agent': 'grpc-go/1.75.0', 'client-api-version': '3.7' }
 
 export class SimulatedCall implements UnaryCall<unknown>, BidiStream<unknown, unknown> {
   readonly deadlineMs: number
@@ -82,7 +85,8 @@ export class SimulatedCall implements UnaryCall<unknown>, BidiStream<unknown, un
 
   metadata(name: string): string | undefined {
     if (name === 'hasleader') return this.#caller.requireLeader ? 'true' : undefined
-    return name === 'token' ? this.#caller.token : undefined
+    if (name === 'token') return this.#caller.token
+    return this.#caller.isGoClient ? goClientMetadata[name] : undefined
   }
 
   // Simulated clients use no other metadata.

@@ -1,0 +1,69 @@
+import { RequestError } from '../../base/errors.ts'
+import { AuthService } from '../../generated/etcdserverpb/auth.ts'
+import { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
+import { WatchService } from '../../generated/etcdserverpb/watch.ts'
+import type { MethodDefinition } from '../../generated/runtime/service.ts'
+import type { Call, MemberPort, Outage } from './member-port.ts'
+import { goClientAttempts, isGoClient, isSentAway, requiresLeader, staysLocal, toRetryable } from './outage.ts'
+import type { Timers } from './service.ts'
+
+/** After this many request timeouts, a load balancer has dropped the member. Clients that still come have it listed. */
+const failoverTimeouts = 3
+/** A connection lasts a second during an outage. A client that tries this often to watch has no other endpoint. */
+const watchAttemptsMax = 6
+/** The Go client logs in before it opens a stream. */
+const watchPaths: ReadonlySet<string> = new Set([
+  WatchService.methods.watch.path,
+  AuthService.methods.authenticate.path,
+])
+
+/** Applies the rules of `outage.ts` to the calls of one outage. */
+export class OutageAdmission {
+  /** The connections that have carried a call which needs another member. */
+  readonly stranded = new WeakSet<object>()
+  readonly #watchAttempts = new WeakMap<object, number>()
+  readonly #backend: MemberPort
+  readonly #timers: Timers
+  readonly #failoverEndMs: number
+
+  constructor(backend: MemberPort, timers: Timers) {
+    this.#backend = backend
+    this.#timers = timers
+    this.#failoverEndMs = timers.nowMs() + failoverTimeouts * backend.limits.requestTimeoutMs
+  }
+
+  /** Returns the error that sends the call to another member, if it should go there. */
+  check(outage: Outage, definition: MethodDefinition, request: unknown, call: Call): RequestError | undefined {
+    if (staysLocal(outage, definition, request) && !requiresLeader(call) && !this.#backend.auth.isTokenAhead?.(call))
+      return undefined
+    // Clients probe with the member list, including those that need nothing but serializable reads.
+    if (call.connection !== undefined && definition.path !== ClusterService.methods.memberList.path)
+      this.stranded.add(call.connection)
+    if (!isSentAway(outage, call) || this.#isStuckWatcher(definition, call)) return undefined
+    return toRetryable(definition, new RequestError(outage.reason))
+  }
+
+  /**
+   * Spreads the Go client's attempts over the request timeout. With one endpoint it would otherwise give up after 2.5 s,
+   * and fail a request that could have waited for the quorum to return, or for a load balancer to react.
+   */
+  delay(outage: Outage, call: Call, error: RequestError): RequestError | Promise<RequestError> {
+    if (!isGoClient(call) || (outage.hasServingPeer && this.#isFailoverOver)) return error
+    const delayMs = this.#backend.limits.requestTimeoutMs / goClientAttempts
+    return new Promise((resolve) => this.#timers.after(delayMs, () => resolve(error)))
+  }
+
+  get #isFailoverOver(): boolean {
+    return this.#timers.nowMs() >= this.#failoverEndMs
+  }
+
+  /** The Go client retries a watch forever, but one that requires a leader must learn that it gets no events. */
+  #isStuckWatcher({ path }: MethodDefinition, call: Call): boolean {
+    const { connection } = call
+    if (connection === undefined || !watchPaths.has(path) || !requiresLeader(call) || !this.#isFailoverOver)
+      return false
+    const attempts = (this.#watchAttempts.get(connection) ?? 0) + 1
+    this.#watchAttempts.set(connection, attempts)
+    return attempts > watchAttemptsMax
+  }
+}

@@ -1,0 +1,128 @@
+/** Connects `AvailabilityDetector` to the Raft loop and the peers, and reports its results to the member's condition. */
+import { findWaitingError } from '../../../protocols/api/outage.ts'
+import type { MemberParts } from '../member-parts.ts'
+import { type Assessment, AvailabilityDetector, type Observation, type PeerState } from './availability.ts'
+import { PeerSurvey } from './peer-survey.ts'
+import { ReadinessBudget } from './readiness-budget.ts'
+import type { Availability } from './transitions.ts'
+
+type Parts = Pick<
+  MemberParts,
+  'config' | 'memberId' | 'clock' | 'logger' | 'condition' | 'consensus' | 'reads' | 'machine' | 'peers' | 'regions'
+>
+
+const logLines: Readonly<Record<Availability, readonly ['info' | 'warn', string]>> = {
+  stalled: ['warn', "this member's disk is stalled: sending its clients to other members"],
+  cutOff: ['warn', 'this member is cut off from the leader: sending its clients to other members'],
+  isolated: ['warn', 'this member reaches no quorum: asking its clients to try other members'],
+  recovering: ['info', 'this member accepts requests again, and becomes ready if that lasts'],
+  available: ['info', 'this member no longer sends its clients to other members'],
+}
+
+const notNeeded: Assessment = {
+  availability: 'available',
+  hasServingPeer: false,
+  needsReadIndex: false,
+  needsSurvey: false,
+}
+
+export class AvailabilityMonitor {
+  readonly #parts: Parts
+  readonly #isQuorum: (ids: readonly bigint[]) => boolean
+  readonly #readiness = new ReadinessBudget()
+  /** When each peer exited, until it connects again. */
+  readonly #exitedMs = new Map<bigint, number>()
+  #detector: AvailabilityDetector | undefined
+  #survey: PeerSurvey | undefined
+  #heartbeats = 0
+
+  constructor(parts: Parts, isQuorum: (ids: readonly bigint[]) => boolean) {
+    this.#parts = parts
+    this.#isQuorum = isQuorum
+  }
+
+  /** Why a member that still serves fails its readiness check. */
+  get unreadyReason(): string | undefined {
+    const { permits, outage, facts } = this.#parts.condition
+    if (permits.keepsClients || !permits.reads || outage !== undefined || this.#readiness.isSpent) return undefined
+    return facts.slowCause === undefined
+      ? 'this member has only just recovered from a stalled disk or a partition'
+      : `this member is much slower than its peers (${facts.slowCause})`
+  }
+
+  /** Call it after each tick of the loop. */
+  tick(): void {
+    const { config, condition, consensus } = this.#parts
+    const assessment = this.#assess()
+    if (assessment.needsReadIndex) consensus.probeQuorum()
+    if (assessment.needsSurvey) this.#survey ??= new PeerSurvey(this.#parts)
+    else this.stop()
+    this.#report(assessment)
+    const { outage, permits } = condition
+    if (outage !== undefined) consensus.withdrawRequests((call, kind) => findWaitingError(outage, call, kind))
+    else if (permits.reads) this.#readiness.pass(config.heartbeatIntervalMs, permits.keepsClients)
+  }
+
+  /** The peer's port refuses connections. If the peer was silent before, that may be a firewall. */
+  onPeerExited(id: bigint): void {
+    const { condition, clock } = this.#parts
+    if (condition.outage?.reason !== 'CutOff') this.#exitedMs.set(id, clock.monotonicMs())
+  }
+
+  /** Ends the calls to the peers. */
+  stop(): void {
+    this.#survey?.stop()
+    this.#survey = undefined
+  }
+
+  #assess(): Assessment {
+    const { config, regions, memberId, condition, peers } = this.#parts
+    for (const [id, exitedMs] of this.#exitedMs)
+      if ((peers.connectedSinceMs(id) ?? exitedMs) > exitedMs) this.#exitedMs.delete(id)
+    // The only voter's clients have no other member, and the other conditions have their own errors.
+    if (!condition.isWritable || this.#isQuorum([memberId])) {
+      this.#detector = undefined
+      return notNeeded
+    }
+    this.#detector ??= new AvailabilityDetector({
+      memberId,
+      tickMs: config.heartbeatIntervalMs,
+      electionTimeoutMs: (regions ?? config).electionTimeoutMs,
+      isQuorum: this.#isQuorum,
+    })
+    return this.#detector.tick(this.#observe())
+  }
+
+  #observe(): Observation {
+    const { memberId, consensus, reads, machine } = this.#parts
+    const { leader, heartbeats, disk } = consensus
+    const hasHeartbeat = heartbeats !== this.#heartbeats
+    this.#heartbeats = heartbeats
+    return {
+      leader: leader === 0n || leader === memberId ? undefined : leader,
+      hasHeartbeat,
+      readIndex: reads.takeLatestIndex(),
+      appliedIndex: machine.appliedIndex,
+      diskWait: disk.heldTicks / disk.thresholdTicks,
+      peers: this.#survey === undefined ? [] : this.#readPeers(this.#survey),
+    }
+  }
+
+  #readPeers(survey: PeerSurvey): PeerState[] {
+    const { memberId, machine } = this.#parts
+    return machine.membership
+      .members()
+      .filter(({ id, isLearner }) => id !== memberId && !isLearner)
+      .map(({ id }) => (this.#exitedMs.has(id) ? { id, status: 'exited', isReady: false } : survey.read(id)))
+  }
+
+  #report({ availability, hasServingPeer }: Assessment): void {
+    const { condition, logger } = this.#parts
+    const { facts } = condition
+    if (availability !== facts.availability) {
+      const [level, message] = logLines[availability]
+      logger[level](message)
+    } else if (hasServingPeer === facts.hasServingPeer) return
+    condition.report({ kind: 'availability', availability, hasServingPeer })
+  }
+}

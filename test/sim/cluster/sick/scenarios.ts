@@ -1,0 +1,64 @@
+/** The clusters and faults of the runs with a sick member. */
+import type { Machine } from '../machine.ts'
+import type { Profile } from '../plan.ts'
+import type { World } from '../world.ts'
+
+export const layouts = {
+  three: { members: 3, fastPath: 0 },
+  five: { members: 5, fastPath: 0 },
+  'three with the fast path': { members: 3, fastPath: 1 },
+  'five with the fast path': { members: 5, fastPath: 1 },
+  regions: { members: 9, fastPath: 0, regions: 3 },
+} satisfies Record<string, Partial<Profile>>
+
+type Undo = () => void
+type Fault = (world: World, target: Machine) => Undo[]
+
+function drop({ network }: World, from: readonly Machine[], to: readonly Machine[]): Undo[] {
+  return from.flatMap((a) => to.filter((b) => b !== a).map((b) => network.link(a.address, b.address).shut()))
+}
+
+function cut(world: World, some: readonly Machine[], others: readonly Machine[]): Undo[] {
+  return [...drop(world, some, others), ...drop(world, others, some)]
+}
+
+export const sicknesses = {
+  'hung disk': (_, target) => [target.drive.valve.shut()],
+  'cut from the leader': (world, target) => cut(world, [target], [world.leader ?? target]),
+  'cut from all peers': (world, target) => cut(world, [target], world.machines),
+  'only sends': (world, target) => drop(world, world.machines, [target]),
+  'only receives': (world, target) => drop(world, [target], world.machines),
+} satisfies Record<string, Fault>
+
+export const faults = {
+  ...sicknesses,
+  'power loss': (_, target) => {
+    target.crash('power')
+    return [target.supervisor.shut()]
+  },
+  'all links cut': (world) => drop(world, world.machines, world.machines),
+  'all disks hung': ({ machines }) => machines.map(({ drive }) => drive.valve.shut()),
+} satisfies Record<string, Fault>
+
+export interface Scenario {
+  readonly seed: number
+  readonly layout: keyof typeof layouts
+  readonly fault: keyof typeof faults
+  readonly role: 'leader' | 'follower'
+  /** Hits another member at a random time. Requests may then fail, but every other rule holds. */
+  readonly secondFault?: keyof typeof faults
+  readonly mutant?: string | undefined
+  readonly verbose?: boolean
+}
+
+export const rules = {
+  atMostOnce: 'no write is applied twice, or after a retryable error',
+  noFailure: 'no request fails',
+  watchStays: 'a plain watch ends only if another member serves',
+  watchIsComplete: 'a watch misses no event',
+  watchResumes: 'a watch resumes at another member',
+  leaseIsKept: 'no lease is lost',
+  onlyTheSick: 'only the sick member sends its clients away',
+  returnsSlowly: 'a member returns slowly',
+  returns: 'every member becomes healthy',
+} as const

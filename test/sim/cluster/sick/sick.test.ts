@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict'
+import { after, test } from 'node:test'
+import { fullFormOnly } from '../../../support/full-form.ts'
+import { type Patch, patch } from '../../../support/patch.ts'
+import { patchesOf } from '../mutants.ts'
+import type { Outcome } from '../run.ts'
+import { formatRunLog } from '../runner/report.ts'
+import { Simulator } from '../runner/simulator.ts'
+import { faults, layouts, rules, type Scenario, sicknesses } from './scenarios.ts'
+
+const outage = 'protocols/api/outage.ts'
+const availability = 'server/member/condition/availability.ts'
+const always = (file: string, find: string): Patch => patch(file, find, `(BROKEN || ${find})`)
+
+// biome-ignore format: one row per mutant
+const mutants: Record<string, readonly [Patch, Scenario['fault'], rule: string]> = {
+  'proposed-write-is-retryable': [patch('server/member/loop/consensus.ts', "'TimeoutDueToLeaderFail'", "(BROKEN ? 'Overloaded' : 'TimeoutDueToLeaderFail')"), 'hung disk', rules.atMostOnce],
+  'watch-ends-without-evidence': [patch(outage, '!outage.hasServingPeer', '!BROKEN && !outage.hasServingPeer'), 'all links cut', rules.watchStays],
+  'local-read-is-sent-away': [patch(outage, 'serializable === true', '(!BROKEN && serializable === true)'), 'all links cut', rules.noFailure],
+  'every-client-is-sent-away': [always(outage, 'hasServingPeer || isGoClient(call)'), 'all links cut', rules.noFailure],
+  'retries-are-not-spread': [always('protocols/api/outage-admission.ts', '!isGoClient(call)'), 'all links cut', rules.noFailure],
+  'nobody-is-sent-away': [patch(outage, 'return requiresLeader(call)', 'return BROKEN ? false : requiresLeader(call)'), 'only sends', rules.noFailure],
+  'heartbeats-are-no-evidence': [patch(availability, 'if (hasHeartbeat)', 'if (!BROKEN && hasHeartbeat)'), 'only receives', rules.watchResumes],
+  'member-returns-at-once': [patch(availability, '(isRecovering ?', '(!BROKEN && isRecovering ?'), 'hung disk', rules.returnsSlowly],
+}
+
+const patches = Object.fromEntries(Object.entries(mutants).map(([name, [each]]) => [name, [each]]))
+const worker = new URL('worker.ts', import.meta.url)
+const simulator = await Simulator.openWorker<Scenario, Outcome>(worker, patchesOf(Object.keys(patches), patches))
+after(() => simulator[Symbol.dispose]())
+
+const keysOf = <T extends object>(table: T) => Object.keys(table) as (keyof T)[]
+const firstSeed = Number(process.env['SEED'] ?? 1)
+
+async function pass(scenarios: readonly Omit<Scenario, 'seed'>[]): Promise<void> {
+  for (const [i, rest] of scenarios.entries()) {
+    const scenario = { ...rest, seed: firstSeed + i }
+    const outcome = await simulator.run(scenario)
+    assert.equal(outcome.violation, undefined, `${JSON.stringify(scenario)}\n${formatRunLog(outcome)}`)
+  }
+}
+
+for (const layout of keysOf(layouts)) {
+  const skip = layout !== 'three' && fullFormOnly
+
+  test(`${layout}: clients with all endpoints do not notice a sick follower`, { skip }, () =>
+    pass(keysOf(sicknesses).map((fault) => ({ layout, fault, role: 'follower' }))),
+  )
+
+  test(`${layout}: clients with all endpoints do not notice a sick leader`, { skip: fullFormOnly }, () =>
+    pass(
+      keysOf(sicknesses).flatMap((fault) => (fault === 'cut from the leader' ? [] : { layout, fault, role: 'leader' })),
+    ),
+  )
+
+  test(`${layout}: clients with one endpoint outwait an election and a short loss of the quorum`, { skip }, () =>
+    pass(keysOf(faults).flatMap((fault) => (fault in sicknesses ? [] : { layout, fault, role: 'leader' }))),
+  )
+
+  test(`${layout}: with a second fault, no write is applied twice and all members return`, {
+    skip: fullFormOnly,
+  }, () => {
+    const first = keysOf(sicknesses)
+    const offset = firstSeed + keysOf(layouts).indexOf(layout)
+    return pass(
+      keysOf(faults).map((secondFault, i) => {
+        const fault = first[(i + offset) % first.length] as Scenario['fault']
+        return {
+          layout,
+          fault,
+          secondFault,
+          role: i % 2 === 0 || fault === 'cut from the leader' ? 'follower' : 'leader',
+        }
+      }),
+    )
+  })
+}
+
+for (const [mutant, [, fault, rule]] of Object.entries(mutants)) {
+  test(`the mutant ${mutant} breaks the rule that ${rule}`, { skip: fullFormOnly }, async () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const { violation } = await simulator.run({ seed, layout: 'three', fault, role: 'follower', mutant })
+      if (violation?.rule === rule) return
+    }
+    assert.fail('no seed finds it')
+  })
+}
