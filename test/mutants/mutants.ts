@@ -6,6 +6,7 @@ import { type Mutant, mutate } from './mutate.ts'
 import { podMutants } from './pod.ts'
 import { recoveryMutants } from './recovery.ts'
 import { restoreMutants } from './restore.ts'
+import { sickMemberMutants } from './sick-member.ts'
 
 function chunkIdWithout(field: string): [find: string, put: string] {
   return ['JSON.stringify(this.#runs)', `JSON.stringify(this.#runs.map((run) => ({ ...run, ${field}: 0 })))`]
@@ -14,6 +15,7 @@ function chunkIdWithout(field: string): [find: string, put: string] {
 export const mutants: readonly Mutant[] = [
   ...recoveryMutants,
   ...restoreMutants,
+  ...sickMemberMutants,
   ...mutate(
     'server/regions/tiers/tiers.ts',
     {

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { FakeCall } from '../../../../test/support/fakes/api.ts'
+import { RequestError } from '../../../base/errors.ts'
 import { CommitTimes } from './commit-times.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 import { Proposals } from './proposals.ts'
@@ -124,4 +126,17 @@ test('proposals that the core cannot accept wait for the next tick instead of be
     node.propose = propose
     assert.equal(submit().length, 2)
   }
+})
+
+test('only a write that was never sent is withdrawn, and it is not sent afterwards', () => {
+  const { proposer, submit } = follower()
+  const failed: bigint[] = []
+  const revoke = (id: bigint): void =>
+    proposer.propose({ case: 'leaseRevoke', value: { id } }, () => failed.push(id), undefined, undefined, new FakeCall())
+  revoke(1n)
+  const sent = submit()
+  proposer.tick(1_001)
+  revoke(2n)
+  proposer.withdraw(() => new RequestError('Overloaded'))
+  assert.deepEqual([failed, submit()], [[2n], sent])
 })

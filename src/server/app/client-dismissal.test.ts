@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { findings, sickFindings } from '../member/condition/findings.fixture.ts'
+import { MemberCondition } from '../member/condition/member-condition.ts'
+import type { Finding } from '../member/condition/transitions.ts'
+import { ClientDismissal } from './client-dismissal.ts'
+
+/** Counts how often each kind of connection is closed in two minutes. */
+function countCloses(...reported: readonly Finding[]) {
+  const counts = { stranded: 0, other: 0, idle: 0 }
+  const stranded = {}
+  const rounds = new Set<() => void>()
+  const dismissal = new ClientDismissal({
+    clock: {
+      every: (_ms, run) => {
+        rounds.add(run)
+        return { cancel: () => void rounds.delete(run) }
+      },
+    },
+    isStranded: (connection) => connection === stranded,
+    dismiss: ({ selects, closesIdle }) => {
+      counts.stranded += Number(selects(stranded))
+      counts.other += Number(selects({}))
+      counts.idle += Number(closesIdle && selects({}))
+    },
+  })
+  const condition = new MemberCondition()
+  condition.listen(() => dismissal.onCondition(condition))
+  for (const finding of [findings.agreed, ...reported]) condition.report(finding)
+  for (let second = 0; second < 120; second++) for (const run of rounds) run()
+  return counts
+}
+
+test('a member that cannot serve closes all connections every second, until it has recovered', () => {
+  for (const finding of [findings.halted, sickFindings.stalled, sickFindings.cutOff])
+    assert.deepEqual(countCloses(finding), { stranded: 120, other: 120, idle: 120 })
+  assert.deepEqual(countCloses(sickFindings.cutOff, sickFindings.available), { stranded: 0, other: 0, idle: 0 })
+})
+
+test('an isolated member keeps the connections that need no quorum', () => {
+  assert.deepEqual(countCloses(sickFindings.isolated), { stranded: 120, other: 0, idle: 0 })
+})
+
+test('a slow member asks its clients to reconnect less and less often, and risks no request', () => {
+  assert.deepEqual(countCloses(sickFindings.slow), { stranded: 14, other: 14, idle: 0 })
+})
