@@ -178,7 +178,8 @@ const assembly = [
 ]
 const memberOrder = [
   ...['condition', 'bulk', 'tracing', 'loop', 'state', 'peers', 'transfer', 'start', 'history', 'scrub', 'background'],
-  ...['access', 'members', 'leases', 'quotas', 'requests', 'assembly', 'repair', 'supervisor', 'host'],
+  ...['access', 'availability', 'members', 'leases', 'quotas', 'requests'],
+  ...['assembly', 'repair', 'supervisor', 'host'],
 ]
 
 /** These modules perform no I/O and read no clock, so the simulator can run them deterministically. */

@@ -1,7 +1,7 @@
 /** Faults that break the rules of docs/guides/sick-member.md. `test/sim/cluster/sick` has those that need a cluster. */
 import { type Mutant, mutate } from './mutate.ts'
 
-const condition = 'server/member/condition'
+const availability = 'server/member/availability'
 
 // biome-ignore format: one row per fault
 export const sickMemberMutants: readonly Mutant[] = [
@@ -11,11 +11,11 @@ export const sickMemberMutants: readonly Mutant[] = [
     'sick member: local readers lose their connections': ['selects: isStranded', 'selects: () => true'],
     'sick member: a slow member closes idle connections': ['closesIdle: false', 'closesIdle: true'],
   }),
-  ...mutate(`${condition}/availability.ts`, {
+  ...mutate(`${availability}/detector.ts`, {
     'sick member: an election counts as isolation': ['this.#options.isQuorum(silent)', 'true'],
     'sick member: the first peer to serve after an election is evidence': ['  evidence: 1,', '  evidence: 0.3,'],
     'sick member: a relapse costs nothing': ['this.#outages - 1', '0'],
     'sick member: all members can be unready at once': ['peers.length === 0 ||', 'true ||'],
   }),
-  ...mutate(`${condition}/readiness-budget.ts`, { 'sick member: a slow member is never ready': ['this.#unreadyMs >= unreadyMsMax', 'false'] }, `src/${condition}/availability.test.ts`),
+  ...mutate(`${availability}/readiness-budget.ts`, { 'sick member: a slow member is never ready': ['this.#unreadyMs >= unreadyMsMax', 'false'] }, `src/${availability}/detector.test.ts`),
 ]

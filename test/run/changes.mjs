@@ -43,6 +43,10 @@ export const rows = [
     ],
     tests: below('test/sim/cluster', 'recovery/sweep.test.ts', 'repair/mutants.test.ts', 'repair/sweep.test.ts'),
   },
+  {
+    paths: ['src/server/member/availability/', 'src/protocols/api/outage'],
+    tests: ['test/sim/cluster/sick/', 'test/e2e/replication/sick-member'],
+  },
   { paths: ['src/server/member/history/'], tests: ['test/sim/cluster/rollback/sweep.test.ts'] },
   { paths: ['src/consensus/raft/', 'src/server/regions/'], tests: ['test/sim/regions/availability.test.ts'] },
 

@@ -23,7 +23,9 @@ const callWith = (metadata: Record<string, string>) => Object.assign(new FakeCal
 
 function setUp() {
   const timers = new FakeTimers()
-  const backend = fakeMemberPort({ auth: { isTokenAhead: (call) => call.metadata('token') === 'new' } })
+  const backend = fakeMemberPort({
+    auth: { ...fakeMemberPort().auth, isTokenAhead: (call) => call.metadata('token') === 'new' },
+  })
   return { timers, admission: new OutageAdmission(backend, timers) }
 }
 
@@ -49,7 +51,9 @@ for (const [name, [method, request, metadata, errors]] of Object.entries(rows)) 
   test(`during an outage, ${name} gets: ${errors}`, () => {
     const { admission } = setUp()
     const calls = [callWith({ ...go, ...metadata }), callWith(metadata)]
-    const found = [cutOff, isolated].flatMap((outage) => calls.map((call) => admission.check(outage, method, request, call)))
+    const found = [cutOff, isolated].flatMap((outage) =>
+      calls.map((call) => admission.check(outage, method, request, call)),
+    )
     assert.equal(found.map((error) => error?.reason ?? '-').join(' '), errors)
   })
 }
@@ -77,5 +81,8 @@ test('a watch that requires a leader and finds no other member is left to the le
 test('one step of a call never gets the retryable error, because an earlier step may have taken effect', async () => {
   const call = callWith(go)
   assert.equal(findWaitingError(cutOff, call, 'write')?.reason, 'Overloaded')
-  assert.equal(await callHandler((_, inner) => inner.reply(findWaitingError(cutOff, inner, 'write')), {}, call), undefined)
+  assert.equal(
+    await callHandler((_, inner) => inner.reply(findWaitingError(cutOff, inner, 'write')), {}, call),
+    undefined,
+  )
 })

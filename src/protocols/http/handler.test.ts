@@ -153,6 +153,13 @@ const healthRows: readonly {
     body: '[-]data_corruption failed: keelson: the state of this member is damaged: try another member\n\n',
   },
   {
+    name: 'readyz of a slow member',
+    path: '/readyz?exclude=data_corruption&exclude=serializable_read&exclude=non_learner',
+    backend: { unreadyReason: 'slow' },
+    status: 503,
+    body: '[+]linearizable_read ok\n[-]keeping_up failed: slow\n\n',
+  },
+  {
     name: 'readyz with two checks excluded',
     path: '/readyz?exclude=linearizable_read&exclude=non_learner&exclude=nonsense',
     backend: { ...alone, isLearner: true },

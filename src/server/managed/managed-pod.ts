@@ -379,7 +379,7 @@ export class ManagedPod {
     const { host, signal } = this.#options
     const tend = async (): Promise<void> => {
       const member = this.#host?.running
-      if (member?.condition.is('healthy') && !member.isLearner && member.hasLeader()) {
+      if (member?.condition.ofData === 'healthy' && !member.isLearner && member.hasLeader()) {
         await this.#formerMembers.deleteObsolete((id) => member.machine.membership.isRemovedByQuorum(id))
         await this.#staged.deleteAbandoned()
       }

@@ -67,7 +67,14 @@ for (const [name, { role, inject, condition, args = [], hasOldPeers, isShort }] 
     t.after(() => service.close())
     const front = `127.0.0.1:${service.port}`
     const mirror = (from: string, to: string, prefix: string) =>
-      etcdctlStream(from, [...flags, 'make-mirror', '--dest-user=root:secret', '--prefix=key', `--dest-prefix=${prefix}`, to])
+      etcdctlStream(from, [
+        ...flags,
+        'make-mirror',
+        '--dest-user=root:secret',
+        '--prefix=key',
+        `--dest-prefix=${prefix}`,
+        to,
+      ])
     const { id } = await direct.leases.grant(30)
     const renewals = etcdctlStream(front, [...flags, 'lease', 'keep-alive', id.toString(16)])
     const watchWithLeader = etcdctlStream(front, [...flags, 'watch', '--rev=1', 'key'])
@@ -98,11 +105,20 @@ for (const [name, { role, inject, condition, args = [], hasOldPeers, isShort }] 
     if (condition === 'slow') await succeed(sick.endpoint, ['put', 'k', 'v'])
 
     service.retarget({ host: '127.0.0.1', port: healthy.clientPort })
-    const requests = [['put', 'k', 'v'], ['get', 'k'], ['del', 'k'], ['auth', 'status'], ['lease', 'keep-alive', '--once', id.toString(16)]]
+    const requests = [
+      ['put', 'k', 'v'],
+      ['get', 'k'],
+      ['del', 'k'],
+      ['auth', 'status'],
+      ['lease', 'keep-alive', '--once', id.toString(16)],
+    ]
     await Promise.all([
       useClients('after', { watchesResume: condition !== 'isolated' }),
       ...requests.map((command) => succeed(cluster.endpoints.join(), command)),
-      eventually('the gateway client moves', async () => (await logInByGateway(front, agent)) === healthy.id || undefined),
+      eventually(
+        'the gateway client moves',
+        async () => (await logInByGateway(front, agent)) === healthy.id || undefined,
+      ),
     ])
 
     if (condition === 'slow') return
@@ -113,8 +129,8 @@ for (const [name, { role, inject, condition, args = [], hasOldPeers, isShort }] 
 }
 
 async function succeed(endpoints: string, command: readonly string[]): Promise<void> {
-  const { code, stderr } = await etcdctl(endpoints, [...flags, ...command])
-  assert.equal(code, 0, `${command.join(' ')}: ${stderr}`)
+  const { status, stderr } = await etcdctl(endpoints, [...flags, ...command])
+  assert.equal(status, 0, `${command.join(' ')}: ${stderr}`)
 }
 
 async function probe({ clientUrl }: ClusterMember, path: string): Promise<number> {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BrokenInvariant } from '../../../base/assert.ts'
-import { findings } from './findings.fixture.ts'
+import { findings, sickFindings } from './findings.fixture.ts'
 import { allConditions, permitsOf } from './permits.ts'
 import { conditionsOf, type Facts, initialFacts, step } from './transitions.ts'
 
@@ -11,29 +11,39 @@ function run(script: string): ReturnType<typeof step> {
   return result
 }
 
-const all = 'votes applies leads reads serves maintains sendsSnapshot repairs'
+const all = 'votes applies leads reads serves keepsClients maintains sendsSnapshot repairs'
 for (const [script, condition, permits, actions] of [
   ['disarmed', 'uncompared', 'votes applies leads maintains sendsSnapshot', ''],
-  ['inconclusive', 'unconfirmed', 'votes applies leads reads serves maintains sendsSnapshot', ''],
+  ['inconclusive', 'unconfirmed', 'votes applies leads reads serves keepsClients maintains sendsSnapshot', ''],
   ['agreed inconclusive', 'healthy', all, ''],
-  ['agreed otherHash', 'suspect', 'votes applies reads serves maintains', 'keepState'],
-  ['agreed alarm', 'suspect', 'votes applies reads serves maintains', 'keepState'],
-  ['otherHash alarm agreed sameHash', 'suspect', 'votes applies reads serves maintains', 'keepState'],
+  ['agreed otherHash', 'suspect', 'votes applies reads serves keepsClients maintains', 'keepState'],
+  ['agreed alarm', 'suspect', 'votes applies reads serves keepsClients maintains', 'keepState'],
+  ['otherHash alarm agreed sameHash', 'suspect', 'votes applies reads serves keepsClients maintains', 'keepState'],
   ['agreed alarm disarmed', 'healthy', all, 'releaseState'],
-  ['agreed damaged', 'damaged', 'votes applies reads serves maintains', 'reportDamage markDamaged'],
+  ['agreed damaged', 'damaged', 'votes applies reads serves keepsClients maintains', 'reportDamage markDamaged'],
   ['damaged', 'damaged', 'votes applies maintains', 'reportDamage markDamaged'],
-  ['agreed disputed', 'disputed', 'votes applies leads reads', 'keepState'],
-  ['disputed damaged inconclusive', 'disputed', 'votes applies reads', ''],
+  ['agreed disputed', 'disputed', 'votes applies leads reads keepsClients', 'keepState'],
+  ['disputed damaged inconclusive', 'disputed', 'votes applies reads keepsClients', ''],
   ['disputed agreed', 'healthy', all, 'releaseState'],
-  ['agreed diskFailed', 'diskFailed', 'applies reads serves maintains', 'exit'],
-  ['agreed diskFailedAlone', 'diskFailed', 'applies reads serves maintains', 'waitForDisk'],
-  ['agreed damaged haltedAlone', 'haltedAlone', 'votes leads reads', 'markDamaged'],
+  ['agreed diskFailed', 'diskFailed', 'applies reads serves keepsClients maintains', 'exit'],
+  ['agreed diskFailedAlone', 'diskFailed', 'applies reads serves keepsClients maintains', 'waitForDisk'],
+  ['agreed damaged haltedAlone', 'haltedAlone', 'votes leads reads keepsClients', 'markDamaged'],
   ['agreed damaged halted', 'halted', 'votes', 'markDamaged'],
-  ['agreed unreadable', 'damaged', 'votes applies reads serves maintains', 'reportDamage markDamaged waitForFiles'],
+  [
+    'agreed unreadable',
+    'damaged',
+    'votes applies reads serves keepsClients maintains',
+    'reportDamage markDamaged waitForFiles',
+  ],
   ['agreed unreadable readable', 'healthy', all, 'clearDamage'],
   ['agreed unreadable unreadableInApply', 'halted', 'votes', 'markDamaged'],
   ['agreed unreadableInApply damaged', 'halted', 'votes', 'reportDamage markDamaged'],
-  ['agreed unreadableInApplyAlone', 'haltedAlone', 'votes leads reads', 'reportDamage markDamaged waitForFiles'],
+  [
+    'agreed unreadableInApplyAlone',
+    'haltedAlone',
+    'votes leads reads keepsClients',
+    'reportDamage markDamaged waitForFiles',
+  ],
   ['outvoted diskFailed', 'outvoted', '', ''],
   ['agreed halted damaged', 'halted', 'votes', ''],
   ['stateless', 'stateless', '', 'reportDamage waitForFiles'],
@@ -83,5 +93,6 @@ test('in no reachable combination does a member with any doubt supply a state', 
       }
     }
   }
-  assert.deepEqual(new Set([...reached.values()].map((facts) => conditionsOf(facts)[0])), new Set(allConditions))
+  const ofData = allConditions.filter((condition) => !(condition in sickFindings))
+  assert.deepEqual(new Set([...reached.values()].map((facts) => conditionsOf(facts)[0])), new Set(ofData))
 })

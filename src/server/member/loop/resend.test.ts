@@ -132,7 +132,13 @@ test('only a write that was never sent is withdrawn, and it is not sent afterwar
   const { proposer, submit } = follower()
   const failed: bigint[] = []
   const revoke = (id: bigint): void =>
-    proposer.propose({ case: 'leaseRevoke', value: { id } }, () => failed.push(id), undefined, undefined, new FakeCall())
+    proposer.propose(
+      { case: 'leaseRevoke', value: { id } },
+      () => failed.push(id),
+      undefined,
+      undefined,
+      new FakeCall(),
+    )
   revoke(1n)
   const sent = submit()
   proposer.tick(1_001)

@@ -9,7 +9,7 @@ import { Simulator } from '../runner/simulator.ts'
 import { faults, layouts, rules, type Scenario, sicknesses } from './scenarios.ts'
 
 const outage = 'protocols/api/outage.ts'
-const availability = 'server/member/condition/availability.ts'
+const availability = 'server/member/availability/detector.ts'
 const always = (file: string, find: string): Patch => patch(file, find, `(BROKEN || ${find})`)
 
 // biome-ignore format: one row per mutant

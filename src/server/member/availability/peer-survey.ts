@@ -2,11 +2,11 @@ import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { conditionTable } from '../condition/permits.ts'
 import { isUnknownCall } from '../history/messages.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import { queryTimeoutMs, readCondition, readMembers } from '../peers/queries.ts'
-import type { PeerState } from './availability.ts'
-import { conditionTable } from './permits.ts'
+import type { PeerState } from './detector.ts'
 
 const pauseMs = 500
 

@@ -1,10 +1,10 @@
 /** Connects `AvailabilityDetector` to the Raft loop and the peers, and reports its results to the member's condition. */
 import { findWaitingError } from '../../../protocols/api/outage.ts'
+import type { Availability } from '../condition/transitions.ts'
 import type { MemberParts } from '../member-parts.ts'
-import { type Assessment, AvailabilityDetector, type Observation, type PeerState } from './availability.ts'
+import { type Assessment, AvailabilityDetector, type Observation, type PeerState } from './detector.ts'
 import { PeerSurvey } from './peer-survey.ts'
 import { ReadinessBudget } from './readiness-budget.ts'
-import type { Availability } from './transitions.ts'
 
 type Parts = Pick<
   MemberParts,

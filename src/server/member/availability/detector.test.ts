@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { AvailabilityDetector, type Observation, type PeerState } from './availability.ts'
+import { AvailabilityDetector, type Observation, type PeerState } from './detector.ts'
 import { ReadinessBudget, unreadyMsMax } from './readiness-budget.ts'
 
 type Status = PeerState['status']

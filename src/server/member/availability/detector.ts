@@ -11,7 +11,7 @@
  * Time advances by ticks, so that a paused process blames neither its disk nor its peers.
  */
 import { backOffMs } from '../../../base/back-off.ts'
-import type { Availability } from './transitions.ts'
+import type { Availability } from '../condition/transitions.ts'
 
 /** In election timeouts. */
 const timeouts = {
