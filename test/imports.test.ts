@@ -178,7 +178,7 @@ const assembly = [
 ]
 const memberOrder = [
   ...['condition', 'bulk', 'tracing', 'loop', 'state', 'peers', 'transfer', 'start', 'history', 'scrub', 'background'],
-  ...['access', 'availability', 'members', 'leases', 'quotas', 'requests'],
+  ...['access', 'availability', 'members', 'placement', 'leases', 'quotas', 'requests'],
   ...['assembly', 'repair', 'supervisor', 'host'],
 ]
 

@@ -3,6 +3,7 @@
  * wake-up, a mistaken boundary, or a stale result that replaces newer state.
  */
 import { type Mutant, mutate } from './mutate.ts'
+import { placementMutants } from './placement.ts'
 import { podMutants } from './pod.ts'
 import { recoveryMutants } from './recovery.ts'
 import { restoreMutants } from './restore.ts'
@@ -13,6 +14,7 @@ function chunkIdWithout(field: string): [find: string, put: string] {
 }
 
 export const mutants: readonly Mutant[] = [
+  ...placementMutants,
   ...recoveryMutants,
   ...restoreMutants,
   ...sickMemberMutants,

@@ -51,6 +51,7 @@ export const stages = {
       'src/server/member/log-cleanup.test.ts',
       'src/server/member/members/voting-members.test.ts',
       'src/server/member/open-state.test.ts',
+      'src/server/member/placement/',
       'src/server/member/quotas/write-rate-limiter.test.ts',
       'src/server/member/repair/promises.test.ts',
       'src/server/member/repair/read-error.test.ts',

@@ -45,6 +45,8 @@ export function openHost({ config, ...options }: HostInTest): Promise<Host> {
       quotaBackendBytes: -1,
       autoDisarmNoSpace: true,
       autoRepair: true,
+      leaderPriority: 1,
+      avoidSlowMembers: true,
       compactionBatchLimit: 1000,
       compactionSleepMs: 10,
       maxRequestBytes: 1_572_864,

@@ -26,7 +26,8 @@ function openSchedulerStatistics(): (() => number) | undefined {
   }
 }
 
-function readCpuMs(): number {
+/** Implements `Clock.cpuMs`. */
+export function readCpuMs(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1000
 }

@@ -2,7 +2,7 @@
  * An injectable clock. Durations use the monotonic clock. The wall clock can jump in either direction, so it is only
  * for display and for certificates.
  */
-import { readBusyMs } from './busy-time.ts'
+import { readBusyMs, readCpuMs } from './busy-time.ts'
 
 /** A scheduled callback. Cancelling it twice, or after it has fired, does nothing. */
 export interface Timer {
@@ -16,6 +16,8 @@ export interface Clock {
   wallMs(): number
   /** How long this thread has been running or waiting for a CPU. Absent if time is simulated. */
   busyMs?(): number
+  /** The CPU time of all threads of this process. Absent if time is simulated. */
+  cpuMs?(): number
   /** Calls `run` once, after at least `ms` milliseconds. */
   setTimer(ms: number, run: () => void): Timer
   /** Calls `run` every `ms` milliseconds until cancelled. Missed ticks are skipped. */
@@ -30,6 +32,7 @@ export const realClock: Clock = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
   busyMs: readBusyMs,
+  cpuMs: readCpuMs,
   setTimer(ms, run) {
     if (ms > nodeTimerMsMax) return chainTimers(nodeTimerMsMax, () => realClock.setTimer(ms - nodeTimerMsMax, run))
     const handle = setTimeout(run, ms)

@@ -471,6 +471,23 @@ const keelson = {
     "Always 1. The label is the member's worst condition, such as healthy, damaged, halted, stateless or disputed.",
     ['condition'],
   ),
+  memberSick: gauge(
+    'keelson_member_sick_count',
+    'Whether this member is stalled, cutOff, isolated or slow, by cause (disk, link or cpu): 1 or 0.',
+    ['condition', 'cause'],
+  ),
+  quorumRoundTrip: gauge(
+    'keelson_quorum_round_trip_seconds',
+    'Recent round-trip time to the nearest quorum, or 0 without one.',
+  ),
+  leaderPriority: gauge('keelson_leader_priority_info', "Always 1. The label is this member's leader priority.", [
+    'priority',
+  ]),
+  leaderTransfers: counter(
+    'keelson_leader_transfers_total',
+    'Times that this member has given up the leadership, by reason: slow, overloaded or preference.',
+    ['reason'],
+  ),
   keptData: gauge(
     'keelson_kept_data_count',
     'Directories that may hold the only copy of some writes: replaced states (state) and former members (member).',

@@ -14,6 +14,7 @@ import type { FlagKind } from './flag-kinds.ts'
 import { flagNames, flags, type Values } from './flags.ts'
 import { followedUrls, type RemoteAccess, remoteAccess } from './follow.ts'
 import { formatInitialCluster, type InitialMember, parseInitialCluster } from './initial-cluster.ts'
+import { resolveLeaderPriority } from './leader-priority.ts'
 import { type AuditConfig, buildAuditConfig, buildLogRotation } from './logging.ts'
 import { redact } from './secrets.ts'
 import { clientTls, peerTls, type SharedTlsSettings, sharedTlsSettings, type TlsConfig } from './tls.ts'
@@ -43,6 +44,8 @@ export interface Config {
   /** Never 0, which the flag uses to select the default. A negative value disables the quota. */
   readonly quotaBackendBytes: number
   readonly autoDisarmNoSpace: boolean
+  readonly avoidSlowMembers: boolean
+  readonly leaderPriority: number
   readonly autoRepair: boolean
   readonly maxTxnOps: number
   readonly maxRequestBytes: number
@@ -203,6 +206,8 @@ function memberSettings(values: Values, warn: Warn) {
   const outputs = values['log-outputs'].map((output) => (output === 'default' ? 'stderr' : output))
   return {
     name: values.name,
+    avoidSlowMembers: values['avoid-slow-members'],
+    leaderPriority: resolveLeaderPriority(values, warn),
     dataDir: resolveDataDir(values),
     walDir: values['wal-dir'],
     listenPeerUrls: values['listen-peer-urls'],

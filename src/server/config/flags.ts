@@ -6,6 +6,7 @@
  * have no effect.
  */
 import { fastPathLimits } from '../../consensus/raft/fast/options.ts'
+import { defaultLeaderPriority } from '../../consensus/raft/successors.ts'
 import {
   bool,
   bytes,
@@ -26,6 +27,7 @@ import {
   urls,
   withMax,
 } from './flag-kinds.ts'
+import { priorityRules } from './leader-priority.ts'
 import { parseUrls } from './urls.ts'
 
 export type Section =
@@ -221,6 +223,10 @@ export const flags = {
   'memory-limit-bytes': keelson(bytes, 0, "Memory that this member may use, if that is less than its cgroup's limit and the machine's memory. 0 uses the lower of those two."),
   'auto-repair': keelson(bool, true, 'Replace a damaged state with that of the leader. If false, the member keeps the damaged files for examination, and serves what it can verify.'),
   'auto-disarm-nospace': keelson(bool, true, 'Clear a NOSPACE alarm five seconds after a compaction leaves a tenth of the quota free. If false, only `alarm disarm` clears it, as in etcd.'),
+  'avoid-slow-members': keelson(bool, true, 'A member that is much slower than a healthy majority transfers leadership, fails readiness and asks its clients to reconnect. If false, it only reports that it is slow.'),
+  'leader-priority': keelson(uint32, defaultLeaderPriority, 'Leadership moves to the healthy member with the highest priority. A member with 0 leads only if no other healthy member can.'),
+  'leader-priority-rules': keelson(priorityRules, [], 'Priorities for members that share a configuration, such as name:m3=0,zone:east=2. The first rule that matches --name or --zone replaces --leader-priority.'),
+  zone: keelson(text, '', "This member's zone, for --leader-priority-rules."),
   'enable-fast-path': keelson(bool, false, 'Commit writes sent to a follower in two hops instead of four. With more than three voters: three hops, under light load. Takes effect once all members enable it.'),
   'fast-path-window': fastPathLimit('window', int, 'Number of log indexes above the commit index that fast proposals may use.'),
   'fast-path-max-entry-bytes': fastPathLimit('maxEntryBytes', bytes, 'Maximum size of a write on the fast path. Larger writes take the classic path.'),

@@ -142,7 +142,7 @@ export class Host implements MemberPort {
 
   /** Must be called on the leader. @throws RequestError */
   transferLeadership(target: bigint, timeoutMs: number): Promise<void> {
-    return this.member.leadership.transferTo(target, timeoutMs)
+    return this.member.placement.moveLeader(target, timeoutMs)
   }
 
   /** Starts the member. Resolves with its peer addresses once peers can reach it. */

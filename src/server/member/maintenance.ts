@@ -6,8 +6,8 @@ import { lowestClusterVersion } from '../../state/cluster/versions.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
 import { fastPathStatus } from './loop/fast-path-report.ts'
 import type { MemberParts } from './member-parts.ts'
-import type { Leadership } from './members/leadership.ts'
 import type { VersionMonitor } from './members/version-monitor.ts'
+import type { PlacementLoop } from './placement/placement-loop.ts'
 
 type MaintenanceParts = Pick<
   MemberParts,
@@ -17,13 +17,18 @@ type MaintenanceParts = Pick<
 export class Maintenance implements MaintenancePort {
   readonly #parts: MaintenanceParts
   readonly #background: BackgroundTasks
-  readonly #leadership: Leadership
+  readonly #placement: PlacementLoop
   readonly #versions: VersionMonitor
 
-  constructor(parts: MaintenanceParts, background: BackgroundTasks, leadership: Leadership, versions: VersionMonitor) {
+  constructor(
+    parts: MaintenanceParts,
+    background: BackgroundTasks,
+    placement: PlacementLoop,
+    versions: VersionMonitor,
+  ) {
     this.#parts = parts
     this.#background = background
-    this.#leadership = leadership
+    this.#placement = placement
     this.#versions = versions
   }
 
@@ -101,7 +106,7 @@ export class Maintenance implements MaintenancePort {
 
   moveLeader(target: bigint, call: Call): Promise<void> {
     const leftMs = (call.deadlineMs ?? Number.POSITIVE_INFINITY) - this.#parts.clock.monotonicMs()
-    return this.#leadership.transferTo(target, leftMs)
+    return this.#placement.moveLeader(target, leftMs)
   }
 
   storageVersion(): string | undefined {

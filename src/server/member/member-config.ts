@@ -27,6 +27,8 @@ export interface MemberConfig {
   /** True if etcd's `InitialCorruptCheck` runs before the member serves. */
   readonly initialCorruptCheck?: boolean
   readonly initialElectionTickAdvance: boolean
+  readonly leaderPriority: number
+  readonly avoidSlowMembers: boolean
   readonly strictReconfigCheck: boolean
   readonly maxLearners: number
   /** True if a controller manages membership. Changes then go through the leader and its quorum guard. */

@@ -37,6 +37,7 @@ import type { MemberParts } from './member-parts.ts'
 import type { ClusterMembers } from './members/cluster-members.ts'
 import type { Leadership } from './members/leadership.ts'
 import type { LeavePermits } from './members/leave-permits.ts'
+import type { PlacementLoop } from './placement/placement-loop.ts'
 import type { MemberQuotas } from './quotas/member-quotas.ts'
 import type { ReplicaPort } from './replica-port.ts'
 import type { Services } from './services.ts'
@@ -73,6 +74,7 @@ export class Member implements MemberPort {
   readonly reads: LinearizableReads
   readonly proposals: Proposals
   readonly leadership: Leadership
+  readonly placement: PlacementLoop
   readonly background: BackgroundTasks
   readonly history: HistoryCheck
   readonly keys: KeyReads
@@ -120,6 +122,7 @@ export class Member implements MemberPort {
     this.resources = parts.resources
     this.writes = services.writes.admission
     this.leadership = services.leadership
+    this.placement = services.placement
     this.auth = services.auth
     this.background = services.background
     this.history = services.history
@@ -166,12 +169,13 @@ export class Member implements MemberPort {
     this.onAlarms()
     this.leases.lessor.start()
     this.background.start()
+    this.placement.start()
     this.#services.versions.start()
     this.machine.start()
     // Notify the quota of compactions from before this start, including those in a received snapshot, so that it can
     // disarm a NOSPACE alarm.
     if (this.machine.store.finishedCompactRevision > 0) this.background.space.onCompacted()
-    this.#parts.regions?.start(this.consensus, this.#services.catchUp)
+    this.#parts.regions?.start(this.consensus, this.#services.catchUp, (id) => this.leadership.fitnessOf(id))
     this.consensus.start()
     this.replica?.onChange()
     // A sole voter does not need to wait for an election timeout.
@@ -238,6 +242,7 @@ export class Member implements MemberPort {
     this.writes.stop()
     this.leases.lessor.stop()
     this.background.stop()
+    this.placement.stop()
     this.#services.versions.stop()
     this.#services.firstElection.stop()
     this.cluster.stop()

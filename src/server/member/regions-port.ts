@@ -6,6 +6,7 @@
 
 import type { RawNode } from '../../consensus/raft/raw-node.ts'
 import type { RaftConfig } from '../../consensus/raft/ready.ts'
+import type { Fitness } from '../../consensus/raft/successors.ts'
 import type { ClusterPort, MemberInfo } from '../../protocols/api/member-port.ts'
 import { Membership } from '../../state/cluster/membership.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
@@ -47,13 +48,16 @@ export interface RegionsPort {
   /** On the leader, true if another region may have acknowledged a write that is not applied here. */
   readonly mayHaveUnappliedWrites: () => boolean
   /** @param consensus the loop that drives `node` */
-  start(consensus: Consensus, catchUp: CatchUpPins): void
+  start(consensus: Consensus, catchUp: CatchUpPins, fitnessOf: (id: bigint) => Fitness): void
   /** True if these members are a majority in a majority of the regions. */
   isQuorum(ids: readonly bigint[]): boolean
   receive(from: bigint, bytes: Buffer): void
   /** The progress of a member that this member has sent a snapshot to. Any member can send one, not only a leader. */
   progressOf(id: bigint): ReceiverProgress | undefined
-  /** Transfers region leadership to another member. Resolves even if that fails. */
+  readonly isRegionLeader: boolean
+  /** On a region leader, the members that can take over that role, the best first. */
+  successors(): bigint[]
+  /** Transfers region leadership to the best successor. Resolves even if that fails. */
   stepDown(): Promise<void>
   close(): Promise<void>
 }

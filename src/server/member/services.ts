@@ -6,6 +6,7 @@ import { Access } from './access/access.ts'
 import { KeyReads } from './access/key-reads.ts'
 import { BackgroundTasks } from './background/background-tasks.ts'
 import { HistoryCheck } from './history/history-check.ts'
+import { isMajorityOf } from './history/vote.ts'
 import { MemberLeases } from './leases/member-leases.ts'
 import { DiskStallHandler } from './loop/disk-stall-handler.ts'
 import { Maintenance } from './maintenance.ts'
@@ -15,6 +16,8 @@ import { ClusterMembers } from './members/cluster-members.ts'
 import { Leadership } from './members/leadership.ts'
 import { LeavePermits } from './members/leave-permits.ts'
 import { VersionMonitor } from './members/version-monitor.ts'
+import { Placement } from './placement/placement.ts'
+import { PlacementLoop } from './placement/placement-loop.ts'
 import { MemberQuotas } from './quotas/member-quotas.ts'
 import type { ReplicaPort } from './replica-port.ts'
 import { ClientWrites } from './requests/client-writes.ts'
@@ -33,6 +36,13 @@ export function createServices(parts: MemberParts) {
   const { condition, engine, log, machine, consensus, proposals, truncator, peers, regions } = parts
   const requestTimeoutMs = memberRequestTimeoutMs({ config, regions })
   const requestSpans = new RequestSpans(config.traceKeys)
+  const placement = new Placement({
+    memberId,
+    priority: config.leaderPriority,
+    avoidsSlowMembers: config.avoidSlowMembers,
+    isQuorum: (ids) => regions?.isQuorum(ids) ?? isMajorityOf(machine.confState.voters, ids),
+    condition: () => condition.current,
+  })
   const leadership = new Leadership({
     memberId,
     clock,
@@ -45,6 +55,26 @@ export function createServices(parts: MemberParts) {
     electionTimeoutMs: config.electionTimeoutMs,
     requestTimeoutMs,
     managed: config.managed,
+    fitnessOf: (id) => placement.fitnessOf(id),
+  })
+  const leavePermits = new LeavePermits(
+    () => clock.monotonicMs(),
+    (id) => (id === memberId ? 0 : peers.connectedSinceMs(id)),
+  )
+  const placementLoop = new PlacementLoop({
+    memberId,
+    clock,
+    logger,
+    log,
+    condition,
+    machine,
+    consensus,
+    peers,
+    regions,
+    onFatal,
+    placement,
+    leadership,
+    leavePermits,
   })
   const stepDown = (): Promise<void> =>
     regions?.stepDown() ?? leadership.stepDown({ minIndex: consensus.status().commit })
@@ -186,10 +216,8 @@ export function createServices(parts: MemberParts) {
       clock,
       logger,
     }),
-    leavePermits: new LeavePermits(
-      () => clock.monotonicMs(),
-      (id) => (id === memberId ? 0 : peers.connectedSinceMs(id)),
-    ),
+    leavePermits,
+    placement: placementLoop,
     firstElection: new FirstElection({
       clock,
       electionTicks: Math.round(config.electionTimeoutMs / config.heartbeatIntervalMs),
@@ -208,7 +236,7 @@ export function createServices(parts: MemberParts) {
     maintenance: new Maintenance(
       { config, memberId, clock, machine, consensus, regions, condition },
       background,
-      leadership,
+      placementLoop,
       versions,
     ),
     quotas: new MemberQuotas(

@@ -68,11 +68,15 @@ export class RegionMember implements RegionsPort {
     return this.#opened?.wal
   }
 
-  start(consensus: Consensus, catchUp: CatchUpPins): void {
+  start(consensus: Consensus, catchUp: CatchUpPins, fitnessOf: TierPorts['fitnessOf']): void {
     this.consensus = consensus
     const opened = this.#opened
     if (opened === undefined) return
-    const tiers = new Tiers(this.#settings(opened), this.#ports(opened.wal, consensus, catchUp), opened.log)
+    const tiers = new Tiers(
+      this.#settings(opened),
+      { ...this.#ports(opened.wal, consensus, catchUp), fitnessOf },
+      opened.log,
+    )
     this.tiers = tiers
     consensus.disk.include(() => ({ silentTicks: tiers.local.silentTicks, heldTicks: tiers.heldTicks }))
   }
@@ -126,6 +130,14 @@ export class RegionMember implements RegionsPort {
 
   requestLeadership(id: bigint): void {
     this.link.send(id, { case: 'takeLead', value: true })
+  }
+
+  get isRegionLeader(): boolean {
+    return this.tiers?.regionLeader !== undefined
+  }
+
+  successors(): bigint[] {
+    return this.tiers?.failover.successors() ?? []
   }
 
   async stepDown(): Promise<void> {

@@ -281,6 +281,10 @@ export class Wal {
     return this.#lastFlush
   }
 
+  get isWriting(): boolean {
+    return this.#writing !== undefined
+  }
+
   /** The error that failed the log, or undefined while the log is healthy. */
   get failure(): WalWriteError | BrokenInvariant | undefined {
     return this.#failure
@@ -302,6 +306,11 @@ export class Wal {
     if (write.snapshot !== undefined) this.history.restart(write.snapshot)
     this.history.onAppend(write.entries)
     return write.mustSync ? this.#flushed() : Promise.resolve()
+  }
+
+  /** Makes a durable write that changes nothing, so that `lastFlush` shows the speed of an idle disk. */
+  rewriteHardState(): Promise<void> {
+    return this.append({ entries: [], hardState: this.#filling.state.hardState, mustSync: true })
   }
 
   /**

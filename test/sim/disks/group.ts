@@ -106,6 +106,7 @@ export class SimMember {
       confState: () => confState,
       peers: peers as PeerLink,
       managed: false,
+      fitnessOf: () => ({}),
     })
     this.#stalled = new DiskStallHandler({
       hasDiskFailed: () => false,

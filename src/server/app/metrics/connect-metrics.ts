@@ -25,12 +25,14 @@ import type { CommandKind } from '../../member/state/command-table.ts'
 import { refreshEngineMetrics } from './engine-metrics.ts'
 import { refreshFastPathMetrics } from './fast-path-metrics.ts'
 import { refreshPeerMetrics, refreshReplicationMetrics } from './peer-metrics.ts'
+import { refreshPlacementMetrics } from './placement-metrics.ts'
 import { refreshReplicaMetrics } from './replica-metrics.ts'
 
 export function connectMetrics(metrics: Metrics, host: Host, config: Config): void {
   metrics.serverVersion.with(serverVersion).value = 1
   metrics.serverId.with(hexId(host.memberId)).value = 1
   metrics.memberInfo.with(hexId(host.clusterId), hexId(host.memberId), config.name, keelsonVersion).value = 1
+  metrics.leaderPriority.with(String(config.leaderPriority)).value = 1
   for (const [name, { stage }] of Object.entries(featureGates)) {
     metrics.featureEnabled.with(name, stage).value = Number(config.featureGates[name as FeatureGate])
   }
@@ -114,6 +116,7 @@ export function refreshLabeledMetrics(metrics: Metrics, host: Host): void {
   refreshReplicationMetrics(metrics, member)
   refreshEngineMetrics(metrics, member)
   refreshFastPathMetrics(metrics, member)
+  refreshPlacementMetrics(metrics, member)
   refreshReplicaMetrics(metrics, member.replica?.status(), member.isLeader)
   for (const [reason, times] of member.cluster.changes.promotions.failed)
     metrics.learnerPromoteFailures.with(reason).value = times

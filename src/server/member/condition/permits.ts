@@ -79,6 +79,11 @@ export type Condition = keyof typeof conditionTable
 /** The worst is first. */
 export const allConditions = Object.keys(conditionTable) as readonly Condition[]
 
+/** 0 for `healthy`, and higher for a worse condition. */
+export function severityOf(condition: Condition): number {
+  return allConditions.length - 1 - allConditions.indexOf(condition)
+}
+
 export function isBetter(condition: Condition, than: Condition): boolean {
   return allConditions.indexOf(condition) > allConditions.indexOf(than)
 }

@@ -4,6 +4,7 @@ import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import type { ConfState } from '../../../consensus/raft/conf-state.ts'
 import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
+import { type Fitness, rankSuccessors } from '../../../consensus/raft/successors.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import { podFromPeerUrl } from '../../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
@@ -24,12 +25,16 @@ export interface LeadershipOptions {
   readonly requestTimeoutMs: number
   /** True in a StatefulSet, where the pod with the lowest ordinal is removed last. */
   readonly managed: boolean
+  /** What the member has reported about itself. */
+  readonly fitnessOf: (id: bigint) => Fitness
 }
 
 export class Leadership {
   readonly #options: LeadershipOptions
   /** Callbacks to run on the next leader change. */
   readonly #waiters = new Set<() => void>()
+  /** The commit index at the last two calls of `onRound`. */
+  #commits = { earlier: 0, last: 0 }
 
   constructor(options: LeadershipOptions) {
     this.#options = options
@@ -65,27 +70,59 @@ export class Leadership {
     return voters.filter((id) => peers.connectivity.isConnected(id)).length >= majoritySize(voters.length)
   }
 
+  /** Called about once a second. */
+  onRound(): void {
+    this.#commits = { earlier: this.#commits.last, last: this.#options.consensus.status().commit }
+  }
+
+  /** True if the member lacks entries that were committed a second ago. Writes would pause until it has caught up. */
+  isBehind(id: bigint): boolean {
+    const match = this.isLeader ? this.#options.consensus.fullStatus().progress.get(id)?.match : undefined
+    return match !== undefined && match < this.#commits.earlier
+  }
+
+  fitnessOf(id: bigint): Fitness {
+    return { ...this.#options.fitnessOf(id), ...(this.isBehind(id) && { isSlow: true }) }
+  }
+
   /**
-   * Transfers leadership before this member leaves, so that the cluster does not wait for an election. Picks the voter
-   * that has been connected longest, or in a StatefulSet the lowest pod ordinal. Resolves even if the transfer fails.
+   * Returns the connected voters, the best successor first. Among equals, that is the voter that has been connected
+   * longest, or in a StatefulSet the lowest pod ordinal.
+   */
+  successors(): bigint[] {
+    const { memberId, peers, managed, confState } = this.#options
+    const since = (id: bigint): number => peers.connectedSinceMs(id) ?? Number.POSITIVE_INFINITY
+    const voters = confState()
+      .voters.filter((id) => id !== memberId && peers.connectedSinceMs(id) !== undefined)
+      .toSorted((a, b) => (managed ? this.#podOrdinal(a) - this.#podOrdinal(b) : since(a) - since(b)))
+    return rankSuccessors(voters, (id) => this.fitnessOf(id))
+  }
+
+  /**
+   * Transfers leadership to the best successor before this member leaves, so that the cluster does not wait for an
+   * election. Resolves even if the transfer fails.
    * @param minIndex the log index that the new leader must have
    */
   async stepDown({ minIndex = 0 } = {}): Promise<void> {
     if (!this.isLeader) return
     const { progress } = this.#options.consensus.fullStatus()
-    const { memberId, peers, managed, confState, electionTimeoutMs, logger } = this.#options
-    const since = (id: bigint): number => peers.connectedSinceMs(id) ?? Number.POSITIVE_INFINITY
-    const [successor] = confState()
-      .voters.filter((id) => id !== memberId && peers.connectedSinceMs(id) !== undefined)
-      .filter((id) => (progress.get(id)?.match ?? 0) >= minIndex)
-      .toSorted((a, b) => (managed ? this.#podOrdinal(a) - this.#podOrdinal(b) : since(a) - since(b)))
-    if (successor === undefined) return
-    const logFields = { 'local-member-id': hexId(memberId), 'transferee-member-id': hexId(successor) }
+    const successor = this.successors().find((id) => (progress.get(id)?.match ?? 0) >= minIndex)
+    if (successor !== undefined) await this.yieldTo(successor)
+  }
+
+  /**
+   * Transfers leadership and logs the outcome. Resolves even if the transfer fails.
+   * @param reason why a member that could go on leading does not
+   */
+  async yieldTo(successor: bigint, reason?: string, timeoutMs = 2 * this.#options.electionTimeoutMs): Promise<void> {
+    const { memberId, peers, logger } = this.#options
+    const logFields = { 'local-member-id': hexId(memberId), 'transferee-member-id': hexId(successor), reason }
     logger.info('leadership transfer starting', logFields)
     // Stop waiting if the successor disconnects, as happens when all members stop together.
     const isConnected = (): boolean => peers.connectedSinceMs(successor) !== undefined
-    const transferred = await this.#transfer(successor, 2 * electionTimeoutMs, isConnected)
+    const transferred = await this.#transfer(successor, timeoutMs, isConnected)
     if (transferred) logger.info('leadership transfer finished', logFields)
+    else if (reason !== undefined) logger.warn('leadership transfer failed', logFields)
     else logger.warn('leadership transfer failed: the others will elect a leader', logFields)
   }
 

@@ -57,6 +57,8 @@ export type PeerCall =
   | 'historyEvidence'
   | 'historyDoubt'
   | 'historyHasKeys'
+  /** An exchange of measurements, see `placement/report.ts`. */
+  | 'vitals'
   /** ReplicaLeaderRequest -> ReplicaLeaderResponse; to the leader. */
   | 'replica'
 

@@ -52,9 +52,11 @@ for (const [what, change, expected] of [
 
 test('leadership goes only to a voter that is better off and has caught up', () => {
   const damaged: PeerReport = { ...follower, id: 3n, condition: 'damaged' }
-  assert.equal(chooseSuccessor('damaged', [damaged], 9), undefined)
-  assert.equal(chooseSuccessor('damaged', [follower], 10), undefined)
-  assert.equal(chooseSuccessor('halted', [damaged], 9), 3n)
-  assert.equal(chooseSuccessor('halted', [follower, damaged], 9), 2n)
-  assert.equal(chooseSuccessor('halted', [{ ...follower, condition: 'diskFailed' }], 9), undefined)
+  const fitnessOf = (id: bigint) => ({ priority: Number(id) })
+  assert.equal(chooseSuccessor('damaged', [follower, { ...follower, id: 4n }], 9, fitnessOf), 4n)
+  assert.equal(chooseSuccessor('damaged', [damaged], 9, fitnessOf), undefined)
+  assert.equal(chooseSuccessor('damaged', [follower], 10, fitnessOf), undefined)
+  assert.equal(chooseSuccessor('halted', [damaged], 9, fitnessOf), 3n)
+  assert.equal(chooseSuccessor('halted', [follower, damaged], 9, fitnessOf), 2n)
+  assert.equal(chooseSuccessor('halted', [{ ...follower, condition: 'diskFailed' }], 9, fitnessOf), undefined)
 })

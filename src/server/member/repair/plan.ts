@@ -1,5 +1,7 @@
 /** Decides what a member in a bad condition does next. Both functions are pure. */
-import { type Condition, conditionTable, isBetter } from '../condition/permits.ts'
+
+import { type Fitness, rankSuccessors } from '../../../consensus/raft/successors.ts'
+import { type Condition, conditionTable, isBetter, severityOf } from '../condition/permits.ts'
 import type { PeerReport } from './calls.ts'
 import { type RepairObstacle, repairsPerDayMax } from './status.ts'
 
@@ -41,11 +43,19 @@ export function planRepair(situation: RepairSituation): RepairPlan {
  * Returns the voter that should lead instead of this member. It must be strictly better off, so that leadership does not
  * circulate among damaged members, and have the log up to `minIndex`, because writes pause until it has caught up.
  */
-export function chooseSuccessor(own: Condition, voters: readonly PeerReport[], minIndex: number): bigint | undefined {
-  let best: PeerReport | undefined
-  for (const voter of voters) {
-    const isEligible = conditionTable[voter.condition].votes && voter.lastIndex >= minIndex
-    if (isEligible && isBetter(voter.condition, best?.condition ?? own)) best = voter
-  }
+export function chooseSuccessor(
+  own: Condition,
+  voters: readonly PeerReport[],
+  minIndex: number,
+  fitnessOf: (id: bigint) => Fitness,
+): bigint | undefined {
+  const better = voters.filter(({ condition, lastIndex }) => {
+    const isEligible = conditionTable[condition].votes && lastIndex >= minIndex
+    return isEligible && isBetter(condition, own)
+  })
+  const [best] = rankSuccessors(better, ({ id, condition }) => {
+    const fitness = fitnessOf(id)
+    return { ...fitness, severity: Math.max(fitness.severity ?? 0, severityOf(condition)) }
+  })
   return best?.id
 }

@@ -163,7 +163,7 @@ export class RunningTarget implements RepairTarget {
     const { member, clock, logger } = this.#options
     const { condition, machine, leadership, limits } = member
     const voters = peers.filter(({ id }) => machine.membership.member(id)?.isLearner === false)
-    const successor = chooseSuccessor(condition.current, voters, this.#earlierCommit)
+    const successor = chooseSuccessor(condition.current, voters, this.#earlierCommit, (id) => leadership.fitnessOf(id))
     if (successor === undefined || clock.monotonicMs() < this.#stepDownAtMs) return
     const logFields = { condition: condition.current, 'transferee-member-id': hexId(successor) }
     logger.info('leadership transfer starting', logFields)

@@ -50,6 +50,7 @@ const idempotentCalls: ReadonlySet<PeerCall> = new Set([
   'memberList',
   'snapshotOffer',
   'condition',
+  'vitals',
   'repairStatus',
   'repairSwap',
   'historySample',
@@ -343,6 +344,7 @@ export class Peers implements PeerLink {
           return replica.serveLeaderRequest(body)
         },
       },
+      vitals: { from: 'members', handle: async (from, body) => member().placement.serve(from, body) },
       snapshotOffer: {
         from: 'members',
         handle: async (_from, body) => Buffer.from(await this.#options.onSnapshotOffer(body)),

@@ -18,6 +18,7 @@
  */
 import { type MemberId, noMember } from '../../../consensus/raft/entry.ts'
 import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
+import { type Fitness, rankSuccessors } from '../../../consensus/raft/successors.ts'
 import type { Lead } from './global-store.ts'
 import type { LocalGroup } from './local-group.ts'
 import type { PeerView } from './peer-view.ts'
@@ -86,12 +87,16 @@ export class Failover {
     if (regionLeader !== undefined) this.#stepDownIfBlocked(regionLeader)
   }
 
-  /** The neighbors that can take over: those that reach the most regions first, then those with the longest log. */
+  /** The neighbors that can take over: those that reach the most regions first, then the fittest, then the longest log. */
   successors(): MemberId[] {
     const reach = (id: MemberId): number => this.#peers.recentStatus(id)?.reachableRegions.length ?? 0
-    return replicatingVoters(this.#local.node)
+    return rankSuccessors(replicatingVoters(this.#local.node), (id) => this.#fitnessOf(id))
       .filter((id) => this.#peers.recentStatus(id)?.stalled !== true)
       .sort((a, b) => reach(b) - reach(a))
+  }
+
+  #fitnessOf(id: MemberId): Fitness {
+    return this.#ports.fitnessOf?.(id) ?? {}
   }
 
   #observeLocalLeader(): void {
@@ -167,6 +172,9 @@ export class Failover {
     this.#stepDownBackoff = Math.min(2 * this.#stepDownBackoff, maxStepDownBackoff)
     this.#ports.log('global')('warn', 'stepping down as leader: disks are not responding', {})
     const reachable = peers.reachableRegions()
-    regionLeader.stepDown(others.filter((region) => reachable.includes(region)))
+    regionLeader.stepDown(
+      others.filter((region) => reachable.includes(region)),
+      (region) => this.#fitnessOf(peers.announcements.get(region)?.regionLeader ?? noMember),
+    )
   }
 }

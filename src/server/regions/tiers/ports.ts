@@ -4,6 +4,7 @@ import type { Entry, Index, MemberId } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
 import type { RaftConfig, ReadState } from '../../../consensus/raft/ready.ts'
 import type { HardState, Snapshot } from '../../../consensus/raft/storage.ts'
+import type { Fitness } from '../../../consensus/raft/successors.ts'
 import type { Announcement, MemberStatus } from '../../../generated/keelson/regions.ts'
 
 /** A region's id as a member of the global group. */
@@ -76,6 +77,8 @@ export interface TierPorts {
   send(to: MemberId, packet: Packet): void
   /** True if the transport has a connection to the member. A member that is installing a snapshot stays connected. */
   isConnected(id: MemberId): boolean
+  /** If undefined, all members are equally fit to lead. */
+  readonly fitnessOf?: ((id: MemberId) => Fitness) | undefined
   /** As of `committed.appliedIndex()`. */
   regions(): readonly DesiredRegion[]
   /** Called when no quorum depends on a leaving member any more. Repeated until `regions` no longer lists it. */

@@ -7,13 +7,19 @@ import { type MemberId, noData, noMember } from '../../../consensus/raft/entry.t
 import { hasLogForPromotion } from '../../../consensus/raft/quorum-guard.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { Status } from '../../../consensus/raft/ready.ts'
+import { type Fitness, rankSuccessors } from '../../../consensus/raft/successors.ts'
 import type { DesiredRole } from './ports.ts'
 
 /** Takes the next step on the group's leader. Returns the leaving members that are no longer in the configuration. */
-export function reconcileConfiguration<S extends DesiredRole>(leader: RawNode, desired: readonly S[]): S[] {
+export function reconcileConfiguration<S extends DesiredRole>(
+  leader: RawNode,
+  desired: readonly S[],
+  fitnessOf: (id: MemberId) => Fitness = () => ({}),
+): S[] {
   const status = leader.status()
   const change = nextChange(status, desired)
-  if (change?.nodeId === status.id) transferToFirstSuccessor(leader, replicatingVoters(leader))
+  if (change?.nodeId === status.id)
+    transferToFirstSuccessor(leader, rankSuccessors(replicatingVoters(leader), fitnessOf))
   else if (change !== undefined) leader.proposeConfChange({ ...change, id: 0n, context: noData })
   return desired.filter(({ id, role }) => role === 'leaving' && !status.progress.has(id))
 }

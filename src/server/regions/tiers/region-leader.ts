@@ -22,6 +22,7 @@ import {
 import { type Message, newMessage } from '../../../consensus/raft/message.ts'
 import { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { ReadState } from '../../../consensus/raft/ready.ts'
+import { type Fitness, rankSuccessors } from '../../../consensus/raft/successors.ts'
 import { Confirmations } from './confirmations.ts'
 import { RegionEarlyCommitFollower, RegionEarlyCommitLeader } from './decisive-appends.ts'
 import { encodeWrite, type Lead } from './global-store.ts'
@@ -127,13 +128,14 @@ export class RegionLeader {
   }
 
   /**
-   * Gives up the global leadership without waiting for storage, and makes the candidate with the longest log campaign.
+   * Gives up the global leadership without waiting for storage, and makes the candidate with the longest log campaign,
+   * or the fittest of several.
    * An ordinary transfer would first bring the successor up to date, with appends that wait for this region's storage.
    */
-  stepDown(candidates: readonly RegionId[]): void {
+  stepDown(candidates: readonly RegionId[], fitnessOf: (region: RegionId) => Fitness): void {
     const { id, term, progress } = this.node.status()
     const match = (region: RegionId): number => progress.get(region)?.match ?? 0
-    const [successor] = candidates.toSorted((a, b) => match(b) - match(a))
+    const [successor] = rankSuccessors(candidates, fitnessOf).sort((a, b) => match(b) - match(a))
     if (successor !== undefined) this.#send(newMessage({ type: 'MsgTimeoutNow', to: successor, from: id, term }))
     // Entering the next term stops the heartbeats, so the others elect a leader even if the successor does not win.
     this.node.step(newMessage({ type: 'MsgAppResp', to: id, from: id, term: term + 1, reject: true }))
@@ -168,7 +170,9 @@ export class RegionLeader {
     const regions = this.#ports.regions()
     const own = regions.find(({ id }) => id === this.#settings.region)
     const left =
-      own === undefined || !this.#local.isConfDurable ? [] : reconcileConfiguration(this.#local.node, own.members)
+      own === undefined || !this.#local.isConfDurable
+        ? []
+        : reconcileConfiguration(this.#local.node, own.members, this.#ports.fitnessOf)
     if (this.#leads) left.push(...reconcileConfiguration(this.node, regions).flatMap(({ members }) => members))
     for (const { id } of left) this.#ports.onLeft(id)
   }
