@@ -354,6 +354,8 @@ export interface LifecycleStatusResponse {
   readonly members: readonly MemberRow[]
   /** The leader's view of each member, including itself. Empty on other members. */
   readonly standing: readonly MemberStanding[]
+  /** The voters that could take over from this leader, the best first. Empty on other members, and in release 0.5. */
+  readonly successors: readonly bigint[]
   /** Members with a CORRUPT alarm. */
   readonly corrupt: readonly bigint[]
   /** For example, `3.7.1`. */
@@ -388,6 +390,7 @@ export interface LifecycleStatusResponseInit {
   readonly lastTerm?: number | undefined
   readonly members?: readonly MemberRowInit[] | undefined
   readonly standing?: readonly MemberStandingInit[] | undefined
+  readonly successors?: readonly bigint[] | undefined
   readonly corrupt?: readonly bigint[] | undefined
   readonly version?: string | undefined
   readonly damage?: string | undefined
@@ -505,6 +508,12 @@ export function sizeLifecycleStatusResponse(m: LifecycleStatusResponseInit): num
   if (m.restoreFrom !== undefined && m.restoreFrom !== '') {
     bytes += 2 + sizeUtf8(m.restoreFrom)
   }
+  if (m.successors !== undefined && m.successors.length > 0) {
+    const place = reserve()
+    let packed = 0
+    for (const item of m.successors) packed += sizeBigint(item)
+    bytes += 2 + keep(place, packed)
+  }
   return bytes
 }
 
@@ -614,6 +623,12 @@ export function writeLifecycleStatusResponse(m: LifecycleStatusResponseInit, buf
     buffer[at++] = 1
     at = writeUtf8(buffer, at, m.restoreFrom)
   }
+  if (m.successors !== undefined && m.successors.length > 0) {
+    buffer[at++] = 242
+    buffer[at++] = 1
+    at = writeKept(buffer, at)
+    for (const item of m.successors) at = writeBigint(buffer, at, item)
+  }
   return at
 }
 
@@ -640,6 +655,7 @@ const fieldsOfLifecycleStatusResponse: FieldNames = {
   20: 'needs_newer_leader',
   21: 'staged_restores',
   22: 'restore_from',
+  30: 'successors',
 }
 
 export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse {
@@ -657,6 +673,7 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
   let lastTerm: number = 0
   const members: MemberRow[] = []
   const standing: MemberStanding[] = []
+  const successors: bigint[] = []
   const corrupt: bigint[] = []
   let version: string = ''
   let damage: string = ''
@@ -747,6 +764,15 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
       case 178:
         restoreFrom = r.utf8()
         break
+      case 240:
+        successors.push(r.uint64())
+        break
+      case 242: {
+        const outer = r.enter()
+        while (r.position < r.end) successors.push(r.uint64())
+        r.leave(outer)
+        break
+      }
       default:
         r.skip(tag, 'keelson.lifecycle.LifecycleStatusResponse', fieldsOfLifecycleStatusResponse)
     }
@@ -766,6 +792,7 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
     lastTerm,
     members,
     standing,
+    successors,
     corrupt,
     version,
     damage,
@@ -793,6 +820,7 @@ export function createLifecycleStatusResponse(init?: LifecycleStatusResponseInit
     lastTerm: init?.lastTerm ?? 0,
     members: init?.members?.map((item) => createMemberRow(item)) ?? [],
     standing: init?.standing?.map((item) => createMemberStanding(item)) ?? [],
+    successors: [...(init?.successors ?? [])],
     corrupt: [...(init?.corrupt ?? [])],
     version: init?.version ?? '',
     damage: init?.damage ?? '',
@@ -825,6 +853,8 @@ export function toJsonLifecycleStatusResponse(
     json['members'] = lists(m.members, (item) => toJsonMemberRow(item, lists))
   if (m.standing !== undefined && m.standing.length > 0)
     json['standing'] = lists(m.standing, (item) => toJsonMemberStanding(item, lists))
+  if (m.successors !== undefined && m.successors.length > 0)
+    json['successors'] = m.successors.map((item) => String(item))
   if (m.corrupt !== undefined && m.corrupt.length > 0) json['corrupt'] = m.corrupt.map((item) => String(item))
   if (m.version !== undefined && m.version !== '') json['version'] = m.version
   if (m.damage !== undefined && m.damage !== '') json['damage'] = m.damage
@@ -873,6 +903,11 @@ export function fromJsonLifecycleStatusResponse(json: unknown, depth = 0): Lifec
       pick(from, 'standing', 'standing'),
       'keelson.lifecycle.LifecycleStatusResponse.standing',
       (item) => fromJsonMemberStanding(item, depth + 1),
+    ),
+    successors: fromList(
+      pick(from, 'successors', 'successors'),
+      'keelson.lifecycle.LifecycleStatusResponse.successors',
+      fromUint64,
     ),
     corrupt: fromList(
       pick(from, 'corrupt', 'corrupt'),

@@ -145,7 +145,8 @@ export class Observer {
         const standing = new Map(status.standing.map(({ id, steady, match }) => [id, { steady, match }]))
         const list = { clusterId, digest, members: members.map((row) => this.#toMember(row)) }
         const corrupt = new Set(status.corrupt)
-        return { cluster: { ...list, leader, commit: status.commit, standing, corrupt }, leaderUrl: url }
+        const { commit, successors } = status
+        return { cluster: { ...list, leader, commit, standing, successors, corrupt }, leaderUrl: url }
       } catch (error) {
         logger.debug('the pod that claims leadership has no quorum', { url, error })
       }

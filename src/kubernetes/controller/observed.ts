@@ -198,6 +198,8 @@ export interface ObservedCluster {
   readonly commit: number
   /** The connection state and match index of each member, including the leader, as the leader sees them. */
   readonly standing: ReadonlyMap<bigint, MemberProgress>
+  /** The leader's ranking of the other voters, the best first. */
+  readonly successors?: readonly bigint[]
   /** Members with a CORRUPT alarm. */
   readonly corrupt: ReadonlySet<bigint>
 }

@@ -51,6 +51,7 @@ import {
 import { recover } from './recover.ts'
 import { planRestore, restoreNotices } from './restore.ts'
 import { planBrokenPodRestart, planRollingUpdate } from './rolling-update.ts'
+import { findSuccessor } from './successors.ts'
 import { checkVoterStillNeeded, planVolumeExpansion, replaceVolume, volumeNotices } from './volumes.ts'
 
 /** A terminating surplus pod's removal may be postponed only while its remaining grace period is longer than this. */
@@ -299,9 +300,10 @@ function remove(context: PlanContext, view: PodView, cause: RemovalCause): Decis
   return blockForQuorum(ordinal, `removed (${cause})`, text)
 }
 
-/** Transfers leadership to the active voter with the lowest desired ordinal, and waits if there is none. */
+/** Transfers leadership to the best active voter that stays, and waits if there is none. */
 function moveLeader({ cluster, pods, voters }: PlanContext, from: PodView): Decision {
-  const transferee = pods.find(({ wanted, member }) => wanted && member !== undefined && voters.active.has(member.id))
+  const staying = pods.filter(({ wanted, member }) => wanted && member !== undefined && voters.active.has(member.id))
+  const transferee = findSuccessor(cluster, staying)
   if (transferee?.member !== undefined)
     return { step: { kind: 'moveLeader', slot: transferee.ordinal, to: transferee.member.id } }
   const text = `it is the leader, and no remaining voter is active among ${cluster.members.length} members`

@@ -1,4 +1,4 @@
-import { podOf } from '../../../test/support/fixtures/controller.ts'
+import { idOf, podOf } from '../../../test/support/fixtures/controller.ts'
 import { testPlans, unsteady } from '../../../test/support/fixtures/plan-cases.ts'
 
 /** A new template, which the pods with these ordinals already have. */
@@ -30,6 +30,14 @@ testPlans([
     replicas: 3,
     ...rolling(0, 2),
     want: 'moveLeader 0',
+  },
+  {
+    name: "the leader's ranking decides who takes over",
+    slots: 'VLV',
+    replicas: 3,
+    ...rolling(0, 2),
+    cluster: { successors: [idOf(2), idOf(0)] },
+    want: 'moveLeader 2',
   },
   {
     name: 'nothing happens once all pods have the new template',

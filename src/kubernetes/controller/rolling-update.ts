@@ -16,6 +16,7 @@ import { quorumMargin, type VoterActivity } from '../../consensus/raft/quorum-gu
 import type { Decision, PlanContext, Step } from './actions.ts'
 import { isDamaged, type ObservedSet } from './observed.ts'
 import type { PodView } from './pod-state.ts'
+import { findSuccessor } from './successors.ts'
 
 /** An outdated pod that is not ready and has not responded for this long counts as broken. */
 const brokenAfterMs = 30_000
@@ -45,7 +46,10 @@ export function planRollingUpdate({ observed, set, cluster, pods, voters }: Plan
     isActiveVoter(view, voters) &&
     !outdated.includes(view) &&
     outdated.some(({ member }) => member?.id === cluster.leader)
-  const upgraded = successors.find((view) => !outdated.includes(view))
+  const upgraded = findSuccessor(
+    cluster,
+    successors.filter((view) => !outdated.includes(view)),
+  )
   if (upgraded !== undefined && wanted.some(awaitsUpgrade)) return { step: moveLeader(upgraded) }
   const [missing, ...alsoMissing] = wanted.filter((view) => !isReadyVoter(view, voters) && !awaitsUpgrade(view))
   if (missing !== undefined) {

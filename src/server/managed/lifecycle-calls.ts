@@ -123,7 +123,8 @@ function status({ self, member: getMember }: LifecycleOptions): Parameters<typeo
   const corrupt = member.maintenance
     .alarms()
     .flatMap(({ memberId, alarm }) => (alarm === AlarmType.CORRUPT ? [memberId] : []))
-  const raftStatus = { leader, term, commit, applied, lastIndex, lastTerm, standing, corrupt }
+  const successors = member.isLeader ? member.leadership.successors() : []
+  const raftStatus = { leader, term, commit, applied, lastIndex, lastTerm, standing, successors, corrupt }
   return { ...self(), ...raftStatus, members: member.machine.membership.members() }
 }
 
