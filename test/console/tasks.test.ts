@@ -20,6 +20,8 @@ const oddNameShown = "m3\\xe2\\x80\\xae'\\x07"
 const timeouts = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 }
 // A browser on a busy machine must not trigger an election, or make members look too inactive for a membership change.
 const args = [
+  // The operator moves the slow leader in this test.
+  '--avoid-slow-members=false',
   '--bcrypt-cost=4',
   '--election-timeout=5000',
   '--strict-reconfig-check=false',

@@ -22,6 +22,8 @@ const recent = (p99Seconds: number, syncs: number, utilization = 0.1) => `keelso
 keelson_recent_wal_fsync_p99_seconds ${p99Seconds}
 keelson_recent_event_loop_utilization_ratio ${utilization}
 `
+const sick = (condition: string, cause: string, value = 1) =>
+  `keelson_member_sick_count{condition="${condition}",cause="${cause}"} ${value}\n`
 const release = (version: string) => `keelson_member_info{name="m",version="${version}"} 1\n`
 
 const scrubbed = (daysAgo: number) => `process_start_time_seconds 1
@@ -55,6 +57,15 @@ const hash = (memberId: bigint, value: number, compactRevision = 5) => {
 /** `says` lists the findings that are not `ok`, as `severity check member`. */
 const rows: readonly { name: string; evidence: Evidence; says: readonly string[] }[] = [
   { name: 'three healthy members produce no findings', evidence: evidenceOf(three), says: [] },
+  {
+    name: 'one member is slow, one is cut off, and one is only far from its peers',
+    evidence: evidenceOf([
+      { ...a, metrics: `${sick('slow', 'link')}keelson_quorum_round_trip_seconds 0.2` },
+      { ...b, metrics: sick('slow', 'cpu') + sick('cutOff', 'link') },
+      { ...c, metrics: `${sick('stalled', 'disk', 0)}keelson_quorum_round_trip_seconds 0.2` },
+    ]),
+    says: ['warning sick a', 'critical sick b', 'warning network c'],
+  },
   {
     name: 'one member is damaged, one is repairing itself, and one has done so',
     evidence: evidenceOf([

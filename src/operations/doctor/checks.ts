@@ -17,6 +17,7 @@ import { checkedMetrics, hoursUp, readRelease } from './member-metrics.ts'
 import { quorum } from './quorum.ts'
 import { votingRegions } from './region-quorum.ts'
 import { assessReplica } from './replica.ts'
+import { network, sick } from './sick.ts'
 
 type DoctorCheck = (evidence: Evidence) => readonly Finding[]
 
@@ -37,6 +38,8 @@ export const checks: readonly DoctorCheck[] = [
   memory,
   overload,
   defrag,
+  sick,
+  network,
   disk,
   damage,
   scrub,

@@ -17,6 +17,7 @@ import type { Finding } from '../../operations/doctor/finding.ts'
 import { readRelease } from '../../operations/doctor/member-metrics.ts'
 import { isCutOffFromLeader } from '../../operations/doctor/presence.ts'
 import { describeClients } from '../../operations/doctor/replica.ts'
+import { rankMembers } from '../../operations/doctor/sick.ts'
 import { MetricsText } from '../../operations/metrics/metrics-text.ts'
 import { getLag, getPhaseName, getRemoteRole, isRemoteReachable } from '../../state/cluster/replica-status.ts'
 import type { MemberInfo } from '../api/member-port.ts'
@@ -111,6 +112,7 @@ export class ClusterFeed {
           member.role === 'leader' ? undefined : byTerm.find(({ followers }) => followers?.[id])?.followers?.[id]
         return { ...member, replication, samples: addReplicationLag(id, each.samples, allSamples) }
       }),
+      successorId: findSuccessorId(view),
       regions: regions?.map(toClusterRegion) ?? [],
       replica: replica && toClusterReplica(replica),
       alarms: alarms.map(describeAlarm),
@@ -145,6 +147,15 @@ export class ClusterFeed {
       return { ...known, ...failure, status: undefined, metrics: undefined, http: undefined }
     }
   }
+}
+
+/** Among equally fit followers, the one with the fastest disk. */
+function findSuccessorId(view: ClusterView): string | undefined {
+  const followers = view.members
+    .filter(({ member, status }) => status !== undefined && !member.isLearner && member.id !== findReportedLeader(view))
+    .sort((a, b) => (a.recent?.diskP99Ms ?? 0) - (b.recent?.diskP99Ms ?? 0))
+  const [best] = rankMembers(followers)
+  return best && hexId(best.member.id)
 }
 
 function toClusterMember(polled: PolledMember, view: ClusterView): ClusterMember {

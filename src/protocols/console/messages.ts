@@ -243,6 +243,8 @@ export interface ClusterUpdate {
   /** The oldest readable revision, or 0 if the store was never compacted. */
   readonly compactRevision: number
   readonly keys: number
+  /** The follower that is best fit to lead. */
+  readonly successorId?: string | undefined
   readonly members: readonly ClusterMember[]
   /** Empty without `--enable-c-raft`. */
   readonly regions: readonly ClusterRegion[]

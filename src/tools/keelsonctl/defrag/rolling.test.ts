@@ -5,6 +5,8 @@ import { nextStep, type Step } from './rolling.ts'
 
 // The first member is the leader.
 const [a, b, c]: readonly [SeenMember, SeenMember, SeenMember] = [{ name: 'a' }, { name: 'b' }, { name: 'c' }]
+const preferred = 'keelson_leader_priority_info{priority="2"} 1\n'
+const slow = 'keelson_member_sick_count{condition="slow",cause="disk"} 1\n'
 const nobody = { status: { leader: 0n } }
 
 const rows: readonly { name: string; members: readonly SeenMember[]; done?: readonly bigint[]; want: string }[] = [
@@ -15,6 +17,18 @@ const rows: readonly { name: string; members: readonly SeenMember[]; done?: read
     members: [a, b, c],
     done: [2n, 3n],
     want: 'moveLeader a to b',
+  },
+  {
+    name: 'a slow member does not take over, even if it is preferred',
+    members: [a, { ...b, metrics: preferred + slow }, c],
+    done: [2n, 3n],
+    want: 'moveLeader a to c',
+  },
+  {
+    name: 'the preferred member leads in the end',
+    members: [a, b, { ...c, metrics: preferred }],
+    done: [1n, 2n, 3n],
+    want: 'moveLeader a to c',
   },
   { name: 'all members are done', members: [a, b, c], done: [1n, 2n, 3n], want: 'done' },
   { name: 'a single member does not transfer leadership', members: [a], want: 'defragment a' },

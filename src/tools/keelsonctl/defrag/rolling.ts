@@ -6,6 +6,7 @@
  * therefore defragmented only when every voter is healthy, and the leader goes last, after transferring leadership.
  */
 import { type ClusterView, getMemberDisplayName, type MemberView } from '../../../operations/doctor/cluster-view.ts'
+import { rankMembers, readFitness } from '../../../operations/doctor/sick.ts'
 
 export type Step =
   | { readonly kind: 'wait'; readonly reason: string }
@@ -25,11 +26,19 @@ export function nextStep({ members }: ClusterView, done: ReadonlySet<bigint>): S
   const remaining = voters.filter(({ member }) => !done.has(member.id))
   const isLeader = ({ member, status }: MemberView) => status?.leader === member.id
   const view = remaining.find((each) => !isLeader(each)) ?? remaining[0]
-  if (view === undefined) return { kind: 'done' }
-  const transferee = voters.find((each) => each !== view)
+  const ranked = rankMembers(voters)
+  if (view === undefined) return finish(voters.find(isLeader), ranked[0])
+  const transferee = ranked.find((each) => each !== view)
   return isLeader(view) && transferee !== undefined
     ? { kind: 'moveLeader', from: view, to: transferee }
     : { kind: 'defragment', view }
+}
+
+/** Members take this command's transfer for an operator's choice, so they would not return to a preferred leader. */
+function finish(from: MemberView | undefined, to: MemberView | undefined): Step {
+  return from && to && readFitness(to).priority > readFitness(from).priority
+    ? { kind: 'moveLeader', from, to }
+    : { kind: 'done' }
 }
 
 /** Returns the reason why the cluster cannot spare a voter right now, or undefined if it can. */

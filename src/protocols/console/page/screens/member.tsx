@@ -90,13 +90,11 @@ export function MemberRemedies({ cluster, member }: MemberProps) {
     )
   }
   if (describeRole(member) !== 'leader') return null
-  const followers = cluster.members.filter(({ role, status }) => role === 'follower' && status)
-  const diskMs = ({ status }: ClusterMember) => status?.recent?.diskP99Ms ?? 0
-  const [fastest] = followers.toSorted((a, b) => diskMs(a) - diskMs(b))
-  if (fastest === undefined) return null
+  const successor = cluster.members.find(({ id }) => id === cluster.successorId)
+  if (successor === undefined) return null
   return (
-    <DialogButton admin opens={<MoveLeader {...fastest} />}>
-      Make {memberName(fastest)} the leader
+    <DialogButton admin opens={<MoveLeader {...successor} />}>
+      Make {memberName(successor)} the leader
     </DialogButton>
   )
 }
