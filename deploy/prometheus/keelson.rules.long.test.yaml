@@ -100,6 +100,8 @@ tests:
       - { series: 'keelson_raft_peer_lag_entries{job="keelson",instance="a",To="b"}', values: 7000x60 }
       - { series: 'keelson_rocksdb_stalls_total{job="keelson",instance="a"}', values: 4+1x60 }
       - { series: 'keelson_rocksdb_write_stopped_count{job="keelson",instance="b"}', values: 1x60 }
+      - { series: 'keelson_member_sick_count{job="keelson",instance="a",condition="slow",cause="disk"}', values: 0x60 }
+      - { series: 'keelson_member_sick_count{job="keelson",instance="b",condition="stalled",cause="disk"}', values: 1x60 }
       - { series: 'keelson_disk_silence_seconds{job="keelson",instance="a"}', values: 1.9x60 }
       - { series: 'keelson_disk_silence_seconds{job="keelson",instance="b"}', values: 0+60x60 }
     promql_expr_test:
@@ -113,6 +115,7 @@ tests:
           - { labels: '{alertname="etcdHighFsyncDurations", severity="critical", instance="b"}', value: 1 }
           - { labels: '{alertname="etcdHighCommitDurations", severity="warning", instance="a"}', value: 1 }
           - { labels: '{alertname="KeelsonApplyBacklog", severity="warning", instance="a"}', value: 1 }
+          - { labels: '{alertname="KeelsonMemberSick", severity="warning", instance="b"}', value: 1 }
           - { labels: '{alertname="KeelsonDiskStalled", severity="critical", instance="b"}', value: 1 }
           - { labels: '{alertname="KeelsonEventLoopLag", severity="warning", instance="a"}', value: 1 }
           - { labels: '{alertname="KeelsonMemberBehind", severity="warning", instance="a"}', value: 1 }

@@ -273,6 +273,14 @@ groups:
           summary: A disk is not responding.
           description: '{{ $labels.job }}: no disk operation has completed on {{ $labels.instance }} for {{ $value | humanizeDuration }}.'
           runbook_url: docs/runbooks.md#stalled-disk
+      - alert: KeelsonMemberSick
+        expr: keelson_member_sick_count{job=~".*keelson.*"} > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: A member is stalled, cut off or slow.
+          description: '{{ $labels.job }}: {{ $labels.instance }} is {{ $labels.condition }}, and the cause is its {{ $labels.cause }}.'
+          runbook_url: docs/runbooks.md#sick-member
       - alert: KeelsonApplyBacklog
         expr: instance_queue:keelson_queue_depth:ratio{job=~".*keelson.*", queue=~"write-behind|apply-backlog"} > 0.8
         for: 5m

@@ -45,6 +45,12 @@ service:
   externalTrafficPolicy: ''
   loadBalancerClass: ''
   loadBalancerSourceRanges: []
+  trafficDistribution: ''
+
+leaderPriority:
+  byOrdinal: {}
+  byZone: {}
+avoidSlowMembers: true
 
 probes:
   startup: { periodSeconds: 5, failureThreshold: 60, timeoutSeconds: 5 }

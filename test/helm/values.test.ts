@@ -156,6 +156,29 @@ test('the credentials for a feed need no follow.endpoints, and a CA needs no cli
   ])
 })
 
+test('leader placement uses variables, which an earlier image ignores', { skip }, async () => {
+  const priorities = 'leaderPriority.byZone.east=2,leaderPriority.byOrdinal.2=0'
+  const manifests = await render(
+    'default',
+    priorities,
+    'avoidSlowMembers=false,service.trafficDistribution=PreferClose',
+  )
+  const [member] = at<readonly unknown[]>(specOf(manifests, 'StatefulSet'), 'template', 'spec', 'containers')
+  assert.deepEqual(
+    at<readonly { name: string }[]>(member, 'env').filter(({ name }) => /SLOW|LEADER|ZONE/.test(name)),
+    [
+      { name: 'KEELSON_AVOID_SLOW_MEMBERS', value: 'false' },
+      { name: 'KEELSON_LEADER_PRIORITY_RULES', value: 'name:keelson-2=0,zone:east=2' },
+      {
+        name: 'KEELSON_ZONE',
+        valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } },
+      },
+    ],
+  )
+  assert.doesNotMatch(JSON.stringify(member), /--(avoid-slow|leader-priority|zone)/)
+  assert.equal(at(specOf(manifests, 'Service'), 'trafficDistribution'), 'PreferClose')
+})
+
 test('--reuse-values renders the same without the defaults of newer values', {
   skip,
 }, async () => {
@@ -163,7 +186,7 @@ test('--reuse-values renders the same without the defaults of newer values', {
     topologySpreadConstraints schedulerName initContainers extraEnv envFrom tls.client.transition tls.client.extraHosts
     service.nodePort service.externalTrafficPolicy service.loadBalancerClass service.loadBalancerSourceRanges
     metrics.serviceMonitor.relabelings metrics.serviceMonitor.metricRelabelings controller.replaceVolumes follow
-    global.storageClass global.defaultStorageClass jobTolerations jobNodeSelector`
+    global.storageClass global.defaultStorageClass jobTolerations jobNodeSelector leaderPriority avoidSlowMembers service.trafficDistribution`
   const unknown = newer.split(/\s+/).map((path) => `${path}=null`)
   assert.deepEqual(await render('production', ...unknown), await render('production'))
 })

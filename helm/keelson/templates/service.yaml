@@ -29,7 +29,7 @@ metadata:
   {{- include "keelson.metadata" (dict "root" . "component" "member" "labels" (dict "keelson/service" "clients") "annotations" .Values.service.annotations) | nindent 2 }}
 spec:
   type: {{ .Values.service.type }}
-  {{- range $field, $value := pick .Values.service "externalTrafficPolicy" "loadBalancerClass" "loadBalancerSourceRanges" }}
+  {{- range $field, $value := pick .Values.service "externalTrafficPolicy" "loadBalancerClass" "loadBalancerSourceRanges" "trafficDistribution" }}
   {{- if $value }}
   {{ $field }}: {{ toJson $value }}
   {{- end }}

@@ -147,6 +147,11 @@ spec:
             - { name: {{ $key }}, value: {{ $value | quote }} }
             {{- end }}
             {{- end }}
+            {{- range $key, $source := include "keelson.leaderEnv" . | fromJson }}
+            {{- if not (has $key $given) }}
+            - {{ set $source "name" $key | toJson }}
+            {{- end }}
+            {{- end }}
             {{- with (.Values.follow).authSecret }}
             {{- range $variable, $key := dict "KEELSON_FOLLOW_USER" "username" "KEELSON_FOLLOW_PASSWORD" "password" }}
             {{- if not (has $variable $given) }}
