@@ -90,8 +90,8 @@ async function observe(endpoints: readonly string[], load: () => Promise<number>
   /** Notes whether the member is sick, and returns the leader changes that it has seen. */
   const sample = async (endpoint: string, index: number): Promise<number> => {
     const samples = parseMetricSamples(await scrape(endpoint))
-    const series = [...samples].filter(([name]) => name.startsWith('keelson_member_sick{'))
-    if (series.length === 0) throw new Error(`${endpoint} does not export keelson_member_sick`)
+    const series = [...samples].filter(([name]) => name.startsWith('keelson_member_sick_count{'))
+    if (series.length === 0) throw new Error(`${endpoint} does not export keelson_member_sick_count`)
     for (const [name, value] of series) {
       const finding = `member ${index + 1} ${name}`
       if (value > 0 && !firstSeenSeconds.has(finding)) firstSeenSeconds.set(finding, (Date.now() - startMs) / 1000)
