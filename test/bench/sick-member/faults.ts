@@ -10,6 +10,8 @@ export interface Fault {
   readonly roles?: readonly Role[]
   /** Whether clients behind a Service must get their normal latency back. */
   readonly leavesService?: true
+  /** The member has no evidence that another one serves, so it must keep its plain watches. */
+  readonly hearsNoPeer?: true
   inject(cluster: FaultyCluster, sick: Member, leader: Member): void
 }
 
@@ -33,8 +35,8 @@ function links(outMs: number, inMs: number, peers: 'both' | 'leader' = 'both'): 
 export const faults: readonly Fault[] = [
   { name: 'hung-disk', kind: 'outage', inject: syncs(hungMs) },
   { name: 'cut-from-leader', kind: 'outage', roles: ['follower'], inject: links(cut, cut, 'leader') },
-  { name: 'cut-from-both', kind: 'outage', inject: links(cut, cut) },
-  { name: 'only-sends', kind: 'outage', inject: links(0, cut) },
+  { name: 'cut-from-both', kind: 'outage', hearsNoPeer: true, inject: links(cut, cut) },
+  { name: 'only-sends', kind: 'outage', hearsNoPeer: true, inject: links(0, cut) },
   { name: 'only-receives', kind: 'outage', inject: links(cut, 0) },
   { name: 'syncs-500ms', kind: 'slowdown', leavesService: true, inject: syncs(500) },
   { name: 'syncs-1500ms', kind: 'slowdown', leavesService: true, inject: syncs(1500) },

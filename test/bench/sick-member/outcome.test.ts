@@ -6,7 +6,7 @@ const put = (startMs: number, durationMs = 2): Request => ({ kind: 'put', startM
 const steady = [put(-1), put(59_000)]
 
 function experience(changes: Partial<Experience> = {}): Experience {
-  return { requests: steady, lostLease: false, appliedTwice: 0, watchGaps: 0, silentWatches: 0, ...changes }
+  return { requests: steady, lostLease: false, appliedTwice: 0, watchGaps: 0, silentWatches: [], ...changes }
 }
 
 function outcome(changes: Partial<Outcome>): Outcome {
@@ -25,7 +25,7 @@ test('a request may fail for five seconds, or until the Service drops the member
 })
 
 test('each kind of loss is reported, and so are a sick leader and flapping', () => {
-  const service = experience({ lostLease: true, appliedTwice: 1, watchGaps: 1, silentWatches: 1 })
+  const service = experience({ lostLease: true, appliedTwice: 1, watchGaps: 1, silentWatches: ['plain'] })
   assert.match(
     afterOutage({ service, replacedMs: undefined, dropsMs: [9000, 30_000] }),
     /twice.*missed.*lease.*resume.*leads.*2 times/,

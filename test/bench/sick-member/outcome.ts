@@ -14,7 +14,7 @@ export interface Experience {
   readonly lostLease: boolean
   readonly appliedTwice: number
   readonly watchGaps: number
-  readonly silentWatches: number
+  readonly silentWatches: readonly ('plain' | 'require-leader')[]
 }
 
 export const applications = ['endpoints', 'service'] as const
@@ -59,7 +59,7 @@ export function putMedianMs(requests: readonly Request[], untilMs: number): numb
   )
 }
 
-export function brokenPromises(fault: Pick<Fault, 'kind' | 'leavesService'>, outcome: Outcome): string[] {
+export function brokenPromises(fault: Omit<Fault, 'name' | 'inject'>, outcome: Outcome): string[] {
   const broken: string[] = []
   for (const application of applications) {
     const { lostLease, appliedTwice, watchGaps, silentWatches } = outcome[application]
@@ -67,7 +67,8 @@ export function brokenPromises(fault: Pick<Fault, 'kind' | 'leavesService'>, out
     if (watchGaps > 0) broken.push(`${application}: a watch missed or repeated an event`)
     if (lostLease) broken.push(`${application}: the lease was lost`)
     if (fault.kind === 'slowdown') continue
-    if (silentWatches > 0) broken.push(`${application}: ${silentWatches} watches did not resume`)
+    for (const watch of silentWatches)
+      if (watch !== 'plain' || !fault.hearsNoPeer) broken.push(`${application}: the ${watch} watch did not resume`)
     const [late] = failuresOf(outcome, application).late
     if (late !== undefined)
       broken.push(

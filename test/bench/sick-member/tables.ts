@@ -22,7 +22,7 @@ const tables: Readonly<Record<Fault['kind'], { readonly heading: string; readonl
       'failed early': (outcome) => applications.map((name) => failuresOf(outcome, name).early.length).join(' / '),
       'failed later': (outcome) => applications.map((name) => failuresOf(outcome, name).late.length).join(' / '),
       'lost leases': (outcome) => applications.map((name) => Number(outcome[name].lostLease)).join(' / '),
-      'silent watches': (outcome) => applications.map((name) => outcome[name].silentWatches).join(' / '),
+      'silent watches': (outcome) => applications.map((name) => outcome[name].silentWatches.length).join(' / '),
     },
   },
   slowdown: {

@@ -16,7 +16,7 @@ const leaseSeconds = 30
 type application struct {
 	client          *clientv3.Client
 	prefix          string
-	watches         []*watch
+	watches         map[string]*watch
 	renewalsStopped atomic.Bool
 }
 
@@ -25,8 +25,8 @@ type experience struct {
 	LostLease    bool      `json:"lostLease"`
 	AppliedTwice int       `json:"appliedTwice"`
 	// WatchGaps counts the events that did not follow their predecessor.
-	WatchGaps     int64 `json:"watchGaps"`
-	SilentWatches int   `json:"silentWatches"`
+	WatchGaps     int64    `json:"watchGaps"`
+	SilentWatches []string `json:"silentWatches"`
 }
 
 type watch struct{ version, gaps atomic.Int64 }
@@ -34,7 +34,7 @@ type watch struct{ version, gaps atomic.Int64 }
 // startApplication returns once its streams are open. The watched key was created at the given revision.
 func startApplication(client *clientv3.Client, prefix string, revision int64) *application {
 	ctx := context.Background()
-	a := &application{client: client, prefix: prefix}
+	a := &application{client: client, prefix: prefix, watches: map[string]*watch{}}
 	lease := must(client.Grant(ctx, leaseSeconds)).ID
 	must(client.Put(ctx, prefix+"leased", "", clientv3.WithLease(lease)))
 	renewals := must(client.KeepAlive(ctx, lease))
@@ -44,20 +44,20 @@ func startApplication(client *clientv3.Client, prefix string, revision int64) *a
 		}
 		a.renewalsStopped.Store(true)
 	}()
-	for _, ctx := range []context.Context{ctx, clientv3.WithRequireLeader(ctx)} {
+	for kind, ctx := range map[string]context.Context{"plain": ctx, "require-leader": clientv3.WithRequireLeader(ctx)} {
 		w := new(watch)
 		go w.follow(ctx, client, revision)
 		if !w.reaches(1, time.Now().Add(time.Minute)) {
 			check(fmt.Errorf("a watch of %s got no event before the fault", client.Endpoints()))
 		}
-		a.watches = append(a.watches, w)
+		a.watches[kind] = w
 	}
 	return a
 }
 
 // run sends requests until load ends, and then compares what it saw with the store, which it reads through reference.
 func (a *application) run(load context.Context, reference *clientv3.Client) experience {
-	seen := experience{Requests: repeat(load, a.send)}
+	seen := experience{Requests: repeat(load, a.send), SilentWatches: []string{}}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	seen.LostLease = a.renewalsStopped.Load() || must(reference.Get(ctx, a.prefix+"leased")).Count == 0
@@ -68,9 +68,9 @@ func (a *application) run(load context.Context, reference *clientv3.Client) expe
 	}
 	latest := must(reference.Get(ctx, watchedKey)).Kvs[0].Version
 	deadline := time.Now().Add(requestTimeout)
-	for _, w := range a.watches {
+	for kind, w := range a.watches {
 		if !w.reaches(latest, deadline) {
-			seen.SilentWatches++
+			seen.SilentWatches = append(seen.SilentWatches, kind)
 		}
 		seen.WatchGaps += w.gaps.Load()
 	}
