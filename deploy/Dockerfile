@@ -67,17 +67,24 @@ RUN mkdir /opt/keelson/bin \
  && ln -s keelsonctl /opt/keelson/bin/etcdctl \
  && for program in /opt/keelson/bin/*; do ln -s /opt/keelson/launch "/usr/local/bin/${program##*/}"; done \
  && chmod 0755 /opt/keelson/launch /usr/local/bin/etcdutl \
- && install -d -o node -g node -m 0700 /var/lib/keelson
+ && install -d -o node -g node -m 0711 /var/lib/keelson
+# The paths that files for etcd's image and Bitnami's use. A new named volume inherits the owner of its mount point, and a
+# numeric `user:` is in the group root.
+RUN mkdir -p /opt/bitnami/etcd/bin /opt/bitnami/scripts/etcd \
+ && ln -s /usr/local/bin/etcd* /opt/bitnami/etcd/bin \
+ && for script in entrypoint run healthcheck; do ln -s /opt/keelson/launch "/opt/bitnami/scripts/etcd/$script.sh"; done \
+ && install -d -o node -g root -m 0775 /bitnami/etcd /bitnami/etcd/data /data /data.etcd /default.etcd /etcd /etcd-data /etcd_data \
+      /var/etcd /var/lib/etcd
 # The same as src/server/app/runtime-environment.ts; docs/guides/install.md explains them.
 ENV NODE_ENV=production \
     UV_THREADPOOL_SIZE=8
 # The user `node`, by number: Kubernetes rejects a name when runAsNonRoot is set.
 USER 1000
-# Without --data-dir the data goes to NAME.etcd in this directory.
+# Without --data-dir the data goes to NAME.etcd in this directory, unless src/server/image finds another image's volume.
 WORKDIR /var/lib/keelson
 VOLUME /var/lib/keelson
 EXPOSE 2379 2380
-# A linearizable read on 127.0.0.1:2379. Set ETCDCTL_ENDPOINTS and related variables for another address or TLS.
-HEALTHCHECK --interval=10s --timeout=5s --start-period=30s --retries=3 CMD ["keelsonctl", "endpoint", "health"]
+# Requests the member's /health over a local socket, whatever its addresses, TLS settings and users are.
+HEALTHCHECK --interval=10s --timeout=5s --start-period=30s --retries=3 CMD ["node", "/opt/keelson/dist/cli/health-check.js"]
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["keelson"]

@@ -113,6 +113,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'server/managed': [member, api, peer, wal, engine, cluster, etcdDatabase, io, podConventions, telemetry],
   // The member names the directory of the self-signed certificates.
   'server/tls-policy': [config, member, peer, rpc, io, tls, telemetry],
+  // The member names the files that show whether a volume holds data.
+  'server/image': [config, member, io, podConventions, telemetry],
   // The server's composition root.
   'server/app': [
     // The initial authentication recognizes a restored cluster by its revision.
@@ -158,7 +160,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   testing: ['server/app', config, member, peer, 'client', commandLine, io, telemetry],
   cli: [
     ...['server/app', 'kubernetes/app', 'tools/keelsonctl', 'tools/proxy-programs', 'protocols/stores'],
-    ...[config, io, telemetry, processSetup],
+    ...[config, 'server/image', io, telemetry, processSetup],
   ],
 }
 

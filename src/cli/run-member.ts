@@ -1,6 +1,7 @@
 /** Runs a member as a process: reads its configuration, restarts with better settings if needed, and serves. */
 import { readText } from '../platform/io/text-file.ts'
 import { flushCompileCache } from '../platform/process/compile-cache.ts'
+import { isInImage } from '../platform/process/in-image.ts'
 import { createLogger, type DeferredLogLine } from '../platform/telemetry/log.ts'
 import { canReexec } from '../server/app/can-reexec.ts'
 import { reexecWithSettings } from '../server/app/startup-settings.ts'
@@ -9,10 +10,12 @@ import { parseCommandLine } from '../server/config/command-line.ts'
 /** @param earlyLog lines to log once the logger exists */
 export async function runMember(argv: readonly string[], earlyLog: readonly DeferredLogLine[]): Promise<void> {
   const filesRead: string[] = []
-  const commandLine = parseCommandLine(argv, process.env, (path) => {
+  const readFile = (path: string): string => {
     filesRead.push(path)
     return readText(path)
-  })
+  }
+  const conventions = isInImage ? (await import('../server/image/conventions.ts')).imageConventions() : undefined
+  const commandLine = parseCommandLine(argv, process.env, readFile, conventions)
   if (commandLine.kind === 'exit') {
     process.stdout.write(commandLine.stdout)
     process.stderr.write(commandLine.stderr)

@@ -6,7 +6,7 @@ import { projectRoot } from '../support/installation.ts'
 import { readResults, recordResult } from '../support/results.mjs'
 import { type EnvironmentName, environments, loadKeelson, startEnvironment } from './kit/environments.ts'
 import { ImageStore } from './kit/images.ts'
-import { installPrograms } from './kit/programs.ts'
+import { installPrograms, npmPackages } from './kit/programs.ts'
 import { kernelProblem, Sandbox } from './kit/sandbox.ts'
 
 const usage = `usage: npm run suite -- containers [COMMAND]
@@ -38,7 +38,11 @@ function findScenarios(environment: EnvironmentName, names: readonly string[]): 
 /** Scenarios run inside the sandbox, one file at a time, so they reach pods and Services directly. */
 async function runScenarios(sandbox: Sandbox, files: readonly string[]): Promise<void> {
   const results = join(sandbox.state, `results-${process.pid}`)
-  const env = [`CI=${process.env['CI'] ?? ''}`, `KEELSON_TEST_RESULTS=${results}`]
+  const env = [
+    `CI=${process.env['CI'] ?? ''}`,
+    `KEELSON_TEST_RESULTS=${results}`,
+    `NODE_PATH=${npmPackages}/node_modules`,
+  ]
   const code = await sandbox.attach(
     'env',
     ...env,

@@ -121,6 +121,6 @@ test("Dockerfile: uses an unprivileged user and the server's environment, and li
     assert.ok(unit.includes(`Environment=${name}=${value}\n`), `the unit file sets ${name}=${value}`)
   }
   assert.match(final, /\nUSER [1-9]\d*\n/, 'a number: a kubelet refuses a name where runAsNonRoot is set')
-  assert.match(final, /\nHEALTHCHECK .*CMD \["keelsonctl", "endpoint", "health"\]\n/)
+  assert.match(final, /\nHEALTHCHECK .*CMD \["node", "\/opt\/keelson\/dist\/cli\/health-check\.js"\]\n/)
   assert.match(final, /\nENTRYPOINT \["keelson"\]\n/)
 })

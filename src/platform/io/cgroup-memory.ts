@@ -9,13 +9,14 @@
 import { readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { errorCode } from './files.ts'
+import { mountTablePath, parseMounts } from './mounts.ts'
 
 /** Returns a file's text, or undefined if the file does not exist or may not be read. */
 export type ReadOptionalFile = (path: string) => string | undefined
 
 /** Returns a function that reads the current limit in bytes, which is Infinity if no limit is visible. */
 export function watchCgroupMemoryLimit(read: ReadOptionalFile = readOptionalFile): () => number {
-  const mounts = parseMounts(read('/proc/self/mountinfo') ?? '')
+  const mounts = findCgroupMounts(read(mountTablePath) ?? '')
   return () => {
     // A process can be moved to another cgroup, so its membership is read each time.
     const limits = (read('/proc/self/cgroup') ?? '').split('\n').flatMap((line) => {
@@ -35,19 +36,11 @@ interface CgroupMount {
   readonly mountPoint: string
 }
 
-/** See proc_pid_mountinfo(5). */
-function parseMounts(mountinfo: string): CgroupMount[] {
-  return mountinfo.split('\n').flatMap((line): CgroupMount[] => {
-    const [mount = '', fileSystem = ''] = line.split(' - ')
-    const [, , , root = '', mountPoint = ''] = mount.split(' ').map(unescapeOctal)
-    const [type, , options = ''] = fileSystem.split(' ')
+function findCgroupMounts(mountinfo: string): CgroupMount[] {
+  return parseMounts(mountinfo).flatMap(({ root, mountPoint, type, options }): CgroupMount[] => {
     if (type === 'cgroup2') return [{ version: 2, root, mountPoint }]
-    return type === 'cgroup' && options.split(',').includes('memory') ? [{ version: 1, root, mountPoint }] : []
+    return type === 'cgroup' && options.includes('memory') ? [{ version: 1, root, mountPoint }] : []
   })
-}
-
-function unescapeOctal(field: string): string {
-  return field.replaceAll(/\\([0-7]{3})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)))
 }
 
 function readLimits({ version, root, mountPoint }: CgroupMount, cgroup: string, read: ReadOptionalFile): number[] {

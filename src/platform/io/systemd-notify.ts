@@ -37,7 +37,7 @@ const pythons = ['python3', '/usr/libexec/platform-python']
 
 /**
  * Sends a notification to the socket in `NOTIFY_SOCKET`.
- * @param state `READY=1` or `STOPPING=1`
+ * @param state one assignment, such as `READY=1`
  * @throws Error listing why each method failed
  */
 export async function notifySystemd(state: string): Promise<NotifySender> {

@@ -1,10 +1,10 @@
 /** Reports the process's state to systemd, with etcd's log lines. A failure is logged and is never fatal. */
-import { realClock } from '../io/clock.ts'
+import { realClock, sleep } from '../io/clock.ts'
 import { notifySystemd } from '../io/systemd-notify.ts'
 import type { Logger } from '../telemetry/log.ts'
+import { hasProgressed, readIoBytes, type StartStatus, sampleIntervalMs } from './start-progress.ts'
 
-const extendIntervalMs = 3000
-/** Far longer than the interval, because a startup step may block the event loop on a slow disk. */
+/** Far longer than the sample interval, because a startup step may block the event loop on a slow disk. */
 const extensionUsec = 300_000_000
 
 function hasNotifySocket(): boolean {
@@ -28,32 +28,41 @@ export async function reportToSystemd(state: 'READY=1' | 'STOPPING=1', logger: L
   }
 }
 
-/**
- * Keeps systemd's start timeout from expiring until `starting` settles, and returns its result. Migrating etcd's data,
- * restoring a backup or receiving a snapshot can outlast `TimeoutStartSec`, and a restart would only begin the same
- * work again.
- */
-export async function extendStartTimeout<T>(starting: Promise<T>, logger: Logger): Promise<T> {
+/** Reports the status of a start, and extends systemd's timeout while it progresses. Returns the result of `starting`. */
+export async function reportStart<T>(starting: Promise<T>, describe: () => StartStatus, logger: Logger): Promise<T> {
   if (!hasNotifySocket()) return starting
-  let sending: Promise<void> | undefined
-  let warned = false
-  const extend = async (): Promise<void> => {
-    try {
-      await notifySystemd(`EXTEND_TIMEOUT_USEC=${extensionUsec}`)
-    } catch (error) {
-      if (!warned) logger.warn('failed to extend the start timeout of systemd', { error })
-      warned = true
-    }
-    sending = undefined
+  const finished = new AbortController()
+  let hasWarned = false
+  const warn = (error: unknown): void => {
+    if (!hasWarned) logger.warn('failed to report the progress of the start to systemd', { error })
+    hasWarned = true
   }
-  const timer = realClock.every(extendIntervalMs, () => {
-    sending ??= extend()
-  })
+  const reporting = reportUntil(finished.signal, describe, (state) => notifySystemd(state).catch(warn)).catch(warn)
   try {
     return await starting
   } finally {
-    timer.cancel()
+    finished.abort()
     // An extension that arrived after READY=1 or STOPPING=1 would extend the wrong timeout.
-    await sending
+    await reporting
   }
+}
+
+async function reportUntil(
+  signal: AbortSignal,
+  describe: () => StartStatus,
+  notify: (state: string) => Promise<unknown>,
+): Promise<void> {
+  const sample = () => ({ ...describe(), ioBytes: readIoBytes() })
+  let shown = ''
+  while (!signal.aborted) {
+    // A notification starts a program, whose I/O must fall outside the interval.
+    const before = sample()
+    await sleep(realClock, sampleIntervalMs, signal)
+    if (signal.aborted) break
+    const after = sample()
+    if (hasProgressed(before, after)) await notify(`EXTEND_TIMEOUT_USEC=${extensionUsec}`)
+    if (after.text !== shown) await notify(`STATUS=${after.text}`)
+    shown = after.text
+  }
+  if (shown !== '') await notify('STATUS=')
 }

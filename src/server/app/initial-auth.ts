@@ -1,5 +1,6 @@
 /**
- * Implements `--initial-root-password-file`: a new cluster serves no client until authentication is enabled.
+ * Implements `--initial-root-password-file` and the image's `ETCD_ROOT_PASSWORD`: a new cluster serves no client until
+ * authentication is enabled.
  *
  * "New" is derived from the replicated state, so it holds on every member and across a crash: while the client ports are closed,
  * nobody can write the first key. An existing cluster keeps serving, whatever is wrong with the file.
@@ -25,7 +26,7 @@ import type { Member } from '../member/member.ts'
 import { type AccessRequest, changeAccess } from './access-calls.ts'
 
 export interface InitialAuthOptions {
-  readonly config: Pick<Config, 'initialRootPasswordFile' | 'managed'>
+  readonly config: Pick<Config, 'initialRootPasswordFile' | 'initialRootPassword' | 'managed'>
   readonly host: Pick<Host, 'running'>
   readonly passwords: Passwords
   readonly recording: Recording
@@ -37,9 +38,22 @@ export interface InitialAuthOptions {
 const retryMs = 500
 const firstRevision = 1
 
+/** The log fields that say where the password is set, or undefined if it is not. */
+function passwordSource({ initialRootPasswordFile: file, initialRootPassword }: InitialAuthOptions['config']) {
+  if (file !== '') return { file }
+  return initialRootPassword ? { variable: 'ETCD_ROOT_PASSWORD' } : undefined
+}
+
+function readPassword({
+  initialRootPasswordFile: file,
+  initialRootPassword = '',
+}: InitialAuthOptions['config']): string {
+  return file === '' ? initialRootPassword : trimSecret(readText(file, passwordFileBytesMax))
+}
+
 /** True while the client ports must stay closed. A replica takes its authentication from its source. */
 export function awaitsInitialAuth({ config, host }: Pick<InitialAuthOptions, 'config' | 'host'>): boolean {
-  if (config.initialRootPasswordFile === '') return false
+  if (passwordSource(config) === undefined) return false
   const member = host.running
   if (member === undefined) return true
   // A restore under the controller raises the revision, and marks it as compacted.
@@ -59,19 +73,23 @@ export async function enableInitialAuth(options: InitialAuthOptions): Promise<vo
       if (error instanceof BrokenInvariant) throw error
       const problem = errorMessage(error)
       if (problem !== lastProblem && awaitsInitialAuth(options)) {
-        logger.warn('serving no clients until authentication is enabled', {
-          file: config.initialRootPasswordFile,
-          error,
-        })
+        logger.warn('serving no clients until authentication is enabled', { ...passwordSource(config), error })
       }
       lastProblem = problem
     }
     if (awaitsInitialAuth(options)) await sleep(clock, retryMs, signal)
   }
+  const source = passwordSource(config)
+  // The controller enables the authentication of an existing cluster.
+  if (source === undefined || config.managed || signal.aborted || host.running?.auth.enabled !== false) return
+  logger.warn('authentication is disabled, so clients need no login: the root password applies only to a new cluster', {
+    ...source,
+    advice: "give the clients their logins, then run 'keelsonctl user add root' and 'keelsonctl auth enable'",
+  })
 }
 
 async function takeSteps(member: Member, { config, passwords, recording, logger }: InitialAuthOptions): Promise<void> {
-  const password = trimSecret(readText(config.initialRootPasswordFile, passwordFileBytesMax))
+  const password = readPassword(config)
   if (password === '') throw new Error('the password file is empty')
   const { auth } = member.machine
   const requester = { client: memberItself, isWanted: () => true }
@@ -80,12 +98,12 @@ async function takeSteps(member: Member, { config, passwords, recording, logger 
   if (root === undefined) {
     const [problem, warning] = [findPasswordProblem(password), findPasswordWarning(password)]
     if (problem !== undefined) throw new Error(`the password ${problem}`)
-    if (warning !== undefined) logger.warn(`the password of root ${warning}`, { file: config.initialRootPasswordFile })
+    if (warning !== undefined) logger.warn(`the password of root ${warning}`, passwordSource(config))
     const hashedPassword = Buffer.from(await passwords.hash(password, requester)).toString('base64')
     if (auth.user(rootName) !== undefined) return
     await change({ case: 'authUserAdd', value: AuthUserAddRequest.create({ name: rootName, hashedPassword }) })
   } else if (!(await passwords.matches(password, root.password.toString('latin1'), requester))) {
-    throw new Error('the user root already has another password: write that one to the file')
+    throw new Error('the user root already has another password: write that one to the file or the variable')
   }
   if (auth.permissionsOf(rootName) === undefined) await change({ case: 'authRoleAdd', value: { name: rootName } })
   await change({ case: 'authUserGrantRole', value: { user: rootName, role: rootName } })

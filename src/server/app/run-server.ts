@@ -1,3 +1,4 @@
+import type { RequestListener } from 'node:http'
 import { totalmem } from 'node:os'
 import { errorMessage } from '../../base/error-message.ts'
 import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
@@ -5,7 +6,8 @@ import { realClock } from '../../platform/io/clock.ts'
 import { enableHardwareCrc } from '../../platform/io/hardware-crc.ts'
 import { killProcess } from '../../platform/io/kill-process.ts'
 import { exposeYoungCollector } from '../../platform/io/young-collector.ts'
-import { extendStartTimeout, reportToSystemd } from '../../platform/process/systemd-status.ts'
+import { serveHealthSocket } from '../../platform/process/health-socket.ts'
+import { reportStart, reportToSystemd } from '../../platform/process/systemd-status.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Config } from '../config/config.ts'
 import type { ManagedPod } from '../managed/managed-pod.ts'
@@ -19,6 +21,7 @@ import { applyProfile, chooseProfile } from './runtime-profile.ts'
 import { type ShutdownReason, ShutdownSignals } from './shutdown-signals.ts'
 import { stopOrKill } from './slow-stop.ts'
 import { clientListeners, start } from './start.ts'
+import { describeStart } from './start-status.ts'
 import { adviseOnLostData, logFailedStart, logStart, warnOfLowMemory } from './startup-log.ts'
 
 /** Runs the server until shutdown and returns the exit code. All errors have already been logged. */
@@ -31,10 +34,15 @@ export async function runServer(config: Config, logger: Logger): Promise<number>
   applyProfile(chooseProfile(limits.processBytes, totalmem()))
   exposeYoungCollector()
   const shutdownSignals = new ShutdownSignals()
+  let health: RequestListener | undefined
+  serveHealthSocket(() => health, logger)
   let quarantine: Quarantine | undefined
   // --force-new-cluster applies only to the first run. Repeating it would remove the members that were added since.
   for (let current = config; ; current = { ...config, forceNewCluster: false }) {
-    const result = await runOnce(current, logger, shutdownSignals, quarantine)
+    const result = await runOnce(current, logger, shutdownSignals, quarantine, (handler) => {
+      health = handler
+    })
+    health = undefined
     if ('code' in result) return result.code
     if (shutdownSignals.wasSignaled) return 0
     quarantine = result.quarantine
@@ -49,6 +57,7 @@ async function runOnce(
   logger: Logger,
   shutdownSignals: ShutdownSignals,
   quarantine: Quarantine | undefined,
+  onHealthHandler: (handler: RequestListener) => void,
 ): Promise<RunResult> {
   const orKill = <T>(stopped: Promise<T>): Promise<T> =>
     stopOrKill(stopped, { clock: realClock, logger, process, kill: killProcess })
@@ -62,12 +71,17 @@ async function runOnce(
   const onOpened = (opened: Host): void => {
     host = opened
   }
+  let prepared: Host | undefined
+  const onPrepared = (health: RequestListener): void => {
+    prepared = host
+    onHealthHandler(health)
+  }
   try {
-    const options = { config, logger, started, shutdown: shutdownSignals, quarantine, onAdmitted, onOpened }
+    const options = { config, logger, started, shutdown: shutdownSignals, quarantine, onAdmitted, onOpened, onPrepared }
     const serving = start(options).then(() => {
       served = true
     })
-    await extendStartTimeout(Promise.race([serving, shutdownSignals.pending]), logger)
+    await reportStart(Promise.race([serving, shutdownSignals.pending]), () => describeStart(prepared), logger)
     if (served) await Promise.race([reportToSystemd('READY=1', logger), shutdownSignals.pending])
   } catch (error) {
     logFailedStart(config, logger, error)

@@ -1,3 +1,4 @@
+import type { RequestListener } from 'node:http'
 import { hexId } from '../../base/bytes.ts'
 import { readSecret } from '../../platform/process/secret.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -36,6 +37,8 @@ interface StartOptions {
   readonly onAdmitted?: (pod: ManagedPod) => void
   /** Called before the member starts. */
   readonly onOpened?: (host: Host) => void
+  /** Called when the data is ready, before the member waits for its cluster, with a handler that serves `/health`. */
+  readonly onPrepared?: (health: RequestListener) => void
   /** Set if the member runs inside another program. */
   readonly embedding?: Embedding
 }
@@ -112,6 +115,7 @@ export async function start(startOptions: StartOptions): Promise<void> {
   started.push({ name: clientListeners, stop: () => listeners.stopClients() })
   const waiting = new AbortController()
   started.push({ name: 'the wait for a quorum', stop: async () => waiting.abort() })
+  startOptions.onPrepared?.(handlers.metrics)
   await listeners.serveMetrics()
   const [peerAddress] = await host.start()
   if (peerAddress !== undefined) embedding?.onPeerPort(host, peerAddress.port)
@@ -132,6 +136,8 @@ export async function start(startOptions: StartOptions): Promise<void> {
   if (config.featureGates.InitialCorruptCheck)
     await runInitialCorruptCheck(host, logger).catch((error: unknown) => rethrowUnlessDamaged(host, error))
   const [clientAddress] = await listeners.serveClients()
+  // Testcontainers waits for this line of etcd's.
+  if (listeners.servesClients) logger.info('grpc service status changed', { service: '', status: 'SERVING' })
   onCondition = (condition) => listeners.onCondition(condition)
   onCondition(host.condition)
   if (clientAddress !== undefined && 'port' in clientAddress) embedding?.onClientPort(clientAddress.port)

@@ -38,6 +38,19 @@ export type CommandLine =
       readonly log: readonly DeferredLogLine[]
     }
 
+/** Further variables and defaults, which the container image has. Both steps may throw `ConfigError`. */
+export type Conventions = (
+  env: Environment,
+  readFile: (path: string) => string,
+  log: DeferredLogLine[],
+) => {
+  /** Replaces the process's environment. */
+  readonly env: Environment
+  readonly defaultConfigFile?: string | undefined
+  /** Changes the user's settings before they are validated, and returns the values that have no flag. */
+  readonly complete?: (settings: Settings, configFile: string | undefined) => Pick<Config, 'initialRootPassword'>
+}
+
 /**
  * @param argv the arguments, without the program name
  * @param readFile returns a file's contents. Any error that it throws is shown to the user.
@@ -46,10 +59,11 @@ export function parseCommandLine(
   argv: readonly string[],
   env: Environment,
   readFile: (path: string) => string,
+  conventions: Conventions = () => ({ env }),
 ): CommandLine {
   const log: DeferredLogLine[] = []
   try {
-    return parse(argv, env, readFile, log)
+    return parse(argv, env, readFile, conventions, log)
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     if (error.line !== undefined) {
@@ -62,8 +76,9 @@ export function parseCommandLine(
 
 function parse(
   argv: readonly string[],
-  env: Environment,
+  processEnv: Environment,
   readFile: (path: string) => string,
+  conventions: Conventions,
   log: DeferredLogLine[],
 ): CommandLine {
   const scanned = scanFlags(argv)
@@ -74,21 +89,29 @@ function parse(
   if (scanned.given.get('version') !== undefined && scanned.given.get('version') !== 'false') {
     return { kind: 'exit', code: 0, stdout: versionText(), stderr: '', log: [] }
   }
-  const file = scanned.given.get('config-file') || env['ETCD_CONFIG_FILE'] || env['KEELSON_CONFIG_FILE']
+  const { env, defaultConfigFile, complete } = conventions(processEnv, readFile, log)
+  const file =
+    scanned.given.get('config-file') || env['ETCD_CONFIG_FILE'] || env['KEELSON_CONFIG_FILE'] || defaultConfigFile
   const settings = file ? fromFile(file, readFile, log) : fromFlags(scanned.given, env, log)
+  const additions = complete?.(settings, file)
   const built = buildConfig(settings.values(), (name) => settings.sourceName(name))
   log.push(...built.log)
-  return { kind: 'run', config: built.config, log }
+  return { kind: 'run', config: { ...built.config, ...additions }, log }
 }
 
 /** Stores the settings over their defaults, and remembers the flag, variable or file key that set each one. */
-class Settings {
+export class Settings {
   readonly #config = convict(schema(), { args: [], env: {} })
   readonly #sourceNames = new Map<FlagName, string>()
 
   set(name: FlagName, value: unknown, sourceName: string): void {
     this.#config.set(name, value)
     this.#sourceNames.set(name, sourceName)
+  }
+
+  /** Parses and sets `text`, unless the user has set the flag. */
+  setDefault(name: FlagName, text: string, sourceName: string): void {
+    if (!this.#sourceNames.has(name)) this.set(name, parseText(name, text), sourceName)
   }
 
   sourceName(name: FlagName): string | undefined {

@@ -126,6 +126,8 @@ export interface Config {
   /** If empty, calls between members and the controller are not signed. */
   readonly lifecycleSecretFile: string
   readonly initialRootPasswordFile: string
+  /** The image's `ETCD_ROOT_PASSWORD`. The file takes precedence. */
+  readonly initialRootPassword?: string
   readonly restoreFrom: string
   /** Where to search if `restoreFrom` is `latest`. If both are empty, `restoreFrom` is a name. */
   readonly restoreSnapshots: string
@@ -194,11 +196,11 @@ export function buildConfig(values: Values, given: FlagSource): { config: Config
 }
 
 /** The default `--initial-cluster`: only this member, with its advertised URLs. */
-function defaultInitialCluster(values: Values): string {
+export function defaultInitialCluster(values: Values): string {
   return values['initial-advertise-peer-urls'].map(({ text }) => `${values.name}=${text}`).join(',')
 }
 
-function resolveDataDir(values: Values): string {
+export function resolveDataDir(values: Values): string {
   return values['data-dir'] || `${values.name}.etcd`
 }
 

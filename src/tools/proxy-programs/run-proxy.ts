@@ -5,6 +5,7 @@
 
 import { Failure } from '../../platform/command-line/failure.ts'
 import { bool, describeFlags, parseFlags, UsageFailure } from '../../platform/command-line/flags.ts'
+import { serveHealthSocket } from '../../platform/process/health-socket.ts'
 import { listenToSignals, type StopSignal } from '../../platform/process/stop-signals.ts'
 import { reportToSystemd } from '../../platform/process/systemd-status.ts'
 import { createLogger, type Logger } from '../../platform/telemetry/log.ts'
@@ -50,7 +51,11 @@ async function runUntilSignal(start: () => Promise<() => Promise<void>>, logger:
     const starting = start()
     // A signal during startup exits immediately, because there is nothing to clean up yet.
     const stop = await Promise.race([starting, shutdownRequested])
-    if (typeof stop === 'function') await reportToSystemd('READY=1', logger)
+    if (typeof stop === 'function') {
+      // Without the socket, the image's health check reads through the endpoints that the user has set.
+      if (!process.env['ETCDCTL_ENDPOINTS']) serveHealthSocket(() => (_request, response) => response.end('ok'), logger)
+      await reportToSystemd('READY=1', logger)
+    }
     const cause = await shutdownRequested
     if (typeof cause !== 'string') {
       logger.fatal('proxy is exiting after a fatal error', { error: cause.fatal })

@@ -1,6 +1,6 @@
 /** What runs in a sandbox before its scenarios start. Each environment has a directory of scenarios with its name. */
 import type { ImageStore } from './images.ts'
-import { chartImage, dockerImage, script } from './names.ts'
+import { chartImage, dockerImage, script, systemdImage } from './names.ts'
 import { cniPlugins } from './programs.ts'
 import type { Runtime, Sandbox } from './sandbox.ts'
 
@@ -11,7 +11,7 @@ interface Environment {
 }
 
 export const environments = {
-  docker: { runtime: 'docker' },
+  docker: { runtime: 'docker', prepare: (sandbox, store) => sandbox.load(store, store.buildSystemd(), systemdImage) },
   kubernetes: { runtime: 'containerd', prepare: (sandbox) => sandbox.run(script('kubernetes')) },
   // The scenario runs `kubeadm init` itself.
   kubeadm: {

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { type Buildah, createBaseImages, debianImage, output, registryAccess } from '../../support/base-images.ts'
 import { cacheDirectory, installOnce } from '../../support/install.ts'
 import { projectRoot } from '../../support/installation.ts'
+import { systemdImage } from './names.ts'
 import { condaPrograms } from './programs.ts'
 
 /** A build after a source change adds about twenty images and 400 MB. Above this number, the cached build steps are deleted. */
@@ -78,6 +79,21 @@ export class ImageStore {
     const programs = ['apiserver', 'controller-manager', 'scheduler'].map((name) => `${condaPrograms}/kube-${name}`)
     this.#buildah('copy', container, ...programs, '/usr/local/bin/')
     return this.#commit(container)
+  }
+
+  /** A Debian that can boot. */
+  buildSystemd(): string {
+    if (this.#buildah('images', '--format={{.Name}}:{{.Tag}}').split('\n').includes(systemdImage)) return systemdImage
+    const container = this.#buildah('from', '--pull-never', debianImage)
+    this.#buildah(
+      'run',
+      container,
+      'sh',
+      '-ec',
+      'apt-get update; apt-get install --yes --no-install-recommends systemd',
+    )
+    this.#buildah('tag', this.#commit(container), systemdImage)
+    return systemdImage
   }
 
   /** Writes an archive in which the image has the given name. */

@@ -9,5 +9,6 @@ const { version } = JSON.parse(readFileSync(join(projectRoot, 'package.json'), '
 export const chartImage = `docker.io/library/keelson:${version}`
 /** What `keelson` in compose.yaml and the installation guide resolves to. */
 export const dockerImage = 'docker.io/library/keelson:latest'
+export const systemdImage = 'localhost/systemd:local'
 
 export const script = (name: string): string => join(projectRoot, `test/containers/scripts/${name}.sh`)

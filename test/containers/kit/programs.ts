@@ -8,10 +8,12 @@ import { projectRoot } from '../../support/installation.ts'
 
 const condaList = join(projectRoot, 'test/containers/packages.conda.txt')
 const debianList = join(projectRoot, 'test/containers/packages.debian.txt')
+const npmList = join(projectRoot, 'test/containers/packages.npm.txt')
 const conda = cacheDirectory('node-kubernetes', condaList)
 const debian = cacheDirectory('node-runtime', debianList)
 const { seaweedfs } = installations
 
+export const npmPackages = cacheDirectory('node-packages', npmList)
 export const condaPrograms = join(conda, 'bin')
 export const cniPlugins = join(debian, 'usr/lib/cni')
 export const programDirectories = [
@@ -33,7 +35,13 @@ function unpackDebianPackages(): boolean {
   )
 }
 
+function installNpmPackages(): boolean {
+  const specs = readFileSync(npmList, 'utf8').trim().split('\n')
+  return step('npm', ['install', `--prefix=${npmPackages}`, '--ignore-scripts', '--no-audit', '--no-fund', ...specs])
+}
+
 export function installPrograms(): void {
+  if (!installOnce(npmPackages, installNpmPackages)) throw new Error('cannot install Testcontainers from npm')
   if (!installOnce(debian, unpackDebianPackages))
     throw new Error('cannot unpack the container runtime: it needs Debian 12')
   if (

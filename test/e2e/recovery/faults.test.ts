@@ -201,6 +201,7 @@ test('an unusable data directory is reported with its path', async (t) => {
   const denied = KeelsonProcess.spawn({ dataDir: join(locked, 'data'), wrapper: asNobody })
   assert.equal((await denied.ended()).code, 1)
   assert.match(denied.transcript(), /cannot access data directory: .*EACCES/)
+  assert.match(denied.transcript(), /locked belongs to uid \d+ and has mode 500, and this process runs as uid \d+/)
 })
 
 test('a second start on the same directory reports the pid of the first', async () => {

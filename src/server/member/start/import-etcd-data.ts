@@ -58,7 +58,7 @@ export async function importEtcdData(options: {
   if (lastIndex > database.appliedIndex) {
     throw new Error(
       `etcd was not shut down cleanly: its log ends at index ${lastIndex}, its database at ${database.appliedIndex}. ` +
-        `Start etcd once more and stop it with SIGTERM; or ${advice}`,
+        `Start etcd once more and stop it with SIGTERM (etcd 3.4 needs a put in between); or ${advice}`,
     )
   }
   if (!members.some(({ id }) => id === memberId)) {
