@@ -5,6 +5,7 @@ import { TestCluster } from '../../support/cluster.ts'
 import { EtcdCluster } from '../../support/etcd-cluster.ts'
 import { findLeaderEndpoint } from '../../support/find-leader.ts'
 import { goProgram } from '../../support/load-generators.ts'
+import { parseCallerId } from '../../support/peer/caller.ts'
 import type { Direction } from '../../support/peer/proxy.ts'
 import type { Run } from '../go-client/run.ts'
 import { type Cluster, serverEnvironment } from '../subjects.ts'
@@ -14,6 +15,8 @@ export type Member = Cluster['members'][number]
 
 /** The period of Linux's CPU bandwidth control. */
 const throttlingPeriodMs = 100
+/** The field of a log line in which both servers give their own ID. */
+const idField = 'local-member-id'
 
 export class FaultyCluster implements AsyncDisposable {
   /** What a byte from one member to another is delayed by. Infinity cuts that direction. */
@@ -76,23 +79,31 @@ export class FaultyCluster implements AsyncDisposable {
 
   #shapeLinksTo(callee: Member): void {
     const proxy = defined(callee.proxy, 'the members are proxied')
-    const callers = new Map<number, Member | undefined>()
-    proxy.onAccept = (clientPort) => {
-      const pids = this.members.flatMap(({ process }) => process?.pid ?? [])
-      const pid = findSocketOwner(pids, clientPort, proxy.port)
-      callers.set(
-        clientPort,
-        this.members.find(({ process }) => process !== undefined && process.pid === pid),
-      )
-    }
-    const delayMs = (clientPort: number, direction: Direction): number => {
-      const caller = callers.get(clientPort)
-      // The caller closed the connection before it was accepted.
-      if (caller === undefined) return Number.POSITIVE_INFINITY
+    const callers = new Map<number, Member>()
+    proxy.onAccept = (clientPort) => callers.delete(clientPort)
+    const delayMs = (head: string, clientPort: number, direction: Direction): number => {
+      const caller = callers.get(clientPort) ?? this.#findCaller(head, clientPort, proxy.port)
+      // The caller has already closed the connection.
+      if (caller === undefined) return 0
+      callers.set(clientPort, caller)
       return direction === 'toTarget' ? this.linkDelayMs(caller, callee) : this.linkDelayMs(callee, caller)
     }
-    proxy.hold('both', (_head, clientPort, direction) => !Number.isFinite(delayMs(clientPort, direction)))
-    proxy.queueMs = (_head, direction, _bytes, clientPort) => delayMs(clientPort, direction)
+    proxy.hold('both', (head, clientPort, direction) => !Number.isFinite(delayMs(head, clientPort, direction)))
+    proxy.queueMs = (head, direction, _bytes, clientPort) => delayMs(head, clientPort, direction)
+  }
+
+  /** Searches `/proc` only for a request without a sender, because that blocks all relays for milliseconds. */
+  #findCaller(head: string, clientPort: number, proxyPort: number): Member | undefined {
+    const started = this.members.filter(({ process }) => process !== undefined)
+    const id = parseCallerId(head) || /^X-Server-From: (\w+)/im.exec(head)?.[1]
+    const named = id && started.find(({ running }) => running.lines.find((line) => idField in line)?.[idField] === id)
+    if (named) return named
+    const pid = findSocketOwner(
+      started.map(({ running }) => running.pid),
+      clientPort,
+      proxyPort,
+    )
+    return started.find(({ running }) => running.pid === pid)
   }
 }
 
