@@ -11,6 +11,7 @@ import { chromiumPath, Tab } from '../support/browser.ts'
 import { methods } from '../support/client.ts'
 import { startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
+import { fullFormOnly } from '../support/full-form.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { runStep, stored } from './steps/step.ts'
 
@@ -50,7 +51,7 @@ function repeat(call: () => Promise<unknown>): AsyncDisposable & { readonly fail
 }
 
 test('an operator finishes five incident tasks in the console', {
-  skip: chromiumPath === undefined && 'no chromium on the PATH',
+  skip: fullFormOnly || (chromiumPath === undefined && 'no chromium on the PATH'),
 }, async (t) => {
   await using cluster = await startCluster({
     args,

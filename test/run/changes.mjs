@@ -6,6 +6,7 @@
  *
  * - `features`: directories of `test/e2e`
  * - `tests`: the starts of other paths. A nightly file runs only if its whole path is given.
+ * - `full`: like `tests`, but in the full form
  * - `kubernetes`: the starts of paths in `test/k8s`, which run in the full form
  * - `everything`: all stages of every change
  */
@@ -25,7 +26,11 @@ export const always = [
 
 export const rows = [
   // The core
-  { paths: below('src', 'consensus/', 'state/', 'storage/', 'server/member/', 'server/regions/'), everything: true },
+  {
+    paths: below('src', 'consensus/', 'state/', 'storage/', 'server/member/', 'server/regions/'),
+    everything: true,
+    full: ['test/sim/'],
+  },
   {
     paths: [
       'src/storage/',
@@ -54,9 +59,10 @@ export const rows = [
   {
     paths: ['src/platform/tls/', 'src/server/tls-policy/'],
     features: ['security'],
-    tests: ['src/server/tls-policy/', 'test/peer/', 'test/tls/'],
+    tests: ['src/server/tls-policy/', 'test/peer/'],
+    full: ['test/tls/'],
   },
-  { paths: ['src/protocols/console/', 'src/operations/key-files/'], features: ['console'], tests: ['test/console/'] },
+  { paths: ['src/protocols/console/', 'src/operations/key-files/'], features: ['console'], full: ['test/console/'] },
   { paths: ['src/protocols/console/'], tests: below('test/e2e/security', 'http-credentials', 'security-table') },
   {
     paths: ['src/protocols/activity/'],
@@ -77,7 +83,7 @@ export const rows = [
   {
     paths: ['src/server/replica/', 'src/operations/follower/'],
     features: ['replica', 'backup'],
-    tests: ['test/sim/replica/'],
+    full: ['test/sim/replica/'],
   },
   { paths: ['src/server/salvage/'], tests: below('test/e2e', 'recovery/salvage', 'upgrade/upgrade-salvage') },
   {
@@ -126,10 +132,11 @@ export const rows = [
   // Kubernetes
   { paths: ['helm/', 'deploy/manifests/'], tests: ['test/helm/'], kubernetes: ['packaging/chart.test.ts'] },
   { paths: templates('lifecycle-secret', 'backup/'), kubernetes: ['packaging/chart-gitops'] },
-  { paths: ['helm/keelson/files/'], tests: ['test/e2e/membership/chart-scripts'] },
+  { paths: ['helm/keelson/files/'], full: ['test/e2e/membership/chart-scripts'] },
   {
     paths: ['src/kubernetes/', 'src/server/managed/'],
-    tests: ['src/kubernetes/', 'test/helm/', 'test/e2e/membership/managed', 'test/e2e/monitoring/scale-trace'],
+    tests: ['src/kubernetes/', 'test/helm/', 'test/e2e/monitoring/scale-trace'],
+    full: ['test/e2e/membership/managed'],
     kubernetes: ['membership/scaling.test.ts', 'security/role'],
   },
   { paths: ['src/kubernetes/api/'], kubernetes: ['cli/'] },

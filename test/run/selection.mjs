@@ -68,11 +68,12 @@ function needsOf(path) {
   const users = path.startsWith('test/') && matching.length > 0 ? testsUsing(path) : []
   const directUsers = path.startsWith('test/') ? testFiles.filter((file) => imports(file, path)) : []
   const siblings = path.startsWith('src/') ? everyChange.filter((file) => dirname(file) === dirname(path)) : []
+  const listedFull = matching.flatMap(({ full }) => testsOf({ tests: full }))
   return {
     everything: matching.length === 0 || matching.some(({ everything }) => everything),
-    files: [...testsNear(path), ...users, ...directUsers, ...matching.flatMap(testsOf)],
+    files: [...testsNear(path), ...users, ...directUsers, ...listedFull, ...matching.flatMap(testsOf)],
     full: [
-      ...[...users, ...siblings].filter(hasFullForm),
+      ...[...users, ...siblings, ...listedFull].filter(hasFullForm),
       ...matching.flatMap(({ kubernetes = [] }) => kubernetes.map((start) => `test/k8s/${start}`)),
     ],
   }

@@ -51,9 +51,9 @@ test('every path in the table matches a file', () => {
   }
   const hasTest = (start: string) => testFiles.includes(start) || everyChange.some((file) => file.startsWith(start))
   const unmatched = [...rows, { paths: [], tests: always }].flatMap(
-    ({ paths, features = [], tests = [], kubernetes = [] }) => [
+    ({ paths, features = [], tests = [], full = [], kubernetes = [] }) => [
       ...[...paths, ...kubernetes.map((start) => `test/k8s/${start}`)].filter((start) => !exists(start)),
-      ...[...tests, ...features.map((name) => `test/e2e/${name}/`)].filter((start) => !hasTest(start)),
+      ...[...tests, ...full, ...features.map((name) => `test/e2e/${name}/`)].filter((start) => !hasTest(start)),
     ],
   )
   assert.deepEqual(unmatched, [])
@@ -91,7 +91,8 @@ test('a changed test runs whatever its stage, in its full form, and a deleted te
   })
 })
 
-test('a changed source runs the tests of its own directory in their full form', () => {
+test('a changed source runs the tests of its own directory, and those that its row names, in their full form', () => {
+  assert.ok(selectTests(['src/state/mvcc/range.ts']).fullForm.includes('test/sim/cluster/simulation.test.ts'))
   assert.ok(selectTests(['src/state/mvcc/range.ts']).fullForm.includes('src/state/mvcc/store.test.ts'))
 })
 

@@ -151,7 +151,7 @@ export const stages = {
     summary: 'the full form of the files whose repeated variants the other stages skip',
     nightly: true,
     commands: ['test -- --full'],
-    toolsOf: ['e2e', 'conformance', 'upgrade'],
+    toolsOf: ['e2e', 'conformance', 'console', 'upgrade'],
   },
   consumers: {
     summary: 'grpcurl, Patroni, Prometheus, SeaweedFS, tooz and Vault',

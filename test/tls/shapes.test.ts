@@ -200,7 +200,7 @@ for (const { name, server, ctl, skip } of products) {
           table.map((shape) => (shape.name === 'another address' ? { ...shape, acceptedAs: [] } : shape)),
         )
       })
-      await t.test('gRPC proxy', async () => {
+      await t.test('gRPC proxy', { skip: fullFormOnly }, async () => {
         const flags = [
           `--listen-addr=127.0.0.1:${proxy}`,
           `--endpoints=https://127.0.0.1:${client}`,
@@ -233,7 +233,7 @@ for (const { name, server, ctl, skip } of products) {
       }
     })
 
-    test('command-line client', () => {
+    test('command-line client', { skip: fullFormOnly }, () => {
       const flags = [`--cacert=${trustFile}`, `--dial-timeout=${maxWaitMs}ms`, `--command-timeout=${maxWaitMs}ms`]
       return checkDialer(shapes, (urls) => run([...ctl, 'endpoint', 'health', `--endpoints=${urls.join()}`, ...flags]))
     })

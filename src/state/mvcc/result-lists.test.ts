@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { FakeCall, fakeMemberPort } from '../../../test/support/fakes/api.ts'
 import { putOf, rangeOf, TestStore, yieldToLoop } from '../../../test/support/fixtures/store.ts'
+import { isFullForm } from '../../../test/support/full-form.ts'
 import { defined } from '../../base/assert.ts'
 import { RequestError } from '../../base/errors.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
@@ -125,7 +126,7 @@ for (const [method, requests] of Object.entries(writes) as [Method, fc.Arbitrary
         await fixture.settle()
         assert.equal(memory.usedBytes, 0)
       })
-      await fc.assert(property, { numRuns: method === 'txn' ? 100 : 30, seed: 7, endOnFailure: true })
+      await fc.assert(property, { numRuns: method === 'txn' && isFullForm ? 100 : 30, seed: 7, endOnFailure: true })
       assert.ok(chunked > 0)
     })
   }

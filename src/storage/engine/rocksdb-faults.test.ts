@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { type TestContext, test } from 'node:test'
 import { compiledPath } from '../../../test/support/compiled.mjs'
+import { fullFormOnly } from '../../../test/support/full-form.ts'
 import { FailingSync } from '../../../test/support/preload/failing-sync.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { defined } from '../../base/assert.ts'
@@ -53,7 +54,9 @@ test('a full disk fails the write and all later ones, and loses no acknowledged 
 const synced = { log: '*.log', 'table file': '*.sst', MANIFEST: '*/MANIFEST-*', directory: '*/keelson-test-??????' }
 
 for (const [what, pattern] of Object.entries(synced)) {
-  test(`a failed sync of the ${what} fails the engine, and a restart recovers all durable writes`, async (t) => {
+  test(`a failed sync of the ${what} fails the engine, and a restart recovers all durable writes`, {
+    skip: what !== 'log' && fullFormOnly,
+  }, async (t) => {
     const failing = FailingSync.prepare()
     if (typeof failing === 'string') return t.skip(failing)
     t.after(() => failing[Symbol.dispose]())

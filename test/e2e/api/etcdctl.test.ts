@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { etcdctl, etcdctlMissing, etcdctlStream, etcdctlVersion } from '../../support/etcdctl.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { normalise, steps } from './etcdctl-steps.ts'
@@ -35,7 +36,7 @@ test("etcdctl: a session of commands produces etcd's output", async (t) => {
   await runSteps(server.endpoint)
 })
 
-test('etcdctl: a real etcd produces the same output', async (t) => {
+test('etcdctl: a real etcd produces the same output', { skip: fullFormOnly }, async (t) => {
   if (!needsEtcdctl(t)) return
   const missing = etcdMissing()
   if (missing !== undefined) return t.skip(missing)

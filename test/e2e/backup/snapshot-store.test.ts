@@ -15,6 +15,7 @@ import {
 import { S3Store } from '../../../src/operations/backup/s3-store.ts'
 import { TestClient } from '../../support/client.ts'
 import type { CommandResult } from '../../support/etcdctl.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { TcpProxy } from '../../support/peer/proxy.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
@@ -169,7 +170,7 @@ test('S3: a corrupt object is rejected', { skip: noS3 }, async () => {
   await assert.rejects(readdir(dataDir), { code: 'ENOENT' })
 })
 
-test('S3: failures report their cause', { skip: noS3 }, async () => {
+test('S3: failures report their cause', { skip: fullFormOnly || noS3 }, async () => {
   const name = 's3://backups/x.db'
   const nobody = { AWS_ACCESS_KEY_ID: '', AWS_SECRET_ACCESS_KEY: '' }
   const nowhere = { AWS_ENDPOINT_URL_S3: 'http://127.0.0.1:1' }

@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { Client, type WatchBatch } from '../../../src/client/index.ts'
 import { etcdctlProgram } from '../../support/etcd-programs.ts'
 import { type CommandResult, etcdctlMissing, etcdctlVersion } from '../../support/etcdctl.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { writeStdin } from '../../support/run-command.ts'
@@ -230,7 +231,9 @@ test('keelsonctl: a session of commands in all output formats', async () => {
   await runSteps(server.endpoint)
 })
 
-test('keelsonctl: a real etcdctl of the same release prints the same output', async (t: TestContext) => {
+test('keelsonctl: a real etcdctl of the same release prints the same output', {
+  skip: fullFormOnly,
+}, async (t: TestContext) => {
   const missing = etcdctlMissing()
   if (missing !== undefined) return t.skip(missing)
   if (!etcdctlVersion().startsWith('3.7.')) return t.skip(`the etcdctl at hand is ${etcdctlVersion()}, not 3.7`)

@@ -55,7 +55,7 @@ test('etcdctl: users, roles, denials', { skip: fullFormOnly }, async (t) => {
   await run(etcdctl, server.endpoint, all)
 })
 
-test('etcdctl: a real etcd gives the same output', async (t) => {
+test('etcdctl: a real etcd gives the same output', { skip: fullFormOnly }, async (t) => {
   const missing = etcdctlMissing() ?? etcdMissing()
   if (missing !== undefined) return t.skip(missing)
   await using data = await temporaryDirectory()

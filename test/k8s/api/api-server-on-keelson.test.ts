@@ -12,7 +12,8 @@ import { ConfigMaps, numbered } from '../../support/kubernetes/config-maps.ts'
 import { ControlPlane, full, skip } from '../../support/kubernetes/control-plane.ts'
 import { KubeApi } from '../../support/kubernetes/kube-api.ts'
 
-const many = full ? 10_000 : 1_000
+/** More than the 500 objects of a page of kubectl. */
+const many = full ? 10_000 : 600
 const callers = 32
 /** A paged list expires after one to two intervals, so more objects need a longer one. */
 const compactionSeconds = full ? 30 : 5

@@ -78,6 +78,7 @@ test('an encrypted snapshot on the backup volume replaces the data, and a client
     requestTimeoutMs: 30_000,
   })
   const { header } = await eventually('the application writes', () => shop.kv.put('/shop/order', 'saved'))
+  await assert.rejects(shop.get('/other'), /permission denied/)
   assert.match(await succeed('backup'), /^Snapshot saved at \/backup\/keelson-/)
   await shop.put('/shop/order', 'later')
 

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
 import { eventually } from '../../support/eventually.ts'
 import { at } from '../../support/kubernetes/chart.ts'
-import { skip, skipLong } from '../../support/kubernetes/control-plane.ts'
+import { skipLong as skip } from '../../support/kubernetes/control-plane.ts'
 import { ChartRelease } from '../chart-release.ts'
 
 const release = new ChartRelease(skip)
@@ -82,13 +82,13 @@ test('an upgrade that would drop the generated login is rejected', { skip }, asy
   await assert.rejects(release.upgrade('auth.enabled=false'), /set auth.existingSecret=keelson-root/)
 })
 
-test('a change by hand is reverted', { skip: skipLong }, async () => {
+test('a change by hand is reverted', { skip }, async () => {
   await using root = await connect('keelson-root')
   await root.quotas.remove('/shop/')
   await eventWith('AccessReverted', 'add quota "/shop/"')
 })
 
-test('a reinstallation on the same volumes keeps the logins', { skip: skipLong }, async () => {
+test('a reinstallation on the same volumes keeps the logins', { skip }, async () => {
   const before = await readSecret('keelson-root')
   await release.plane.helm('uninstall', 'keelson', '--wait', '--cascade=foreground')
   await release.install('--wait', `${single},auth.enabled=true`)
@@ -101,7 +101,7 @@ test('a reinstallation on the same volumes keeps the logins', { skip: skipLong }
   assert.equal(await root.get('/shop/a'), '1')
 })
 
-test('without the controller, a Job applies each version of the values', { skip: skipLong }, async () => {
+test('without the controller, a Job applies each version of the values', { skip }, async () => {
   await release.purge()
   for (const user of ['root', 'shop'])
     await release.plane.kubectl('create', 'secret', 'generic', user, `--from-literal=password=of-${user}`)

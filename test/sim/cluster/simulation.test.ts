@@ -83,14 +83,19 @@ function has(plan: Plan, fault: FaultName): boolean {
   return plan.faults.some(({ name }) => name === fault)
 }
 
+const totals = new Totals()
+
+async function pass(seed: number): Promise<void> {
+  const outcome = await simulator.run({ seed })
+  assert.equal(outcome.violation, undefined, formatRunReport(outcome))
+  totals.add(outcome)
+}
+
 test('whole members keep their guarantees under every kind of fault', async () => {
-  const totals = new Totals()
-  const pass = async (seed: number): Promise<void> => {
-    const outcome = await simulator.run({ seed })
-    assert.equal(outcome.violation, undefined, formatRunReport(outcome))
-    totals.add(outcome)
-  }
   for (const seed of coveringSeeds()) await pass(seed)
+})
+
+test('further seeds reach every milestone', { skip: fullFormOnly }, async () => {
   for (const [what, mayReach] of Object.entries(milestones)) {
     for (const { seed } of plans.filter(mayReach).slice(0, 30)) if (!(what in totals.eventCounts)) await pass(seed)
     assert.ok(what in totals.eventCounts, `no run got as far as ${what}: ${totals}`)
