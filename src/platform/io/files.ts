@@ -101,3 +101,16 @@ export function isResourceShortage(error: unknown): boolean {
 export function isDataLoss(error: unknown): boolean {
   return ['ENOENT', 'EIO'].includes(errorCode(error) ?? '')
 }
+
+/**
+ * The space that is available on the file system of `path`, or infinity if that file system reports no limit.
+ * @throws the file system's error
+ */
+export async function readFreeBytes(files: Pick<Files, 'freeBytes'>, path: string): Promise<number> {
+  try {
+    return (await files.freeBytes?.(path)) ?? Number.POSITIVE_INFINITY
+  } catch (error) {
+    if (['ENOSYS', 'ENOTSUP'].includes(errorCode(error) ?? '')) return Number.POSITIVE_INFINITY
+    throw error
+  }
+}

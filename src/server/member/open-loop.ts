@@ -29,6 +29,7 @@ import type { StartOptions } from './start-options.ts'
 import type { ApplyContext } from './state/apply-context.ts'
 import type { StateMachine } from './state/state-machine.ts'
 import { ElectionSpans } from './tracing/election-spans.ts'
+import { readFreeBytes } from '../../platform/io/files.ts'
 
 /** Stands for the clients of the other members, whose writes share the log with this member's clients. */
 const otherMembers = { id: 'other members' }
@@ -172,13 +173,11 @@ function createLogRetention(
   return new LogRetention({
     history,
     storeBytes: () => machine.logicalBytes,
-    freeDiskBytes: async () => {
-      const free = await files.freeBytes?.(directory.wal).catch((error: unknown) => {
+    freeDiskBytes: () =>
+      readFreeBytes(files, directory.wal).catch((error: unknown) => {
         logger.warn('cannot read the free disk space: members that are behind get a snapshot', { error })
         return 0
-      })
-      return free ?? Number.POSITIVE_INFINITY
-    },
+      }),
     budgetBytes: config.retainedLogBytes,
   })
 }

@@ -116,7 +116,7 @@ export interface Memtables {
   flush(): Promise<void>
   /** Repeats a flush that a read error has failed, if there is one. Call it once the files are readable again. */
   retryFlush(): Promise<void>
-  /** False if the disk is so full that a flush might fail the engine. */
+  /** False if the disk is so full that a flush might fail the engine. @throws the file system's error */
   hasRoomToFlush(): Promise<boolean>
   /**
    * Returns a cheap check of whether the writes completed so far have reached table files. Each write and `flush`

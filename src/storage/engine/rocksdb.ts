@@ -17,7 +17,7 @@ import { defined } from '../../base/assert.ts'
 import { noteBufferGarbage } from '../../base/buffer-garbage.ts'
 import { toError } from '../../base/error-message.ts'
 import { openFileBudget } from '../../platform/io/file-limit.ts'
-import { type Files, isDataLoss } from '../../platform/io/files.ts'
+import { type Files, isDataLoss, readFreeBytes } from '../../platform/io/files.ts'
 import { guardDirectory } from '../../platform/io/guarded-files.ts'
 import { killProcess } from '../../platform/io/kill-process.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
@@ -174,11 +174,6 @@ async function makeAndList(directory: string): Promise<readonly string[]> {
   }
 }
 
-/** Unknown counts as plenty. The write that follows reports a directory that is gone, or a disk that fails. */
-async function readFreeBytes(directory: string): Promise<number> {
-  return (await realFiles.freeBytes?.(directory).catch(() => undefined)) ?? Number.POSITIVE_INFINITY
-}
-
 function openOptions(tuning: RocksDbTuning): OpenOptions {
   const { infoLogLevel } = tuning
   return {
@@ -264,7 +259,7 @@ class RocksDbEngine implements Engine {
     this.memtables = new RocksDbMemtables({
       handle,
       writeBufferBytes: options.writeBufferSize,
-      freeDiskBytes: () => readFreeBytes(directory),
+      freeDiskBytes: () => readFreeBytes(realFiles, directory),
       backgroundErrors: this.#backgroundErrors,
       unusedKey: () => this.#keyAfterLastRow ?? syncMarkerKey,
       writeNoOps: (ops) => this.#write(ops, { sync: false, changesData: false }),

@@ -242,7 +242,7 @@ export class LogTruncator {
     const confState = machine.confStateRecord
     const synced = await machine.sync()
     const isInTables = memtables?.track() ?? (() => true)
-    if (flush === 'now' || (flush === 'ifRoom' && (await memtables?.hasRoomToFlush()))) await memtables?.flush()
+    if (flush === 'now' || (flush === 'ifRoom' && (await this.#hasRoomToFlush()))) await memtables?.flush()
     await retention?.refresh(this.#pins.size > 0 ? pinnedBytesMax : 0)
     if (synced <= this.#markedIndex) return
     assert(
@@ -282,6 +282,16 @@ export class LogTruncator {
     this.#syncs = this.#syncs.filter(({ index }) => index > releaseTo)
     await this.#release(releaseTo)
     logger.info('saved snapshot to disk', { 'snapshot-index': synced, 'log-first-index': storage.firstIndex() })
+  }
+
+  async #hasRoomToFlush(): Promise<boolean> {
+    const { memtables, logger } = this.#options
+    try {
+      return (await memtables?.hasRoomToFlush()) ?? true
+    } catch (error) {
+      logger.warn('cannot read the free disk space: the Raft log keeps the entries that are not flushed', { error })
+      return false
+    }
   }
 
   /** Writes the newest waiting marker whose rows are in table files, if there is one. */

@@ -8,7 +8,7 @@ import { defined } from '../../../base/assert.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { formatBinarySize } from '../../../base/format-size.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
-import { errorCode, type Files } from '../../../platform/io/files.ts'
+import { errorCode, type Files, readFreeBytes } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { type Applied, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
@@ -125,7 +125,7 @@ export class StateCopies {
 
   async #fill(engine: Engine, copy: string): Promise<Applied> {
     const { files, directory } = this.#options
-    const free = (await files.freeBytes?.(directory)) ?? Number.POSITIVE_INFINITY
+    const free = await readFreeBytes(files, directory)
     if (free < spareDiskBytes) throw new Error(`the disk of ${directory} has only ${formatBinarySize(free)} free`)
     await files.makeDirectory(copy)
     return defined(await engine.copyFiles?.(copy, () => readApplied(engine)), 'the engine holds a state to copy')

@@ -6,7 +6,7 @@ import { errorMessage } from '../../../base/error-message.ts'
 import { RequestError } from '../../../base/errors.ts'
 import type { Snapshot } from '../../../consensus/raft/storage.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
-import type { Files } from '../../../platform/io/files.ts'
+import { type Files, readFreeBytes } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import type { Log } from '../loop/log.ts'
@@ -177,7 +177,7 @@ export class RunningTarget implements RepairTarget {
   async #lacksSpace(): Promise<boolean> {
     const { member, files, logger } = this.#options
     const { engine, logicalBytes } = member.machine
-    const freeBytes = await files.freeBytes?.(engine.directory).catch((error: unknown) => {
+    const freeBytes = await readFreeBytes(files, engine.directory).catch((error: unknown) => {
       logger.debug('cannot read the free disk space', { error })
       return undefined
     })

@@ -3,7 +3,7 @@
  * receiver chooses files or rows. A release that does not know the call gets rows.
  */
 import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
-import type { Files } from '../../../platform/io/files.ts'
+import { type Files, readFreeBytes } from '../../../platform/io/files.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
 import { fileFormat } from '../../../storage/engine/rocksdb-files.ts'
 import { spareDiskBytes } from '../bulk/state-copies.ts'
@@ -50,7 +50,7 @@ export async function chooseFormat(
   offer: Buffer,
 ): Promise<SnapshotFormat> {
   const { format, fileBytes, rowBytes } = JSON.parse(offer.toString()) as SnapshotSizes & { readonly format: unknown }
-  const free = (await files.freeBytes?.(directory)) ?? Number.POSITIVE_INFINITY
+  const free = await readFreeBytes(files, directory)
   if (engineKind === 'rocksdb' && format === fileFormat && fileBytes + spareDiskBytes <= free) return 'files'
   // The transport rejects a second snapshot, and that rejection makes it abort the first one sooner if it has stalled.
   if (rowBytes <= free || isReceiving) return 'rows'

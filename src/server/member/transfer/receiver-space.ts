@@ -3,7 +3,7 @@
  * so the receiver must give up before that write.
  */
 import { formatBinarySize } from '../../../base/format-size.ts'
-import type { Files } from '../../../platform/io/files.ts'
+import { type Files, readFreeBytes } from '../../../platform/io/files.ts'
 import { spareDiskBytes } from '../bulk/state-copies.ts'
 
 const MiB = 1024 * 1024
@@ -44,7 +44,7 @@ export async function* stopBeforeDiskIsFull(
     receivedBytes += chunk.length
     if (receivedBytes - checkedBytes >= bytesPerCheck) {
       checkedBytes = receivedBytes
-      const free = (await files.freeBytes?.(directory)) ?? Number.POSITIVE_INFINITY
+      const free = await readFreeBytes(files, directory)
       if (free < Math.min(receivedBytes, reservedBytesMax)) throw noSpaceError(directory, free)
     }
     yield chunk
