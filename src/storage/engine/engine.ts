@@ -119,8 +119,8 @@ export interface Memtables {
   /** False if the disk is so full that a flush might fail the engine. @throws the file system's error */
   hasRoomToFlush(): Promise<boolean>
   /**
-   * Returns a cheap check of whether the writes completed so far have reached table files. Each write and `flush`
-   * updates its result.
+   * Returns a cheap check of whether the writes completed so far have reached table files. Each sync and `flush`
+   * updates its result, and writes do so a few times a second.
    */
   track(): () => boolean
 }

@@ -46,7 +46,7 @@ test('a write counts as flushed only once the MANIFEST lists its table file', as
     const isInTables = engine.memtables?.track() ?? assert.fail()
     // A large row fills the memtable, and takes a while to flush.
     await engine.write([{ key: Buffer.from('!'), value: Buffer.alloc(20 << 20) }])
-    while (!isInTables()) await engine.write([{ key: Buffer.from('!'), value: undefined }])
+    while (!isInTables()) await engine.sync()
     assert.ok((await readManifest(directory)).firstLiveLog > before.firstLiveLog)
   }
 })

@@ -18,6 +18,8 @@ import type { RocksDbHandle } from './rocksdb-handle.ts'
 
 const paddingBytes = 256 << 10
 const flushCheckMs = 5
+/** Reading a property takes RocksDB's global mutex on the main thread, so ordinary writes do that only this often. */
+const refreshMs = 250
 /** A damaged database survives failed merges, which look the same as failed flushes. RocksDB retries each second. */
 const backgroundErrorsMax = 5
 
@@ -42,6 +44,7 @@ export class RocksDbMemtables implements Memtables {
   /** No op up to here is in the active memtable. */
   #immutable = 0
   #inTables = 0
+  #refreshedMs = 0
 
   constructor(options: MemtableOptions) {
     this.#options = options
@@ -51,7 +54,7 @@ export class RocksDbMemtables implements Memtables {
   onWritten(ops: number, { changesData }: { readonly changesData: boolean }): void {
     this.#written += ops
     if (changesData) this.#lastChange = this.#written
-    this.#refresh()
+    if (!changesData || performance.now() - this.#refreshedMs >= refreshMs) this.#refresh()
   }
 
   track(): () => boolean {
@@ -63,6 +66,7 @@ export class RocksDbMemtables implements Memtables {
     const { backgroundErrors, throwIfFailed } = this.#options
     const position = this.#lastChange
     const errorsBefore = backgroundErrors.count
+    this.#refresh()
     if (this.#immutable < position && (await this.#prefersCompaction())) await this.#compact()
     if (this.#immutable < position) await this.#pad(position)
     while (this.#inTables < position) {
@@ -119,6 +123,7 @@ export class RocksDbMemtables implements Memtables {
   /** A concurrent write or switch of memtables can only lower the results, because the active one is read first. */
   #refresh(): void {
     const { handle } = this.#options
+    this.#refreshedMs = performance.now()
     const immutable = this.#written - handle.property('num-entries-active-mem-table')
     this.#immutable = Math.max(this.#immutable, immutable)
     this.#inTables = Math.max(this.#inTables, immutable - handle.property('num-entries-imm-mem-tables'))

@@ -125,11 +125,11 @@ test('a pin keeps the log only until the pinned entries exceed their limit', asy
 })
 
 /** A leader whose sixty entries are all applied and written to the engine. */
-async function memberOfSixty(overrides: Partial<LogTruncatorOptions> = {}) {
+async function memberOfSixty(overrides: Partial<LogTruncatorOptions> = {}, appliedIndex = 60) {
   const { options, log, storage } = await logOfSixty()
   const confStateRecord = encodeConfState(confState)
   const machine = {
-    appliedIndex: 60,
+    appliedIndex,
     flushedIndex: 60,
     syncedIndex: 60,
     appliedBytes: 0,
@@ -283,27 +283,28 @@ test('a repair holds the marker up to its memory limit, and a stopped truncator 
   await log.close()
 })
 
-/** A member that syncs every ten entries, and whose engine has flushed up to `tables.index`. */
+/** A member that was opened at entry 4, that syncs every ten entries, and whose engine has flushed up to `tables.index`. */
 async function memberWithMemtables(overrides: Partial<LogTruncatorOptions> = {}) {
-  const tables = { index: 0, hasRoom: true }
+  const tables = { index: 4, hasRoom: async () => true }
+  let written = tables.index
   const memtables = {
-    hasRoomToFlush: async () => tables.hasRoom,
+    hasRoomToFlush: () => tables.hasRoom(),
     flush: async (): Promise<void> => {
-      tables.index = machine.appliedIndex
+      tables.index = written
     },
     track: (): (() => boolean) => {
-      const { appliedIndex } = machine
-      return () => tables.index >= appliedIndex
+      const position = written
+      return () => tables.index >= position
     },
   }
-  const member = await memberOfSixty({ snapshotCount: 10, replicatedIndex: () => 0, memtables, ...overrides })
+  const member = await memberOfSixty({ snapshotCount: 10, replicatedIndex: () => 0, memtables, ...overrides }, written)
   const { machine, truncator } = member
   machine.sync = async () => machine.appliedIndex
   /** Returns the marked index after each step. */
   const apply = async (...indexes: number[]): Promise<number[]> => {
     const marked: number[] = []
     for (const index of indexes) {
-      machine.appliedIndex = index
+      machine.appliedIndex = written = index
       truncator.onApplied()
       await truncator.waitUntilIdle()
       marked.push(truncator.markedIndex)
@@ -315,7 +316,7 @@ async function memberWithMemtables(overrides: Partial<LogTruncatorOptions> = {})
 
 test('the log on disk is kept back to the last entry in a table file, but the log in memory is not', async () => {
   const { options, log, storage, tables, apply } = await memberWithMemtables()
-  assert.deepEqual(await apply(10, 20, 30, 40), [10, 10, 10, 10])
+  assert.deepEqual(await apply(10, 20, 30, 40), [4, 4, 4, 4])
   assert.equal(storage.firstIndex(), 41)
   const { segmentCount } = log
   tables.index = 39
@@ -327,15 +328,18 @@ test('the log on disk is kept back to the last entry in a table file, but the lo
 
 test('entries that never fill a memtable cause a flush before a restart would load too many', async () => {
   const { log, apply } = await memberWithMemtables({ appliedBytesMax: () => 2_000 })
-  assert.deepEqual(await apply(10, 20, 30, 40, 50), [10, 10, 10, 40, 40])
+  assert.deepEqual(await apply(10, 20, 30, 40, 50), [4, 4, 30, 30, 30])
   await log.close()
 })
 
-test('a nearly full disk postpones the first flush, until a restart would load too many entries', async () => {
-  const { log, truncator, tables, apply } = await memberWithMemtables({ appliedBytesMax: () => 2_000 })
-  const { markedIndex } = truncator
-  tables.hasRoom = false
-  assert.deepEqual(await apply(10, 20, 30), [markedIndex, markedIndex, 30])
+test('a clean stop does not flush if the disk is nearly full, or its free space cannot be read', async () => {
+  const { log, truncator, tables, apply } = await memberWithMemtables()
+  await apply(10)
+  for (const hasRoom of [async () => false, () => Promise.reject(new Error('EIO'))]) {
+    tables.hasRoom = hasRoom
+    await truncator.truncate(0, { flush: 'ifRoom' })
+    assert.deepEqual([truncator.markedIndex, tables.index], [4, 4])
+  }
   await log.close()
 })
 
@@ -343,7 +347,7 @@ test('a repair holds a waiting marker, and a clean stop writes it without a new 
   const { log, truncator, tables, apply } = await memberWithMemtables()
   await apply(10, 20, 30)
   tables.index = 20
-  await truncator.holdMarker(async () => assert.deepEqual(await apply(30), [10]))
+  await truncator.holdMarker(async () => assert.deepEqual(await apply(30), [4]))
   await truncator.truncate(0)
   assert.deepEqual([truncator.markedIndex, tables.index], [30, 30])
   await log.close()

@@ -91,7 +91,8 @@ export class LogTruncator {
   /** Oldest first. */
   readonly #waiting: WaitingMarker[] = []
   #waitingBytes = 0
-  #hasMarked = false
+  /** The marker of the state that was opened, until the first sync. It bounds the log of a member that keeps crashing. */
+  #opened: WaitingMarker | undefined
   /** The last sync dropped the entries up to this index from memory. */
   #compactedIndex = 0
   #running: Promise<void> | undefined
@@ -109,6 +110,11 @@ export class LogTruncator {
     this.#options = options
     this.#markedIndex = markedIndex
     this.#syncedIndex = markedIndex
+    const { machine, storage, memtables } = options
+    const { appliedIndex: index, confStateRecord: data } = machine
+    const term = storage.term(index)
+    if (memtables !== undefined && index > markedIndex && typeof term === 'number')
+      this.#opened = { marker: { index, term, data }, bytes: 0, isInTables: memtables.track() }
   }
 
   /** The number of entries kept before a snapshot marker. */
@@ -150,13 +156,9 @@ export class LogTruncator {
     } else if (retained !== undefined && retained <= this.#unneededIndex()) this.#run(this.#release(retained))
   }
 
-  /**
-   * Bounds the log that a restart loads. Entries that write no rows never fill a memtable, and a member that keeps
-   * crashing forgets its waiting markers.
-   */
+  /** Bounds the log that a restart loads, because entries that write no rows never fill a memtable. */
   get #flushNeed(): FlushNeed {
-    if (this.#waitingBytes >= waitingLogFactor * this.#bytesMax) return 'now'
-    return this.#hasMarked ? 'none' : 'ifRoom'
+    return this.#waitingBytes >= waitingLogFactor * this.#bytesMax ? 'now' : 'none'
   }
 
   #isMarkerDue(entries: number, bytes: number): boolean {
@@ -262,6 +264,8 @@ export class LogTruncator {
     if (synced > this.#syncedIndex) {
       const entries = synced - this.#syncedIndex
       const memoryBytes = bytes + entries * overheadBytes
+      if (this.#opened !== undefined) this.#waiting.push(this.#opened)
+      this.#opened = undefined
       this.#waiting.push({ marker: { index: synced, term, data: confState }, bytes: memoryBytes, isInTables })
       this.#waitingBytes += memoryBytes
       this.#syncs.push({ index: synced, entries, bytes })
@@ -308,7 +312,6 @@ export class LogTruncator {
     await log.markSnapshot(newest.marker)
     onSnapshotMarked?.((nowMs() - startMs) / 1000)
     this.#markedIndex = newest.marker.index
-    this.#hasMarked = true
   }
 
   /** The WAL keeps the entries after its marker in any case. */
