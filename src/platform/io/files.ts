@@ -102,6 +102,17 @@ export function isDataLoss(error: unknown): boolean {
   return ['ENOENT', 'EIO'].includes(errorCode(error) ?? '')
 }
 
+/** A bad sector fails a read with EIO. A network volume that is briefly unreachable may use any of these codes. */
+export const readErrorCodes: readonly string[] = ['EIO', 'ENOTCONN', 'ENXIO', 'EREMOTEIO', 'ETIMEDOUT']
+const readingCalls = ['open', 'read', 'scandir', 'stat', 'lstat', 'fstat']
+
+/** True if `error` or one of its causes is a read error. A failed write or sync has the same codes, but does not count. */
+export function isFailedRead(error: unknown): boolean {
+  if (!(error instanceof Error)) return false
+  const { code = '', syscall = '' }: NodeJS.ErrnoException = error
+  return (readErrorCodes.includes(code) && readingCalls.includes(syscall)) || isFailedRead(error.cause)
+}
+
 /**
  * The space that is available on the file system of `path`, or infinity if that file system reports no limit.
  * @throws the file system's error

@@ -8,7 +8,7 @@
 
 import { assert } from '../../base/assert.ts'
 import { toError } from '../../base/error-message.ts'
-import { errorCode, isDataLoss } from '../../platform/io/files.ts'
+import { errorCode, isDataLoss, readErrorCodes } from '../../platform/io/files.ts'
 import { StorageError, type StorageFailure } from './storage-error.ts'
 
 const damageFailures = ['Damaged', 'Unreadable', 'RowsLost', 'TooOld'] as const satisfies readonly StorageFailure[]
@@ -18,9 +18,6 @@ export type StateDamage = StorageError & { readonly failure: (typeof damageFailu
 export function isStateDamage(error: unknown): error is StateDamage {
   return error instanceof StorageError && damageFailures.some((failure) => failure === error.failure)
 }
-
-/** A bad sector fails a read with EIO. A network volume that is briefly unreachable may use any of these codes. */
-const readErrorCodes = ['EIO', 'ENOTCONN', 'ENXIO', 'EREMOTEIO', 'ETIMEDOUT']
 
 /** True if the disk failed to return data, as opposed to returning the wrong data. Another read may succeed. */
 export function isReadError(error: unknown): boolean {

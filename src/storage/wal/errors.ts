@@ -7,7 +7,7 @@ const rejoinAdvice =
   'Nothing was changed. Restore the file from a copy taken while the member was stopped; or, while a quorum of the ' +
   'other members is healthy, remove this member from the cluster, empty its data directory and add it again'
 
-/** The log on disk is corrupt in a way that a crash cannot explain. */
+/** The log on disk is corrupt in a way that a crash cannot explain. If a read has failed, its error is the cause. */
 export class WalCorruptError extends Error {
   override readonly name = 'WalCorruptError'
   readonly file: string
@@ -20,8 +20,8 @@ export class WalCorruptError extends Error {
     offset,
     what,
     advice = rejoinAdvice,
-  }: { file: string; offset: number; what: string; advice?: string }) {
-    super(`${file} is damaged at byte ${offset}: ${what}. ${advice}.`)
+  }: { file: string; offset: number; what: string; advice?: string }, options?: ErrorOptions) {
+    super(`${file} is damaged at byte ${offset}: ${what}. ${advice}.`, options)
     this.file = file
     this.offset = offset
     this.what = what

@@ -18,7 +18,7 @@
 import { join } from 'node:path'
 import { assert, defined } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { type Files, isDataLoss } from '../../platform/io/files.ts'
+import { type Files, isDataLoss, isFailedRead } from '../../platform/io/files.ts'
 import type { LogEntry, LogSlot } from './entry.ts'
 import { WalCorruptError, WalFormatError } from './errors.ts'
 import {
@@ -116,8 +116,8 @@ export async function readLog(files: Files, directory: string): Promise<Recovere
       return { ...log, skipped: { paths: paths.slice(0, first), damage } }
     } catch (error) {
       if (!(error instanceof WalCorruptError)) throw error
-      // A newer release may be able to read the whole log.
-      if (damage === undefined || error instanceof WalFormatError) damage = error
+      // A newer release, or a later attempt, may be able to read the whole log.
+      if (damage === undefined || error instanceof WalFormatError || isFailedRead(error)) damage = error
       first = Math.max(first + 1, paths.indexOf(error.file))
     }
   }
@@ -159,7 +159,8 @@ export async function readSegments(
   for (const name of names) {
     const path = join(directory, name)
     const bytes = await files.readFile(path).catch((error: unknown) => {
-      throw isDataLoss(error) ? new WalCorruptError({ file: path, offset: 0, what: errorMessage(error) }) : error
+      if (!isDataLoss(error)) throw error
+      throw new WalCorruptError({ file: path, offset: 0, what: errorMessage(error) }, { cause: error })
     })
     const { header, end } = readHeader(path, name, bytes)
     headers.set(path, header)

@@ -13,6 +13,8 @@ import { realFiles } from '../../../platform/io/real-files.ts'
 import { readError } from '../../../storage/engine/damage.ts'
 import type { VerifyFiles } from '../scrub/verify-files.ts'
 import { findUnreadable } from './read-error.ts'
+import { realClock } from '../../../platform/io/clock.ts'
+import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 
 /** Nothing may depend on the text. */
 const unreadable = readError('/state', 'the volume is away')
@@ -25,6 +27,16 @@ function failingDevice() {
   }
   return Object.assign(device, { deviceReader: { ...realFiles, open } })
 }
+
+/** Fails the reads of whole files, by which a member opens its log and its markers. */
+function failingVolume() {
+  const volume = { isFailing: true }
+  const error = Object.assign(new Error('EIO'), { code: 'EIO', syscall: 'read' })
+  const readFile: Files['readFile'] = (path) => (volume.isFailing ? Promise.reject(error) : realFiles.readFile(path))
+  return Object.assign(volume, { files: { ...realFiles, readFile } })
+}
+
+const waitsForLog = 'waiting for the Raft log'
 
 test('a check starts with the file that failed last, and never opens the lock file', async (t) => {
   const directory = testDirectory(t)
@@ -86,6 +98,52 @@ describe('after a read error', { concurrency: true }, () => {
     a.host.member.machine.engine.damage.report(unreadable)
     await until('the files are checked', () => a.host.condition.facts.damage?.mayPass !== true)
     assert.match(a.host.repairStatus.damage, /is damaged: \d+\.sst/)
+  })
+
+  test('a member waits for its log in a start and in a reopen, and can be stopped meanwhile', async () => {
+    await using cluster = await startHosts(['a'])
+    const { a } = cluster
+    const volume = failingVolume()
+    const failReopen = async (): Promise<void> => {
+      volume.isFailing = true
+      a.halt(unreadable)
+      await until('a waits', () => a.host.condition.is('stateless'))
+    }
+    await a.stop()
+    const starting = a.start({ files: volume.files })
+    await a.logs(waitsForLog)
+    volume.isFailing = false
+    await starting
+    await failReopen()
+    volume.isFailing = false
+    await a.becomes('healthy')
+    assert.deepEqual(await keysOf(a.host), ['k=v@2'])
+    await failReopen()
+    await a.stop()
+    assert.equal(a.failure, undefined)
+  })
+
+  test('a verdict that was unreadable together with the log still counts', async () => {
+    await using cluster = await startHosts(['a'])
+    const { a } = cluster
+    const volume = failingVolume()
+    await a.host.recordFailure(new LogDiverged(7, 2, 3))
+    await a.stop()
+    const rejected = assert.rejects(a.spawn({ files: volume.files }), { name: 'HistoryDiverged' })
+    await a.logs(waitsForLog)
+    volume.isFailing = false
+    await rejected
+  })
+
+  test('a pod gives up on its log only once it can be replaced', async () => {
+    await using cluster = await startHosts(['a'])
+    const { a } = cluster
+    await a.stop()
+    const responses = [false, true]
+    const clock = { ...realClock, monotonicMs: () => (a.log.includes(waitsForLog) ? 60_000 : 0) }
+    const start = { files: failingVolume().files, clock, canBeReplaced: async () => responses.shift() === true }
+    await assert.rejects(a.spawn(start), { name: 'WalCorruptError' })
+    assert.deepEqual(responses, [])
   })
 
   test('a member that reopens remembers its dispute', async () => {

@@ -4,7 +4,7 @@
  */
 import { dirname, join, resolve } from 'node:path'
 import { toError } from '../../../base/error-message.ts'
-import { errorCode, type Files, isDataLoss } from '../../../platform/io/files.ts'
+import { errorCode, type Files, isDataLoss, isFailedRead } from '../../../platform/io/files.ts'
 import { dumpName } from '../../../storage/engine/memory-dump.ts'
 import { notWritableError } from '../../../storage/engine/rocksdb-errors.ts'
 import { findOverriddenManifest } from '../../../storage/engine/rocksdb-files.ts'
@@ -115,7 +115,7 @@ async function readIntactLog(
   try {
     return await readSegments(files, directory, names, new Map())
   } catch (error) {
-    if (error instanceof WalCorruptError) return undefined
+    if (error instanceof WalCorruptError && !isFailedRead(error)) return undefined
     throw error
   }
 }

@@ -30,6 +30,8 @@ export interface HostOptions
   readonly onReplaced: () => void
   /** The condition or the progress of a repair may have changed. Also called while `Host.open` is pending. */
   readonly onStatus?: ((status: RepairStatus, condition: MemberCondition) => void) | undefined
+  /** True if a controller could replace this member now. Without it, the wait for an unreadable log has no end. */
+  readonly canBeReplaced?: (() => Promise<boolean>) | undefined
   /** Interrupts the wait for a volume or a repair, which makes `Host.open` reject. */
   readonly signal?: AbortSignal | undefined
 }

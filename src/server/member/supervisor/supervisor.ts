@@ -52,6 +52,7 @@ import { waitForWritableDisk } from './disk-recovery.ts'
 import type { HostOptions } from './options.ts'
 import { PeerPort } from './peer-port.ts'
 import { receiveState } from './receive-state.ts'
+import { isLogUnreadable, retryWhileUnreadable } from './unreadable-log.ts'
 
 const replayPollMs = 10
 /** The delay between the checks of unreadable files. It also grows across relapses, until a quiet period has passed. */
@@ -93,6 +94,10 @@ export class Supervisor {
   readonly #options: SupervisorOptions
   readonly #markers: Markers
   #generation: Generation | undefined
+  /** The condition from a failed read of the log until the next generation begins. */
+  #withoutLog: MemberCondition | undefined
+  /** Ends the wait for the log. */
+  readonly #stopped = new AbortController()
   #history = noRepairs
   #forceNewCluster: StartConfig['forceNewCluster'] = false
   /** The verdict of an earlier process, until it is lifted. */
@@ -140,7 +145,7 @@ export class Supervisor {
   }
 
   get condition(): MemberCondition {
-    return this.#current.condition
+    return this.#withoutLog ?? this.#current.condition
   }
 
   get hasHealthierPeer(): boolean {
@@ -148,7 +153,8 @@ export class Supervisor {
   }
 
   get status(): RepairStatus {
-    const { condition, repair } = this.#current
+    const { condition } = this
+    const repair = this.#withoutLog === undefined ? this.#current.repair : undefined
     const known = { damage: condition.facts.damage?.message ?? '', repairs: this.#history.total }
     return condition.needsRepair ? { phase: 'waiting', ...repair?.progress, ...known } : { phase: 'healthy', ...known }
   }
@@ -158,6 +164,20 @@ export class Supervisor {
    * @throws RepairImpossible, HistoryDiverged, the signal's reason, or any error of the start other than damage
    */
   async open(): Promise<void> {
+    const { signal } = this.#options
+    signal?.throwIfAborted()
+    const onAbort = (): void => {
+      if (this.#phase.name === 'opening') this.#phase.fail(signal?.reason)
+      this.#stopped.abort(signal?.reason)
+    }
+    signal?.addEventListener('abort', onAbort, { once: true })
+    // Each attempt reads the records again, because the same read error may have hidden a verdict.
+    await this.#retryWhileUnreadable(() => this.#openByRecords()).catch((error: unknown) => {
+      throw this.#verdict !== undefined && isLogUnreadable(error) ? new HistoryDiverged(this.#verdict) : error
+    })
+  }
+
+  async #openByRecords(): Promise<void> {
     const { files, directory } = this.#options
     this.#history = await readHistory(files, directory.member)
     this.#forceNewCluster = await resolveForceFlag(this.#options)
@@ -167,11 +187,9 @@ export class Supervisor {
   }
 
   #openFirst(): Promise<void> {
-    const { signal } = this.#options
-    signal?.throwIfAborted()
+    this.#options.signal?.throwIfAborted()
     return new Promise((resolve, reject) => {
       this.#phase = { name: 'opening', onOpened: resolve, fail: reject }
-      signal?.addEventListener('abort', () => reject(signal.reason), { once: true })
       this.#switch(async () => undefined).catch(reject)
     })
   }
@@ -191,6 +209,7 @@ export class Supervisor {
       this.#isAppealUnconfirmed = await history.appeal(verdict)
       if (this.#isAppealUnconfirmed) return await this.#liftVerdict(verdict)
     } catch (error) {
+      if (this.#generation === undefined && isLogUnreadable(error)) throw error
       if (!signal?.aborted) logger.warn('cannot compare this outvoted member again', { error })
     }
     // A clean stop would truncate the entries by which the next start compares.
@@ -222,6 +241,7 @@ export class Supervisor {
   /** @throws Error if the engine cannot be closed */
   async stop(): Promise<void> {
     this.#phase = { name: 'stopping', fail: this.#phase.fail }
+    this.#stopped.abort()
     await this.#switching
     this.#generation?.closed.abort()
     await Promise.all([this.#generation?.member?.stop(), this.#options.bulkJobs.close()])
@@ -237,7 +257,10 @@ export class Supervisor {
     await this.#marking
   }
 
-  readonly #fail = (error: unknown): void => this.#phase.fail(error)
+  readonly #fail = (error: unknown): void => {
+    const { aborted, reason } = this.#stopped.signal
+    if (!aborted || error !== reason) this.#phase.fail(error)
+  }
 
   // --- Opening ---
 
@@ -247,9 +270,20 @@ export class Supervisor {
     this.#generation?.closed.abort()
     this.view.hide()
     if (this.#generation?.member !== undefined) this.#options.onReplaced()
-    const switching = change().then((swapped) => this.#open(swapped))
+    const switching = change().then((swapped) =>
+      this.#generation === undefined ? this.#open(swapped) : this.#retryWhileUnreadable(() => this.#open(swapped)),
+    )
     this.#switching = switching.catch(this.#fail)
     return switching
+  }
+
+  #retryWhileUnreadable(attempt: () => Promise<void>): Promise<void> {
+    const onWait = (damage: Damage): void => {
+      this.#withoutLog = new MemberCondition()
+      this.#withoutLog.report({ kind: 'stateless', damage })
+      this.#publishStatus()
+    }
+    return retryWhileUnreadable({ ...this.#options, signal: this.#stopped.signal, onWait }, attempt)
   }
 
   async #open(swapped: Promises | undefined): Promise<void> {
@@ -340,6 +374,7 @@ export class Supervisor {
   #begin(condition: MemberCondition, member: Member | undefined, target: Generation['target']): Generation {
     const generation: Generation = { condition, member, target, closed: new AbortController() }
     this.#generation = generation
+    this.#withoutLog = undefined
     condition.listen((actions) => {
       if (generation.closed.signal.aborted) return
       for (const action of actions) this.#perform(generation, action)
@@ -643,7 +678,7 @@ export class Supervisor {
         await writeHistory(files, directory.member, this.#history)
       }
       if (this.#verdict !== undefined) await this.#liftVerdict(this.#verdict)
-      await target.writeLog(walOptions(this.#options), snapshot, plan)
+      await this.#retryWhileUnreadable(() => target.writeLog(walOptions(this.#options), snapshot, plan))
       await this.#swapStates(snapshot.index, plan.keepsEntries)
       return target.promisesToKeep(snapshot)
     }
