@@ -346,7 +346,7 @@ export class Member implements MemberPort {
       error: cause,
       advice: isSoleVoter
         ? 'free at least 32 MiB or repair the disk; writes then resume by themselves, and no acknowledged write is lost'
-        : 'free space or replace the disk, then restart this member; no acknowledged write is lost',
+        : 'free space or replace the disk, then restart this member if it has exited; no acknowledged write is lost',
     })
     this.condition.report({ kind: 'diskFailed', cause, isSoleVoter })
   }

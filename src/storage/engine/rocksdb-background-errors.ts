@@ -2,7 +2,8 @@
  * Finds out why a background flush or merge failed. The `rocksdb` package exposes only the number of such failures.
  *
  * If a table file is damaged, a merge could not read it. Nothing that was written is lost, so writes continue until
- * RocksDB holds them back for the merge that cannot succeed. Otherwise the disk rejected a write, and the engine fails.
+ * RocksDB holds them back for the merge that cannot succeed. Otherwise the disk may have rejected a write, so the engine
+ * fails. A read error that is already over looks the same, and the member finds out by reopening the engine.
  *
  * A flush reads its new table, so a read error fails it too. RocksDB repeats it only once the next memtable is full, and
  * blocks forever if it fails again. The engine therefore fails before that happens, while it can still be reopened.
@@ -10,7 +11,7 @@
 
 import { type DamageLatch, isReadError, readError } from './damage.ts'
 import type { RocksDbHandle } from './rocksdb-handle.ts'
-import { type StorageError, writeFailedError } from './storage-error.ts'
+import { type StorageError, writeFailedError, UnexplainedFailure } from './storage-error.ts'
 
 export interface BackgroundErrorsOptions {
   readonly directory: string
@@ -89,7 +90,7 @@ export class BackgroundErrors {
     try {
       // A read error that another reader has met may already be over.
       this.#damage = (await findDamagedTable()) ?? (isReadError(damage.first) ? damage.first : undefined)
-      if (this.#damage === undefined) fail(writeFailedError(directory, reason))
+      if (this.#damage === undefined) fail(new UnexplainedFailure(directory, reason))
     } catch (error) {
       fail(writeFailedError(directory, reason, error))
     }

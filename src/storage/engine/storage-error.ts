@@ -45,6 +45,13 @@ export function writeFailedError(directory: string, reason: string, cause?: unkn
   return new StorageError('WriteFailed', directory, text, cause)
 }
 
+/** A background job has failed although all table files are intact: on a write, or on a read error that has passed. */
+export class UnexplainedFailure extends StorageError {
+  constructor(directory: string, reason: string) {
+    super('WriteFailed', directory, writeFailedError(directory, reason).message)
+  }
+}
+
 export function newerFormatError(directory: string, what: string): StorageError {
   const text = `the state in ${directory} was written by a newer version (${what}): use that version to open it. If there is none, the file is damaged`
   return new StorageError('Unsupported', directory, text)

@@ -120,3 +120,21 @@ test('a cluster resumes after a read error has halted both followers and damaged
   for (const member of [leader, ...followers]) await assertResumes(member)
   await cluster.assertConsistent()
 })
+
+test('a leader resumes after a read error that only a merge has met', { skip: fullFormOnly }, async (t) => {
+  const volume = PreloadLibrary.compile('failing-read.c')
+  if (typeof volume === 'string') return t.skip(volume)
+  t.after(() => volume[Symbol.dispose]())
+  await using cluster = await startCluster({ args, env: { ...volume.env, KEELSON_TEST_THREAD: 'rocksdb:low' } })
+  const leader = await cluster.leader()
+  await fillStore(leader)
+  // The lease's row makes the next table overlap the others.
+  await leader.client.call(methods.leaseGrant, { ttl: 600 })
+  volume.setInstructions(`${leader.dataDir}/*.sst`)
+  await assert.rejects(leader.client.call(methods.defragment, {}))
+  volume.setInstructions('')
+  await assertResumes(leader)
+  await logged(leader, 'the disk accepts writes, so a read')
+  await assertResumes(leader)
+  await cluster.assertConsistent()
+})

@@ -8,6 +8,7 @@
 import { assert } from '../../../base/assert.ts'
 import { isReadError } from '../../../storage/engine/damage.ts'
 import { allConditions, type Condition } from './permits.ts'
+import { UnexplainedFailure } from '../../../storage/engine/storage-error.ts'
 
 export interface Divergence {
   readonly reason: string
@@ -60,6 +61,8 @@ export type Action =
   /** Resume on the same state once its files can be read, or once the disk accepts writes. */
   | { readonly kind: 'waitForFiles' }
   | { readonly kind: 'waitForDisk' }
+  /** Exit unless the disk accepts writes now, because the cause may have been a read error. */
+  | { readonly kind: 'reopenOrExit'; readonly cause: Error }
   | { readonly kind: 'exit'; readonly cause: Error }
 
 export interface Facts {
@@ -198,7 +201,8 @@ function actionsOf(before: Facts, after: Facts, finding: Finding): Action[] {
   if (finding.kind === 'outvoted') return [{ kind: 'quarantine', divergence: finding.divergence }]
   if (finding.kind === 'diskFailed') {
     // A voter that can store neither a vote nor an entry exits, so that it cannot block an election.
-    return [finding.isSoleVoter ? { kind: 'waitForDisk' } : { kind: 'exit', cause: finding.cause }]
+    const kind = finding.cause instanceof UnexplainedFailure ? 'reopenOrExit' : 'exit'
+    return [finding.isSoleVoter ? { kind: 'waitForDisk' } : { kind, cause: finding.cause }]
   }
   if (after.state !== before.state || after.damage !== before.damage) {
     const { damage } = after

@@ -15,6 +15,7 @@ import type { VerifyFiles } from '../scrub/verify-files.ts'
 import { findUnreadable } from './read-error.ts'
 import { realClock } from '../../../platform/io/clock.ts'
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
+import { UnexplainedFailure } from '../../../storage/engine/storage-error.ts'
 
 /** Nothing may depend on the text. */
 const unreadable = readError('/state', 'the volume is away')
@@ -144,6 +145,19 @@ describe('after a read error', { concurrency: true }, () => {
     const start = { files: failingVolume().files, clock, canBeReplaced: async () => responses.shift() === true }
     await assert.rejects(a.spawn(start), { name: 'WalCorruptError' })
     assert.deepEqual(responses, [])
+  })
+
+  test('one of several voters reopens if only a merge has met the error, but exits if merges keep failing', async () => {
+    await using cluster = await startHosts(['a', 'b'])
+    const { b } = cluster
+    const failure = new UnexplainedFailure('/state', 'a merge failed')
+    for (let i = 0; i < 3; i++) {
+      b.halt(failure)
+      await b.becomes('healthy')
+      await b.put('after')
+    }
+    b.halt(failure)
+    await until('b exits', () => b.failure === failure)
   })
 
   test('a member that reopens remembers its dispute', async () => {

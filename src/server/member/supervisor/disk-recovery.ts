@@ -21,25 +21,31 @@ export interface DiskRecoveryOptions {
   readonly clock: Clock
   readonly entropy: Entropy
   readonly logger: Logger
-  readonly directories: readonly string[]
-  readonly isCancelled: () => boolean
+  readonly config: { readonly walDir: string }
+  readonly directory: { readonly member: string; readonly wal: string }
 }
 
-/** Resolves with true once every directory has accepted a durable write, or with false if cancelled. */
-export async function waitForWritableDisk(options: DiskRecoveryOptions): Promise<boolean> {
-  const { files, clock, entropy, logger, directories, isCancelled } = options
+/** Resolves with true once the disk is writable, or with false if cancelled. */
+export async function waitForWritableDisk(options: DiskRecoveryOptions, isCancelled: () => boolean): Promise<boolean> {
+  for (;;) {
+    await sleep(options.clock, intervalMs)
+    if (isCancelled()) return false
+    if (await isDiskWritable(options)) return !isCancelled()
+  }
+}
+
+/** True if each of the member's volumes accepts a durable write. */
+export async function isDiskWritable({ config, directory, files, entropy, logger }: DiskRecoveryOptions): Promise<boolean> {
+  const volumes = config.walDir === '' ? [directory.member] : [directory.member, directory.wal]
   // Random bytes, so that a file system with compression must allocate their full size.
   const chunk = entropy.bytes(chunkBytes)
-  for (;;) {
-    await sleep(clock, intervalMs)
-    if (isCancelled()) return false
-    try {
-      for (const directory of directories) await probe(files, join(directory, memberNames.diskProbe), chunk)
-      return !isCancelled()
-    } catch (error) {
-      if (errorCode(error) === undefined) throw error
-      logger.debug('the disk still rejects writes', { error })
-    }
+  try {
+    for (const volume of volumes) await probe(files, join(volume, memberNames.diskProbe), chunk)
+    return true
+  } catch (error) {
+    if (errorCode(error) === undefined) throw error
+    logger.debug('the disk still rejects writes', { error })
+    return false
   }
 }
 

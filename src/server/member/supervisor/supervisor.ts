@@ -48,7 +48,7 @@ import type { TracedMessage } from '../tracing/traced-message.ts'
 import { chooseFormat } from '../transfer/file-offer.ts'
 import { swapInNextState } from '../transfer/incoming-state.ts'
 import { ClientView } from './client-view.ts'
-import { waitForWritableDisk } from './disk-recovery.ts'
+import { waitForWritableDisk, isDiskWritable } from './disk-recovery.ts'
 import type { HostOptions } from './options.ts'
 import { PeerPort } from './peer-port.ts'
 import { receiveState } from './receive-state.ts'
@@ -57,6 +57,8 @@ import { isLogUnreadable, retryWhileUnreadable } from './unreadable-log.ts'
 const replayPollMs = 10
 /** The delay between the checks of unreadable files. It also grows across relapses, until a quiet period has passed. */
 const recheck = { firstMs: 2_000, maxMs: 16_000, quietMs: 60_000 }
+/** Background jobs that fail more often than this have a lasting cause, such as a merge that does not fit on the disk. */
+const unexplained = { reopensMax: 3, periodMs: 10 * 60_000 }
 
 export interface SupervisorOptions extends HostOptions {
   readonly directory: LockedDataDirectory
@@ -108,6 +110,8 @@ export class Supervisor {
   /** The latest run of steps 2 and 3, and the latest write of a marker. Neither rejects. */
   #switching = Promise.resolve()
   #marking = Promise.resolve()
+  /** The times of the recent failures of background jobs. */
+  #unexplainedMs: number[] = []
   #rechecks = { count: 0, lastMs: 0 }
   /** The comparison of the member that last ran on this state, until another member has opened it. */
   #reopenedHistory: Member['history'] | undefined
@@ -457,6 +461,9 @@ export class Supervisor {
       case 'waitForDisk':
         this.#reopenWhenWritable(generation).catch(this.#fail)
         break
+      case 'reopenOrExit':
+        this.#reopenOrExit(generation, action.cause).catch(this.#fail)
+        break
       case 'exit':
         // The followers have the entries that a leader's disk failed to write.
         void member?.leadership.stepDown().then(() => this.#fail(action.cause), this.#fail)
@@ -500,11 +507,22 @@ export class Supervisor {
   }
 
   async #reopenWhenWritable(generation: Generation): Promise<void> {
-    const { config, directory, files, clock, entropy, logger } = this.#options
-    const directories = config.walDir === '' ? [directory.member] : [directory.member, directory.wal]
-    const isCancelled = (): boolean => this.#isStopping
-    if (!(await waitForWritableDisk({ files, clock, entropy, logger, directories, isCancelled }))) return
-    logger.warn('the disk accepts writes again; reopening the data directory')
+    if (!(await waitForWritableDisk(this.#options, () => this.#isStopping))) return
+    this.#options.logger.warn('the disk accepts writes again; reopening the data directory')
+    await this.#reopen(generation)
+  }
+
+  /** A reopen recovers from the log as a restart does, so it is safe even if a write has failed. @throws `cause` */
+  async #reopenOrExit(generation: Generation, cause: Error): Promise<void> {
+    const { clock, logger } = this.#options
+    const { member, closed } = generation
+    const nowMs = clock.monotonicMs()
+    this.#unexplainedMs = [...this.#unexplainedMs.filter((ms) => nowMs - ms < unexplained.periodMs), nowMs]
+    await member?.leadership.stepDown()
+    if (this.#unexplainedMs.length > unexplained.reopensMax || !(await isDiskWritable(this.#options))) throw cause
+    while (this.isBusy && !closed.signal.aborted) await sleep(clock, replayPollMs, closed.signal)
+    if (closed.signal.aborted) return
+    logger.warn('the disk accepts writes, so a read may have failed; reopening the data directory')
     await this.#reopen(generation)
   }
 
