@@ -94,7 +94,8 @@ export async function start(startOptions: StartOptions): Promise<void> {
   const host = await openHost(startOptions, context, options)
   startOptions.onOpened?.(host)
   checkFollowFlag(host, config, logger)
-  warnOfOtherMembers(config, host.member.machine.membership.members(), logger)
+  const { membership } = host.member.machine
+  if (!membership.hasOnlyIds) warnOfOtherMembers(config, membership.members(), logger)
   await removeDownloads(options.files, config)
   await defragmentAtStart(host, config, logger).catch((error: unknown) => rethrowUnlessDamaged(host, error))
   logger.info('starting etcd server', {

@@ -125,7 +125,7 @@ function status({ self, member: getMember }: LifecycleOptions): Parameters<typeo
     .flatMap(({ memberId, alarm }) => (alarm === AlarmType.CORRUPT ? [memberId] : []))
   const successors = member.isLeader ? member.leadership.successors() : []
   const raftStatus = { leader, term, commit, applied, lastIndex, lastTerm, standing, successors, corrupt }
-  return { ...self(), ...raftStatus, members: member.machine.membership.members() }
+  return { ...self(), ...raftStatus, members: member.machine.membership.storedMembers() }
 }
 
 /** Lists the members after a linearizable read, so a response proves that the responder's cluster has a quorum. */

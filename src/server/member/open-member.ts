@@ -54,7 +54,7 @@ export async function openMember(options: OpenMemberOptions): Promise<Member> {
   try {
     const engine = await openStateEngine(options, stateDirectories(options.directory.member).current)
     opened.push(() => engine.close())
-    if (options.openRegions === undefined) await rejectRegionMember(engine)
+    if (options.openRegions === undefined) await rejectRegionMember(engine, options)
     const log = await Wal.open(walOptions(options))
     opened.push(() => log.wal.close())
     return await assemble(options, await readDisk(engine, log, options))

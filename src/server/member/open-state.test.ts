@@ -8,6 +8,10 @@ import { startHosts, type TestHost, until } from '../../../test/support/host-clu
 import { keysOf } from '../../../test/support/starts/member-on-disk.ts'
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../generated/etcdserverpb/kv.ts'
 import { checkpointFileName } from '../../storage/engine/checkpoint-file.ts'
+import { existsSync } from 'node:fs'
+import { idKey, revisionKey } from '../../storage/engine/keyspace.ts'
+import { toPromise } from '../../protocols/api/member-port.ts'
+import { fullFormOnly } from '../../../test/support/full-form.ts'
 
 /** The key `victim` has a block of its own, with intact blocks on both sides. */
 async function startFilled() {
@@ -16,11 +20,11 @@ async function startFilled() {
   return cluster
 }
 
-async function damageRow(member: TestHost): Promise<void> {
+async function damageRow(member: TestHost, text = 'victim'): Promise<void> {
   await member.host.member.confirmLeader()
   await member.host.maintenance.defragment()
   for (const name of (await readdir(member.path('state'))).filter((each) => each.endsWith('.sst'))) {
-    const at = (await readFile(member.path('state', name))).indexOf('victim')
+    const at = (await readFile(member.path('state', name))).indexOf(text)
     if (at >= 0) await flipBit(member.path('state', name), at + 300)
   }
 }
@@ -88,4 +92,64 @@ test('a member that cannot load its keys still shows its newest rows, so a repai
   await Promise.all([a.spawn(), c.spawn()])
   await until('b has decided', () => b.failure !== undefined || b.host.repairStatus.repairs > 0)
   assert.match(String(b.failure), /HistoryDiverged/)
+})
+
+/** Deletes a row behind the member's back. */
+async function loseRow({ host }: TestHost, key: Buffer): Promise<void> {
+  await host.member.confirmLeader()
+  await host.member.machine.drain()
+  await host.member.machine.engine.write([{ key, value: undefined }])
+}
+
+test('members that have lost rows of keys or members elect the third, and keep their old states', async () => {
+  await using cluster = await startFilled()
+  const { a, b, c } = cluster
+  await a.put('last')
+  const expected = await keysOf(a.host)
+  // This uncovers an older row of `x`, which must not count as another history.
+  await loseRow(b, revisionKey(a.host.revision - 1, 0))
+  await loseRow(c, idKey('members', a.host.memberId))
+  await Promise.all([b, c].map(stopWithoutCheckpoint))
+  await a.stop()
+  await Promise.all([b.spawn(), c.spawn()])
+  assert.deepEqual([b.host.condition.current, c.host.condition.current], ['halted', 'halted'])
+  const listing = b.host.peers?.call(c.host.memberId, 'memberList', Buffer.alloc(0), 30_000) ?? assert.fail()
+  await assert.rejects(listing, { reason: 'StateDamaged' })
+  await a.spawn()
+  for (const member of [b, c]) {
+    await member.becomes('healthy')
+    assert.deepEqual(await keysOf(member.host), expected)
+    assert.ok(existsSync(member.path('state.diverged.1')))
+  }
+})
+
+test('a member that has lost its newest revision does not vote', { skip: fullFormOnly }, async () => {
+  await using cluster = await startFilled()
+  const { a, b } = cluster
+  await b.stop()
+  await b.start()
+  await loseRow(b, revisionKey(a.host.revision, 0))
+  await stopWithoutCheckpoint(b)
+  const conditions: string[] = []
+  await b.start({ onStatus: (_, { current }) => conditions.push(current) })
+  assert.equal(conditions[0], 'stateless')
+})
+
+test('a member whose members, users and alarms are unreadable votes, and admits no caller', async () => {
+  await using cluster = await startFilled()
+  const { a, b, c } = cluster
+  const { consensus, auth } = a.host.member
+  // The leases separate the applied record from the block with the other records, which ends with the first keys.
+  const grant = (_: unknown, i: number) =>
+    toPromise((finish) => consensus.propose({ case: 'leaseGrant', value: { id: BigInt(i + 1), ttl: 600 } }, finish))
+  await Promise.all(Array.from({ length: 150 }, grant))
+  await damageRow(b, 'http:')
+  await Promise.all([b.stop(), c.stop()])
+  await a.stop()
+  await b.spawn()
+  const { condition, machine } = b.host.member
+  assert.deepEqual([condition.current, machine.membership.hasOnlyIds], ['halted', true])
+  assert.deepEqual([auth.enabled, machine.auth.enabled], [false, true])
+  await a.spawn()
+  await b.becomes('healthy')
 })

@@ -12,6 +12,7 @@ import { decodeIdentity, loadStorage, type MemberIdentity } from './start/bootst
 import { rejectMissingProposalTable, rejectOlderServer } from './start/startup-error.ts'
 import { type StartOptions, stateMachineOptions, walOptions } from './start-options.ts'
 import { StateMachine, type StateMachineOptions } from './state/state-machine.ts'
+import { mayBeRegionMember } from './regions-port.ts'
 
 /** The opened contents of the data directory. */
 export interface Disk extends MemberIdentity {
@@ -61,12 +62,13 @@ interface MachineParts {
 
 /** @throws StartupError if this release cannot run the state */
 export async function openMachine(
-  { config, clock, logger, resources }: StartOptions,
+  options: StartOptions,
   { engine, memoryBudget, metrics, emit }: MachineParts,
 ): Promise<StateMachine> {
+  const { config, clock, logger, resources } = options
   const onWork: MemberObserver['onWork'] = (work, seconds) => emit({ type: 'compactionTimed', work, seconds })
   const settings = stateMachineOptions({ config, clock, observe: { onWork } }, resources, memoryBudget)
-  const machine = await loadMachine({ ...settings, engine, metrics, emit })
+  const machine = await loadMachine({ ...settings, engine, metrics, emit }, options)
   const { checkpointLoadResult: checkpointResult } = machine.store
   if (checkpointResult !== undefined && 'unusable' in checkpointResult) {
     logger.info('read all rows because the index checkpoint was unusable', { reason: checkpointResult.unusable })
@@ -86,13 +88,14 @@ export async function openMachine(
  * `readDisk` has checked the log against the applied index, so a member that cannot load its keys may still vote. It opens
  * without them, and the supervisor halts it.
  */
-async function loadMachine(options: StateMachineOptions): Promise<StateMachine> {
+async function loadMachine(options: StateMachineOptions, start: StartOptions): Promise<StateMachine> {
   try {
     return await StateMachine.open(options)
   } catch (error) {
-    // If rows have vanished without an error, the remaining ones prove nothing, not even the applied index.
-    if (!isStateDamage(error) || error.failure === 'RowsLost') throw error
+    if (!isStateDamage(error)) throw error
     const machine = await StateMachine.open(options, error)
+    // The members' rows hold the regions, and so the quorum.
+    if (machine.membership.hasOnlyIds && (await mayBeRegionMember(start))) throw error
     if (machine.confState.voters.length > 1) return machine
     // No other member depends on this one's vote.
     throw error

@@ -18,6 +18,9 @@ import { StartupError } from './start/startup-error.ts'
 import type { StartOptions } from './start-options.ts'
 import type { StateMachine } from './state/state-machine.ts'
 import type { CatchUpPins, ReceiverProgress } from './transfer/catch-up.ts'
+import { join } from 'node:path'
+import { walNames } from './data-files.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
 
 /**
  * The membership changes that differ between a plain cluster and a multi-region cluster. The caller is already
@@ -72,12 +75,21 @@ export async function isRegionMember(engine: Engine): Promise<boolean> {
   return membership.members().some(({ placement }) => placement.length > 0)
 }
 
+/** Like `isRegionMember`, for a state whose members cannot be read. */
+export async function mayBeRegionMember({ files, directory, openRegions }: StartOptions): Promise<boolean> {
+  return openRegions !== undefined || (await files.stat(join(directory.wal, walNames.regionLog))) !== undefined
+}
+
 /**
  * @throws StartupError for a member of a region, because as a plain member it would vote with a log that lacks
  * committed entries
  */
-export async function rejectRegionMember(engine: Engine): Promise<void> {
-  if (!(await isRegionMember(engine))) return
+export async function rejectRegionMember(engine: Engine, options: StartOptions): Promise<void> {
+  const isInRegion = await isRegionMember(engine).catch(async (error: unknown) => {
+    if (!isStateDamage(error) || (await mayBeRegionMember(options))) throw error
+    return false
+  })
+  if (!isInRegion) return
   const text = 'this member belongs to a cluster of regions: start it with --enable-c-raft and --c-raft-cluster'
   throw new StartupError('wrongCluster', text)
 }

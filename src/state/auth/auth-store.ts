@@ -57,6 +57,13 @@ export class AuthStore {
     this.#counts = counts
   }
 
+  /** Stands for users and roles that cannot be read. Authentication may be on, so it admits no caller. */
+  static denyingAll(counts: RowCounter): AuthStore {
+    const store = new AuthStore(counts)
+    store.#enabled = true
+    return store
+  }
+
   /** True if requests must be authenticated. */
   get enabled(): boolean {
     return this.#enabled

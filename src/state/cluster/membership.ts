@@ -65,6 +65,7 @@ export class Membership implements Members {
   #downgradeTarget = ''
   #replica = standaloneState
   #ops: WriteOp[] = []
+  #hasOnlyIds = false
 
   /** @param counts updated whenever a row is added or deleted */
   constructor(counts: RowCounter) {
@@ -91,6 +92,11 @@ export class Membership implements Members {
     return this.#version?.level ?? decodeLevel('')
   }
 
+  /** True after `restoreIds`. Such a list must not leave the process, because its members look as if they had never started. */
+  get hasOnlyIds(): boolean {
+    return this.#hasOnlyIds
+  }
+
   get downgrade(): Downgrade {
     return { enabled: this.#downgradeTarget !== '', targetVersion: this.#downgradeTarget }
   }
@@ -103,6 +109,11 @@ export class Membership implements Members {
   members(): readonly MemberRow[] {
     this.#sorted ??= [...this.#members.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
     return this.#sorted
+  }
+
+  /** Like `members`, but empty if only their IDs are known. */
+  storedMembers(): readonly MemberRow[] {
+    return this.#hasOnlyIds ? [] : this.members()
   }
 
   /**
@@ -288,6 +299,19 @@ export class Membership implements Members {
       }
       this.#counts.add('removedMembers', rows.length)
     }
+    await this.#restoreSettings(engine)
+  }
+
+  /** Like `restore` if the members' rows are damaged. Raft's configuration supplies the IDs, but no names or URLs. */
+  async restoreIds(engine: Pick<Engine, 'scan'>, voters: readonly bigint[], learners: readonly bigint[]): Promise<void> {
+    assert(this.#members.size === 0, 'the membership is restored only once', this.#members.size)
+    this.#hasOnlyIds = true
+    for (const id of [...voters, ...learners])
+      this.#members.set(id, MemberRow.create({ id, isLearner: learners.includes(id) }))
+    await this.#restoreSettings(engine)
+  }
+
+  async #restoreSettings(engine: Pick<Engine, 'scan'>): Promise<void> {
     for await (const rows of engine.scan(spaceRange('cluster'))) {
       for (const { key, value } of rows) this.#restoreSetting(keyWithoutPrefix('cluster', key), value)
       this.#counts.add('cluster', rows.length)

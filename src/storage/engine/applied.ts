@@ -196,11 +196,11 @@ export function verifyRowCounts(
   expected: RowCounts,
   found: RowCounter,
   directory: string,
-  skipped: readonly SpaceName[] = [],
+  spaces: readonly SpaceName[] = countedSpaces,
 ): void {
   const mismatches = countedSpaces
     .map((space, position) => ({ space, expected: expected[position] ?? 0, found: found.of(space) }))
-    .filter((row) => row.expected !== row.found && !skipped.includes(row.space))
+    .filter((row) => row.expected !== row.found && spaces.includes(row.space))
     .map((row) => `${row.space}: ${row.expected} rows written, ${row.found} found`)
   if (mismatches.length === 0) return
   const text = `the state in ${directory} is incomplete (${mismatches.join('; ')})`

@@ -109,14 +109,15 @@ test('writes fail with the damage before RocksDB blocks them, and the engine sti
   assert.equal(engine.isStuck, false)
 })
 
-test('the tables are verified after three starts without a close, and only then', async (t) => {
+test('a bad block is reported after three starts without a close, and prevents the open after six', async (t) => {
   const filled = await openWithTable(t)
   await filled.close()
   await flipBit(await fileOf(filled, /sst$/))
   let { directory } = filled
   for (let i = 0; i < 4; i++) await (await openRocksDb(directory)).close()
-  for (let i = 0; i < 3; i++) {
+  for (let i = 0; i < 6; i++) {
     await using engine = await openRocksDb(directory)
+    assert.equal(engine.damage.first?.failure, i < 3 ? undefined : 'Damaged')
     directory = await copyOf(t, engine)
   }
   await assert.rejects(openRocksDb(directory), namesTable)

@@ -19,6 +19,11 @@ export function isStateDamage(error: unknown): error is StateDamage {
   return error instanceof StorageError && damageFailures.some((failure) => failure === error.failure)
 }
 
+/** True if rows have vanished without an error, so that a scan may skip some. */
+export function hasLostRows(error: unknown): boolean {
+  return error instanceof StorageError && error.failure === 'RowsLost'
+}
+
 /** True if the disk failed to return data, as opposed to returning the wrong data. Another read may succeed. */
 export function isReadError(error: unknown): boolean {
   if (error instanceof StorageError) return error.failure === 'Unreadable'

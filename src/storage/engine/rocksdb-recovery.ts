@@ -3,7 +3,10 @@
  *
  * RocksDB can abort the process on a damaged table file, which leaves no error to report. Each open therefore appends a
  * byte to a file that a close removes. After a few opens without a close, every block is verified first. Only the file's
- * size and time are read, so damage to it costs a verification at most.
+ * size and time are read.
+ *
+ * A bad block need not be the cause of the crashes, and a member that opens keeps its vote. The database therefore stays
+ * closed only if the crashes continue after the block was reported.
  */
 import { appendFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -14,35 +17,41 @@ import { findHole, type LogHole, truncateAtHole } from './rocksdb-log.ts'
 import { readManifest } from './rocksdb-manifest.ts'
 import { findNewerFormat } from './rocksdb-table.ts'
 import { checkTable, sizeOf } from './rocksdb-verify.ts'
-import { newerFormatError } from './storage-error.ts'
+import { newerFormatError, type StorageError } from './storage-error.ts'
 
 const uncleanStartsName = 'unclean.starts'
-const uncleanStartsMax = 3
+const startsBeforeVerifying = 3
+const startsBeforeRejecting = 6
 /** Starts that are further apart are no crash loop. Kubernetes waits at most five minutes between two. */
 const crashLoopMs = 15 * 60_000
 
 /**
  * The database must exist, and no process may have it open.
+ * @returns damage that does not prevent the open
  * @throws StorageError `Damaged` or `Unsupported`, which names the file; or the file system's error
  */
-export async function recoverDatabase(directory: string): Promise<void> {
+export async function recoverDatabase(directory: string): Promise<StorageError | undefined> {
   const path = join(directory, uncleanStartsName)
   const starts = await countUncleanStarts(path)
-  const verifyBlocks = starts >= uncleanStartsMax
+  const verifyBlocks = starts >= startsBeforeVerifying
   let hole: LogHole | undefined
+  let badBlock: Error | undefined
   const fault = await findFaultError(async () => {
     const manifest = await readManifest(directory)
     if (manifest.bytes === 0) throw new Error(`${manifest.name} is damaged at offset 0`)
     for (const [name, bytes] of manifest.tables) {
       await rejectNewerTable(directory, name)
-      await checkTable(directory, name, bytes, { verifyBlocks })
+      await checkTable(directory, name, bytes, { verifyBlocks: false })
+      if (verifyBlocks) badBlock ??= await findFaultError(() => checkTable(directory, name, bytes, { verifyBlocks }))
     }
+    if (badBlock !== undefined && starts >= startsBeforeRejecting) throw badBlock
     hole = await findHole(directory, manifest)
   })
   if (fault !== undefined) throw damageError(directory, fault.message, fault)
   if (hole !== undefined) await truncateAtHole(hole)
-  if (verifyBlocks || starts === 0) await forgetUncleanStarts(realFiles, directory)
+  if ((verifyBlocks && badBlock === undefined) || starts === 0) await forgetUncleanStarts(realFiles, directory)
   await appendFile(path, '.', { mode: 0o600 })
+  return badBlock && damageError(directory, badBlock.message, badBlock)
 }
 
 /** RocksDB opens most tables only when it first reads them, and the running member would then take this for damage. */

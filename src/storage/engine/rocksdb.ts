@@ -119,13 +119,14 @@ export async function openRocksDb(directory: string, tuning: Partial<RocksDbTuni
   const cleanStop = await CleanStop.check(directory).catch((error: Error) => {
     throw isDataLoss(error) ? damageError(directory, error.message, error) : notWritableError(directory, error)
   })
+  let damage: StorageError | undefined
   if (!isNew) {
     // Files that another process is writing look damaged, and must not be truncated. This trial open always fails, but
     // it fails with `Locked` if such a process exists.
     await open({ ...options, errorIfExists: true }).catch((error: StorageError) => {
       if (error.failure === 'Locked') throw error
     })
-    await recoverDatabase(directory).catch((error: Error) => {
+    damage = await recoverDatabase(directory).catch((error: Error) => {
       throw error instanceof StorageError ? error : notWritableError(directory, error)
     })
   }
@@ -134,7 +135,9 @@ export async function openRocksDb(directory: string, tuning: Partial<RocksDbTuni
     // RocksDB assigns each database a unique id on creation.
     const name = await realFiles.readFile(join(directory, 'IDENTITY'))
     const identity = await realFiles.identify?.(directory)
-    return new RocksDbEngine({ handle, directory, options, name, cleanStop, identity })
+    const engine = new RocksDbEngine({ handle, directory, options, name, cleanStop, identity })
+    engine.damage.report(damage)
+    return engine
   } catch (error) {
     await handle.close()
     throw translateOpenError(toError(error), directory)

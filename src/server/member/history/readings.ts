@@ -12,6 +12,7 @@ import type { StateMachine } from '../state/state-machine.ts'
 import { readCounters } from './counters.ts'
 import type { Evidence, EvidenceRequest } from './evidence.ts'
 import type { SampleReading } from './messages.ts'
+import { hasLostRows } from '../../../storage/engine/damage.ts'
 
 /** Reads this member's state for a comparison, its own or a peer's. */
 export class Readings {
@@ -45,7 +46,10 @@ export class Readings {
     const { state, loadFailure } = this.#machine.store
     if (loadFailure !== undefined) {
       const rows = await readNewestRows(state.engine, withValues)
-      return { appliedIndex: this.#machine.appliedIndex, revision: state.revision, readRevision: state.revision, rows }
+      const { revision: own } = state
+      // A lost row may have superseded any row of an earlier revision.
+      const current = hasLostRows(loadFailure) ? rows.filter(({ modRevision }) => modRevision === own) : rows
+      return { appliedIndex: this.#machine.appliedIndex, revision: own, readRevision: own, rows: current }
     }
     const ownKeys = [...sampleUnflushedKeys(state, revision), ...(await sampleKeys(state.engine, revision))]
     const sample = { keys: [...new Set([...keys, ...ownKeys])], withValues }

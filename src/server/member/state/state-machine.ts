@@ -51,6 +51,7 @@ import { checkCommandPermission, quotaCost, rulesOf } from './command-table.ts'
 import type { ApplyEvent, StateEvent } from './events.ts'
 import { applyMemberChange } from './member-commands.ts'
 import { applySourceChanges, applyStateChange, checkReplicaPhase } from './replica-commands.ts'
+import { loadIntactRecords, loadRecords } from './load-records.ts'
 
 export interface StateMachineOptions {
   readonly engine: Engine
@@ -209,14 +210,9 @@ export class StateMachine {
     assert(applied !== undefined, 'an engine is bootstrapped before it is opened', engine.directory)
     const counts = new RowCounter()
     const leases = new Leases(counts)
-    const auth = new AuthStore(counts)
-    const membership = new Membership(counts)
-    const alarms = new Alarms(counts)
     const isComplete = loadFailure === undefined
     if (isComplete) await leases.restore(engine)
-    await auth.restore(engine)
-    await membership.restore(engine)
-    await alarms.restore(engine)
+    const records = await (isComplete ? loadRecords(engine, counts) : loadIntactRecords(engine, applied, loadFailure))
     const reasonToCount = findReasonToCount(engine, applied)
     let machine: StateMachine | undefined
     const store = await Store.open({
@@ -234,15 +230,13 @@ export class StateMachine {
       onFailure: (error) => options.emit({ type: 'storageFailed', error }),
       onCheckpointFailed: (error) => options.emit({ type: 'checkpointFailed', error }),
     })
-    verifyRowCounts(applied.rows, counts, engine.directory, isComplete ? [] : ['leases', 'history', 'revisions'])
+    if (isComplete) verifyRowCounts(applied.rows, counts, engine.directory)
     const quotas = new Quotas(store)
     if (isComplete) await quotas.restore(engine)
     machine = new StateMachine(options, {
       store,
       leases,
-      auth,
-      membership,
-      alarms,
+      ...records,
       quotas,
       counts,
       reasonToCount,

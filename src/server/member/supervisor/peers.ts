@@ -135,7 +135,7 @@ export class Peers implements PeerLink {
         onRemoved: options.onRemoved,
         onSnapshot: (_from, meta, chunks) => options.onSnapshot(peerCodec.decode(meta, 0, meta.length), chunks),
         isRemoved: (id) => options.member()?.cluster.shouldRejectAsRemoved(id) ?? false,
-        members: () => membersJson(options.member()?.machine.membership.members() ?? []),
+        members: () => membersJson(options.member()?.machine.membership.storedMembers() ?? []),
         versions: options.versions,
         rpc: { ...this.#calls(), ...options.extraCalls },
         onRoundTrip: (id, seconds) => {
@@ -186,7 +186,8 @@ export class Peers implements PeerLink {
   setMembers(members: readonly MemberRow[]): void {
     const current = new Set(members.map(({ id }) => id))
     for (const id of this.#known) if (!current.has(id)) this.#removeSoon(id)
-    this.#others = members.filter(({ id }) => !this.#isSelf(id))
+    // If a member's row is damaged, the transport learns its URLs when it connects.
+    this.#others = members.filter(({ id, peerUrls }) => !this.#isSelf(id) && peerUrls.length > 0)
     for (const { id, peerUrls } of this.#others) this.transport.setPeer(id, peerUrls)
     this.#known = current
   }
@@ -332,6 +333,8 @@ export class Peers implements PeerLink {
         from: 'anyone',
         handle: async (_from, body) => {
           const { clusterId, memberId } = this.#options.identity
+          // A member that has lost its data would take such a list as proof that it is new.
+          if (member().machine.membership.hasOnlyIds) throw new RequestError('StateDamaged')
           if (MemberListRequest.decode(body).linearizable) await member().confirmLeader()
           return MemberListResponse.encode({ header: { clusterId, memberId }, members: member().cluster.members() })
         },

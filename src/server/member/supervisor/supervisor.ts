@@ -17,7 +17,7 @@ import { RequestError } from '../../../base/errors.ts'
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { sleep } from '../../../platform/io/clock.ts'
 import type { Resources } from '../../../resources/resources.ts'
-import { isStateDamage } from '../../../storage/engine/damage.ts'
+import { isStateDamage, hasLostRows } from '../../../storage/engine/damage.ts'
 import { StorageError } from '../../../storage/engine/storage-error.ts'
 import { readLog } from '../../../storage/wal/reader.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
@@ -652,7 +652,8 @@ export class Supervisor {
     const joinLog = async (log: Log): Promise<void> => {
       await this.#marking
       // The first attempt to write this marker may have failed. The swap must not go ahead without it.
-      if (mayDiffer(member.condition.facts))
+      // A state that has lost rows could be compared only by its newest revision.
+      if (mayDiffer(member.condition.facts) || hasLostRows(member.machine.store.loadFailure))
         await this.#markers.keepState(
           'it was replaced while its history was in doubt',
           member.condition.facts.hasOtherHash,
