@@ -32,6 +32,10 @@ export interface PeerHandlers<M> {
   onUnreachable(id: bigint): void
   /** The connection to `id` broke and all its addresses refuse connections, so its process has exited. */
   onGone?(id: bigint): void
+  /** Supplies `Handshake.isEmpty`. */
+  isEmpty?(): boolean
+  /** `from` has opened a stream, whose messages follow. */
+  onStream?(from: bigint, sender: { readonly isEmpty: boolean }): void
   /** A peer reported that this member has been removed from the cluster. */
   onRemoved(): void
   /**

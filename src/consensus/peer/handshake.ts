@@ -34,6 +34,8 @@ export interface Handshake extends PeerIdentity {
   readonly instance?: string
   /** The receiver, if its address was learned (`learned-address.ts`). Release 0.5 ignores it. */
   readonly expected?: ExpectedProcess | undefined
+  /** Set on a stream whose sender has a state that has never held a key. Release 0.5 neither sends nor reads it. */
+  readonly isEmpty?: boolean | undefined
 }
 
 /** A rejected request: an HTTP status and a message for the caller's log. */
@@ -59,7 +61,7 @@ export function encodeHandshake(
   self: PeerIdentity,
   to: bigint,
   peerUrls: readonly string[] = [],
-  { movedUrls = [], instance, expected }: Pick<Handshake, 'movedUrls' | 'instance' | 'expected'> = {},
+  { movedUrls = [], instance, expected, isEmpty }: Pick<Handshake, 'movedUrls' | 'instance' | 'expected' | 'isEmpty'> = {},
 ): string {
   const query = new URLSearchParams({ version: self.version })
   if (self.memberId !== 0n) query.set('from', hexId(self.memberId))
@@ -70,6 +72,7 @@ export function encodeHandshake(
   if (instance !== undefined) query.set('instance', instance)
   if (expected && 'instance' in expected) query.set('to-instance', expected.instance)
   else if (expected) query.set('to-peer-of', expected.peerOf)
+  if (isEmpty) query.set('empty', '1')
   return query.toString()
 }
 
@@ -95,6 +98,7 @@ export function parseHandshake(query: URLSearchParams): Handshake | undefined {
     peerUrls: urls === '' ? [] : urls.split(','),
     ...(moved === null ? {} : { movedUrls: moved.split(',') }),
     ...(instance === null ? {} : { instance }),
+    ...(query.has('empty') ? { isEmpty: true } : {}),
     ...(peerOf === null ? {} : { expected: { peerOf } }),
     ...(toInstance === null ? {} : { expected: { instance: toInstance } }),
   }

@@ -117,6 +117,7 @@ export class PeerTransport<M> {
       onHandshake: (handshake, remoteAddress) => {
         this.#recordPeerMove(handshake)
         this.#dialBack(handshake, remoteAddress)
+        handlers.onStream?.(handshake.memberId, { isEmpty: handshake.isEmpty === true })
       },
     })
     this.#client = new PeerClient({
@@ -381,6 +382,7 @@ export class PeerTransport<M> {
   #dialStream(to: bigint, url: string, kind: StreamKind, learned: Candidate | undefined): ReturnType<typeof dial> {
     const { self, tls } = this.#options
     const handshake = encodeHandshake(self, to, self.peerUrls(), {
+      isEmpty: this.#options.handlers.isEmpty?.(),
       movedUrls: this.#movedUrls,
       instance: this.#instance,
       expected: learned?.expected,

@@ -73,6 +73,11 @@ export class HistoryCheck {
     return this.#startCheck.appeal(verdict)
   }
 
+  /** See `StartCheck.hearEmptyPeer`. */
+  hearEmptyPeer(id: bigint): ReturnType<StartCheck['hearEmptyPeer']> {
+    return this.#startCheck.hearEmptyPeer(id)
+  }
+
   /** Call it whenever the member learns of a leader, because only a leader can bring another history. */
   check(): void {
     if (this.#isStopped) return

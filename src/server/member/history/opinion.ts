@@ -29,6 +29,17 @@ export function judgeAppeal(hearing: Hearing, verdict: Pick<Verdict, 'majority' 
   return isConclusive(hearing, verdict.majority.length === 0) ? opinion : { kind: 'unproven' }
 }
 
+/** `behind`: the peer's log ends before this member's commit index. `cleared`: Raft and the comparisons can handle it. */
+export type EmptyPeerOpinion = 'differs' | 'behind' | 'cleared'
+
+/** Like `judge` for a peer that had never held a key when it connected. */
+export function judgeEmptyPeer(hearing: Hearing): EmptyPeerOpinion {
+  const { own, peer, index, commit } = hearing
+  if (isEmpty(own) || !isEmpty(peer)) return 'cleared'
+  if (judge(hearing).kind === 'differs') return 'differs'
+  return index < commit ? 'behind' : 'cleared'
+}
+
 export function judge(hearing: Hearing): Opinion {
   const { commit, index, own, peer, isCurrent } = hearing
   const fork = describeFork(own, peer)

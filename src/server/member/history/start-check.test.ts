@@ -63,6 +63,41 @@ test('members that have never held a key exit, and the member with the data wait
   assert.deepEqual(await keysOf(c.host), await keysOf(a.host))
 })
 
+test('members that have never held a key change nothing on a member that meets them after its start', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { a, b, c } = cluster
+  const { peerUrls } = c.host.member.machine.membership.member(c.host.memberId) ?? assert.fail()
+  for (let i = 0; i < 10; i++) await c.put('k')
+  await c.stop()
+  await a.put('later')
+  await Promise.all([a.stop(), b.stop()])
+  await c.spawn({ config: { listenPeerUrls: [] } })
+  await until('c runs', () => c.host.member.consensus.role !== 'follower')
+  const before = raftPosition(c)
+  await startUnmounted(a, b)
+  for (const member of [a, b, a, b]) await member.lead()
+  await c.host.peers?.transport.listen(peerUrls)
+  await c.logs('ignoring a peer that has started without its data')
+  await assertExits(b, /has started without its data/)
+  assert.deepEqual([c.failure, raftPosition(c)], [undefined, before])
+  await Promise.all([mount(a), mount(b)])
+  await a.start()
+  await c.becomes('healthy')
+  assert.deepEqual(await keysOf(c.host), await keysOf(a.host))
+})
+
+test('a member that has been down since before the first write still completes a quorum', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'])
+  const { a, b, c } = cluster
+  await startUnmounted(a, b, c)
+  await c.stop()
+  await a.put('first')
+  await b.stop()
+  await until('a has no leader', () => !a.host.hasLeader())
+  await c.start()
+  assert.deepEqual(await keysOf(c.host), await keysOf(a.host))
+})
+
 test('a member that late mounts have outvoted keeps its log, and votes again once one of them has its volume', async () => {
   await using cluster = await startHosts(['a', 'b', 'c'])
   const { a, b, c } = cluster

@@ -17,7 +17,7 @@ import { queryTimeoutMs, readCondition, readMembers, reportEntry } from '../peer
 import { type Comparison, describeDifferences } from './comparison.ts'
 import { isEmpty } from './evidence.ts'
 import { isUnknownCall } from './messages.ts'
-import { type Hearing, judge, judgeAppeal, type Opinion } from './opinion.ts'
+import { type Hearing, judge, judgeAppeal, type Opinion, type EmptyPeerOpinion, judgeEmptyPeer } from './opinion.ts'
 import { Vote } from './vote.ts'
 
 const firstRetryMs = 100
@@ -111,6 +111,15 @@ export class StartCheck {
       await sleep(clock, backOffMs(retries, firstRetryMs, maxRetryMs), signal)
     }
     return false
+  }
+
+  /** The same comparison with one peer that connects later. Returns undefined if that peer cannot be compared. */
+  async hearEmptyPeer(id: bigint): Promise<EmptyPeerOpinion | undefined> {
+    const { comparison, consensus } = this.#options
+    const question = { commit: consensus.status().commit, withValues: false, isThorough: true }
+    const opinion = await this.#hear(id, question).then(judgeEmptyPeer, (error: unknown) => comparison.skip(error, id))
+    if (opinion === 'differs') await comparison.warnEmptyPeers([id])
+    return opinion
   }
 
   #abstain(reason: string, advice: string): void {

@@ -71,6 +71,7 @@ export class PeerPort {
         member()?.cluster.onRemovedByOthers()
         onRemoved()
       },
+      onFatal: this.#options.onFatal,
       onSnapshotOffer,
       onSnapshot,
       observe: observePeers,

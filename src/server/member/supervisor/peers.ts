@@ -35,6 +35,7 @@ import { countChunks, startSnapshotSendSpan } from '../tracing/snapshot-spans.ts
 import type { TracedMessage } from '../tracing/traced-message.ts'
 import { memberChangeHandlers } from './member-change-handlers.ts'
 import { Reachability, reachabilityCheckMs } from './reachability.ts'
+import { EmptyPeers } from '../history/empty-peers.ts'
 
 /** A connection counts as healthy only after this long (etcd's `HealthInterval`). */
 const stableConnectionMs = 5_000
@@ -79,6 +80,7 @@ export interface PeersOptions {
   readonly member: () => Member | undefined
   readonly versions: () => unknown
   readonly onRemoved: () => void
+  readonly onFatal: (error: unknown) => void
   /** Returns the format in which this member wants a large snapshot. */
   readonly onSnapshotOffer: (offer: Buffer) => Promise<string>
   /** Handles an incoming snapshot. Resolves once it is installed. */
@@ -103,11 +105,13 @@ export class Peers implements PeerLink {
   #others: readonly MemberRow[] = []
   readonly #sending = new Set<bigint>()
   readonly #roundTrips = new RoundTrips()
+  readonly #emptyPeers: EmptyPeers
   readonly #reachabilityTimer: Timer
 
   constructor(options: PeersOptions) {
     const { identity, version, clock, entropy, logger, tls } = options
     this.#options = options
+    this.#emptyPeers = new EmptyPeers(options)
     this.transport = new PeerTransport<PeerStreamMessage>({
       self: { ...identity, version, peerUrls: options.peerUrls },
       codec: peerStreamCodec,
@@ -122,18 +126,24 @@ export class Peers implements PeerLink {
           const member = options.member()
           member?.consensus.receive(() => {
             for (const message of messages) {
+              if (!this.#emptyPeers.admits(from, message.type)) continue
               if (message.type === 'parcel') member.onRegionMessage(from, message.bytes)
               else member.consensus.step(message)
             }
           })
         },
+        isEmpty: () => this.#emptyPeers.isSelfEmpty,
+        onStream: (from, sender) => this.#emptyPeers.onStream(from, sender),
         onUnreachable: (id) => options.member()?.consensus.reportUnreachable(id),
         onGone: (id) => {
           options.member()?.availability.onPeerExited(id)
           options.member()?.consensus.reportGone(id)
         },
         onRemoved: options.onRemoved,
-        onSnapshot: (_from, meta, chunks) => options.onSnapshot(peerCodec.decode(meta, 0, meta.length), chunks),
+        onSnapshot: async (from, meta, chunks) => {
+          if (!this.#emptyPeers.admits(from, 'MsgSnap')) throw new RequestError('HistoryUnconfirmed')
+          await options.onSnapshot(peerCodec.decode(meta, 0, meta.length), chunks)
+        },
         isRemoved: (id) => options.member()?.cluster.shouldRejectAsRemoved(id) ?? false,
         members: () => membersJson(options.member()?.machine.membership.storedMembers() ?? []),
         versions: options.versions,
@@ -163,6 +173,7 @@ export class Peers implements PeerLink {
 
   close(): Promise<void> {
     this.#reachabilityTimer.cancel()
+    this.#emptyPeers.close()
     return this.transport.close()
   }
 

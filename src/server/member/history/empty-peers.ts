@@ -1,0 +1,91 @@
+/**
+ * Keeps peers that have never held a key away from the Raft core of a member that has.
+ *
+ * Such a peer is either far behind, or has bootstrapped again below an empty mount point. In the second case its log would
+ * stop this member or be joined to this member's, and its vote would elect a leader that lacks committed entries.
+ * `start-check.ts` finds the peers that run at this member's start. Later ones declare themselves in the handshake, so
+ * other connections cost nothing. Dropping a message is always safe in Raft.
+ */
+import { backOffMs } from '../../../base/back-off.ts'
+import { hexId } from '../../../base/bytes.ts'
+import { type Clock, sleep } from '../../../platform/io/clock.ts'
+import type { Logger } from '../../../platform/telemetry/log.ts'
+import type { Member } from '../member.ts'
+import type { PeerStreamMessage } from '../peers/peer-stream-codec.ts'
+import { isEmpty } from './evidence.ts'
+
+const firstRetryMs = 50
+const maxRetryMs = 1_000
+
+type MessageType = PeerStreamMessage['type']
+
+/** A peer that lacks a committed entry cannot be the current leader. */
+const leaderMessages: readonly MessageType[] = ['MsgApp', 'MsgHeartbeat', 'MsgSnap', 'MsgTimeoutNow', 'MsgReadIndexResp']
+
+interface Doubt {
+  /** `differs` outlasts the peer's restarts, because the peer only looks behind while its own cluster has no leader. */
+  opinion: 'unheard' | 'behind' | 'differs'
+}
+
+export interface EmptyPeersOptions {
+  readonly member: () => Member | undefined
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly onFatal: (error: unknown) => void
+}
+
+export class EmptyPeers {
+  readonly #options: EmptyPeersOptions
+  readonly #doubts = new Map<bigint, Doubt>()
+  readonly #closed = new AbortController()
+
+  constructor(options: EmptyPeersOptions) {
+    this.#options = options
+  }
+
+  /** What this member declares. A joining member has no history at all, and so no other one. */
+  get isSelfEmpty(): boolean {
+    const machine = this.#options.member()?.machine
+    return machine !== undefined && machine.appliedIndex > 0 && isEmpty(machine.store)
+  }
+
+  onStream(from: bigint, sender: { readonly isEmpty: boolean }): void {
+    if (!sender.isEmpty) this.#doubts.delete(from)
+    else if (!this.#doubts.has(from)) this.#watch(from).catch(this.#options.onFatal)
+  }
+
+  /** True if the Raft core may see the message. */
+  admits(from: bigint, type: MessageType): boolean {
+    const doubt = this.#doubts.size === 0 ? undefined : this.#doubts.get(from)
+    if (doubt === undefined) return true
+    // A leader has a quorum with its history, and lets the peer catch up.
+    const mayFollow = doubt.opinion === 'behind' || this.#options.member()?.isLeader === true
+    return mayFollow && !leaderMessages.includes(type)
+  }
+
+  close(): void {
+    this.#closed.abort()
+  }
+
+  /** Compares the peer until it is cleared, or has connected with its data. */
+  async #watch(id: bigint): Promise<void> {
+    const { clock, logger } = this.#options
+    const { signal } = this.#closed
+    const doubt: Doubt = { opinion: 'unheard' }
+    const isCurrent = (): boolean => this.#doubts.get(id) === doubt && !signal.aborted
+    this.#doubts.set(id, doubt)
+    for (let retries = 0; isCurrent(); retries++) {
+      const member = this.#options.member()
+      if (member !== undefined && (isEmpty(member.machine.store) || member.machine.membership.isRemoved(id))) break
+      const opinion = await member?.history.hearEmptyPeer(id)
+      if (opinion === 'cleared') break
+      if (opinion !== undefined && doubt.opinion !== 'differs') {
+        doubt.opinion = opinion
+        const logFields = { 'remote-peer-id': hexId(id), advice: "mount that peer's volume, and restart the peer" }
+        if (opinion === 'differs') logger.error('ignoring a peer that has started without its data', logFields)
+      }
+      await sleep(clock, backOffMs(retries, firstRetryMs, maxRetryMs), signal)
+    }
+    if (isCurrent()) this.#doubts.delete(id)
+  }
+}
