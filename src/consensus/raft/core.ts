@@ -103,6 +103,8 @@ export class Core {
   readStates: ReadState[] = []
   /** True if storage has been unresponsive for a long time; see `RawNode.setStalled`. */
   stalled = false
+  /** True if no further entry will be applied; see `RawNode.setHalted`. */
+  halted = false
 
   constructor(config: RaftConfig) {
     this.settings = checkedSettings(config)

@@ -4,7 +4,7 @@
  */
 import { unreachable } from '../../base/assert.ts'
 import type { Core } from './core.ts'
-import { isConfChange, noMember } from './entry.ts'
+import { isConfChange, noMember, type Entry } from './entry.ts'
 import { type Message, newMessage, transferContext } from './message.ts'
 import { broadcastAppend } from './replication.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.ts'
@@ -23,7 +23,7 @@ export function startElection(core: Core, kind: CampaignKind): void {
     return
   }
   // A committed but unapplied config change may have removed this voter or changed the quorum.
-  if (hasUnappliedConfChange(core)) {
+  if (hasUnappliedConfChange(core) && !mayCampaignInOldConfig(core)) {
     core.logEvent('warn', 'cannot campaign: a config change is not applied yet')
     return
   }
@@ -32,6 +32,17 @@ export function startElection(core: Core, kind: CampaignKind): void {
 
 function hasUnappliedConfChange({ log }: Core): boolean {
   return log.some({ from: log.applied + 1, to: log.committed + 1 }, isConfChange)
+}
+
+/**
+ * A halted member would wait forever, and may have the only complete log. With one unapplied change in that log, it acts
+ * like a member that has not learned of the commit: the quorums of consecutive configurations overlap (Raft thesis 4.1).
+ * After two changes they need not, and two leaders could be elected.
+ */
+function mayCampaignInOldConfig({ halted, log }: Core): boolean {
+  let changes = 0
+  const isSecondChange = (entry: Entry): boolean => isConfChange(entry) && ++changes > 1
+  return halted && !log.some({ from: log.applied + 1, to: log.lastIndex + 1 }, isSecondChange)
 }
 
 function campaign(core: Core, kind: CampaignKind): void {
@@ -161,6 +172,11 @@ export function onVoteResponse(core: Core, message: Message): void {
         // The other voters alone can grant a pre-vote, even while this member's storage is stalled.
         if (core.stalled) becomeFollower(core, core.term, noMember)
         else campaign(core, 'election')
+        return
+      }
+      // Fast votes must be counted in the configuration in which they were cast.
+      if (core.halted && core.fast.recovery.hasSlots && hasUnappliedConfChange(core)) {
+        becomeFollower(core, core.term, noMember)
         return
       }
       becomeLeader(core)

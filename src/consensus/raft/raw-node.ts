@@ -246,6 +246,11 @@ export class RawNode {
     this.#core.stalled = stalled
   }
 
+  /** Reports that no further entry will be applied, so that a campaign does not wait for a config change if that is safe. */
+  setHalted(halted: boolean): void {
+    this.#core.halted = halted
+  }
+
   /**
    * Reports that the process of member `id` has definitely exited. If it was the leader, the election timeout is
    * shortened.

@@ -30,6 +30,7 @@ import type { ApplyContext } from './state/apply-context.ts'
 import type { StateMachine } from './state/state-machine.ts'
 import { ElectionSpans } from './tracing/election-spans.ts'
 import { readFreeBytes } from '../../platform/io/files.ts'
+import { mayDiffer } from './condition/transitions.ts'
 
 /** Stands for the clients of the other members, whose writes share the log with this member's clients. */
 const otherMembers = { id: 'other members' }
@@ -166,7 +167,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
 }
 
 function createLogRetention(
-  { config, directory, files, logger }: StartOptions,
+  { config, condition, directory, files, logger }: LoopOptions,
   { history }: Wal,
   machine: StateMachine,
 ): LogRetention {
@@ -178,6 +179,8 @@ function createLogRetention(
         logger.warn('cannot read the free disk space: members that are behind get a snapshot', { error })
         return 0
       }),
+    // A damaged member sends no snapshot. One whose history is in doubt must not spread that history either way.
+    isOnlySource: () => condition.needsRepair && !mayDiffer(condition.facts),
     budgetBytes: config.retainedLogBytes,
   })
 }

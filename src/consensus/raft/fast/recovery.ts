@@ -41,6 +41,11 @@ export class FastRecovery {
     grant.commit = log.committed
   }
 
+  /** True if this candidate or one of its voters has a slot that may need recovery. */
+  get hasSlots(): boolean {
+    return [this.#slots.after(this.#core.log.lastId), ...this.#hints.values()].some((slots) => slots.length > 0)
+  }
+
   onGrant({ from, slots }: Message): void {
     if (!this.#hints.has(from)) this.#hints.set(from, slots)
   }

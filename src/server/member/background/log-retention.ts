@@ -21,6 +21,8 @@ export interface LogRetentionOptions {
   readonly history: Pick<LogHistory, 'bytes' | 'firstIndex' | 'firstIndexWithin' | 'freeCache' | 'read'>
   readonly storeBytes: () => number
   readonly freeDiskBytes: () => Promise<number>
+  /** True if a member that is behind can catch up only from this log, whatever the budget. */
+  readonly isOnlySource?: () => boolean
   /** Replaces the budget, for tests. */
   readonly budgetBytes?: number | undefined
 }
@@ -55,7 +57,8 @@ export class LogRetention {
 
   /** Returns the log on disk for a member that is behind, unless a snapshot is cheaper. */
   read(index: number): ReturnType<LogHistory['read']> {
-    return this.#budgetBytes === 0 ? 'compacted' : this.#options.history.read(index)
+    const { history, isOnlySource } = this.#options
+    return this.#budgetBytes === 0 && !isOnlySource?.() ? 'compacted' : history.read(index)
   }
 
   /** Drops the blocks that were read for members that are behind. They are read again if needed. */

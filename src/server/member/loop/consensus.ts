@@ -295,6 +295,7 @@ export class Consensus {
   #updateCandidacy(): void {
     const { condition, electionTimeoutMs, heartbeatIntervalMs } = this.#options
     const isNeeded = this.#leaderlessTicks * heartbeatIntervalMs >= haltedCampaignTimeouts * electionTimeoutMs
+    this.#node.setHalted(this.#isHalted)
     this.#node.setStalled(!condition.permits.votes || this.disk.isStalled || (this.#isHalted && !isNeeded))
   }
 

@@ -98,16 +98,39 @@ test('a halted member keeps the quorum, and swaps although the quorum depends on
   assert.deepEqual(await keysOf(b.host), await keysOf(a.host))
 })
 
-test('a halted member with the only complete log passes that log on, and then the leadership', async () => {
-  await using cluster = await startHosts(['a', 'b', 'c'], { autoRepair: false })
+test('a halted member with the only complete log passes it on, and then the leadership, despite a membership change', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'], { autoRepair: false, strictReconfigCheck: false })
   const { a, b, c } = cluster
   await c.stop()
   b.halt()
+  await a.host.member.cluster.addMember([`unix://${a.path('d')}`], true, undefined)
   await a.put('paid')
   await a.stop()
   await c.start()
   await until('the healthy member leads', () => c.host.member.isLeader)
   assert.deepEqual(await keysOf(c.host), ['k=v@2', 'paid=v@3'])
+})
+
+test('a halted member does not campaign with two unapplied membership changes', async () => {
+  await using cluster = await startHosts(['a', 'b'], { autoRepair: false, strictReconfigCheck: false })
+  const { a, b } = cluster
+  b.halt()
+  const { member } = await a.host.member.cluster.addMember([`unix://${a.path('d')}`], true, undefined)
+  await a.host.member.cluster.removeMember(member.id, undefined)
+  await a.stop()
+  await b.logs('a config change is not applied yet')
+})
+
+test('a damaged leader supplies the only intact member from its log on disk, and is then repaired', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'], { snapshotCount: 5, snapshotCatchupEntries: 1 })
+  const { a, b, c } = cluster
+  const { lastIndex } = c.host.member.consensus.status()
+  await c.stop()
+  const isTruncated = (): boolean => [a, b].every(({ host }) => host.member.logFirstIndex > lastIndex + 10)
+  await until('the logs in memory are truncated', () => a.put('filler').then(isTruncated))
+  for (const member of [a, b]) member.findDamage()
+  await c.start()
+  for (const member of [a, b]) await member.becomes('healthy')
 })
 
 test('a halted member stops storing entries at its memory limit, and is still repaired', async () => {
