@@ -61,7 +61,12 @@ export function encodeHandshake(
   self: PeerIdentity,
   to: bigint,
   peerUrls: readonly string[] = [],
-  { movedUrls = [], instance, expected, isEmpty }: Pick<Handshake, 'movedUrls' | 'instance' | 'expected' | 'isEmpty'> = {},
+  {
+    movedUrls = [],
+    instance,
+    expected,
+    isEmpty,
+  }: Pick<Handshake, 'movedUrls' | 'instance' | 'expected' | 'isEmpty'> = {},
 ): string {
   const query = new URLSearchParams({ version: self.version })
   if (self.memberId !== 0n) query.set('from', hexId(self.memberId))

@@ -4,7 +4,7 @@
  */
 import { unreachable } from '../../base/assert.ts'
 import type { Core } from './core.ts'
-import { isConfChange, noMember, type Entry } from './entry.ts'
+import { type Entry, isConfChange, noMember } from './entry.ts'
 import { type Message, newMessage, transferContext } from './message.ts'
 import { broadcastAppend } from './replication.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.ts'

@@ -1,17 +1,17 @@
 /** Starts on a RocksDB table with a flipped bit. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { test } from 'node:test'
 import { flipBit } from '../../../test/support/flip-bit.ts'
+import { fullFormOnly } from '../../../test/support/full-form.ts'
 import { startHosts, type TestHost, until } from '../../../test/support/host-cluster.ts'
 import { keysOf } from '../../../test/support/starts/member-on-disk.ts'
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../generated/etcdserverpb/kv.ts'
-import { checkpointFileName } from '../../storage/engine/checkpoint-file.ts'
-import { existsSync } from 'node:fs'
-import { idKey, revisionKey } from '../../storage/engine/keyspace.ts'
 import { toPromise } from '../../protocols/api/member-port.ts'
-import { fullFormOnly } from '../../../test/support/full-form.ts'
+import { checkpointFileName } from '../../storage/engine/checkpoint-file.ts'
+import { idKey, revisionKey } from '../../storage/engine/keyspace.ts'
 
 /** The key `victim` has a block of its own, with intact blocks on both sides. */
 async function startFilled() {

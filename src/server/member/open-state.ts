@@ -8,11 +8,11 @@ import type { OpenedWal } from '../../storage/wal/wal.ts'
 import type { MemoryBudget } from './background/memory-budget.ts'
 import type { Emit } from './events.ts'
 import type { MemberObserver } from './observer.ts'
+import { mayBeRegionMember } from './regions-port.ts'
 import { decodeIdentity, loadStorage, type MemberIdentity } from './start/bootstrap.ts'
 import { rejectMissingProposalTable, rejectOlderServer } from './start/startup-error.ts'
 import { type StartOptions, stateMachineOptions, walOptions } from './start-options.ts'
 import { StateMachine, type StateMachineOptions } from './state/state-machine.ts'
-import { mayBeRegionMember } from './regions-port.ts'
 
 /** The opened contents of the data directory. */
 export interface Disk extends MemberIdentity {

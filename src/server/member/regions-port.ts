@@ -4,13 +4,16 @@
  * is the member that represents the leading region.
  */
 
+import { join } from 'node:path'
 import type { RawNode } from '../../consensus/raft/raw-node.ts'
 import type { RaftConfig } from '../../consensus/raft/ready.ts'
 import type { Fitness } from '../../consensus/raft/successors.ts'
 import type { ClusterPort, MemberInfo } from '../../protocols/api/member-port.ts'
 import { Membership } from '../../state/cluster/membership.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
+import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
+import { walNames } from './data-files.ts'
 import type { Consensus } from './loop/consensus.ts'
 import type { PeerLink } from './peers/peer-link.ts'
 import type { ScrubbedLog } from './scrub/verify-files.ts'
@@ -18,9 +21,6 @@ import { StartupError } from './start/startup-error.ts'
 import type { StartOptions } from './start-options.ts'
 import type { StateMachine } from './state/state-machine.ts'
 import type { CatchUpPins, ReceiverProgress } from './transfer/catch-up.ts'
-import { join } from 'node:path'
-import { walNames } from './data-files.ts'
-import { isStateDamage } from '../../storage/engine/damage.ts'
 
 /**
  * The membership changes that differ between a plain cluster and a multi-region cluster. The caller is already

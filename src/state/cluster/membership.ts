@@ -303,7 +303,11 @@ export class Membership implements Members {
   }
 
   /** Like `restore` if the members' rows are damaged. Raft's configuration supplies the IDs, but no names or URLs. */
-  async restoreIds(engine: Pick<Engine, 'scan'>, voters: readonly bigint[], learners: readonly bigint[]): Promise<void> {
+  async restoreIds(
+    engine: Pick<Engine, 'scan'>,
+    voters: readonly bigint[],
+    learners: readonly bigint[],
+  ): Promise<void> {
     assert(this.#members.size === 0, 'the membership is restored only once', this.#members.size)
     this.#hasOnlyIds = true
     for (const id of [...voters, ...learners])

@@ -11,7 +11,7 @@
 
 import { type DamageLatch, isReadError, readError } from './damage.ts'
 import type { RocksDbHandle } from './rocksdb-handle.ts'
-import { type StorageError, writeFailedError, UnexplainedFailure } from './storage-error.ts'
+import { type StorageError, UnexplainedFailure, writeFailedError } from './storage-error.ts'
 
 export interface BackgroundErrorsOptions {
   readonly directory: string

@@ -15,12 +15,10 @@ export class WalCorruptError extends Error {
   readonly offset: number
   readonly what: string
 
-  constructor({
-    file,
-    offset,
-    what,
-    advice = rejoinAdvice,
-  }: { file: string; offset: number; what: string; advice?: string }, options?: ErrorOptions) {
+  constructor(
+    { file, offset, what, advice = rejoinAdvice }: { file: string; offset: number; what: string; advice?: string },
+    options?: ErrorOptions,
+  ) {
     super(`${file} is damaged at byte ${offset}: ${what}. ${advice}.`, options)
     this.file = file
     this.offset = offset

@@ -7,8 +7,8 @@
  */
 import { assert } from '../../../base/assert.ts'
 import { isReadError } from '../../../storage/engine/damage.ts'
-import { allConditions, type Condition } from './permits.ts'
 import { UnexplainedFailure } from '../../../storage/engine/storage-error.ts'
+import { allConditions, type Condition } from './permits.ts'
 
 export interface Divergence {
   readonly reason: string

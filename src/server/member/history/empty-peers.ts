@@ -20,7 +20,13 @@ const maxRetryMs = 1_000
 type MessageType = PeerStreamMessage['type']
 
 /** A peer that lacks a committed entry cannot be the current leader. */
-const leaderMessages: readonly MessageType[] = ['MsgApp', 'MsgHeartbeat', 'MsgSnap', 'MsgTimeoutNow', 'MsgReadIndexResp']
+const leaderMessages: readonly MessageType[] = [
+  'MsgApp',
+  'MsgHeartbeat',
+  'MsgSnap',
+  'MsgTimeoutNow',
+  'MsgReadIndexResp',
+]
 
 interface Doubt {
   /** `differs` outlasts the peer's restarts, because the peer only looks behind while its own cluster has no leader. */

@@ -8,11 +8,11 @@ import {
   sampleKeys,
   sampleUnflushedKeys,
 } from '../../../state/mvcc/key-sample.ts'
+import { hasLostRows } from '../../../storage/engine/damage.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import { readCounters } from './counters.ts'
 import type { Evidence, EvidenceRequest } from './evidence.ts'
 import type { SampleReading } from './messages.ts'
-import { hasLostRows } from '../../../storage/engine/damage.ts'
 
 /** Reads this member's state for a comparison, its own or a peer's. */
 export class Readings {

@@ -17,7 +17,7 @@ import { queryTimeoutMs, readCondition, readMembers, reportEntry } from '../peer
 import { type Comparison, describeDifferences } from './comparison.ts'
 import { isEmpty } from './evidence.ts'
 import { isUnknownCall } from './messages.ts'
-import { type Hearing, judge, judgeAppeal, type Opinion, type EmptyPeerOpinion, judgeEmptyPeer } from './opinion.ts'
+import { type EmptyPeerOpinion, type Hearing, judge, judgeAppeal, judgeEmptyPeer, type Opinion } from './opinion.ts'
 import { Vote } from './vote.ts'
 
 const firstRetryMs = 100

@@ -8,14 +8,14 @@ import { flipBit } from '../../../../test/support/flip-bit.ts'
 import { startHosts, until } from '../../../../test/support/host-cluster.ts'
 import { keysOf } from '../../../../test/support/starts/member-on-disk.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
+import { LogDiverged } from '../../../consensus/raft/divergence.ts'
+import { realClock } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { readError } from '../../../storage/engine/damage.ts'
+import { UnexplainedFailure } from '../../../storage/engine/storage-error.ts'
 import type { VerifyFiles } from '../scrub/verify-files.ts'
 import { findUnreadable } from './read-error.ts'
-import { realClock } from '../../../platform/io/clock.ts'
-import { LogDiverged } from '../../../consensus/raft/divergence.ts'
-import { UnexplainedFailure } from '../../../storage/engine/storage-error.ts'
 
 /** Nothing may depend on the text. */
 const unreadable = readError('/state', 'the volume is away')

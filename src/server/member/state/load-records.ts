@@ -8,7 +8,13 @@ import { AuthStore } from '../../../state/auth/auth-store.ts'
 import { Alarms } from '../../../state/cluster/alarms.ts'
 import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { Membership } from '../../../state/cluster/membership.ts'
-import { type Applied, decodeApplied, newestRevision, RowCounter, verifyRowCounts } from '../../../storage/engine/applied.ts'
+import {
+  type Applied,
+  decodeApplied,
+  newestRevision,
+  RowCounter,
+  verifyRowCounts,
+} from '../../../storage/engine/applied.ts'
 import { hasLostRows, isStateDamage } from '../../../storage/engine/damage.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { type SpaceName, spaceRange } from '../../../storage/engine/keyspace.ts'

@@ -22,14 +22,14 @@ import type { QuotaSetRequest } from '../../../generated/keelson/quota.ts'
 import { type Command, MemberChange } from '../../../generated/keelson/raft.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
-import { AuthStore, type Caller } from '../../../state/auth/auth-store.ts'
-import { type AlarmType as AlarmKind, Alarms } from '../../../state/cluster/alarms.ts'
+import type { AuthStore, Caller } from '../../../state/auth/auth-store.ts'
+import type { AlarmType as AlarmKind, Alarms } from '../../../state/cluster/alarms.ts'
 import {
   decodeConfState,
   encodeConfState,
   readEmbeddedProposalTable,
 } from '../../../state/cluster/conf-state-record.ts'
-import { Membership } from '../../../state/cluster/membership.ts'
+import type { Membership } from '../../../state/cluster/membership.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import { hasRemote } from '../../../state/cluster/replica-state.ts'
 import { Leases, leaseRowBytes } from '../../../state/lease/leases.ts'
@@ -49,9 +49,9 @@ import type { ApplyContext, ApplyMetrics } from './apply-context.ts'
 import { applyAuthCommand } from './auth-commands.ts'
 import { checkCommandPermission, quotaCost, rulesOf } from './command-table.ts'
 import type { ApplyEvent, StateEvent } from './events.ts'
+import { loadIntactRecords, loadRecords } from './load-records.ts'
 import { applyMemberChange } from './member-commands.ts'
 import { applySourceChanges, applyStateChange, checkReplicaPhase } from './replica-commands.ts'
-import { loadIntactRecords, loadRecords } from './load-records.ts'
 
 export interface StateMachineOptions {
   readonly engine: Engine

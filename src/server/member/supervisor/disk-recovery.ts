@@ -35,7 +35,13 @@ export async function waitForWritableDisk(options: DiskRecoveryOptions, isCancel
 }
 
 /** True if each of the member's volumes accepts a durable write. */
-export async function isDiskWritable({ config, directory, files, entropy, logger }: DiskRecoveryOptions): Promise<boolean> {
+export async function isDiskWritable({
+  config,
+  directory,
+  files,
+  entropy,
+  logger,
+}: DiskRecoveryOptions): Promise<boolean> {
   const volumes = config.walDir === '' ? [directory.member] : [directory.member, directory.wal]
   // Random bytes, so that a file system with compression must allocate their full size.
   const chunk = entropy.bytes(chunkBytes)

@@ -57,7 +57,10 @@ export class PeerPort {
       logger: logger.child('consensus/peer/transport.ts'),
       tls,
       secret: peerSecret,
-      peerUrls: () => member()?.machine.membership.storedMembers().find(({ id }) => id === identity.memberId)?.peerUrls ?? config.advertisePeerUrls,
+      peerUrls: () =>
+        member()
+          ?.machine.membership.storedMembers()
+          .find(({ id }) => id === identity.memberId)?.peerUrls ?? config.advertisePeerUrls,
       advertisedUrls: config.advertisePeerUrls,
       initialCluster: config.managed ? [] : config.initialCluster,
       member,

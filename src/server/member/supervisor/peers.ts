@@ -21,6 +21,7 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Tracer } from '../../../platform/telemetry/tracing.ts'
 import type { Member as MemberRow } from '../../../state/cluster/membership.ts'
 import { encodeVersion, ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
+import { EmptyPeers } from '../history/empty-peers.ts'
 import { historyHandlers } from '../history/handlers.ts'
 import { peerLimits } from '../limits.ts'
 import type { Member } from '../member.ts'
@@ -35,7 +36,6 @@ import { countChunks, startSnapshotSendSpan } from '../tracing/snapshot-spans.ts
 import type { TracedMessage } from '../tracing/traced-message.ts'
 import { memberChangeHandlers } from './member-change-handlers.ts'
 import { Reachability, reachabilityCheckMs } from './reachability.ts'
-import { EmptyPeers } from '../history/empty-peers.ts'
 
 /** A connection counts as healthy only after this long (etcd's `HealthInterval`). */
 const stableConnectionMs = 5_000
