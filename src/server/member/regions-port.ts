@@ -21,6 +21,7 @@ import { StartupError } from './start/startup-error.ts'
 import type { StartOptions } from './start-options.ts'
 import type { StateMachine } from './state/state-machine.ts'
 import type { CatchUpPins, ReceiverProgress } from './transfer/catch-up.ts'
+import { type MemberCondition } from './condition/member-condition.ts'
 
 /**
  * The membership changes that differ between a plain cluster and a multi-region cluster. The caller is already
@@ -34,7 +35,7 @@ export interface MemberChanger {
 
 /** What C-Raft needs to build its Raft core. */
 export interface RegionsParts {
-  readonly options: StartOptions
+  readonly options: StartOptions & { readonly condition: MemberCondition }
   /** The configuration that a plain member's Raft core would get. */
   readonly core: RaftConfig
   readonly machine: StateMachine

@@ -14,7 +14,7 @@ import { memberId } from '../../state/cluster/ids.ts'
 import type { Member, Membership } from '../../state/cluster/membership.ts'
 import { isRegionName, regionNameRule } from '../config/topology.ts'
 import { requestTimeoutMs } from '../member/member-config.ts'
-import { checkQuorumAfter, findVotingMembers, type VotingMembers } from '../member/members/voting-members.ts'
+import { checkQuorumAfter, findVotingMembers, type VotingMembers, checkIntactStateAfter } from '../member/members/voting-members.ts'
 import type { RegionsParts } from '../member/regions-port.ts'
 import { initialMemberPlacement, type PlacedMember, type Region } from './layout.ts'
 import type { RegionMember } from './region-member.ts'
@@ -48,19 +48,21 @@ export class RegionChanges {
     throwIfFailed(checkPromote(this.#membership, id))
     const { region } = this.#find(id)
     if (region.role !== 'voter') throw regionChangeError(`the region ${region.name} does not vote: promote the region`)
-    if (!(await this.#findVoting(region)).has(id)) throwIfFailed('LearnerNotReady')
+    if (!(await this.#findVoting([region])).has(id)) throwIfFailed('LearnerNotReady')
     await this.#promote(id)
     return this.#membership.members()
   }
 
   async remove(id: bigint): Promise<readonly Member[]> {
     await this.#catchUp()
-    const voting = await this.#findVoting(this.#find(id).region)
+    const voting = await this.#findVoting(this.#self.regions())
     const check = (): void => {
       const { region } = this.#find(id)
       const staying = region.members.filter((other) => other.id !== id && other.role === 'voter')
       if (staying.length === 0) throw regionChangeError(`this is the last voter of ${region.name}: remove the region`)
       if (this.#lacksQuorum(staying, voting)) throwIfFailed('Unhealthy')
+      const reason = this.#checkIntactStateAfter([id], voting)
+      if (reason !== undefined) throw new RequestError('Unhealthy', { cause: new Error(reason) })
     }
     await this.#markLeaving(this.#find(id).member, 'leaving', check)
     await this.#waitUntilRemoved([id])
@@ -106,6 +108,8 @@ export class RegionChanges {
   async removeRegion(name: string): Promise<void> {
     await this.#catchUp()
     const { id, members } = this.#findRegion(name)
+    const ids = members.map((member) => member.id)
+    const voting = await this.#findVoting(this.#self.regions())
     const check = (): void => {
       const staying = this.#self.regions().filter((other) => other.id !== id && other.role === 'voter')
       if (staying.length === 0) throw regionChangeError(`${name} is the last region that votes`)
@@ -118,9 +122,11 @@ export class RegionChanges {
       if (members.some((member) => member.id === this.#parts.core.id)) {
         throw regionChangeError(`this member is part of ${name}: send the request to a member of another region`)
       }
+      const reason = this.#checkIntactStateAfter(ids, voting)
+      if (reason !== undefined) throw regionChangeError(`${reason}: wait until the other members are repaired`)
     }
     for (const member of members) await this.#markLeaving(member, 'regionLeaving', check)
-    await this.#waitUntilRemoved(members.map((member) => member.id))
+    await this.#waitUntilRemoved(ids)
   }
 
   onLeft(id: bigint): void {
@@ -201,15 +207,24 @@ export class RegionChanges {
   }
 
   /** A member has client URLs once it has received a snapshot and published itself. */
-  #findVoting({ members }: Region): Promise<VotingMembers> {
+  #findVoting(regions: readonly Region[]): Promise<VotingMembers> {
     const { core, peers, options } = this.#parts
-    const published = members.filter(({ row }) => row.clientUrls.length > 0)
-    return findVotingMembers({ memberId: core.id, peers, logger: options.logger }, published)
+    const published = regions.flatMap(({ members }) => members).filter(({ row }) => row.clientUrls.length > 0)
+    return findVotingMembers({ memberId: core.id, peers, condition: options.condition, logger: options.logger }, published)
   }
 
   #lacksQuorum(voters: readonly { readonly id: bigint }[], voting: Pick<VotingMembers, 'has'>): boolean {
     const ids = voters.map(({ id }) => id)
     return this.#parts.options.config.strictReconfigCheck && checkQuorumAfter(ids, voting) !== undefined
+  }
+
+  /** A voter of any region can become the leader that repairs the others. */
+  #checkIntactStateAfter(ids: readonly bigint[], voting: VotingMembers): string | undefined {
+    if (!this.#parts.options.config.strictReconfigCheck) return undefined
+    const members = this.#self.regions().flatMap((region) => (region.role === 'voter' ? region.members : []))
+    const voters = members.flatMap(({ id, role }) => (role === 'voter' ? [id] : []))
+    const staying = voters.filter((id) => !ids.includes(id))
+    return checkIntactStateAfter(voters.filter((id) => ids.includes(id)), staying, voting)
   }
 
   #find(id: bigint): { member: PlacedMember; region: Region } {

@@ -23,6 +23,8 @@ export interface Permits {
 }
 
 interface Row extends Permits {
+  /** False if the state is known to be damaged, so that it cannot become the source of a repair. */
+  readonly intact: boolean
   /** The error of a request that this condition does not permit. The member's status shows it too. */
   readonly error?: Reason
 }
@@ -55,23 +57,23 @@ const _ = false
  */
 // biome-ignore format: one row per condition
 export const conditionTable = {
-  outvoted:    { votes: _, applies: _, leads: _, reads: _, serves: _, keepsClients: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
-  stateless:   { votes: _, applies: _, leads: _, reads: _, serves: _, keepsClients: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
-  abstaining:  { votes: _, applies: Y, leads: _, reads: _, serves: _, keepsClients: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
-  halted:      { votes: Y, applies: _, leads: _, reads: _, serves: _, keepsClients: _, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
-  haltedAlone: { votes: Y, applies: _, leads: Y, reads: Y, serves: _, keepsClients: Y, maintains: _, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
-  diskFailed:  { votes: _, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'DiskFailed' },
-  disputed:    { votes: Y, applies: Y, leads: Y, reads: Y, serves: _, keepsClients: Y, maintains: _, sendsSnapshot: _, repairs: _, error: 'HistoryDiffers' },
-  damaged:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: _, repairs: _, error: 'StateDamaged' },
-  suspect:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: _, repairs: _ },
-  uncompared:  { votes: Y, applies: Y, leads: Y, reads: _, serves: _, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: _ },
-  stalled:     { votes: Y, applies: Y, leads: _, reads: Y, serves: _, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, error: 'DiskStalled' },
-  cutOff:      { votes: Y, applies: Y, leads: _, reads: Y, serves: _, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, error: 'CutOff' },
-  isolated:    { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y },
-  slow:        { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y },
-  recovering:  { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y },
-  unconfirmed: { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: Y, repairs: _ },
-  healthy:     { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: Y, repairs: Y },
+  outvoted:    { votes: _, applies: _, leads: _, reads: _, serves: _, keepsClients: _, maintains: _, sendsSnapshot: _, repairs: _, intact: Y, error: 'HistoryDiffers' },
+  stateless:   { votes: _, applies: _, leads: _, reads: _, serves: _, keepsClients: _, maintains: _, sendsSnapshot: _, repairs: _, intact: _, error: 'StateDamaged' },
+  abstaining:  { votes: _, applies: Y, leads: _, reads: _, serves: _, keepsClients: _, maintains: _, sendsSnapshot: _, repairs: _, intact: Y, error: 'HistoryDiffers' },
+  halted:      { votes: Y, applies: _, leads: _, reads: _, serves: _, keepsClients: _, maintains: _, sendsSnapshot: _, repairs: _, intact: _, error: 'StateDamaged' },
+  haltedAlone: { votes: Y, applies: _, leads: Y, reads: Y, serves: _, keepsClients: Y, maintains: _, sendsSnapshot: _, repairs: _, intact: _, error: 'StateDamaged' },
+  diskFailed:  { votes: _, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: _, repairs: _, intact: Y, error: 'DiskFailed' },
+  disputed:    { votes: Y, applies: Y, leads: Y, reads: Y, serves: _, keepsClients: Y, maintains: _, sendsSnapshot: _, repairs: _, intact: Y, error: 'HistoryDiffers' },
+  damaged:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: _, repairs: _, intact: _, error: 'StateDamaged' },
+  suspect:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: _, repairs: _, intact: Y },
+  uncompared:  { votes: Y, applies: Y, leads: Y, reads: _, serves: _, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: _, intact: Y },
+  stalled:     { votes: Y, applies: Y, leads: _, reads: Y, serves: _, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y, error: 'DiskStalled' },
+  cutOff:      { votes: Y, applies: Y, leads: _, reads: Y, serves: _, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y, error: 'CutOff' },
+  isolated:    { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y },
+  slow:        { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y },
+  recovering:  { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y },
+  unconfirmed: { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: Y, repairs: _, intact: Y },
+  healthy:     { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y },
 } as const satisfies Record<string, Row>
 
 export type Condition = keyof typeof conditionTable

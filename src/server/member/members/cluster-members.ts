@@ -27,6 +27,7 @@ type ClusterParts = Pick<
   MemberParts,
   | 'config'
   | 'memberId'
+  | 'condition'
   | 'clock'
   | 'logger'
   | 'machine'

@@ -272,7 +272,7 @@ export class MemberChanges {
     if (change.kind !== 'remove' || !voters.includes(change.id) || !connectivity.isConnected(change.id))
       return undefined
     const staying = voters.filter((id) => id !== change.id)
-    return checkQuorumAfter(staying, voting) ?? checkIntactStateAfter(change.id, staying, voting)
+    return checkQuorumAfter(staying, voting) ?? checkIntactStateAfter([change.id], staying, voting)
   }
 
   /** Resolves with the change's span once it is applied. */

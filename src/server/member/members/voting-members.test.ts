@@ -6,6 +6,7 @@ import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
 import { ConditionResponse } from '../../../generated/keelson/repair.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { findVotingMembers } from './voting-members.ts'
+import { MemberCondition } from '../condition/member-condition.ts'
 
 for (const [name, response, counts] of [
   ['is healthy', 'healthy', true],
@@ -20,7 +21,7 @@ for (const [name, response, counts] of [
       typeof response === 'string' ? ConditionResponse.encode({ condition: response }) : Promise.reject(response)
     const peers = { call, connectivity: { isConnected: (id: bigint) => id !== 3n, isStablyConnected: () => true } }
     const members = [{ id: 1n }, { id: 2n }, { id: 3n }]
-    const voting = await findVotingMembers({ memberId: 1n, peers, logger: silentLogger }, members)
+    const voting = await findVotingMembers({ memberId: 1n, peers, condition: new MemberCondition(), logger: silentLogger }, members)
     assert.deepEqual([...voting.keys()], counts ? [1n, 2n] : [1n])
   })
 }

@@ -8,7 +8,7 @@
 import { hexId } from '../../../base/bytes.ts'
 import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import { type Condition, conditionTable, errorOf } from '../condition/permits.ts'
+import { type Condition, conditionTable } from '../condition/permits.ts'
 import { isUnknownCall } from '../history/messages.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import { readCondition } from '../peers/queries.ts'
@@ -16,7 +16,7 @@ import { readCondition } from '../peers/queries.ts'
 interface Asker {
   readonly memberId: bigint
   readonly peers: Pick<PeerLink, 'call' | 'connectivity'>
-  readonly condition?: { readonly current: Condition }
+  readonly condition: { readonly current: Condition }
   readonly logger: Logger
 }
 
@@ -28,7 +28,7 @@ export async function findVotingMembers(
   { memberId, peers, condition: own, logger }: Asker,
   members: readonly { readonly id: bigint }[],
 ): Promise<VotingMembers> {
-  const voting = new Map([[memberId, own?.current]])
+  const voting = new Map<bigint, Condition | undefined>([[memberId, own.current]])
   const ask = async ({ id }: { readonly id: bigint }): Promise<void> => {
     try {
       const { condition } = await readCondition(peers, id)
@@ -49,12 +49,13 @@ export function checkQuorumAfter(voters: readonly bigint[], voting: Pick<VotingM
   return count >= needed ? undefined : `${count} of ${voters.length} voters could vote, ${needed} are needed`
 }
 
-/** Returns the reason if only the leaving voter could repair those that stay. */
+/** Returns the reason if only the leaving voters could repair those that stay. */
 export function checkIntactStateAfter(
-  leaving: bigint,
+  leaving: readonly bigint[],
   staying: readonly bigint[],
   voting: VotingMembers,
 ): string | undefined {
-  const mayBeIntact = (id: bigint): boolean => voting.has(id) && errorOf(voting.get(id) ?? 'healthy') !== 'StateDamaged'
-  return mayBeIntact(leaving) && !staying.some(mayBeIntact) ? `${hexId(leaving)} has the only intact state` : undefined
+  const mayBeIntact = (id: bigint): boolean => voting.has(id) && conditionTable[voting.get(id) ?? 'healthy'].intact
+  const sources = leaving.filter(mayBeIntact).map(hexId).join(', ')
+  return sources !== '' && !staying.some(mayBeIntact) ? `no voter but ${sources} has an intact state` : undefined
 }
