@@ -202,7 +202,7 @@ export function createServices(parts: MemberParts) {
       },
     ),
     cluster: new ClusterMembers(
-      { config, memberId, clock, logger, machine, consensus, proposals, peers, regions, tracer, onRemoved },
+      { config, condition, memberId, clock, logger, machine, consensus, proposals, peers, regions, tracer, onRemoved },
       auth,
       leadership,
     ),

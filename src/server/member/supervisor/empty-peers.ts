@@ -3,7 +3,7 @@
  *
  * Such a peer is either far behind, or has bootstrapped again below an empty mount point. In the second case its log would
  * stop this member or be joined to this member's, and its vote would elect a leader that lacks committed entries.
- * `start-check.ts` finds the peers that run at this member's start. Later ones declare themselves in the handshake, so
+ * `StartCheck` finds the peers that run at this member's start. Later ones declare themselves in the handshake, so
  * other connections cost nothing. Dropping a message is always safe in Raft.
  */
 import { backOffMs } from '../../../base/back-off.ts'
@@ -12,7 +12,7 @@ import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Member } from '../member.ts'
 import type { PeerStreamMessage } from '../peers/peer-stream-codec.ts'
-import { isEmpty } from './evidence.ts'
+import { isEmpty } from '../history/evidence.ts'
 
 const firstRetryMs = 50
 const maxRetryMs = 1_000
