@@ -21,7 +21,7 @@ import { findPeers } from './find-peers.ts'
 import { FormerMembers } from './former-members.ts'
 import { type LocalPodStatus, lifecycleHandlers, type RestoreHooks, responseDelayMs } from './lifecycle-calls.ts'
 import { pollForAdmission, type QuarantineOptions, waitInQuarantine } from './quarantine.ts'
-import { isBadSector, phaseAfterFailedOpen, phaseWhileRunning } from './replacement.ts'
+import { hasQuorumElsewhere, isBadSector, phaseAfterFailedOpen, phaseWhileRunning } from './replacement.ts'
 import { StagedRestores } from './staged-restores.ts'
 import { Termination, type TerminationOptions } from './termination.ts'
 import {
@@ -260,6 +260,8 @@ export class ManagedPod {
       bootstrapProblem: async () => undefined,
       lifecycle: this.#handlers(),
       onRemoved: () => this.#onRemoved(),
+      canBeReplaced: () =>
+        hasQuorumElsewhere(this.#quarantineOptions({ phase: SlotPhase.CORRUPT, reason: '' }, volume), this.#lifecycle),
       onStatus: (status, condition) => {
         options.onStatus?.(status, condition)
         this.#onRepairStatus(status, volume, opened.signal)

@@ -4,11 +4,14 @@
  * A replacement discards the member's data, so it takes proof of damage. Data from a newer release, a wrong flag or a
  * bug would fail on the new member too, and then on each further pod of a rollout. For those the process exits.
  */
+
+import type { LifecycleClient } from '../../consensus/peer/lifecycle-client.ts'
 import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { errorCode } from '../../platform/io/files.ts'
 import { HistoryDiverged } from '../member/condition/markers.ts'
 import { RepairImpossible, type RepairObstacle } from '../member/repair/status.ts'
 import { isDataLost } from '../member/start/startup-error.ts'
+import type { QuarantineOptions } from './quarantine.ts'
 
 const phaseByObstacle: Readonly<Record<RepairObstacle, SlotPhase>> = {
   disabled: SlotPhase.DAMAGED,
@@ -38,4 +41,17 @@ export function phaseWhileRunning(obstacle: RepairObstacle): SlotPhase {
 /** True if the disk failed to read a file's contents. */
 export function isBadSector(error: unknown): boolean {
   return errorCode(error) === 'EIO' && (error as NodeJS.ErrnoException).syscall === 'read'
+}
+
+/** True if another pod serves a linearizable read. Without such a quorum, the controller can replace no member. */
+export async function hasQuorumElsewhere(
+  { findPeers, volume, logger }: Pick<QuarantineOptions, 'findPeers' | 'volume' | 'logger'>,
+  lifecycle: Pick<LifecycleClient, 'members'>,
+): Promise<boolean> {
+  const ask = (url: string) =>
+    lifecycle.members(url, volume.memberId).then(
+      () => true,
+      (error: unknown) => logger.debug('a peer has no quorum', { 'peer-url': url, error }),
+    )
+  return (await Promise.all((await findPeers()).map(ask))).includes(true)
 }

@@ -13,6 +13,7 @@ import { Membership } from '../../state/cluster/membership.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
+import type { MemberCondition } from './condition/member-condition.ts'
 import { walNames } from './data-files.ts'
 import type { Consensus } from './loop/consensus.ts'
 import type { PeerLink } from './peers/peer-link.ts'
@@ -21,7 +22,6 @@ import { StartupError } from './start/startup-error.ts'
 import type { StartOptions } from './start-options.ts'
 import type { StateMachine } from './state/state-machine.ts'
 import type { CatchUpPins, ReceiverProgress } from './transfer/catch-up.ts'
-import { type MemberCondition } from './condition/member-condition.ts'
 
 /**
  * The membership changes that differ between a plain cluster and a multi-region cluster. The caller is already

@@ -14,7 +14,12 @@ import { memberId } from '../../state/cluster/ids.ts'
 import type { Member, Membership } from '../../state/cluster/membership.ts'
 import { isRegionName, regionNameRule } from '../config/topology.ts'
 import { requestTimeoutMs } from '../member/member-config.ts'
-import { checkQuorumAfter, findVotingMembers, type VotingMembers, checkIntactStateAfter } from '../member/members/voting-members.ts'
+import {
+  checkIntactStateAfter,
+  checkQuorumAfter,
+  findVotingMembers,
+  type VotingMembers,
+} from '../member/members/voting-members.ts'
 import type { RegionsParts } from '../member/regions-port.ts'
 import { initialMemberPlacement, type PlacedMember, type Region } from './layout.ts'
 import type { RegionMember } from './region-member.ts'
@@ -210,7 +215,10 @@ export class RegionChanges {
   #findVoting(regions: readonly Region[]): Promise<VotingMembers> {
     const { core, peers, options } = this.#parts
     const published = regions.flatMap(({ members }) => members).filter(({ row }) => row.clientUrls.length > 0)
-    return findVotingMembers({ memberId: core.id, peers, condition: options.condition, logger: options.logger }, published)
+    return findVotingMembers(
+      { memberId: core.id, peers, condition: options.condition, logger: options.logger },
+      published,
+    )
   }
 
   #lacksQuorum(voters: readonly { readonly id: bigint }[], voting: Pick<VotingMembers, 'has'>): boolean {
@@ -224,7 +232,11 @@ export class RegionChanges {
     const members = this.#self.regions().flatMap((region) => (region.role === 'voter' ? region.members : []))
     const voters = members.flatMap(({ id, role }) => (role === 'voter' ? [id] : []))
     const staying = voters.filter((id) => !ids.includes(id))
-    return checkIntactStateAfter(voters.filter((id) => ids.includes(id)), staying, voting)
+    return checkIntactStateAfter(
+      voters.filter((id) => ids.includes(id)),
+      staying,
+      voting,
+    )
   }
 
   #find(id: bigint): { member: PlacedMember; region: Region } {

@@ -1,6 +1,7 @@
 /** Delays and fails the reads of the Raft log with which a running leader serves members that are behind. */
 import type { Files } from '../../../src/platform/io/files.ts'
 import { failure } from '../../support/simulated/directory-tree.ts'
+import { readFailure } from './platform/bad-block.ts'
 import type { Process } from './platform/scheduler.ts'
 import type { RunLog } from './run-log.ts'
 
@@ -26,5 +27,11 @@ export function withUnreliableLogReads(files: Files, { owner, runLog, isRunning 
     }
     return { ...file, read }
   }
-  return { ...files, open }
+  // A start reads whole segments, and fails only while the volume does.
+  const readFile: Files['readFile'] = (path) => {
+    if (!owner.hasReadErrors() || !path.endsWith('.wal')) return files.readFile(path)
+    runLog.count('log reads failed in a start')
+    return Promise.reject(readFailure())
+  }
+  return { ...files, open, readFile }
 }

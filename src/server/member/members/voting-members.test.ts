@@ -5,8 +5,8 @@ import { RequestError } from '../../../base/errors.ts'
 import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
 import { ConditionResponse } from '../../../generated/keelson/repair.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
-import { findVotingMembers } from './voting-members.ts'
 import { MemberCondition } from '../condition/member-condition.ts'
+import { findVotingMembers } from './voting-members.ts'
 
 for (const [name, response, counts] of [
   ['is healthy', 'healthy', true],
@@ -21,7 +21,10 @@ for (const [name, response, counts] of [
       typeof response === 'string' ? ConditionResponse.encode({ condition: response }) : Promise.reject(response)
     const peers = { call, connectivity: { isConnected: (id: bigint) => id !== 3n, isStablyConnected: () => true } }
     const members = [{ id: 1n }, { id: 2n }, { id: 3n }]
-    const voting = await findVotingMembers({ memberId: 1n, peers, condition: new MemberCondition(), logger: silentLogger }, members)
+    const voting = await findVotingMembers(
+      { memberId: 1n, peers, condition: new MemberCondition(), logger: silentLogger },
+      members,
+    )
     assert.deepEqual([...voting.keys()], counts ? [1n, 2n] : [1n])
   })
 }
@@ -46,4 +49,14 @@ test('while a member waits for its state, leader and follower reject changes tha
   await starting
   await a.host.member.cluster.removeMember(b.host.memberId, undefined)
   await a.put('after')
+})
+
+test('a damaged member does not remove the only intact voter', async (t) => {
+  await using cluster = await startHosts(['a', 'b'], { autoRepair: false })
+  const { a, b } = cluster
+  const { connectivity } = b.host.peers ?? assert.fail()
+  t.mock.method(connectivity, 'isStablyConnected', connectivity.isConnected)
+  b.findDamage()
+  const removal = b.host.member.cluster.removeMember(a.host.memberId, undefined)
+  await assert.rejects(removal, ({ cause }: Error) => /has an intact state/.test(String(cause)))
 })

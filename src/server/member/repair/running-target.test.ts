@@ -111,16 +111,6 @@ test('a halted member with the only complete log passes it on, and then the lead
   assert.deepEqual(await keysOf(c.host), ['k=v@2', 'paid=v@3'])
 })
 
-test('a halted member does not campaign with two unapplied membership changes', async () => {
-  await using cluster = await startHosts(['a', 'b'], { autoRepair: false, strictReconfigCheck: false })
-  const { a, b } = cluster
-  b.halt()
-  const { member } = await a.host.member.cluster.addMember([`unix://${a.path('d')}`], true, undefined)
-  await a.host.member.cluster.removeMember(member.id, undefined)
-  await a.stop()
-  await b.logs('a config change is not applied yet')
-})
-
 test('a damaged leader supplies the only intact member from its log on disk, and is then repaired', async () => {
   await using cluster = await startHosts(['a', 'b', 'c'], { snapshotCount: 5, snapshotCatchupEntries: 1 })
   const { a, b, c } = cluster

@@ -10,9 +10,9 @@ import { backOffMs } from '../../../base/back-off.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { isEmpty } from '../history/evidence.ts'
 import type { Member } from '../member.ts'
 import type { PeerStreamMessage } from '../peers/peer-stream-codec.ts'
-import { isEmpty } from '../history/evidence.ts'
 
 const firstRetryMs = 50
 const maxRetryMs = 1_000

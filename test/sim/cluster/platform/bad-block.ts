@@ -13,7 +13,7 @@ export const badTableName = tableName(13)
 export const badBlockFault = `block checksum mismatch in ${badTableName}`
 
 export function readFailure(): Error {
-  return Object.assign(new Error('EIO: i/o error, read'), { code: 'EIO' })
+  return Object.assign(new Error('EIO: i/o error, read'), { code: 'EIO', syscall: 'read' })
 }
 
 export interface BadBlock {

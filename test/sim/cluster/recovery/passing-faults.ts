@@ -50,6 +50,7 @@ async function failReads({ world, load, random }: Context): Promise<void> {
   await Promise.race([load.compare(key), world.outside.sleep(300)])
   for (const { drive } of failing) drive.hasReadErrors = true
   for (const machine of failing) if (random.chance(0.2)) startScrub(world, machine)
+  if (random.chance(0.3)) random.pick(failing).crash('kill', 'and starts while its log may be unreadable')
   await Promise.all([...failing.map((at) => load.get(key, at)), world.outside.sleep(random.pick([100, 2_000, 8_000]))])
   for (const { drive } of failing) drive.hasReadErrors = false
   world.runLog.note('reads succeed again')
