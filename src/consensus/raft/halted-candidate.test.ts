@@ -20,7 +20,15 @@ for (const { name, halted = true, changes = 1, slots = [], role } of [
     const change = (_: unknown, i: number): Entry => ({ index: 2 + i, term: 1, type: 'confChangeV2', data: noData })
     storage.append(Array.from({ length: changes }, change))
     storage.setHardState({ term: 1, vote: 0n, commit: 2 })
-    const node = new RawNode({ id: 1n, electionTicks: 10, heartbeatTicks: 1, random: () => 0, storage, applied: 1 })
+    const node = new RawNode({
+      id: 1n,
+      electionTicks: 10,
+      heartbeatTicks: 1,
+      random: () => 0,
+      storage,
+      applied: 1,
+      preVote: false,
+    })
     node.setHalted(halted)
     node.campaign()
     for (const from of [2n, 3n]) node.step(newMessage({ type: 'MsgVoteResp', from, to: 1n, term: 2, slots }))
