@@ -33,6 +33,7 @@ const doctor = 'operations/doctor'
 const keyFiles = 'operations/key-files'
 const access = 'operations/access'
 const backup = 'operations/backup'
+const lineage = 'operations/lineage'
 const retention = 'operations/retention'
 const follower = 'operations/follower'
 const archive = 'operations/archive'
@@ -78,11 +79,12 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // A declaration is validated by the rules that the members apply.
   [access]: [keyFiles, 'state/auth', 'state/quota', commandLine],
   [backup]: [commandLine, io],
-  [retention]: ['client', backup, etcdDatabase, mvcc, engine, commandLine],
+  [lineage]: [cluster, mvcc],
+  [retention]: ['client', backup, lineage, etcdDatabase, mvcc, engine, commandLine],
   [follower]: ['client', backup, scraping, etcdDatabase, mvcc, io],
-  // The archive reads and writes etcd's snapshot files, whose rows are MVCC's. Retention recognizes a restored cluster.
-  [archive]: ['client', backup, retention, follower, etcdDatabase, mvcc, etcdFiles, engine, commandLine, io, telemetry],
-  [latest]: [archive, backup, retention, mvcc, io, telemetry],
+  // The archive reads and writes etcd's snapshot files, whose rows are MVCC's.
+  [archive]: ['client', backup, lineage, follower, etcdDatabase, mvcc, etcdFiles, engine, commandLine, io, telemetry],
+  [latest]: [archive, backup, lineage, retention, mvcc, io, telemetry],
   // The interface to the member uses the state's result and event types.
   [api]: [mvcc, 'state/quota', telemetry],
   // `GODEBUG=http2debug=2` prints header fields in Go's format.
@@ -121,7 +123,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     mvcc,
     ...[config, member, 'server/regions', 'server/replica', 'server/managed', 'server/tls-policy'],
     ...[api, rpc, http, 'protocols/activity', 'protocols/console', 'protocols/stores'],
-    ...['client', archive, backup, latest, follower, peer, 'state/auth', cluster, etcdDatabase],
+    ...['client', archive, backup, latest, lineage, follower, peer, 'state/auth', cluster, etcdDatabase],
     // The keys of JWTs are PEM files.
     tls,
     ...[commandLine, io, podConventions, telemetry, processSetup],
@@ -185,7 +187,7 @@ const memberOrder = [
 ]
 
 /** These modules perform no I/O and read no clock, so the simulator can run them deterministically. */
-const deterministic = ['base', 'resources', raft, mvcc, 'state/lease', 'state/auth', cluster, 'state/quota']
+const deterministic = ['base', 'resources', raft, mvcc, 'state/lease', 'state/auth', cluster, 'state/quota', lineage]
 
 function listFiles(directory: string): string[] {
   return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {

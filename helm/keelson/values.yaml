@@ -202,6 +202,7 @@ backup:
 # Initializes a new cluster from a backup. Existing data is never overwritten.
 restore:
   from: '' # latest (the newest backup in backup.target), s3://BUCKET/KEY (see backup.s3), or /backup/FILE
+  source: '' # NAMESPACE/NAME or s3://BUCKET/PATH/NAME: another release, whose backups `latest` only reads
   identitySecret: '' # key `identity`: the age private key, if the backup is encrypted
   toTime: '' # 2026-12-17T14:05:00Z or latest, if `from` is an archive or latest
   existingClaim: '' # holds that file and is readable from all nodes; defaults to the backup claim

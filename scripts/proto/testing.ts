@@ -25,6 +25,7 @@ import * as diagnostics from '../../src/generated/keelson/diagnostics.ts'
 import * as etcdFiles from '../../src/generated/keelson/etcd_files.ts'
 import * as explorer from '../../src/generated/keelson/explorer.ts'
 import * as lifecycle from '../../src/generated/keelson/lifecycle.ts'
+import * as origin from '../../src/generated/keelson/origin.ts'
 import * as peer from '../../src/generated/keelson/peer.ts'
 import * as quota from '../../src/generated/keelson/quota.ts'
 import * as raft from '../../src/generated/keelson/raft.ts'
@@ -54,6 +55,7 @@ const modules = [
   clients,
   diagnostics,
   etcdFiles,
+  origin,
   peer,
   lifecycle,
   raft,

@@ -266,3 +266,13 @@ test('restore.identitySecret alone provides the key for a restore in place, and 
   assert.match(member, /"name":"restore-identity","secret":\{"optional":true,"secretName":"key"/)
   assert.doesNotMatch(member, /--restore/)
 })
+
+test('restore.source is searched by the members, and never written', { skip }, async () => {
+  const s3 = 'restore.from=latest,backup.target=s3,backup.s3.bucket=b'
+  const { member, backup, archive } = await renderBackupPods(s3, 'restore.source=shop/store')
+  for (const text of ['s3://b/shop/store-{time}.db', 's3://b/shop/store-archive', '--restore-required'])
+    assert.ok(member.includes(text), text)
+  assert.doesNotMatch(backup + archive, /shop/)
+  await assert.rejects(renderBackupPods(s3, 'restore.source=s3://b/keelson/keelson'), /is only read/)
+  await assert.rejects(renderBackupPods('restore.from=latest,restore.source=shop/store'), /in another namespace/)
+})

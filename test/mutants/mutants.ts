@@ -2,6 +2,7 @@
  * Small faults that the unit tests must detect: a missing sync, a lagging position, a count that is not reduced, a lost
  * wake-up, a mistaken boundary, or a stale result that replaces newer state.
  */
+import { backupMutants } from './backups.ts'
 import { type Mutant, mutate } from './mutate.ts'
 import { placementMutants } from './placement.ts'
 import { podMutants } from './pod.ts'
@@ -15,6 +16,7 @@ function chunkIdWithout(field: string): [find: string, put: string] {
 
 export const mutants: readonly Mutant[] = [
   ...placementMutants,
+  ...backupMutants,
   ...recoveryMutants,
   ...restoreMutants,
   ...sickMemberMutants,
@@ -57,9 +59,9 @@ export const mutants: readonly Mutant[] = [
     'a deletion follows a partial comparison': ['mayDelete ? undefined : countedRows', 'countedRows'],
     'a deletion after denials follows a partial comparison': ['(mayDelete ? await', '(true ? await'],
     'an unreadable snapshot is deleted': ['signal.throwIfAborted()', 'return undefined'],
-    'an unreadable snapshot is counted': ['if (kept === undefined) count++', 'if (++count && !kept) continue'],
-    'one snapshot too few is kept': ['let count = 1', 'let count = 2'],
-    'the oldest snapshots are kept': ['names.pop()', 'names.shift()'],
+    'an unreadable snapshot is counted': ['else yield kept', 'else counted.push(snapshot.name)'],
+    'one snapshot too few is kept': ['counted = [newest]', 'counted = [newest, newest]'],
+    'the oldest snapshots are kept': ['older.pop()', 'older.shift()'],
     'the new snapshot is deleted': ['name !== newest', 'true'],
   }),
   ...mutate('server/member/background/log-truncator.ts', {

@@ -87,9 +87,9 @@ export const rows = [
   },
   { paths: ['src/server/salvage/'], tests: below('test/e2e', 'recovery/salvage', 'upgrade/upgrade-salvage') },
   {
-    paths: below('src/operations', 'archive/', 'backup/', 'latest/', 'retention/'),
+    paths: below('src/operations', 'archive/', 'backup/', 'latest/', 'lineage/', 'retention/'),
     features: ['backup'],
-    tests: ['src/operations/'],
+    tests: ['src/operations/', 'test/sim/backups/'],
   },
   {
     paths: ['src/operations/access/', 'src/operations/key-files/'],

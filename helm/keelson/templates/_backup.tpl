@@ -66,6 +66,17 @@ What a pod needs to reach S3, as a JSON object with `env`, `envFrom` and `volume
 {{- include "keelson.clientPod" $pod }}
 {{- end }}
 
+{{/* Like keelson.backupPrefix, for the backups that `restore.from: latest` searches: this release's, or those of restore.source. */}}
+{{- define "keelson.restorePrefix" -}}
+{{- $source := default "" .root.Values.restore.source -}}
+{{- $backup := .root.Values.backup -}}
+{{- if not $source }}{{ include "keelson.backupPrefix" . }}
+{{- else if hasPrefix "s3://" $source }}{{ $source }}
+{{- else if eq $backup.target "s3" }}s3://{{ $backup.s3.bucket }}/{{ $backup.s3.prefix }}{{ $source }}
+{{- else }}{{ .directory }}/{{ base $source }}
+{{- end -}}
+{{- end }}
+
 {{/*
 The claims that `restore.from: latest` searches, as a JSON object with the optional keys `backup` and `archive`. A claim outlives the
 value that created it, and may then still hold the newest data. `isExclusive` is set if the claim is known to attach to only one node.
@@ -73,12 +84,13 @@ value that created it, and may then still hold the newest data. `isExclusive` is
 {{- define "keelson.latestClaims" -}}
 {{- $claims := dict -}}
 {{- $backup := .Values.backup -}}
-{{- if and (eq (toString .Values.restore.from) "latest") (ne $backup.target "s3") -}}
+{{- $source := default "" .Values.restore.source -}}
+{{- if and (eq (toString .Values.restore.from) "latest") (ne $backup.target "s3") (not (hasPrefix "s3://" $source)) -}}
 {{- range $kind, $isEnabled := dict "backup" $backup.enabled "archive" ($backup.archive).enabled -}}
 {{- $given := ternary (default $backup.existingClaim $.Values.restore.existingClaim) "" (eq $kind "backup") -}}
-{{- $name := default (printf "%s-%s" (include "keelson.fullname" $) $kind) $given -}}
+{{- $name := default (printf "%s-%s" (base (default (include "keelson.fullname" $) $source)) $kind) $given -}}
 {{- $live := lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $name -}}
-{{- if or $given $isEnabled $live -}}
+{{- if or $given $live (and $isEnabled (or (not $source) (eq $kind "backup"))) -}}
 {{- $isShared := or $given (has "ReadWriteMany" (dig "spec" "accessModes" $backup.accessModes $live)) -}}
 {{- $_ := set $claims $kind (dict "name" $name "isExclusive" (not $isShared)) -}}
 {{- end -}}
@@ -91,15 +103,18 @@ value that created it, and may then still hold the newest data. `isExclusive` is
 {{- define "keelson.restoreAccess" -}}
 {{- $restore := .Values.restore -}}
 {{- $from := default "" $restore.from -}}
-{{- $searchesS3 := and (eq $from "latest") (eq .Values.backup.target "s3") -}}
+{{- $searchesS3 := and (eq $from "latest") (hasPrefix "s3://" (include "keelson.restorePrefix" (dict "root" . "directory" ""))) -}}
 {{- $claims := include "keelson.latestClaims" . | fromJson -}}
 {{- $flags := dict -}}
 {{- $volumes := list -}}
 {{- with $from }}{{ $_ := set $flags "restore-from" . }}{{ end -}}
 {{- with $restore.toTime }}{{ $_ := set $flags "restore-to-time" . }}{{ end -}}
-{{- if or $searchesS3 $claims.backup }}{{ $_ := set $flags "restore-snapshots" (include "keelson.snapshotPattern" .) }}{{ end -}}
+{{- if and $restore.source (eq $from "latest") }}{{ $_ := set $flags "restore-required" "true" }}{{ end -}}
+{{- if or $searchesS3 $claims.backup -}}
+{{- $_ := set $flags "restore-snapshots" (printf "%s-{time}.db" (include "keelson.restorePrefix" (dict "root" . "directory" "/backup"))) -}}
+{{- end -}}
 {{- if or $searchesS3 $claims.archive -}}
-{{- $_ := set $flags "restore-archive" (printf "%s-archive" (include "keelson.backupPrefix" (dict "root" . "directory" "/archive"))) -}}
+{{- $_ := set $flags "restore-archive" (printf "%s-archive" (include "keelson.restorePrefix" (dict "root" . "directory" "/archive"))) -}}
 {{- end -}}
 {{- range $kind, $claim := $claims -}}
 {{- /* Only the mount is read-only, because a new volume that is attached read-only cannot be formatted. */ -}}
@@ -127,6 +142,17 @@ value that created it, and may then still hold the newest data. `isExclusive` is
 {{- end }}
 
 {{- define "keelson.checkLatest" -}}
+{{- with .Values.restore.source -}}
+{{- $where := dict "root" $ "directory" "/backup" -}}
+{{- $prefix := include "keelson.restorePrefix" $where -}}
+{{- if not $.Values.restore.from -}}
+{{- fail (printf "restore.source=%s needs restore.from=latest" .) -}}
+{{- else if and (hasPrefix "/" $prefix) (ne (dir .) $.Release.Namespace) (not $.Values.restore.existingClaim) -}}
+{{- fail (printf "restore.source=%s is in another namespace, whose volumes this release cannot mount: use backup.target=s3, or name a copy of its backup volume in restore.existingClaim" .) -}}
+{{- else if and (eq $prefix (include "keelson.backupPrefix" $where)) (or (hasPrefix "s3://" $prefix) (not $.Values.restore.existingClaim)) (or $.Values.backup.enabled ($.Values.backup.archive).enabled) -}}
+{{- fail (printf "restore.source=%s is only read, but this release would save its backups there: choose another namespace or name, or give restore.source as s3://BUCKET/PATH/NAME and change backup.s3.prefix" .) -}}
+{{- end -}}
+{{- end -}}
 {{- if eq (toString .Values.restore.from) "latest" -}}
 {{- $flags := (include "keelson.restoreAccess" . | fromJson).flags -}}
 {{- if not (hasKey $flags "restore-archive") -}}

@@ -1,4 +1,15 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
+
+import {
+  createOrigin,
+  fromJsonOrigin,
+  Origin,
+  type OriginInit,
+  readOrigin,
+  sizeOrigin,
+  toJsonOrigin,
+  writeOrigin,
+} from '../keelson/origin.ts'
 import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
@@ -798,8 +809,15 @@ export function fromJsonDowngradeVersionTestRequest(json: unknown, depth = 0): D
   }
 }
 
-export type StatusRequest = Readonly<Record<string, never>>
-export type StatusRequestInit = StatusRequest
+export interface StatusRequest {
+  /** A Keelson extension. */
+  readonly withOrigin: boolean
+}
+
+/** To be encoded: what is missing has its default. */
+export interface StatusRequestInit {
+  readonly withOrigin?: boolean | undefined
+}
 
 export const StatusRequest: Codec<StatusRequest, StatusRequestInit> = {
   typeName: 'etcdserverpb.StatusRequest',
@@ -831,30 +849,60 @@ export const StatusRequest: Codec<StatusRequest, StatusRequestInit> = {
   fromJson: (json) => fromJsonStatusRequest(json),
 }
 
-export function sizeStatusRequest(_: StatusRequestInit): number {
-  return 0
+export function sizeStatusRequest(m: StatusRequestInit): number {
+  let bytes = 0
+  if (m.withOrigin !== undefined && m.withOrigin) {
+    bytes += 2 + 1
+  }
+  return bytes
 }
 
-export function writeStatusRequest(_: StatusRequestInit, _buffer: Buffer, at: number): number {
+export function writeStatusRequest(m: StatusRequestInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.withOrigin !== undefined && m.withOrigin) {
+    buffer[at++] = 192
+    buffer[at++] = 62
+    at = writeBool(buffer, at, m.withOrigin)
+  }
   return at
 }
 
-export function readStatusRequest(r: Reader, _earlier?: StatusRequest): StatusRequest {
-  while (r.position < r.end) r.skip(r.tag(), 'etcdserverpb.StatusRequest', {})
-  return {}
+const fieldsOfStatusRequest: FieldNames = { 1000: 'withOrigin' }
+
+export function readStatusRequest(r: Reader): StatusRequest {
+  let withOrigin: boolean = false
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 8000:
+        withOrigin = r.bool()
+        break
+      default:
+        r.skip(tag, 'etcdserverpb.StatusRequest', fieldsOfStatusRequest)
+    }
+  }
+  return { withOrigin }
 }
 
-export function createStatusRequest(_?: StatusRequestInit): StatusRequest {
-  return {}
+export function createStatusRequest(init?: StatusRequestInit): StatusRequest {
+  return {
+    withOrigin: init?.withOrigin ?? false,
+  }
 }
 
-export function toJsonStatusRequest(_: StatusRequestInit, _lists?: ListsToJson): JsonObject {
-  return {}
+export function toJsonStatusRequest(m: StatusRequestInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.withOrigin !== undefined && m.withOrigin) json['withOrigin'] = m.withOrigin
+  return json
 }
 
 export function fromJsonStatusRequest(json: unknown, depth = 0): StatusRequest {
-  fromObject(json, 'etcdserverpb.StatusRequest', depth)
-  return {}
+  const from = fromObject(json, 'etcdserverpb.StatusRequest', depth)
+
+  return {
+    withOrigin: fromBool(pick(from, 'withOrigin', 'withOrigin'), 'etcdserverpb.StatusRequest.withOrigin'),
+  }
 }
 
 export interface StatusResponse {
@@ -879,6 +927,8 @@ export interface StatusResponse {
   readonly downgradeInfo: DowngradeInfo | undefined
   /** A Keelson extension. Absent without `--enable-fast-path`. */
   readonly fastPath: FastPathStatus | undefined
+  /** A Keelson extension. Absent without `withOrigin`. */
+  readonly origin: Origin | undefined
 }
 
 /** To be encoded: what is missing has its default. */
@@ -897,6 +947,7 @@ export interface StatusResponseInit {
   readonly dbSizeQuota?: number | undefined
   readonly downgradeInfo?: DowngradeInfoInit | undefined
   readonly fastPath?: FastPathStatusInit | undefined
+  readonly origin?: OriginInit | undefined
 }
 
 export const StatusResponse: Codec<StatusResponse, StatusResponseInit> = {
@@ -975,6 +1026,9 @@ export function sizeStatusResponse(m: StatusResponseInit): number {
   if (m.fastPath !== undefined) {
     bytes += 2 + keep(reserve(), sizeFastPathStatus(m.fastPath))
   }
+  if (m.origin !== undefined) {
+    bytes += 2 + keep(reserve(), sizeOrigin(m.origin))
+  }
   return bytes
 }
 
@@ -1042,6 +1096,12 @@ export function writeStatusResponse(m: StatusResponseInit, buffer: Buffer, start
     at = writeKept(buffer, at)
     at = writeFastPathStatus(m.fastPath, buffer, at)
   }
+  if (m.origin !== undefined) {
+    buffer[at++] = 146
+    buffer[at++] = 63
+    at = writeKept(buffer, at)
+    at = writeOrigin(m.origin, buffer, at)
+  }
   return at
 }
 
@@ -1060,6 +1120,7 @@ const fieldsOfStatusResponse: FieldNames = {
   12: 'dbSizeQuota',
   13: 'downgradeInfo',
   1000: 'fastPath',
+  1010: 'origin',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -1078,6 +1139,7 @@ export function readStatusResponse(r: Reader, earlier?: StatusResponse): StatusR
   let dbSizeQuota: number = 0
   let downgradeInfo: DowngradeInfo | undefined
   let fastPath: FastPathStatus | undefined
+  let origin: Origin | undefined
   if (earlier !== undefined) {
     header = earlier.header
     version = earlier.version
@@ -1092,6 +1154,7 @@ export function readStatusResponse(r: Reader, earlier?: StatusResponse): StatusR
     dbSizeQuota = earlier.dbSizeQuota
     downgradeInfo = earlier.downgradeInfo
     fastPath = earlier.fastPath
+    origin = earlier.origin
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1147,6 +1210,12 @@ export function readStatusResponse(r: Reader, earlier?: StatusResponse): StatusR
         r.leave(outer)
         break
       }
+      case 8082: {
+        const outer = r.enter()
+        origin = readOrigin(r, origin)
+        r.leave(outer)
+        break
+      }
       default:
         r.skip(tag, 'etcdserverpb.StatusResponse', fieldsOfStatusResponse)
     }
@@ -1166,6 +1235,7 @@ export function readStatusResponse(r: Reader, earlier?: StatusResponse): StatusR
     dbSizeQuota,
     downgradeInfo,
     fastPath,
+    origin,
   }
 }
 
@@ -1185,6 +1255,7 @@ export function createStatusResponse(init?: StatusResponseInit): StatusResponse 
     dbSizeQuota: init?.dbSizeQuota ?? 0,
     downgradeInfo: init?.downgradeInfo === undefined ? undefined : createDowngradeInfo(init.downgradeInfo),
     fastPath: init?.fastPath === undefined ? undefined : createFastPathStatus(init.fastPath),
+    origin: init?.origin === undefined ? undefined : createOrigin(init.origin),
   }
 }
 
@@ -1205,6 +1276,7 @@ export function toJsonStatusResponse(m: StatusResponseInit, lists: ListsToJson =
   if (m.dbSizeQuota !== undefined && m.dbSizeQuota !== 0) json['dbSizeQuota'] = String(m.dbSizeQuota)
   if (m.downgradeInfo !== undefined) json['downgradeInfo'] = toJsonDowngradeInfo(m.downgradeInfo, lists)
   if (m.fastPath !== undefined) json['fastPath'] = toJsonFastPathStatus(m.fastPath, lists)
+  if (m.origin !== undefined) json['origin'] = toJsonOrigin(m.origin, lists)
   return json
 }
 
@@ -1234,6 +1306,7 @@ export function fromJsonStatusResponse(json: unknown, depth = 0): StatusResponse
       fromJsonDowngradeInfo(value, depth + 1),
     ),
     fastPath: optional(pick(from, 'fastPath', 'fastPath'), (value) => fromJsonFastPathStatus(value, depth + 1)),
+    origin: optional(pick(from, 'origin', 'origin'), (value) => fromJsonOrigin(value, depth + 1)),
   }
 }
 

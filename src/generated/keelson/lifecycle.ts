@@ -63,6 +63,16 @@ import {
   writeUtf8,
 } from '../runtime/writer.ts'
 import {
+  createOrigin,
+  fromJsonOrigin,
+  Origin,
+  type OriginInit,
+  readOrigin,
+  sizeOrigin,
+  toJsonOrigin,
+  writeOrigin,
+} from './origin.ts'
+import {
   createQuota,
   fromJsonQuota,
   Quota,
@@ -372,6 +382,7 @@ export interface LifecycleStatusResponse {
   readonly stagedRestores: readonly string[]
   /** The pod's `--restore-from`. */
   readonly restoreFrom: string
+  readonly origin: Origin | undefined
 }
 
 /** To be encoded: what is missing has its default. */
@@ -399,6 +410,7 @@ export interface LifecycleStatusResponseInit {
   readonly needsNewerLeader?: boolean | undefined
   readonly stagedRestores?: readonly string[] | undefined
   readonly restoreFrom?: string | undefined
+  readonly origin?: OriginInit | undefined
 }
 
 export const LifecycleStatusResponse: Codec<LifecycleStatusResponse, LifecycleStatusResponseInit> = {
@@ -513,6 +525,9 @@ export function sizeLifecycleStatusResponse(m: LifecycleStatusResponseInit): num
     let packed = 0
     for (const item of m.successors) packed += sizeBigint(item)
     bytes += 2 + keep(place, packed)
+  }
+  if (m.origin !== undefined) {
+    bytes += 2 + keep(reserve(), sizeOrigin(m.origin))
   }
   return bytes
 }
@@ -629,6 +644,12 @@ export function writeLifecycleStatusResponse(m: LifecycleStatusResponseInit, buf
     at = writeKept(buffer, at)
     for (const item of m.successors) at = writeBigint(buffer, at, item)
   }
+  if (m.origin !== undefined) {
+    buffer[at++] = 194
+    buffer[at++] = 2
+    at = writeKept(buffer, at)
+    at = writeOrigin(m.origin, buffer, at)
+  }
   return at
 }
 
@@ -656,6 +677,7 @@ const fieldsOfLifecycleStatusResponse: FieldNames = {
   21: 'staged_restores',
   22: 'restore_from',
   30: 'successors',
+  40: 'origin',
 }
 
 export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse {
@@ -682,6 +704,7 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
   let needsNewerLeader: boolean = false
   const stagedRestores: string[] = []
   let restoreFrom: string = ''
+  let origin: Origin | undefined
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -773,6 +796,12 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
         r.leave(outer)
         break
       }
+      case 322: {
+        const outer = r.enter()
+        origin = readOrigin(r, origin)
+        r.leave(outer)
+        break
+      }
       default:
         r.skip(tag, 'keelson.lifecycle.LifecycleStatusResponse', fieldsOfLifecycleStatusResponse)
     }
@@ -801,6 +830,7 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
     needsNewerLeader,
     stagedRestores,
     restoreFrom,
+    origin,
   }
 }
 
@@ -829,6 +859,7 @@ export function createLifecycleStatusResponse(init?: LifecycleStatusResponseInit
     needsNewerLeader: init?.needsNewerLeader ?? false,
     stagedRestores: [...(init?.stagedRestores ?? [])],
     restoreFrom: init?.restoreFrom ?? '',
+    origin: init?.origin === undefined ? undefined : createOrigin(init.origin),
   }
 }
 
@@ -864,6 +895,7 @@ export function toJsonLifecycleStatusResponse(
   if (m.stagedRestores !== undefined && m.stagedRestores.length > 0)
     json['staged_restores'] = m.stagedRestores.map((item) => item)
   if (m.restoreFrom !== undefined && m.restoreFrom !== '') json['restore_from'] = m.restoreFrom
+  if (m.origin !== undefined) json['origin'] = toJsonOrigin(m.origin, lists)
   return json
 }
 
@@ -937,6 +969,7 @@ export function fromJsonLifecycleStatusResponse(json: unknown, depth = 0): Lifec
       pick(from, 'restore_from', 'restoreFrom'),
       'keelson.lifecycle.LifecycleStatusResponse.restore_from',
     ),
+    origin: optional(pick(from, 'origin', 'origin'), (value) => fromJsonOrigin(value, depth + 1)),
   }
 }
 

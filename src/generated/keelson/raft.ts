@@ -252,6 +252,16 @@ import {
   writeUtf8,
 } from '../runtime/writer.ts'
 import {
+  createOriginAnnouncement,
+  fromJsonOriginAnnouncement,
+  OriginAnnouncement,
+  type OriginAnnouncementInit,
+  readOriginAnnouncement,
+  sizeOriginAnnouncement,
+  toJsonOriginAnnouncement,
+  writeOriginAnnouncement,
+} from './origin.ts'
+import {
   createQuotaPrepare,
   createQuotaRemoveRequest,
   createQuotaSetRequest,
@@ -2036,12 +2046,15 @@ export function fromJsonClusterVersionSetRequest(json: unknown, depth = 0): Clus
 export interface ClusterMemberAttrSetRequest {
   readonly memberId: bigint
   readonly memberAttributes: MemberAttributes | undefined
+  /** Releases before 0.6 ignore it. */
+  readonly originAnnouncement: OriginAnnouncement | undefined
 }
 
 /** To be encoded: what is missing has its default. */
 export interface ClusterMemberAttrSetRequestInit {
   readonly memberId?: bigint | undefined
   readonly memberAttributes?: MemberAttributesInit | undefined
+  readonly originAnnouncement?: OriginAnnouncementInit | undefined
 }
 
 export const ClusterMemberAttrSetRequest: Codec<ClusterMemberAttrSetRequest, ClusterMemberAttrSetRequestInit> = {
@@ -2082,6 +2095,9 @@ export function sizeClusterMemberAttrSetRequest(m: ClusterMemberAttrSetRequestIn
   if (m.memberAttributes !== undefined) {
     bytes += 1 + keep(reserve(), sizeMemberAttributes(m.memberAttributes))
   }
+  if (m.originAnnouncement !== undefined) {
+    bytes += 2 + keep(reserve(), sizeOriginAnnouncement(m.originAnnouncement))
+  }
   return bytes
 }
 
@@ -2100,10 +2116,20 @@ export function writeClusterMemberAttrSetRequest(
     at = writeKept(buffer, at)
     at = writeMemberAttributes(m.memberAttributes, buffer, at)
   }
+  if (m.originAnnouncement !== undefined) {
+    buffer[at++] = 162
+    buffer[at++] = 6
+    at = writeKept(buffer, at)
+    at = writeOriginAnnouncement(m.originAnnouncement, buffer, at)
+  }
   return at
 }
 
-const fieldsOfClusterMemberAttrSetRequest: FieldNames = { 1: 'member_ID', 2: 'member_attributes' }
+const fieldsOfClusterMemberAttrSetRequest: FieldNames = {
+  1: 'member_ID',
+  2: 'member_attributes',
+  100: 'origin_announcement',
+}
 
 /** A field that comes twice continues the message that came first: `earlier`. */
 export function readClusterMemberAttrSetRequest(
@@ -2112,9 +2138,11 @@ export function readClusterMemberAttrSetRequest(
 ): ClusterMemberAttrSetRequest {
   let memberId: bigint = 0n
   let memberAttributes: MemberAttributes | undefined
+  let originAnnouncement: OriginAnnouncement | undefined
   if (earlier !== undefined) {
     memberId = earlier.memberId
     memberAttributes = earlier.memberAttributes
+    originAnnouncement = earlier.originAnnouncement
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -2128,17 +2156,25 @@ export function readClusterMemberAttrSetRequest(
         r.leave(outer)
         break
       }
+      case 802: {
+        const outer = r.enter()
+        originAnnouncement = readOriginAnnouncement(r, originAnnouncement)
+        r.leave(outer)
+        break
+      }
       default:
         r.skip(tag, 'keelson.raft.ClusterMemberAttrSetRequest', fieldsOfClusterMemberAttrSetRequest)
     }
   }
-  return { memberId, memberAttributes }
+  return { memberId, memberAttributes, originAnnouncement }
 }
 
 export function createClusterMemberAttrSetRequest(init?: ClusterMemberAttrSetRequestInit): ClusterMemberAttrSetRequest {
   return {
     memberId: init?.memberId ?? 0n,
     memberAttributes: init?.memberAttributes === undefined ? undefined : createMemberAttributes(init.memberAttributes),
+    originAnnouncement:
+      init?.originAnnouncement === undefined ? undefined : createOriginAnnouncement(init.originAnnouncement),
   }
 }
 
@@ -2149,6 +2185,8 @@ export function toJsonClusterMemberAttrSetRequest(
   const json: JsonObject = {}
   if (m.memberId !== undefined && m.memberId !== 0n) json['member_ID'] = String(m.memberId)
   if (m.memberAttributes !== undefined) json['member_attributes'] = toJsonMemberAttributes(m.memberAttributes, lists)
+  if (m.originAnnouncement !== undefined)
+    json['origin_announcement'] = toJsonOriginAnnouncement(m.originAnnouncement, lists)
   return json
 }
 
@@ -2159,6 +2197,9 @@ export function fromJsonClusterMemberAttrSetRequest(json: unknown, depth = 0): C
     memberId: fromUint64(pick(from, 'member_ID', 'memberID'), 'keelson.raft.ClusterMemberAttrSetRequest.member_ID'),
     memberAttributes: optional(pick(from, 'member_attributes', 'memberAttributes'), (value) =>
       fromJsonMemberAttributes(value, depth + 1),
+    ),
+    originAnnouncement: optional(pick(from, 'origin_announcement', 'originAnnouncement'), (value) =>
+      fromJsonOriginAnnouncement(value, depth + 1),
     ),
   }
 }

@@ -2211,12 +2211,15 @@ export interface ReplicaStateChange {
   readonly state: ReplicaState | undefined
   /** Records the current revision as the promoted revision, then skips this many revisions and marks them as compacted. */
   readonly skipRevisions: number
+  /** The leader's time, which the origin records for a promotion. */
+  readonly timeMs: number
 }
 
 /** To be encoded: what is missing has its default. */
 export interface ReplicaStateChangeInit {
   readonly state?: ReplicaStateInit | undefined
   readonly skipRevisions?: number | undefined
+  readonly timeMs?: number | undefined
 }
 
 export const ReplicaStateChange: Codec<ReplicaStateChange, ReplicaStateChangeInit> = {
@@ -2257,6 +2260,9 @@ export function sizeReplicaStateChange(m: ReplicaStateChangeInit): number {
   if (m.skipRevisions !== undefined && m.skipRevisions !== 0) {
     bytes += 1 + sizeNumber(m.skipRevisions)
   }
+  if (m.timeMs !== undefined && m.timeMs !== 0) {
+    bytes += 1 + sizeNumber(m.timeMs)
+  }
   return bytes
 }
 
@@ -2271,18 +2277,24 @@ export function writeReplicaStateChange(m: ReplicaStateChangeInit, buffer: Buffe
     buffer[at++] = 16
     at = writeNumber(buffer, at, m.skipRevisions)
   }
+  if (m.timeMs !== undefined && m.timeMs !== 0) {
+    buffer[at++] = 24
+    at = writeNumber(buffer, at, m.timeMs)
+  }
   return at
 }
 
-const fieldsOfReplicaStateChange: FieldNames = { 1: 'state', 2: 'skip_revisions' }
+const fieldsOfReplicaStateChange: FieldNames = { 1: 'state', 2: 'skip_revisions', 3: 'time_ms' }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
 export function readReplicaStateChange(r: Reader, earlier?: ReplicaStateChange): ReplicaStateChange {
   let state: ReplicaState | undefined
   let skipRevisions: number = 0
+  let timeMs: number = 0
   if (earlier !== undefined) {
     state = earlier.state
     skipRevisions = earlier.skipRevisions
+    timeMs = earlier.timeMs
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -2296,17 +2308,21 @@ export function readReplicaStateChange(r: Reader, earlier?: ReplicaStateChange):
       case 16:
         skipRevisions = r.int64Number()
         break
+      case 24:
+        timeMs = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.replica.ReplicaStateChange', fieldsOfReplicaStateChange)
     }
   }
-  return { state, skipRevisions }
+  return { state, skipRevisions, timeMs }
 }
 
 export function createReplicaStateChange(init?: ReplicaStateChangeInit): ReplicaStateChange {
   return {
     state: init?.state === undefined ? undefined : createReplicaState(init.state),
     skipRevisions: init?.skipRevisions ?? 0,
+    timeMs: init?.timeMs ?? 0,
   }
 }
 
@@ -2314,6 +2330,7 @@ export function toJsonReplicaStateChange(m: ReplicaStateChangeInit, lists: Lists
   const json: JsonObject = {}
   if (m.state !== undefined) json['state'] = toJsonReplicaState(m.state, lists)
   if (m.skipRevisions !== undefined && m.skipRevisions !== 0) json['skip_revisions'] = String(m.skipRevisions)
+  if (m.timeMs !== undefined && m.timeMs !== 0) json['time_ms'] = String(m.timeMs)
   return json
 }
 
@@ -2326,6 +2343,7 @@ export function fromJsonReplicaStateChange(json: unknown, depth = 0): ReplicaSta
       pick(from, 'skip_revisions', 'skipRevisions'),
       'keelson.replica.ReplicaStateChange.skip_revisions',
     ),
+    timeMs: fromInt64Number(pick(from, 'time_ms', 'timeMs'), 'keelson.replica.ReplicaStateChange.time_ms'),
   }
 }
 

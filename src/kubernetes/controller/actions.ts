@@ -145,6 +145,11 @@ export const noticeReasons = [
   'RestoreNotApplied',
   'PermitGranted',
   'ClusterForgotten',
+  'ClusterStartedEmpty',
+  'ClusterRestored',
+  'ClusterRecovered',
+  'ClusterCopied',
+  'ClusterPromoted',
   'ReplicasSet',
   'VolumeDeleted',
   'VolumeGrowing',
@@ -177,6 +182,7 @@ export const conditionTypes = [
   'SplitBrain',
   'VolumesSynced',
   'AccessSynced',
+  'Initialized',
   'Restoring',
 ] as const
 export type ConditionType = (typeof conditionTypes)[number]

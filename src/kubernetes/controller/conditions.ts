@@ -6,6 +6,7 @@
 
 import type { Condition, ConditionType, NoticeReason, Plan } from './actions.ts'
 import type { ObservedState } from './observed.ts'
+import { originNotice } from './origin.ts'
 import { volumeCondition } from './volumes.ts'
 
 const restoreReasons: readonly NoticeReason[] = ['RestoreRequested', 'Restoring', 'RestoreHeld', 'RestoreFailed']
@@ -51,6 +52,8 @@ export function computeConditions(
   add('Hibernated', hibernated, hibernated ? 'ReplicasZero' : 'Awake')
   add('Paused', set?.paused === true, set?.paused === true ? 'Annotation' : 'NotPaused')
   add('SplitBrain', splitBrain, splitBrain ? 'SeveralClusterIds' : 'OneClusterId', findMessage('SplitBrain'))
+  const origin = originNotice(observed)
+  if (origin !== undefined) add('Initialized', true, origin.reason, origin.message)
   const restore = notices.findLast(({ reason }) => restoreReasons.includes(reason))
   if (restore !== undefined) add('Restoring', restore.reason !== 'RestoreRequested', restore.reason, restore.message)
   return [...conditions, volumeCondition(observed, pods)]

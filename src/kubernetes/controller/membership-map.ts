@@ -13,6 +13,7 @@ export const metadataKeys = {
   recoverQuorum: 'keelson/recover-quorum',
   recoverQuorumConfirm: 'keelson/recover-quorum-confirm',
   clusterId: 'keelson/cluster-id',
+  origin: 'keelson/origin',
   membership: 'keelson/membership',
   volumeDeleted: 'keelson/volume-deleted',
   keptData: 'keelson/kept-data',

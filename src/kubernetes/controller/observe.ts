@@ -248,6 +248,7 @@ export class Observer {
       needsNewerLeader,
       stagedRestores,
       restoreFrom,
+      origin: response.origin,
       hasLeader: response.leader !== 0n,
       volumeId,
       clusterId,

@@ -6,6 +6,7 @@
  * memory, and these are reset when it restarts.
  */
 import type { MemberProgress } from '../../consensus/raft/quorum-guard.ts'
+import type { Origin } from '../../generated/keelson/origin.ts'
 import type { KubeClaim, PodProblem, VolumeSpec } from './kube.ts'
 
 export interface ObservedState {
@@ -165,6 +166,7 @@ export interface ObservedStatus {
   readonly hasLeader?: boolean
   /** The IDs of the restores whose snapshots are on the volume. */
   readonly stagedRestores?: readonly string[]
+  readonly origin?: Origin | undefined
   /** The pod's `--restore-from`. */
   readonly restoreFrom?: string
   readonly volumeId: string

@@ -18,6 +18,7 @@ import {
   withStatus,
 } from './membership-map.ts'
 import type { Observation } from './observe.ts'
+import { originNotice } from './origin.ts'
 import type { PodView } from './pod-state.ts'
 
 export interface ReporterOptions {
@@ -42,11 +43,15 @@ export class Reporter {
    * @throws errors from the API server
    */
   async reportReconcile(observation: Observation, plan: Plan): Promise<void> {
-    this.#reportNotices(plan.notices)
     const { kube, statefulSet } = this.#options
     const { set } = kube.cached()
+    // The annotation keeps a restarted controller from posting the event again.
+    const origin = originNotice(observation.observed)
+    const isNewOrigin = origin !== undefined && set?.annotations[metadataKeys.origin] !== origin.key
+    this.#reportNotices(isNewOrigin ? [...plan.notices, origin] : plan.notices)
     if (set === undefined || set.deleting) return
     const annotations: Record<string, string> = {}
+    if (isNewOrigin) annotations[metadataKeys.origin] = origin.key
     const line = summaryLine(statefulSet, plan)
     if (set.annotations[metadataKeys.membership] !== line) annotations[metadataKeys.membership] = line
     const { bootstrapRecord } = observation.observed

@@ -129,6 +129,10 @@ export class Archive {
     return new Archive(location, store, await readIdentities(identityFiles))
   }
 
+  subdirectory(name: string): Archive {
+    return new Archive(`${this.location}${name}/`, this.store, this.#identities)
+  }
+
   get isRemote(): boolean {
     return isS3(this.location)
   }

@@ -5,45 +5,41 @@
  * the store are retried without limit once the first requests have succeeded.
  */
 
-import { defined } from '../../base/assert.ts'
+import { assert, defined } from '../../base/assert.ts'
 import { backOffMs } from '../../base/back-off.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { AbortScope } from '../../client/background.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import { isOutOfSpace } from '../backup/snapshot-store.ts'
 import { retryWhileSlow } from '../follower/first-contact.ts'
-import { baseRequestName } from './archive.ts'
+import { HistoryCompacted, RevisionTooLarge } from '../follower/revision-stream.ts'
+import { isSameWriter, mayShareArchive } from '../lineage/lineage.ts'
+import type { Writer } from '../lineage/records.ts'
+import { type Archive, baseRequestName } from './archive.ts'
 import { type BaseOptions, saveBase } from './base.ts'
 import { requestPollMsMax } from './base-request.ts'
 import type { GenerationExtent } from './chain.ts'
 import { ArchiveInUse, ChainWriter, type StoredSegment, storeSegment } from './chain-writer.ts'
 import { ChangeFollower, HistoryBroken, type SourceAccess } from './follower.ts'
-import { OtherCluster, otherClusterError, readArchiveState, requireSilence } from './resume.ts'
+import { findOwnBranch, OtherCluster, otherClusterError } from './resume.ts'
 import { deleteUncommittedBases } from './retention.ts'
 import { compressRecords, encodeSegment, type SegmentHeader } from './segment.ts'
-import { isRestoredCluster, readStatus } from './source.ts'
+import { readStatus, readWriter } from './source.ts'
 import { checkStore } from './store-check.ts'
-import { Upkeep, type UpkeepOptions } from './upkeep.ts'
+import { Upkeep, type UpkeepOptions, type UpkeepScope } from './upkeep.ts'
 
 export interface ArchiverOptions extends SourceAccess, BaseOptions, UpkeepOptions {
   readonly segmentIntervalMs: number
   /** A new base is saved when the current base is this old. */
   readonly baseIntervalMs: number
-  /** The ID, in hex, of another cluster whose archive this archiver may continue. */
-  readonly takeOver?: string | undefined
-  /** Continues another cluster's archive if this cluster was restored, and keeps the other cluster's generations. */
-  readonly takeOverRestored?: boolean
   /** How long to retry at the start if no connection to the cluster can be made. */
   readonly waitForClusterMs?: number
-  /** How much later than `segmentIntervalMs` a running archiver is sure to have written a segment. Tests shorten it. */
-  readonly silenceMs?: number
   /** Stops the archiver, which first stores what it has received. */
   readonly signal: AbortSignal
 }
 
 /** An idle archiver writes an empty segment this often, so that recent times stay restorable. */
 const heartbeatMs = 60_000
-const defaultSilenceMs = heartbeatMs + 15_000
 const pollMs = 50
 const slowStoreMs = 10_000
 /** A generation that takes longer to verify is resumed meanwhile, because waiting risks a gap. */
@@ -58,7 +54,7 @@ interface OpenGeneration {
 }
 
 /** Why a generation ends. Only with `base` does the next generation follow without missing a revision. */
-type Ending = { readonly base: SegmentHeader } | 'gap' | 'damage' | 'new recipients'
+type Ending = { readonly base: SegmentHeader } | 'gap' | 'other history' | 'damage' | 'new recipients'
 
 export class Archiver {
   readonly totals = { baseSnapshots: 0, gaps: 0, failures: 0 }
@@ -72,21 +68,23 @@ export class Archiver {
   readonly #stopUpkeep: AbortScope
   readonly #upkeepTasks: Promise<void>[] = []
   #current: OpenGeneration | undefined
-  /** The cluster of the newest generation. */
-  #owner: string | undefined
-  /** The restored cluster that may continue the archive of `#owner`. */
-  #successor: string | undefined
+  /** The branch of `options.archive` that is written. */
+  #archive: Archive
+  /** Segment 0 of the newest generation. */
+  #owner: SegmentHeader | undefined
+  /** The cluster that was last found at the endpoints, and may write to the branch. */
+  #cluster: Writer | undefined
 
   constructor(options: ArchiverOptions) {
     this.options = options
     this.#stopUpkeep = new AbortScope(options.signal)
-    const expiringClusters = options.takeOverRestored
-      ? () => [this.#successor ?? this.#owner, options.takeOver]
-      : undefined
-    this.upkeep = new Upkeep(
-      { ...options, retention: { ...options.retention, expiringClusters } },
-      this.#stopUpkeep.signal,
-    )
+    this.#archive = options.archive
+    this.upkeep = new Upkeep(options, () => this.#scopeUpkeep(), this.#stopUpkeep.signal)
+  }
+
+  #scopeUpkeep(): UpkeepScope {
+    const cluster = defined(this.#cluster, 'nothing is deleted before the cluster is known')
+    return { archive: this.#archive, cluster }
   }
 
   /** The newest stored revision. */
@@ -134,24 +132,34 @@ export class Archiver {
       this.#upkeepTasks[index] = this.upkeep.deleteExpired(this.#nowMs())
       const ending = await this.#follow(current)
       const { writer } = current
-      if (ending === 'gap') await this.#recordGap()
+      const isGap = ending === 'gap' || ending === 'other history'
+      if (isGap) await this.#recordGap()
       writer.cutSegment({ sealed: true })
       await this.#flush(writer, signal)
       const id = writer.stored.generation + 1
       if (typeof ending === 'object') await this.#commit(ending.base)
-      else await this.#commit(await this.#saveBaseWithRetries(id, signal), ending === 'gap' ? undefined : writer.stored)
+      else {
+        const base = await this.#saveBaseWithRetries(id, signal)
+        await this.#commit(base, isGap ? undefined : writer.stored, ending === 'other history')
+      }
       await this.#upkeepTasks[index]
     }
   }
 
   /** Opens a generation. Changes nothing in an archive that the archiver may not write to. */
   async #start(): Promise<{ readonly done: Promise<void> }> {
-    const { archive, client, recipients = [], logger, signal } = this.options
-    const { clusterId } = await this.#retryWhileSlow(() => readStatus(client, signal))
-    await archive.createDirectory()
-    const { nextId, owner, newest, damage } = await readArchiveState(archive, recipients)
+    const { archive: root, client, logger, signal } = this.options
+    await this.#retryWhileSlow(() => readStatus(client, signal))
+    this.#cluster = await this.#retryWhileSlow(() => readWriter(client, signal))
+    await root.createDirectory()
+    const { archive, nextId, owner, newest, damage } = await findOwnBranch(root, this.#cluster, this.options)
+    this.#archive = archive
     this.#owner = owner
-    await this.#retryWhileSlow(() => this.#checkOwner(clusterId, signal))
+    if (archive !== root) {
+      logger.info("writing to a branch, next to another cluster's generations", { location: archive.location })
+      await archive.createDirectory()
+      if (owner === undefined) this.#countGap()
+    }
     await this.#retryAfterFreeingSpace(() => checkStore(archive, logger))
     this.upkeep.reportDamage(damage)
     if (newest !== undefined && damage.length === 0 && !newest.last.sealed) return this.#resume(newest)
@@ -160,31 +168,30 @@ export class Archiver {
     return { done: Promise.resolve() }
   }
 
-  /** @throws OtherCluster unless that cluster may write to the archive */
-  async #checkOwner(clusterId: string, signal: AbortSignal): Promise<void> {
-    const { archive, client, takeOver, takeOverRestored, segmentIntervalMs, logger } = this.options
+  /**
+   * A cluster that appears at the endpoints continues this branch. That displaces no archiver, because this one was the owner's.
+   * @throws OtherCluster unless that cluster may write to the archive
+   */
+  #admit(cluster: Writer): void {
     const owner = this.#owner
-    if (owner === undefined || owner === clusterId || owner === takeOver || clusterId === this.#successor) return
-    if (!takeOverRestored || !(await isRestoredCluster(client, clusterId, signal)))
-      throw otherClusterError(archive, owner, clusterId)
-    // A starting archiver may belong to a second site, which was restored from the backups of a cluster that still runs.
-    if (this.#current === undefined) {
-      const waitMs = segmentIntervalMs + (this.options.silenceMs ?? defaultSilenceMs)
-      logger.info('the archive belongs to another cluster; waiting to see that its archiver has stopped', {
-        owner,
-        waitMs,
-      })
-      await requireSilence(archive, waitMs, signal)
-    }
-    this.#successor = clusterId
-    logger.warn("this restored cluster takes over the archive, and keeps the replaced cluster's generations", {
-      advice: `once they may expire, add --take-over ${owner}`,
-    })
+    if (owner !== undefined && !mayShareArchive(cluster, owner, this.options))
+      throw otherClusterError(this.#archive, owner.clusterId, cluster.clusterId)
+    this.#cluster = cluster
+  }
+
+  /** A restored or forced cluster can have the cluster ID and every archived row, and still needs a generation of its own. */
+  async #requireSameOrigin(signal: AbortSignal): Promise<void> {
+    const owner = this.#owner
+    if (owner?.origin === undefined) return
+    const cluster = await readWriter(this.options.client, signal)
+    if (cluster.clusterId === owner.clusterId && !isSameWriter(cluster, owner))
+      throw new HistoryBroken(`the cluster's origin changed from ${owner.origin.id} to ${cluster.origin?.id}`)
   }
 
   /** Returns the verification of the generation, which may still be running. */
   async #resume({ generation, first, last }: GenerationExtent): Promise<{ readonly done: Promise<void> }> {
-    const { archive, logger, signal } = this.options
+    const { logger, signal } = this.options
+    const archive = this.#archive
     const done = this.upkeep.verifyResumed(generation)
     this.#upkeepTasks.push(done)
     using wait = new AbortScope(signal)
@@ -200,23 +207,38 @@ export class Archiver {
    * Commits a new generation by storing its segment 0.
    * @param previous the last segment of the previous generation. If `base` has the same cluster, revision and last row,
    * the new generation continues the same history.
+   * @param isContradicted true if the cluster was found to lack changes of the previous generation
    */
-  async #commit(base: SegmentHeader, previous?: SegmentHeader): Promise<void> {
+  async #commit(base: SegmentHeader, previous?: SegmentHeader, isContradicted = false): Promise<void> {
     const continues = (['clusterId', 'revision', 'lastRowDigest'] as const).every(
       (field) => previous?.[field] === base[field],
     )
-    const header = continues && previous !== undefined ? { ...base, history: previous.history } : base
-    const { archive, logger, signal } = this.options
+    const owner = this.#owner
+    assert(base.generation > (owner?.generation ?? 0), 'a new generation follows all others', base.generation)
+    const abandons = owner !== undefined && (isContradicted || base.revision < (previous?.revision ?? 0))
+    const header = {
+      ...base,
+      history: continues && previous !== undefined ? previous.history : base.history,
+      abandoned: abandons ? [...(owner.abandoned ?? []), owner.history] : owner?.abandoned,
+    }
+    const { logger, signal } = this.options
+    const archive = this.#archive
     const segment = await encodeSegment(header, await compressRecords([]))
     await this.#retry('store a segment', signal, () => storeSegment(archive, segment))
     this.#open(segment, header)
-    this.#owner = header.clusterId
+    this.#owner = header
+    if (abandons && owner.clusterId !== this.options.takeOver) {
+      logger.warn("this cluster does not continue the archive's earlier generations, so they are kept", {
+        advice: `once they may expire, add --take-over ${owner.clusterId}`,
+      })
+    }
     this.totals.baseSnapshots++
     logger.info('saved a base', { generation: header.generation, revision: header.revision, file: header.base })
   }
 
   #open(last: StoredSegment, first: SegmentHeader): void {
-    const { archive, clock = realClock } = this.options
+    const { clock = realClock } = this.options
+    const archive = this.#archive
     this.#current = { writer: new ChainWriter(archive, last, clock), baseTimeMs: first.timeMs }
   }
 
@@ -232,7 +254,10 @@ export class Archiver {
     const follower = new ChangeFollower(this.options, writer.position, writer)
     const stop = new AbortScope(signal)
     const tasks = [
-      this.#retry('follow the cluster', stop.signal, () => follower.run(stop.signal)),
+      this.#retry('follow the cluster', stop.signal, async () => {
+        await this.#requireSameOrigin(stop.signal)
+        return follower.run(stop.signal)
+      }),
       this.#storeSegments(writer, stop.signal),
       this.#saveNextBase(generation, stop.signal),
       this.#awaitDamage(writer, stop.signal),
@@ -242,7 +267,7 @@ export class Archiver {
     } catch (error) {
       if (!(error instanceof HistoryBroken)) throw error
       logger.warn('the archive has a gap; saving a new base', { reason: error.message })
-      return 'gap'
+      return error instanceof HistoryCompacted || error instanceof RevisionTooLarge ? 'gap' : 'other history'
     } finally {
       stop.abort()
       await Promise.allSettled(tasks)
@@ -252,11 +277,13 @@ export class Archiver {
   /** If another cluster has appeared at the endpoints, the generation stays open for the return of its own. */
   async #recordGap(): Promise<void> {
     const { client, signal } = this.options
+    this.#countGap()
+    await this.#retry('reach the cluster', signal, async () => this.#admit(await readWriter(client, signal)))
+  }
+
+  #countGap(): void {
     this.totals.gaps++
     this.lastGapMs = Date.now()
-    await this.#retry('reach the cluster', signal, async () =>
-      this.#checkOwner((await readStatus(client, signal)).clusterId, signal),
-    )
   }
 
   async #awaitDamage({ stored: { generation } }: ChainWriter, signal: AbortSignal): Promise<'damage'> {
@@ -302,7 +329,8 @@ export class Archiver {
   }
 
   async #waitUntilBaseIsDue({ writer, baseTimeMs }: OpenGeneration, signal: AbortSignal): Promise<void> {
-    const { archive, baseIntervalMs, segmentIntervalMs, logger } = this.options
+    const { baseIntervalMs, segmentIntervalMs, logger } = this.options
+    const archive = this.#archive
     const request = baseRequestName(writer.stored.generation + 1)
     for (;;) {
       const remainingMs = baseTimeMs + baseIntervalMs - writer.clock.nowMs()
@@ -320,13 +348,13 @@ export class Archiver {
   }
 
   async #saveBase(generation: number, signal: AbortSignal): Promise<SegmentHeader> {
-    const { archive } = this.options
-    const base = await saveBase(this.options, generation, signal).catch(async (error: unknown) => {
+    const archive = this.#archive
+    const base = await saveBase({ ...this.options, archive }, generation, signal).catch(async (error: unknown) => {
       // An archiver that was killed may have left a base behind, which retention removes only after the next commit.
       if (isOutOfSpace(error)) await deleteUncommittedBases(archive)
       throw error
     })
-    await this.#checkOwner(base.clusterId, signal)
+    this.#admit(base)
     return base
   }
 
@@ -343,7 +371,7 @@ export class Archiver {
     } catch (error) {
       if (!isOutOfSpace(error)) throw error
       this.options.logger.warn('the storage is full; deleting expired files', { error })
-      await deleteUncommittedBases(this.options.archive)
+      await deleteUncommittedBases(this.#archive)
       await this.upkeep.deleteExpired(this.#nowMs())
       return write()
     }

@@ -26,7 +26,10 @@ export interface BaseOptions {
   readonly clock?: SystemClock
 }
 
-type Content = Pick<SegmentHeader, 'revision' | 'compactRevision' | 'lastRowDigest'>
+type Content = Pick<
+  SegmentHeader,
+  'revision' | 'compactRevision' | 'lastRowDigest' | 'origin' | 'appliedIndex' | 'memberIds'
+>
 
 /** Returns the header of segment 0, which the caller stores to commit the generation. */
 export async function saveBase(options: BaseOptions, generation: number, signal: AbortSignal): Promise<SegmentHeader> {
@@ -109,5 +112,7 @@ async function readContent(database: EtcdDatabase): Promise<Content> {
   const revision = await database.revision()
   const last = await database.bolt.last('key')
   const hasRow = last !== undefined && last.value.length > 0 && Number(last.key.readBigUInt64BE()) === revision
-  return { revision, compactRevision: database.compactRevision, lastRowDigest: hasRow ? digestRow(last.value) : '' }
+  const { compactRevision, appliedIndex } = database
+  const standing = { revision, appliedIndex, origin: await database.origin(), memberIds: await database.memberIds() }
+  return { ...standing, compactRevision, lastRowDigest: hasRow ? digestRow(last.value) : '' }
 }

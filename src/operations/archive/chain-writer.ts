@@ -165,7 +165,14 @@ export class ChainWriter implements ChangeSink {
       const lastName = segmentName(last.generation, last.number)
       if (!(await this.#archive.exists(lastName))) throw new ArchiveInUse(this.#archive, lastName)
       const previousOutageSegment = last.outages === undefined ? last.previousOutageSegment : last.number
-      const header = { ...last, ...next.fields, number: last.number + 1, previous, previousOutageSegment }
+      const header = {
+        ...last,
+        ...next.fields,
+        number: last.number + 1,
+        previous,
+        previousOutageSegment,
+        origin: undefined,
+      }
       next.encoded ??= await encodeSegment(header, await next.body)
       await storeSegment(this.#archive, next.encoded)
       this.#stored = { header, digest: next.encoded.digest }

@@ -1,7 +1,11 @@
 /** Decides whether a starting archiver may write to an archive, and where it continues. */
-import { realClock, sleep } from '../../platform/io/clock.ts'
-import { type Archive, ArchiveDamaged, type Generation, StoreUnavailable, segmentName } from './archive.ts'
-import { type GenerationExtent, readExtents, readHeader } from './chain.ts'
+
+import { defined } from '../../base/assert.ts'
+import { placeArchiver, type TakeOver } from '../lineage/lineage.ts'
+import type { Writer } from '../lineage/records.ts'
+import { type Archive, ArchiveDamaged, type Generation, StoreUnavailable } from './archive.ts'
+import { type Branch, nameBranch, readBranches } from './branches.ts'
+import { type GenerationExtent, readHeader } from './chain.ts'
 import { type SegmentHeader, UnknownFormat } from './segment.ts'
 
 /** The archive belongs to another cluster. */
@@ -10,31 +14,53 @@ export class OtherCluster extends Error {
 }
 
 export interface ArchiveState {
+  readonly archive: Archive
   readonly nextId: number
-  /** The archive's cluster, unless no segment is readable. */
-  readonly owner: string | undefined
+  /** The cluster of the newest generation, unless no segment is readable. */
+  readonly owner: SegmentHeader | undefined
   /** The newest generation whose segment 0 is intact. */
   readonly newest: GenerationExtent | undefined
   /** Damage in the newest generation that is visible without reading all of it. */
   readonly damage: readonly ArchiveDamaged[]
 }
 
-/** @throws Error if the store fails, or a newer release wrote the archive, or `recipients` would end its encryption */
-export async function readArchiveState(archive: Archive, recipients: readonly string[]): Promise<ArchiveState> {
-  const { extents, damage: all, listing } = await readExtents(archive)
+/**
+ * Returns the branch to which the cluster's archiver writes. Changes nothing.
+ * @throws OtherCluster; Error if the store fails, or a newer release wrote the archive, or `recipients` would end its encryption
+ */
+export async function findOwnBranch(
+  root: Archive,
+  cluster: Writer,
+  options: TakeOver & { readonly recipients?: readonly string[] },
+): Promise<ArchiveState> {
+  const states: ArchiveState[] = []
+  for (const branch of await readBranches(root)) states.push(await readArchiveState(branch))
+  const owners = states.flatMap((state) => (state.owner === undefined ? [] : [{ ...state.owner, state }]))
+  const lastOwner = owners.at(-1)
+  if (lastOwner === undefined) return defined(states[0], 'the root is a branch')
+  const place = placeArchiver(cluster, owners, options)
+  if (place === 'rejected') throw otherClusterError(root, lastOwner.clusterId, cluster.clusterId)
+  const { recipients } = place === 'new branch' ? lastOwner : place
+  if (recipients !== undefined && (options.recipients ?? []).length === 0) {
+    throw new Error(
+      `${root.location} is encrypted: add --recipient ${recipients.join(',')}, ` +
+        'or write an unencrypted archive to another location',
+    )
+  }
+  if (place !== 'new branch') return place.state
+  const taken = states.filter(({ nextId }) => nextId > 1).map(({ archive }) => archive)
+  return { archive: nameBranch(root, cluster, taken), nextId: 1, owner: undefined, newest: undefined, damage: [] }
+}
+
+async function readArchiveState({ archive, extents, damage: all, listing }: Branch): Promise<ArchiveState> {
   const newestId = listing.generations.at(-1)?.id ?? 0
   const damage = all.filter(({ generation }) => generation === newestId)
   for (const error of damage) if (error instanceof StoreUnavailable || hasUnknownFormat(error)) throw error
   const newest = extents.at(-1)
   const later = listing.generations.filter(({ id }) => id > (newest?.generation.id ?? 0))
-  const header = (await findNewestHeader(archive, later)) ?? newest?.first
-  if (header?.recipients !== undefined && recipients.length === 0) {
-    throw new Error(
-      `${archive.location} is encrypted: add --recipient ${header.recipients.join(',')}, ` +
-        'or write an unencrypted archive to another location',
-    )
-  }
-  return { nextId: newestId + 1, owner: header?.clusterId, newest, damage }
+  const owner =
+    (await findNewestHeader(archive, later)) ?? (newest && { ...newest.first, revision: newest.last.revision })
+  return { archive, nextId: newestId + 1, owner, newest, damage }
 }
 
 /** Every segment names the cluster and the recipients, so damage to segment 0 does not hide them. */
@@ -61,24 +87,5 @@ export function otherClusterError(archive: Archive, owner: string, clusterId: st
   return new OtherCluster(
     `${archive.location} is the archive of cluster ${owner}, but --endpoints is cluster ${clusterId}: correct --to or ` +
       `--endpoints. If this cluster replaces the other one, as after a restore, add --take-over ${owner}`,
-  )
-}
-
-/**
- * Waits to see that no other archiver writes to the archive. The time of the last segment cannot show that, because it comes
- * from another machine's clock.
- * @throws OtherCluster
- */
-export async function requireSilence(archive: Archive, silenceMs: number, signal: AbortSignal): Promise<void> {
-  const readLastName = async (): Promise<string | undefined> => {
-    const newest = (await archive.list()).generations.at(-1)
-    return newest && segmentName(newest.id, newest.segments.at(-1) ?? 0)
-  }
-  const before = await readLastName()
-  await sleep(realClock, silenceMs, signal)
-  signal.throwIfAborted()
-  if ((await readLastName()) === before) return
-  throw new OtherCluster(
-    `another cluster's archiver still writes to ${archive.location}: give this cluster a location of its own, or stop that archiver`,
   )
 }

@@ -8,7 +8,8 @@ import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { TestServer } from '../../testing/index.ts'
 import type { Archive } from './archive.ts'
 import { saveBase } from './base.ts'
-import { applyRetention } from './retention.ts'
+import { requestBase } from './base-request.ts'
+import { applyRetention, expireOtherBranches } from './retention.ts'
 import type { SegmentHeader } from './segment.ts'
 import { verifyArchive } from './verify.ts'
 
@@ -56,7 +57,14 @@ test("a failed read does not let a replaced cluster's generations expire", async
   })
   assert.deepEqual(await applyRetention(archive, { generations: 1 }, Date.now()), [])
   await addGeneration(archive, 4, { clusterId: 'new' })
-  assert.deepEqual(await applyRetention(archive, { generations: 1, expiringClusters: () => ['new'] }, Date.now()), [3])
+  assert.deepEqual(
+    await applyRetention(
+      archive,
+      { generations: 1, owner: { cluster: { clusterId: 'new', revision: 1 }, takeOverRestored: true } },
+      Date.now(),
+    ),
+    [3],
+  )
 })
 
 test('a base from a slow or fast clock neither expires recent generations nor keeps old ones', async (t) => {
@@ -93,4 +101,30 @@ test('an archiver that starts on a full disk frees space and continues', async (
     readdirSync(directory).every((name) => name.startsWith('00000004-')),
   )
   assert.deepEqual((await verifyArchive(archive)).damage, [])
+})
+
+test("another cluster's branch expires only once it is named, and older than everything that is kept", async (t) => {
+  const root = await openArchive(testDirectory(t))
+  const own = root.subdirectory('branch-1')
+  await own.createDirectory()
+  await addGeneration(root, 1, { clusterId: 'old', timeMs: 150 })
+  for (const id of [1, 2]) await addGeneration(own, id, { clusterId: 'new', timeMs: 100 * id })
+  async function countRemaining(generations: number, takeOver?: string): Promise<number> {
+    const owner = { cluster: { clusterId: 'new', revision: 1 }, takeOver }
+    for await (const { location } of expireOtherBranches(root, own, { generations, owner }, 1000))
+      assert.equal(location, root.location)
+    return (await root.list()).generations.length
+  }
+  assert.deepEqual([await countRemaining(1), await countRemaining(2, 'old'), await countRemaining(1, 'old')], [1, 1, 0])
+})
+
+test('an archiver keeps the generation whose changes its cluster has lost, while later ones expire', async (t) => {
+  const archive = await openArchive(testDirectory(t))
+  await addGeneration(archive, 1, { revision: 500, sealed: false })
+  await using running = startArchiver(archive, server.endpoints, { retention: { generations: 1 } })
+  await running.until('a base is saved', () => running.archiver.totals.baseSnapshots === 1)
+  await requestBase(archive, 120_000, t.signal)
+  await running.archiver.upkeep.deleteExpired(Date.now())
+  const { extents, damage } = await verifyArchive(archive)
+  assert.deepEqual([extents.map(({ generation }) => generation.id), damage], [[1, 3], []])
 })

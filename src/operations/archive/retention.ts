@@ -1,7 +1,11 @@
 /** Deletes old generations, and the files that interrupted archivers left behind. */
 
+import { assert } from '../../base/assert.ts'
 import { parseLongDuration } from '../../base/human-time.ts'
+import { type ArchivedWriter, mayExpire, ownsGeneration, type TakeOver } from '../lineage/lineage.ts'
+import type { Writer } from '../lineage/records.ts'
 import { type Archive, deletionMarkerName, type Listing, parseFileName } from './archive.ts'
+import { listBranches } from './branches.ts'
 import { type GenerationExtent, readExtents } from './chain.ts'
 import type { SegmentHeader } from './segment.ts'
 import { verifyGeneration } from './verify.ts'
@@ -10,8 +14,12 @@ import { verifyGeneration } from './verify.ts'
 export interface Retention {
   readonly generations?: number
   readonly ms?: number
-  /** If set, only generations that are known to belong to one of these clusters expire. */
-  readonly expiringClusters?: (() => readonly (string | undefined)[]) | undefined
+  /** If set, the generations of other histories do not expire. */
+  readonly owner?: Owner
+}
+
+interface Owner extends TakeOver {
+  readonly cluster: Writer
 }
 
 /** Parses a count such as `7`, where 0 keeps everything, or a duration such as `7d`. */
@@ -42,19 +50,17 @@ interface ArchiveFile {
  */
 export async function planDeletion(
   archive: Archive,
-  { generations: count, ms, expiringClusters }: Retention,
+  retention: Retention,
   nowMs: number,
   signal?: AbortSignal,
 ): Promise<Deletion> {
   const { extents, listing } = await readExtents(archive)
-  const byCount = count === undefined ? undefined : findOldestByCount(extents, listing, count)
-  const oldestKept = byCount ?? (ms === undefined ? undefined : findOldestByAge(extents, nowMs - ms, nowMs))
+  const { owner } = retention
+  const oldestKept = findOldestKept(extents, listing, retention, nowMs)
   const oldestKeptId = oldestKept?.generation.id ?? 0
-  const clusters = expiringClusters?.()
-  const mayExpire = (id: number): boolean =>
-    clusters === undefined ||
-    extents.some(({ generation, first }) => generation.id === id && clusters.includes(first.clusterId))
-  const hasExpired = (id: number): boolean => id < oldestKeptId && mayExpire(id)
+  const writers = listWriters(extents)
+  const hasExpired = (id: number): boolean =>
+    id < oldestKeptId && (owner === undefined || mayExpire(owner.cluster, writers.get(id), owner))
   if (listing.generations.some(({ id }) => hasExpired(id))) {
     const kept = extents.filter(({ generation }) => generation.id >= oldestKeptId)
     await requireIntactGeneration(archive, kept, signal)
@@ -67,6 +73,8 @@ export async function planDeletion(
   const isLeftOver = ({ name, generation }: ArchiveFile): boolean =>
     /-base-|-requested/.test(name) && bases.has(generation) && bases.get(generation) !== name
   const selected = files.filter((file) => generations.includes(file.generation) || isLeftOver(file))
+  const newest = extents.at(-1)
+  assert(!selected.some(({ name }) => name === newest?.first.base), 'the newest base stays', newest?.generation.id)
   return { generations, files: selected, oldestKept: generations.length > 0 ? oldestKept : undefined }
 }
 
@@ -102,6 +110,55 @@ export async function applyRetention(
   const deletion = await planDeletion(archive, retention, nowMs, signal)
   await executeDeletion(archive, deletion)
   return deletion.generations
+}
+
+/**
+ * Deletes the generations that the owner has in other branches, and those of the cluster that `--take-over` names, once its own
+ * branch alone satisfies the retention. A branch that was written after the oldest point to keep may be in use, and stays whole.
+ */
+export async function* expireOtherBranches(
+  root: Archive,
+  own: Archive,
+  retention: Retention & { readonly owner: Owner },
+  nowMs: number,
+  signal?: AbortSignal,
+): AsyncGenerator<{ readonly location: string; readonly generations: readonly number[] }> {
+  const { owner } = retention
+  const others = (await listBranches(root)).filter(({ location }) => location !== own.location)
+  if (others.length === 0) return
+  const kept = await readExtents(own)
+  const oldestKept = findOldestKept(kept.extents, kept.listing, retention, nowMs)
+  if (oldestKept === undefined) return
+  for (const archive of others) {
+    const { extents, listing } = await readExtents(archive)
+    if (extents.some(({ last }) => last.timeMs > oldestKept.first.timeMs)) continue
+    const owned = [...listWriters(extents)].filter(([, writer]) => ownsGeneration(owner.cluster, writer, owner))
+    const files = listFiles(listing)
+    const interrupted = files.filter(({ name, generation }) => name === deletionMarkerName(generation))
+    const generations = [...interrupted.map(({ generation }) => generation), ...owned.map(([id]) => id)]
+    if (generations.length === 0) continue
+    await requireIntactGeneration(own, kept.extents, signal)
+    const selected = files.filter(({ generation }) => generations.includes(generation))
+    await executeDeletion(archive, { generations, files: selected, oldestKept })
+    yield { location: archive.location, generations }
+  }
+}
+
+function listWriters(extents: readonly GenerationExtent[]): Map<number, ArchivedWriter> {
+  const abandoned = new Set(extents.flatMap(({ first }) => first.abandoned ?? []))
+  return new Map(
+    extents.map(({ first }) => [first.generation, { ...first, isAbandoned: abandoned.has(first.history) }]),
+  )
+}
+
+function findOldestKept(
+  extents: readonly GenerationExtent[],
+  listing: Listing,
+  { generations: count, ms }: Retention,
+  nowMs: number,
+): GenerationExtent | undefined {
+  const byCount = count === undefined ? undefined : findOldestByCount(extents, listing, count)
+  return byCount ?? (ms === undefined ? undefined : findOldestByAge(extents, nowMs - ms, nowMs))
 }
 
 /** Deletes the bases that were saved for a generation that does not exist. The caller must not be saving a base. */

@@ -10,6 +10,7 @@ import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
 import { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
+import type { Origin } from '../../generated/keelson/origin.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import { isEncrypted } from '../backup/age-file.ts'
 import { encryptWithLabel, readLabel } from './encryption.ts'
@@ -52,6 +53,13 @@ export interface SegmentHeader extends Position {
   readonly history: number
   /** True for the final segment of a generation. */
   readonly sealed: boolean
+  /** The base's origin. Only segment 0 has it. Releases before 0.6 wrote neither this field nor the next three. */
+  readonly origin?: Origin | undefined
+  /** Of the base. */
+  readonly appliedIndex?: number
+  readonly memberIds?: readonly string[]
+  /** The earlier values of `history` whose last changes the cluster has lost. Their generations do not expire. */
+  readonly abandoned?: readonly number[] | undefined
   /** The public keys to which the generation is encrypted. */
   readonly recipients?: readonly string[] | undefined
   /** The arrival time of the last record so far. Release 0.2 wrote neither this field nor the following ones. */

@@ -3,13 +3,14 @@
 import { hexId } from '../../base/bytes.ts'
 import type { Client } from '../../client/index.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
+import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { authKeys } from '../../state/etcd-database/buckets.ts'
 import { type EtcdDatabase, readBucket } from '../../state/etcd-database/database.ts'
 import { openSnapshotDatabase } from '../../state/etcd-database/open-snapshot.ts'
 import { SnapshotFile } from '../../storage/etcd-files/snapshot-file.ts'
 import { snapshotFileChunks, writeTemporaryCopy } from '../backup/snapshot-store.ts'
 import { type AuthStatus, isOlderAuth } from '../follower/remote-member.ts'
-import { hasRaisedRevision } from '../retention/lineage.ts'
+import type { Writer } from '../lineage/records.ts'
 import type { StateChange } from './segment.ts'
 
 const authBuckets = ['auth', 'authUsers', 'authRoles']
@@ -28,11 +29,15 @@ export async function readStatus(client: Client, signal: AbortSignal): Promise<S
   return { clusterId: hexId(header.clusterId), memberId: header.memberId, revision: header.revision }
 }
 
-/** True if the endpoints lead to that cluster, and a restore has raised its revision. */
-export async function isRestoredCluster(client: Client, clusterId: string, signal: AbortSignal): Promise<boolean> {
-  const { header, raftAppliedIndex: appliedIndex } = await client.maintenance.status({ signal })
-  if (header === undefined || hexId(header.clusterId) !== clusterId) return false
-  return hasRaisedRevision({ revision: header.revision, appliedIndex })
+/** Identifies the cluster at the endpoints. etcd and releases before 0.6 report no origin. */
+export async function readWriter(client: Client, signal: AbortSignal): Promise<Writer> {
+  const { header, origin, raftAppliedIndex } = await client.call(
+    MaintenanceService.methods.status,
+    { withOrigin: true },
+    { signal },
+  )
+  if (header === undefined) throw new Error("the cluster's status has no header")
+  return { clusterId: hexId(header.clusterId), origin, revision: header.revision, appliedIndex: raftAppliedIndex }
 }
 
 export async function readAuthVersion(client: Client, signal: AbortSignal): Promise<string> {

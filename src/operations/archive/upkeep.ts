@@ -2,17 +2,25 @@
 import { SerialQueue } from '../../base/serial-queue.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import type { TakeOver } from '../lineage/lineage.ts'
+import type { Writer } from '../lineage/records.ts'
 import { type Archive, type ArchiveDamaged, type Generation, StoreUnavailable } from './archive.ts'
-import { applyRetention, type Retention } from './retention.ts'
+import { applyRetention, expireOtherBranches, type Retention } from './retention.ts'
 import type { SegmentHeader } from './segment.ts'
 import { type Verification, verifyArchive, verifyGeneration } from './verify.ts'
 
-export interface UpkeepOptions {
+export interface UpkeepOptions extends TakeOver {
   readonly archive: Archive
   readonly retention: Retention
   /** How often the whole archive is verified. With 0, only a resumed generation is. */
   readonly verifyIntervalMs: number
   readonly logger: Logger
+}
+
+/** The branch that the archiver writes, and its cluster. */
+export interface UpkeepScope {
+  readonly archive: Archive
+  readonly cluster: Writer
 }
 
 /** Generations expire with age, also while a full disk prevents a new base. */
@@ -24,12 +32,14 @@ export class Upkeep {
   /** The end of the newest part of the archive that a verification found restorable. */
   verified: SegmentHeader | undefined
   readonly #options: UpkeepOptions
+  readonly #scope: () => UpkeepScope
   readonly #signal: AbortSignal
   readonly #deletions = new SerialQueue()
   #damage: readonly ArchiveDamaged[] = []
 
-  constructor(options: UpkeepOptions, signal: AbortSignal) {
+  constructor(options: UpkeepOptions, scope: () => UpkeepScope, signal: AbortSignal) {
     this.#options = options
+    this.#scope = scope
     this.#signal = signal
   }
 
@@ -47,12 +57,22 @@ export class Upkeep {
   }
 
   deleteExpired(nowMs: number): Promise<void> {
-    const { archive, retention, logger } = this.#options
+    const { archive: root, logger, takeOver, takeOverRestored } = this.#options
     return this.#deletions.run(async () => {
       await this.#attempt('delete old files', async () => {
+        const { archive, cluster } = this.#scope()
+        const retention = { ...this.#options.retention, owner: { cluster, takeOver, takeOverRestored } }
         const deleted = await applyRetention(archive, retention, nowMs, this.#signal)
         for (const generation of deleted) logger.info('deleted an old base', { generation })
         this.#damage = this.#damage.filter(({ generation }) => !deleted.includes(generation))
+        for await (const { location, generations } of expireOtherBranches(
+          root,
+          archive,
+          retention,
+          nowMs,
+          this.#signal,
+        ))
+          logger.info('deleted old bases of another branch', { location, generations })
       })
     })
   }
@@ -67,14 +87,14 @@ export class Upkeep {
   }
 
   verifyResumed(generation: Generation): Promise<void> {
-    return this.#verify(() => verifyGeneration(this.#options.archive, generation, { signal: this.#signal }))
+    return this.#verify(() => verifyGeneration(this.#scope().archive, generation, { signal: this.#signal }))
   }
 
   /** Runs until the signal aborts. Starts with a verification, so that frequent restarts cannot postpone it. */
   async verifyPeriodically(): Promise<void> {
-    const { archive, verifyIntervalMs } = this.#options
+    const { verifyIntervalMs } = this.#options
     while (verifyIntervalMs > 0 && !this.#signal.aborted) {
-      await this.#verify(() => verifyArchive(archive, this.#signal))
+      await this.#verify(() => verifyArchive(this.#scope().archive, this.#signal))
       await sleep(realClock, verifyIntervalMs, this.#signal)
     }
   }

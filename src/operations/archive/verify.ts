@@ -1,5 +1,6 @@
 /** Reads a whole archive, and reports what can be restored and what is damaged. */
 import { showProgress } from '../../platform/command-line/progress.ts'
+import { ownsGeneration } from '../lineage/lineage.ts'
 import {
   type Archive,
   ArchiveDamaged,
@@ -44,17 +45,18 @@ export async function verifyArchive(archive: Archive, signal?: AbortSignal): Pro
     }
     extents.push(...result.extents)
     damage.push(...result.damage)
-    if (next !== undefined && next.id !== generation.id + 1 && !(await isOtherCluster(archive, generation, next))) {
+    if (next !== undefined && next.id !== generation.id + 1 && !(await isOtherHistory(archive, generation, next))) {
       damage.push(archive.damageError(segmentName(generation.id + 1, 0), 'is missing, with the rest of its generation'))
     }
   }
   return { extents, damage }
 }
 
-/** Retention can keep the generations of a replaced cluster while later generations expire. */
-async function isOtherCluster(archive: Archive, one: Generation, other: Generation): Promise<boolean> {
+/** Retention can keep the generations of another history while later generations expire. */
+async function isOtherHistory(archive: Archive, one: Generation, other: Generation): Promise<boolean> {
   const [a, b] = [await readHeader(archive, one, 0), await readHeader(archive, other, 0)]
-  return !(a instanceof ArchiveDamaged || b instanceof ArchiveDamaged) && a.clusterId !== b.clusterId
+  if (a instanceof ArchiveDamaged || b instanceof ArchiveDamaged) return false
+  return !ownsGeneration(b, { ...a, isAbandoned: b.abandoned?.includes(a.history) === true }, {})
 }
 
 /** Names every damaged file of the generation, not only the first. */

@@ -18,7 +18,13 @@ import {
 import { Upload } from '@aws-sdk/lib-storage'
 import { completeUrl, localhost } from '../../base/address.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
-import { addressingStyles, type SnapshotStore, type StoredSnapshot, type StoreFlags } from './snapshot-store.ts'
+import {
+  addressingStyles,
+  type SnapshotStore,
+  type StoredSnapshot,
+  type StoreFlags,
+  withDownload,
+} from './snapshot-store.ts'
 
 /** S3 allows 10,000 parts, so a snapshot can have about 320 GB. Each part in flight is buffered in memory. */
 const partBytes = 32 << 20
@@ -89,6 +95,14 @@ export class S3Store implements SnapshotStore {
     return succeedsUnless(this.#client.send(new HeadObjectCommand(parseObjectName(name))), 404)
   }
 
+  async size(name: string): Promise<number> {
+    const { ContentLength: bytes } = await this.#client
+      .send(new HeadObjectCommand(parseObjectName(name)))
+      .catch(rethrowS3Error)
+    if (bytes === undefined) throw new Error(`the S3 service did not report the size of ${name}`)
+    return bytes
+  }
+
   async open(name: string): Promise<StoredSnapshot> {
     const location = parseObjectName(name)
     // Use GET instead of HEAD, because a failed HEAD returns only a status code.
@@ -102,7 +116,7 @@ export class S3Store implements SnapshotStore {
     if (!Number.isSafeInteger(bytes)) throw new Error(`the S3 service did not report the size of ${name}`)
     // Reads fail if the object has been replaced in the meantime.
     const read = (buffer: Buffer, at: number) => this.#read({ ...location, IfMatch: first.ETag }, { buffer, at, bytes })
-    return { bytes, read, close: async () => {} }
+    return withDownload(name, { bytes, read, close: async () => {} })
   }
 
   /** Reads a byte range, resuming after a dropped connection. */

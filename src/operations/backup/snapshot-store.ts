@@ -15,7 +15,10 @@ import { createTemporaryFile } from './temporary-file.ts'
 /** The size of one read. For S3, each read is a request. */
 const chunkBytes = 8 << 20
 
-export type StoredSnapshot = SizedFile
+export interface StoredSnapshot extends SizedFile {
+  /** Announces many small reads in no order. A remote file then downloads itself. */
+  readonly expectScatteredReads?: () => Promise<void>
+}
 
 export interface SnapshotStore {
   /** Stores all chunks under `name` atomically. Nothing is stored if the source or the store fails. */
@@ -23,6 +26,8 @@ export interface SnapshotStore {
   /** Stores `bytes` atomically and durably, unless the name exists. Returns false in that case. */
   create(name: string, bytes: Buffer): Promise<boolean>
   exists(name: string): Promise<boolean>
+  /** The size in bytes, which is also known for an object in cold storage. */
+  size(name: string): Promise<number>
   /** Throws if the snapshot does not exist. The caller must close the result. */
   open(name: string): Promise<StoredSnapshot>
   /** Lists the names that start with `prefix`, in any order. The directory is `prefix` up to its last `/`. */
@@ -97,6 +102,11 @@ const objectFaults: Readonly<Record<string, 'missing' | 'unreadable'>> = {
 export function findObjectFault(error: unknown): 'missing' | 'unreadable' | undefined {
   const s3Code = error instanceof Error && error.cause instanceof Error ? error.cause.name : ''
   return objectFaults[errorCode(error) ?? s3Code]
+}
+
+/** True if the object cannot be read because it is in an archival storage class. */
+export function isCold(error: unknown): boolean {
+  return error instanceof Error && (error.name === 'InvalidObjectState' || isCold(error.cause))
 }
 
 /** True for a full disk, and for the errors with which S3 services report a full bucket. */
@@ -204,6 +214,30 @@ async function download(name: string, stored: StoredSnapshot, signal: AbortSigna
   return await writeTemporaryCopy(chunks())
 }
 
+/** Implements `expectScatteredReads` with a temporary copy, which closing the file deletes. */
+export function withDownload(name: string, remote: SizedFile): StoredSnapshot {
+  let source = remote
+  let copy: LocalCopy | undefined
+  return {
+    bytes: remote.bytes,
+    read: (buffer, at) => source.read(buffer, at),
+    async expectScatteredReads() {
+      if (copy !== undefined) return
+      try {
+        copy = await download(name, remote, undefined)
+        source = await files.open(copy.path)
+      } catch (error) {
+        // Without a usable temporary directory, the reads only take longer.
+        if (!/^(ENOSPC|EDQUOT|EROFS|EACCES|ENOENT)$/.test(errorCode(error) ?? '')) throw error
+      }
+    },
+    async close() {
+      await source.close()
+      await copy?.[Symbol.asyncDispose]()
+    },
+  }
+}
+
 async function openDecrypted(path: string, envelope: Envelope): Promise<SizedFile> {
   const file = await files.open(path)
   try {
@@ -278,6 +312,7 @@ const files: SnapshotStore = {
     }
   },
   exists: async (name) => (await realFiles.stat(name)) !== undefined,
+  size: async (name) => (await stat(name)).size,
   async open(name) {
     const file = await realFiles.open(name, { mode: 'read' })
     const { bytes = 0 } = (await realFiles.stat(name)) ?? {}

@@ -38,6 +38,9 @@ export interface RevisionStreamOptions {
 /** The source has compacted a revision that is needed. */
 export class HistoryCompacted extends HistoryMismatch {}
 
+/** A revision cannot be copied, although the histories agree. */
+export class RevisionTooLarge extends HistoryMismatch {}
+
 export class RevisionStream implements Disposable {
   /** True while the watch requests fragments. */
   isFragmented: boolean
@@ -146,6 +149,6 @@ export class RevisionStream implements Disposable {
     const { revisionBytesMax = Number.POSITIVE_INFINITY } = this.#options
     if (bytes <= revisionBytesMax) return
     const size = `at least ${events.length} changes of ${Math.ceil(bytes / MiB)} MiB`
-    throw new HistoryMismatch(`revision ${revision} has ${size}, above the limit of ${revisionBytesMax / MiB} MiB`)
+    throw new RevisionTooLarge(`revision ${revision} has ${size}, above the limit of ${revisionBytesMax / MiB} MiB`)
   }
 }

@@ -1,16 +1,18 @@
 /** Searches a series of snapshots and an archive for the latest backup. */
 import { dirname } from 'node:path'
+import { assert } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { formatTime } from '../../base/human-time.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { defaultRevisionBump } from '../../state/mvcc/revision-bump.ts'
 import { Archive } from '../archive/archive.ts'
-import { type GenerationExtent, readExtents } from '../archive/chain.ts'
-import { defaultStoreFlags, openSnapshotStore } from '../backup/snapshot-store.ts'
+import { type Branch, describeGeneration, nameGeneration, readBranches } from '../archive/branches.ts'
+import type { GenerationExtent } from '../archive/chain.ts'
+import { defaultStoreFlags, isCold, openSnapshotStore } from '../backup/snapshot-store.ts'
+import { AmbiguousBackups, type Choice, chooseLatest, descendsFrom } from '../lineage/lineage.ts'
+import type { Backup, Standing, UnreadableBackup } from '../lineage/records.ts'
 import { describeSnapshot, listSnapshots } from '../retention/catalog.ts'
-import { hasRaisedRevision } from '../retention/lineage.ts'
-import { type Backup, chooseBackup, type UnreadableBackup } from './choose-backup.ts'
 
 export interface SearchOptions {
   /** A name with `{time}`, or ''. */
@@ -19,56 +21,69 @@ export interface SearchOptions {
   readonly archive: string
   readonly identityFiles: readonly string[]
   readonly environment: NodeJS.ProcessEnv
-  readonly logger: Logger
 }
 
-export interface LatestBackup {
-  readonly name: string
-  /** Set if the backup is the end of this generation of the archive. Otherwise `name` is a snapshot. */
-  readonly generation?: number
+export interface FoundBackup extends Backup {
+  /** Set if the backup is the end of this generation of an archive's branch. Otherwise `name` is a snapshot. */
+  readonly generation?: { readonly location: string; readonly id: number }
+}
+
+export interface Target {
+  readonly backups: readonly FoundBackup[]
+  readonly unreadable: readonly UnreadableBackup[]
   /** The highest revision in the target, plus the usual bump. */
   readonly minRevision: number
 }
 
-type Found = (Backup & Pick<LatestBackup, 'generation'>) | (UnreadableBackup & { readonly revision: number })
+type Found = FoundBackup | (UnreadableBackup & { readonly revision: number })
 
 /**
- * Returns undefined only if the target was listed and has no backup.
- * @throws Error if the target cannot be listed, or an unreadable file could change the choice
+ * Returns undefined only if the target has no backup.
+ * @throws Error if the choice is in doubt
  */
-export async function findLatestBackup(options: SearchOptions): Promise<LatestBackup | undefined> {
-  const { snapshots, archive, logger } = options
-  const found = await searchTarget(options)
-  const unreadable = found.filter((each) => 'problem' in each)
-  const choice = chooseBackup(
-    found.filter((each) => 'memberIds' in each),
-    unreadable,
-  )
+export function findLatestBackup(target: Target, logger: Logger): FoundBackup | undefined {
+  const choice = chooseOrAdvise(target)
   if (choice === undefined) {
-    logger.warn('the target has no backup; starting an empty cluster', { snapshots, archive })
+    assert(target.backups.length + target.unreadable.length === 0, 'only an empty target has no latest backup')
     return undefined
   }
   const toFields = ({ name, revision, toMs }: Backup) => ({ backup: name, revision, time: formatTime(toMs) })
-  for (const { name, problem } of unreadable)
+  for (const { name, problem } of target.unreadable)
     logger.warn('an older backup cannot be read', { backup: name, error: problem })
-  for (const backup of choice.passedOver)
-    logger.warn('passing over a newer backup, because its cluster was reinstalled without a restore', toFields(backup))
+  for (const backup of choice.others)
+    logger.info('passing over a cluster that was replaced, was a copy, or never had keys', toFields(backup))
   logger.info('restoring the latest backup', toFields(choice.chosen))
-  return { ...choice.chosen, minRevision: exceedAll(found) }
+  return choice.chosen
 }
 
-/** Returns `LatestBackup.minRevision` for a restore that names its own point. */
-export async function findMinRevision(options: SearchOptions): Promise<number> {
-  return exceedAll(await searchTarget(options))
-}
-
-function exceedAll(found: readonly Found[]): number {
-  return Math.max(0, ...found.map(({ revision }) => revision)) + defaultRevisionBump
-}
-
-async function searchTarget(options: SearchOptions): Promise<Found[]> {
+function chooseOrAdvise({ backups, unreadable }: Target): Choice<FoundBackup> | undefined {
   try {
-    return [...(await searchSnapshots(options)), ...(await searchArchive(options))]
+    return chooseLatest(backups, unreadable)
+  } catch (cause) {
+    if (!(cause instanceof AmbiguousBackups)) throw cause
+    const advice = 'Set restore.from to one snapshot, or to ARCHIVE#ID with restore.toTime=latest'
+    throw new Error(`${cause.message}. ${advice}`, { cause })
+  }
+}
+
+/** Returns the series and the archive that a backup belongs to, if it is named as the chart names backups. */
+export function locateTarget(name: string): Pick<SearchOptions, 'snapshots' | 'archive'> | undefined {
+  const [, prefix] = /^(.*)-(?:\d{8}T\d{6}Z\.db(?:\.age)?|archive(?:\/branch-[\da-f-]+)?\/?)$/.exec(name) ?? []
+  return prefix === undefined ? undefined : { snapshots: `${prefix}-{time}.db`, archive: `${prefix}-archive` }
+}
+
+/**
+ * Describes every backup in a target, and writes nothing.
+ * @throws Error if the target cannot be listed
+ */
+export async function searchTarget(options: SearchOptions): Promise<Target> {
+  try {
+    const found = [...(await searchSnapshots(options)), ...(await searchArchive(options))]
+    return {
+      backups: found.filter((each): each is FoundBackup => !('problem' in each)),
+      unreadable: found.filter((each) => 'problem' in each),
+      minRevision: Math.max(0, ...found.map(({ revision }) => revision)) + defaultRevisionBump,
+    }
   } catch (cause) {
     const target = [options.snapshots, options.archive].filter((name) => name !== '').join(' and ')
     throw new Error(
@@ -87,32 +102,47 @@ async function searchSnapshots({ snapshots, identityFiles, environment }: Search
     const listed = { name, fromMs: timeMs, toMs: timeMs }
     try {
       const description = await describeSnapshot(store, name, identityFiles)
-      found.push({ ...listed, ...description, isRaised: hasRaisedRevision(description) })
+      found.push({ ...listed, ...description })
     } catch (error) {
-      found.push({ ...listed, revision: 0, problem: errorMessage(error) })
+      found.push({ ...listed, revision: 0, problem: errorMessage(error), isCold: isCold(error) })
     }
   }
   return found
 }
 
-/** Returns one backup for each cluster, and the generations whose damage hides how far a cluster got. */
+/** Returns one backup for each generation, and the generations whose damage hides how far a cluster got. */
 async function searchArchive({ archive: location, identityFiles, environment }: SearchOptions): Promise<Found[]> {
   if (location === '') return []
   const archive = await Archive.open(location, defaultStoreFlags, environment, identityFiles)
   if (await isUnusedDirectory(archive)) return []
-  const { extents, damage } = await readExtents(archive)
+  const branches = await readBranches(archive)
   const found: Found[] = []
-  for (const extent of extents) {
-    const own = extents.filter(({ first }) => first.clusterId === extent.first.clusterId)
-    if (extent === own.at(-1)) found.push(await describeCluster(archive, own[0] ?? extent, extent, identityFiles))
-  }
-  for (const { generation: id, message: problem } of damage) {
-    const before = extents.findLast(({ generation }) => generation.id <= id)?.first
-    const after = extents.find(({ generation }) => generation.id > id)?.first
-    const [fromMs, toMs] = [before?.timeMs ?? 0, (after?.timeMs ?? Number.POSITIVE_INFINITY) - 1]
-    found.push({ name: nameGeneration(archive, id), fromMs, toMs, revision: 0, problem })
-  }
+  for (const branch of branches)
+    found.push(...(await describeBranch(branch, identityFiles)), ...dateDamage(branch, branches))
   return found
+}
+
+/** A damaged generation can reach up to the next one, or else to the first generation of a cluster that took its place. */
+function dateDamage({ archive, extents, damage }: Branch, branches: readonly Branch[]): Found[] {
+  const elsewhere = branches.flatMap((each) => (each.archive === archive ? [] : each.extents.slice(0, 1)))
+  return damage.map((error) => {
+    const id = error.generation
+    const before = extents.findLast(({ generation }) => generation.id <= id)
+    const isSuccessor = ({ first }: GenerationExtent): boolean =>
+      before === undefined
+        ? archive === branches[0]?.archive && isCold(error)
+        : descendsFrom(first, before.first) && first.timeMs > before.last.timeMs
+    const after = extents.find(({ generation }) => generation.id > id) ?? elsewhere.find(isSuccessor)
+    const [fromMs, toMs] = [before?.first.timeMs ?? 0, (after?.first.timeMs ?? Number.POSITIVE_INFINITY) - 1]
+    return {
+      name: nameGeneration(archive, id),
+      fromMs,
+      toMs,
+      revision: 0,
+      problem: error.message,
+      isCold: isCold(error),
+    }
+  })
 }
 
 /** The archiver creates its directory. A missing parent is a missing volume, and must not pass for an empty one. */
@@ -121,33 +151,34 @@ async function isUnusedDirectory({ isRemote, location }: Archive): Promise<boole
   return (await realFiles.stat(dirname(location))) !== undefined
 }
 
-async function describeCluster(
-  archive: Archive,
-  { first }: GenerationExtent,
-  { generation, last }: GenerationExtent,
-  identityFiles: readonly string[],
-): Promise<Found> {
-  const listed = {
-    name: nameGeneration(archive, generation.id),
-    fromMs: first.timeMs,
-    toMs: last.timeMs,
-    revision: last.revision,
+/** The headers of releases before 0.6 name no members. Such a generation takes them from its cluster's newest base. */
+async function describeBranch({ archive, extents }: Branch, identityFiles: readonly string[]): Promise<Found[]> {
+  const found: Found[] = []
+  const byCluster = new Map<string, Pick<Backup, 'memberIds' | 'appliedIndex'>>()
+  for (const extent of extents.toReversed()) {
+    const { generation, first } = extent
+    const backup = {
+      ...describeGeneration(archive, extent),
+      generation: { location: archive.location, id: generation.id },
+    }
+    try {
+      const known = first.memberIds === undefined ? byCluster.get(first.clusterId) : backup
+      const { memberIds, appliedIndex } = known ?? (await describeBase(archive, extent, identityFiles))
+      byCluster.set(first.clusterId, { memberIds, appliedIndex })
+      found.push({ ...backup, memberIds, appliedIndex })
+    } catch (error) {
+      found.push({ ...backup, problem: errorMessage(error), isCold: isCold(error) })
+    }
   }
-  try {
-    // Unlike the base, segment 0 names the key that is needed.
-    await (await archive.readSegment(generation, 0)).records()
-    const { memberIds, appliedIndex } = await describeSnapshot(
-      archive.store,
-      archive.location + last.base,
-      identityFiles,
-    )
-    const isRaised = hasRaisedRevision({ revision: first.revision, appliedIndex })
-    return { ...listed, generation: generation.id, memberIds, isRaised }
-  } catch (error) {
-    return { ...listed, problem: errorMessage(error) }
-  }
+  return found.reverse()
 }
 
-function nameGeneration({ location }: Archive, id: number): string {
-  return `generation ${id} of ${location}`
+async function describeBase(
+  archive: Archive,
+  { generation, first }: GenerationExtent,
+  identityFiles: readonly string[],
+): Promise<Standing> {
+  // Unlike the base, segment 0 names the key that is needed.
+  await (await archive.readSegment(generation, 0)).records()
+  return describeSnapshot(archive.store, archive.location + first.base, identityFiles)
 }

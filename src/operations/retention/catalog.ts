@@ -1,23 +1,14 @@
 /** Names, lists and describes the snapshots of a series: those whose names differ only in `{time}`. */
 import { errorMessage } from '../../base/error-message.ts'
 import { DecryptedFile, IdentityNeeded, readHead, unlock } from '../backup/age-file.ts'
-import { findObjectFault, type SnapshotStore, type StoredSnapshot } from '../backup/snapshot-store.ts'
+import { findObjectFault, isCold, type SnapshotStore, type StoredSnapshot } from '../backup/snapshot-store.ts'
 import { FingerprintInvalid, fingerprintSuffix, identifyFile, readFingerprint } from './fingerprint.ts'
 import { type History, readHistory } from './history.ts'
+import { originSuffix, readOriginFile, type SnapshotDescription } from './origin-file.ts'
 
 export interface ListedSnapshot {
   readonly name: string
   readonly timeMs: number
-}
-
-export interface SnapshotDescription {
-  /** The size of the stored file. */
-  readonly bytes: number
-  readonly isEncrypted: boolean
-  readonly revision: number
-  readonly appliedIndex: number
-  /** The current and the removed members, in hex. */
-  readonly memberIds: string[]
 }
 
 const timePlaceholder = '{time}'
@@ -60,11 +51,11 @@ export async function listSnapshots(store: SnapshotStore, pattern: string): Prom
   })
 }
 
-/** Lists the fingerprints of a series, complete or not, whose snapshots no longer exist. */
+/** Lists the fingerprints, complete or not, and the origin files of a series whose snapshots no longer exist. */
 export async function listOrphanedFingerprints(store: SnapshotStore, pattern: string): Promise<string[]> {
   const names = new Set(await listCandidates(store, pattern))
   return [...names].filter((name) => {
-    const suffix = [fingerprintSuffix, `${fingerprintSuffix}.part`].find((each) => name.endsWith(each))
+    const suffix = [fingerprintSuffix, `${fingerprintSuffix}.part`, originSuffix].find((each) => name.endsWith(each))
     const owner = suffix === undefined ? name : name.slice(0, -suffix.length)
     return !names.has(owner) && parseSnapshotTime(pattern, owner) !== undefined
   })
@@ -80,9 +71,15 @@ export async function describeSnapshot(
   name: string,
   identityFiles: readonly string[] = [],
 ): Promise<SnapshotDescription> {
-  await using history = await openHistory(store, name, identityFiles)
-  const { bytes, isEncrypted, revision, appliedIndex, memberIds } = history
-  return { bytes, isEncrypted, revision, appliedIndex, memberIds }
+  try {
+    await using history = await openHistory(store, name, identityFiles)
+    const { bytes, isEncrypted, revision, appliedIndex, memberIds, origin } = history
+    return { bytes, isEncrypted, revision, appliedIndex, memberIds, origin }
+  } catch (error) {
+    const description = isCold(error) ? await readOriginFile(store, name) : undefined
+    if (description === undefined) throw error
+    return description
+  }
 }
 
 /** Opens the history of a plain or an encrypted snapshot. Throws like `describeSnapshot`. */
@@ -103,7 +100,7 @@ export function openHistory(
       return history
     } catch (cause) {
       if (identityFiles.length > 0)
-        return readHistory(new DecryptedFile(stored, await unlock(head, identityFiles)), onRead)
+        return readHistory(new DecryptedFile(stored, await unlock(head, identityFiles)), onRead, stored)
       const isMissing = findObjectFault(cause) === 'missing'
       if (!isMissing && !(cause instanceof FingerprintInvalid)) throw cause
       const problem = isMissing ? `its ${fingerprintSuffix} file is missing` : errorMessage(cause)

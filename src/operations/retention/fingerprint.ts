@@ -30,8 +30,8 @@ export function identifyFile(head: Buffer, bytes: number): string {
 
 /** @param file the result of `identifyFile` */
 export async function* encodeFingerprint(history: History, file: string): AsyncGenerator<Buffer> {
-  const { revision, compactRevision, appliedIndex, memberIds } = history
-  const json = JSON.stringify({ file, revision, compactRevision, appliedIndex, memberIds })
+  const { revision, compactRevision, appliedIndex, memberIds, origin } = history
+  const json = toAsciiJson({ file, revision, compactRevision, appliedIndex, memberIds, origin })
   yield Buffer.from(`${intro}\n${json}\n${hash('sha256', json)}\n`)
   const checksum = createHash('sha256').update(json)
   const pending: Buffer[] = []
@@ -74,6 +74,11 @@ export async function readFingerprint(stored: StoredSnapshot, file: string, onRe
     if (!checksum.digest().equals(await read(to, checksumBytes))) throw damage()
   }
   return { ...summary, hashMask, changes, [Symbol.asyncDispose]: () => stored.close() }
+}
+
+/** Readers decode the header as Latin-1, and the name of a restored backup can have any character. */
+function toAsciiJson(value: object): string {
+  return JSON.stringify(value).replace(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
 function encodeChanges(changes: readonly Change[]): Buffer {

@@ -1,19 +1,16 @@
-/** Reduces a snapshot to the facts that `lineage.ts` compares. They hold no key names and no values. */
+/** Reduces a snapshot to the facts that `continuity.ts` compares. They hold no key names and no values. */
 import { crc32 } from 'node:zlib'
 import { noteBufferGarbage } from '../../base/buffer-garbage.ts'
 import { digestBytes } from '../../client/snapshot.ts'
-import { EtcdDatabase, readBucket } from '../../state/etcd-database/database.ts'
+import { EtcdDatabase } from '../../state/etcd-database/database.ts'
 import { RowReader } from '../../state/mvcc/row.ts'
 import { parseRevisionKey, spaceRange } from '../../storage/engine/keyspace.ts'
 import { withReadAhead } from '../backup/read-ahead.ts'
 import type { StoredSnapshot } from '../backup/snapshot-store.ts'
+import type { Standing } from '../lineage/records.ts'
 
-export interface HistorySummary {
-  readonly revision: number
+export interface HistorySummary extends Standing {
   readonly compactRevision: number
-  readonly appliedIndex: number
-  /** The current and the removed members, in hex. */
-  readonly memberIds: string[]
 }
 
 /** One put or deletion. */
@@ -42,22 +39,25 @@ const trackedKeysMax = 100_000
 
 /**
  * Reads the history of a snapshot's plaintext.
+ * @param stored the file that `file` decrypts, if any
  * @throws BoltCorruptError, in which case the file stays open
  */
-export async function readHistory(file: StoredSnapshot, onRead?: (bytes: number) => void): Promise<History> {
-  const database = await EtcdDatabase.fromOpenFile(withReadAhead(file), file.bytes - digestBytes, (bytes) => {
+export async function readHistory(
+  file: StoredSnapshot,
+  onRead?: (bytes: number) => void,
+  stored = file,
+): Promise<History> {
+  const reader = withReadAhead(file, stored.expectScatteredReads)
+  const database = await EtcdDatabase.fromOpenFile(reader, file.bytes - digestBytes, (bytes) => {
     noteBufferGarbage(bytes)
     onRead?.(bytes)
   })
-  const members = [
-    ...(await readBucket(database.bolt, 'members')),
-    ...(await readBucket(database.bolt, 'members_removed')),
-  ]
   return {
     revision: await database.revision(),
     compactRevision: database.compactRevision,
     appliedIndex: database.appliedIndex,
-    memberIds: members.map(({ key }) => key.toString()),
+    memberIds: await database.memberIds(),
+    origin: await database.origin(),
     hashMask: ~0,
     changes: () => scanChanges(database),
     [Symbol.asyncDispose]: () => file.close(),

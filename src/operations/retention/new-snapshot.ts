@@ -13,6 +13,7 @@ import { hashSnapshot, type SnapshotStore, type StoredSnapshot } from '../backup
 import { openWith } from './catalog.ts'
 import { encodeFingerprint, fingerprintSuffix, identifyFile } from './fingerprint.ts'
 import { type History, readHistory } from './history.ts'
+import type { SnapshotDescription } from './origin-file.ts'
 
 export interface NewSnapshot {
   readonly name: string
@@ -49,7 +50,11 @@ export async function writeSnapshot(
  * Verifies every stored byte, and stores the fingerprint of an encrypted snapshot. A snapshot that differs from what
  * was sent is deleted, so that it cannot be mistaken for a backup.
  */
-export async function readBack(store: SnapshotStore, saved: NewSnapshot, signal: AbortSignal): Promise<History> {
+export async function readBack(
+  store: SnapshotStore,
+  saved: NewSnapshot,
+  signal: AbortSignal,
+): Promise<History & SnapshotDescription> {
   const { name, digest, envelope } = saved
   using progress = showProgress({ label: `reading back ${name}` })
   let isVerifying = true
@@ -69,7 +74,7 @@ export async function readBack(store: SnapshotStore, saved: NewSnapshot, signal:
   async function verifyEncrypted(stored: StoredSnapshot, sent: Envelope): Promise<History> {
     if (!(await readHead(stored))?.equals(sent.head)) throw new CiphertextDamaged('its header has changed')
     const file = new DecryptedFile(stored, sent)
-    const history = await readHistory(file, onRead)
+    const history = await readHistory(file, onRead, stored)
     async function* fingerprint(): AsyncGenerator<Buffer> {
       yield* encodeFingerprint(history, identifyFile(sent.head, stored.bytes))
       // The write is atomic, so only a verified snapshot gets a fingerprint.
@@ -80,9 +85,10 @@ export async function readBack(store: SnapshotStore, saved: NewSnapshot, signal:
   }
 
   try {
-    return await openWith(store, name, (stored) => {
+    return await openWith(store, name, async (stored) => {
       progress.setTotal(stored.bytes)
-      return envelope === undefined ? verifyPlain(stored) : verifyEncrypted(stored, envelope)
+      const history = await (envelope === undefined ? verifyPlain(stored) : verifyEncrypted(stored, envelope))
+      return { ...history, bytes: stored.bytes, isEncrypted: envelope !== undefined }
     })
   } catch (cause) {
     if (!(cause instanceof DigestMismatch || cause instanceof CiphertextDamaged)) throw cause

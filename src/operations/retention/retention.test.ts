@@ -4,10 +4,12 @@ import { join } from 'node:path'
 import { after, type TestContext, test } from 'node:test'
 import { runKeelsonctl } from '../../../test/support/run-keelsonctl.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
+import { Origin } from '../../generated/keelson/origin.ts'
 import { TestServer } from '../../testing/index.ts'
 import { defaultStoreFlags, openSnapshotStore, type SnapshotStore } from '../backup/snapshot-store.ts'
-import { nameSnapshot, openHistory } from './catalog.ts'
+import { describeSnapshot, nameSnapshot, openHistory } from './catalog.ts'
 import type { History } from './history.ts'
+import { writeOriginFile } from './origin-file.ts'
 import { applyRetention } from './retention.ts'
 
 const lastRevision = 251
@@ -22,7 +24,7 @@ const snapshot = join(testDirectory({ after }), 'snapshot.db')
 
 interface Series {
   /** The older files, oldest first. */
-  readonly files: readonly ('intact' | 'damaged')[]
+  readonly files: readonly ('intact' | 'damaged' | 'cold' | 'cold and unknown' | 'cold and foreign')[]
   readonly keep: number
   /** The revision at which the new snapshot has another value than the older ones. */
   readonly differsAt?: number
@@ -40,12 +42,20 @@ async function prune(t: TestContext, { files, keep, differsAt, locked = 0 }: Ser
     else copyFileSync(snapshot, name)
   }
   const local = await openSnapshotStore(pattern, defaultStoreFlags, {})
+  const cold = Object.assign(new Error('in Glacier'), { name: 'InvalidObjectState' })
   const denial = Object.assign(new Error('locked'), { code: 'EACCES' })
   const store: SnapshotStore = {
     ...local,
+    open: (name) => (files[older.indexOf(name)]?.startsWith('cold') ? Promise.reject(cold) : local.open(name)),
     remove: (name) => (older.slice(0, locked).includes(name) ? Promise.reject(denial) : local.remove(name)),
   }
   await using saved = await openHistory(store, newest, [])
+  for (const [i, name] of older.entries()) {
+    if (files[i] !== 'cold' && files[i] !== 'cold and foreign') continue
+    const origin = files[i] === 'cold' ? saved.origin : Origin.create({ id: 'f', kind: 'empty' })
+    await writeOriginFile(store, name, { ...saved, origin })
+    assert.equal((await describeSnapshot(store, name)).revision, lastRevision)
+  }
   const history: History = {
     ...saved,
     async *changes() {
@@ -67,6 +77,7 @@ const cases: readonly (readonly [name: string, series: Series, remaining: readon
   ['the new snapshot is never deleted', { files: four, keep: 1 }, []],
   ['a snapshot that differs only in its last row is kept', { files: four, keep: 2, differsAt: lastRevision }, [0, 1, 2, 3]],
   ['an unreadable snapshot is neither deleted nor counted', { files: ['damaged', 'intact', 'intact', 'damaged'], keep: 2 }, [0, 2, 3]],
+  ['a cold snapshot is deleted only if its origin file names this history', { files: ['cold', 'cold and unknown', 'cold and foreign', 'cold'], keep: 2 }, [1, 2, 3]],
   ['a locked snapshot does not protect newer ones', { files: four, keep: 1, locked: 2 }, [0, 1]],
   ['after three denials, a snapshot is compared in part and kept', { files: four, keep: 1, locked: 3 }, [0, 1, 2, 3]],
 ]

@@ -1,9 +1,13 @@
 /** Implements `snapshot save --keep`. A snapshot is deleted only if the new one is shown to continue its history. */
+
+import { assert } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { findObjectFault, isDenied, type SnapshotStore } from '../backup/snapshot-store.ts'
-import { listOrphanedFingerprints, listSnapshots, openHistory } from './catalog.ts'
+import { findObjectFault, isCold, isDenied, type SnapshotStore } from '../backup/snapshot-store.ts'
+import { judgeSnapshot } from '../lineage/lineage.ts'
+import { type ListedSnapshot, listOrphanedFingerprints, listSnapshots, openHistory } from './catalog.ts'
+import { findDiscontinuity } from './continuity.ts'
 import type { History } from './history.ts'
-import { findDiscontinuity } from './lineage.ts'
+import { readOriginFile } from './origin-file.ts'
 
 export interface RetentionOptions {
   /** The name of the series, with `{time}`. */
@@ -16,10 +20,13 @@ export interface RetentionOptions {
   readonly signal: AbortSignal
 }
 
-/** `kept`: the new snapshot is not known to continue this one. `denied`: the store forbids the deletion. */
+/**
+ * `kept`: the new snapshot is not known to continue this one. `denied`: the store forbids the deletion. `cold`: the snapshot is in
+ * cold storage, and nothing records its origin.
+ */
 export type RetentionStep =
   | { readonly outcome: 'deleted'; readonly name: string }
-  | { readonly outcome: 'kept' | 'denied'; readonly name: string; readonly reason: string }
+  | { readonly outcome: 'kept' | 'denied' | 'cold'; readonly name: string; readonly reason: string }
 
 /** A snapshot that stays anyway is only counted, and its first rows suffice for that. */
 const countedRows = 100
@@ -32,19 +39,23 @@ const denialsMax = 3
 /** Yields each snapshot that does not count towards `keep`. Also deletes the fingerprints whose snapshots are gone. */
 export async function* applyRetention(store: SnapshotStore, options: RetentionOptions): AsyncGenerator<RetentionStep> {
   const { pattern, newest, keep } = options
-  const names = (await listSnapshots(store, pattern)).map(({ name }) => name).filter((name) => name !== newest)
-  for (let count = 1; count < keep; ) {
-    const name = names.pop()
-    if (name === undefined) break
-    const kept = await compare(store, name, options, countedRows)
-    if (kept === undefined) count++
+  assert(keep >= 1, 'retention keeps the new snapshot', keep)
+  const older = (await listSnapshots(store, pattern)).filter(({ name }) => name !== newest)
+  const counted = [newest]
+  while (counted.length < keep) {
+    const snapshot = older.pop()
+    if (snapshot === undefined) break
+    const kept = await compare(store, snapshot, options, countedRows)
+    if (kept === undefined) counted.push(snapshot.name)
     else yield kept
   }
   let denials = 0
   // The oldest go first, because their locks expire first.
-  for (const name of names) {
+  for (const snapshot of older) {
+    const { name } = snapshot
+    assert(counted.length === keep && !counted.includes(name), 'enough other snapshots of this history stay', name)
     const mayDelete = denials < denialsMax
-    const kept = await compare(store, name, options, mayDelete ? undefined : countedRows)
+    const kept = await compare(store, snapshot, options, mayDelete ? undefined : countedRows)
     const step = kept ?? (mayDelete ? await remove(store, name) : undefined)
     if (step === undefined) continue
     if (step.outcome === 'denied' && ++denials === denialsMax)
@@ -60,17 +71,41 @@ export async function* applyRetention(store: SnapshotStore, options: RetentionOp
 /** Returns undefined if the new snapshot continues the named one. */
 async function compare(
   store: SnapshotStore,
-  name: string,
+  snapshot: ListedSnapshot,
   { history, signal }: RetentionOptions,
   rowsMax: number | undefined,
 ): Promise<RetentionStep | undefined> {
-  try {
+  const { name, timeMs: olderMs } = snapshot
+  async function compareReadable(): Promise<RetentionStep | undefined> {
     await using older = await openHistory(store, name, [], signal)
-    const reason = await findDiscontinuity(history, older, rowsMax)
+    const reason = await findDiscontinuity(history, older, { olderMs, rowsMax })
     return reason === undefined ? undefined : { outcome: 'kept', name, reason }
+  }
+  try {
+    return await compareReadable().catch((error: unknown) => {
+      if (!isCold(error)) throw error
+      return compareCold(store, snapshot, history)
+    })
   } catch (error) {
     signal.throwIfAborted()
     return { outcome: 'kept', name, reason: `it cannot be compared: ${errorMessage(error)}` }
+  }
+}
+
+/** Without the contents, only the records can permit a deletion. */
+async function compareCold(
+  store: SnapshotStore,
+  { name, timeMs }: ListedSnapshot,
+  history: History,
+): Promise<RetentionStep | undefined> {
+  const older = await readOriginFile(store, name)
+  const ownership = older && judgeSnapshot(history, older, timeMs)
+  if (ownership?.is === 'own') return undefined
+  if (ownership?.is === 'other') return { outcome: 'kept', name, reason: ownership.reason }
+  return {
+    outcome: 'cold',
+    name,
+    reason: 'it is in cold storage, and its origin is unknown: let a lifecycle rule expire it',
   }
 }
 

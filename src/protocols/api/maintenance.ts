@@ -40,8 +40,8 @@ export function maintenanceHandlers(backend: MemberPort): Handlers<typeof Mainte
       }
     },
 
-    status(_request, call) {
-      call.reply(statusResponse(backend))
+    status({ withOrigin }, call) {
+      call.reply(statusResponse(backend, withOrigin))
     },
 
     defragment(_request, call) {
@@ -95,9 +95,11 @@ function alarmMember({ memberId, alarm }: Alarm): { readonly memberId: bigint; r
   return { memberId, alarm: alarm as AlarmRequest['alarm'] }
 }
 
-export function statusResponse(backend: MemberPort): StatusResponseInit {
-  const { downgrade, ...status } = backend.maintenance.status()
-  return { header: header(backend), ...status, downgradeInfo: downgrade }
+export function statusResponse(backend: MemberPort, withOrigin = false): StatusResponseInit {
+  const { downgrade, origin, ...status } = backend.maintenance.status()
+  // Every user may call Status, and the name of a backup tells where the others are.
+  const shown = withOrigin && origin !== undefined && { origin: { ...origin, source: '' } }
+  return { header: header(backend), ...status, downgradeInfo: downgrade, ...shown }
 }
 
 /**

@@ -9,6 +9,7 @@
 import type { RequestError } from '../../base/errors.ts'
 import type { Permission } from '../../generated/authpb/auth.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
+import type { Origin } from '../../generated/keelson/origin.ts'
 import type { Quota, QuotaSetRequest } from '../../generated/keelson/quota.ts'
 import type { Command } from '../../generated/keelson/raft.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
@@ -166,6 +167,7 @@ export interface StatusInfo {
   readonly errors: readonly string[]
   /** Undefined without `--enable-fast-path`. `reason` says why it is closed. */
   readonly fastPath?: { readonly open: boolean; readonly reason: string } | undefined
+  readonly origin?: Origin | undefined
   /** `targetVersion` is empty if no downgrade is in progress. */
   readonly downgrade: { readonly enabled: boolean; readonly targetVersion: string }
 }

@@ -3,6 +3,7 @@
 import { errorMessage } from '../../base/error-message.ts'
 import { formatTime, parseTime } from '../../base/human-time.ts'
 import { Archive } from '../../operations/archive/archive.ts'
+import { endAtCluster, selectBranch } from '../../operations/archive/branches.ts'
 import type { RestorePoint } from '../../operations/archive/choose-generation.ts'
 import { Replay } from '../../operations/archive/replay.ts'
 import { buildSnapshot } from '../../operations/archive/restore.ts'
@@ -12,14 +13,17 @@ import {
   openLocalCopy,
   writeTemporaryCopy,
 } from '../../operations/backup/snapshot-store.ts'
-import { findLatestBackup, findMinRevision } from '../../operations/latest/find-backup.ts'
+import { findLatestBackup, locateTarget, searchTarget, type Target } from '../../operations/latest/find-backup.ts'
+import { listPredecessors } from '../../operations/lineage/lineage.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { type Logger, silentLogger } from '../../platform/telemetry/log.ts'
-import { type BackupState, openSnapshotCopy } from '../../state/etcd-database/open-snapshot.ts'
+import { type BackupState, openSnapshotCopy, withProvenance } from '../../state/etcd-database/open-snapshot.ts'
 import type { Config } from '../config/config.ts'
 
 export type RestoreConfig = Pick<Config, 'restoreFrom'> &
-  Partial<Pick<Config, 'restoreToTime' | 'restoreIdentityFile' | 'restoreSnapshots' | 'restoreArchive'>>
+  Partial<
+    Pick<Config, 'restoreToTime' | 'restoreIdentityFile' | 'restoreSnapshots' | 'restoreArchive' | 'restoreRequired'>
+  >
 
 interface ReadOptions {
   readonly identityFiles: readonly string[]
@@ -56,42 +60,72 @@ async function openConfigured(config: RestoreConfig, options: ReadOptions): Prom
     restoreSnapshots: snapshots = '',
     restoreArchive: archive = '',
   } = config
-  const search = { snapshots, archive, environment: process.env, ...options }
-  if (toTime !== '' && toTime !== 'latest') {
-    const minRevision = await findMinRevision(search)
-    return { ...(await open(archive || restoreFrom, { timeMs: parseTime(toTime, Date.now()) }, options)), minRevision }
+  const point = toTime === '' || toTime === 'latest' ? {} : { timeMs: parseTime(toTime, Date.now()) }
+  if (snapshots === '' && archive === '') return openNamed(restoreFrom, toTime === '' ? undefined : point, options)
+  const target = await searchTarget({ snapshots, archive, environment: process.env, ...options })
+  if (point.timeMs !== undefined) return succeed(target, archive, await openArchive(archive, point, options))
+  const latest = findLatestBackup(target, options.logger)
+  if (latest === undefined) {
+    const searched = [snapshots, archive].filter((each) => each !== '').join(' or ')
+    if (config.restoreRequired)
+      throw new Error(`there is no backup in ${searched}: correct restore.source, or back up that release`)
+    options.logger.warn('the target has no backup; starting an empty cluster', { snapshots, archive })
+    return undefined
   }
-  if (snapshots === '' && archive === '') return open(restoreFrom, toTime === '' ? undefined : {}, options)
-  const latest = await findLatestBackup(search)
-  if (latest === undefined) return undefined
-  const { name, generation, minRevision } = latest
+  const { name, generation } = latest
   try {
     const state = await (generation === undefined
-      ? open(name, undefined, options)
-      : open(archive, { generation }, options))
-    return { ...state, minRevision }
+      ? openSnapshot(name, options)
+      : openArchive(generation.location, { generation: generation.id }, options))
+    return succeed(target, name, state)
   } catch (cause) {
     const remedy = 'To accept older data, name another backup in restore.from'
     throw new Error(`the newest backup, ${name}, cannot be read: ${errorMessage(cause)}. ${remedy}`, { cause })
   }
 }
 
-/** @param point set if `name` is an archive */
-async function open(name: string, point: RestorePoint | undefined, options: ReadOptions): Promise<BackupState> {
-  const copy =
-    point === undefined
-      ? await openLocalCopy(name, { ...defaultStoreFlags, identity: options.identityFiles }, process.env)
-      : await restoreArchive(name, point, options)
-  return openSnapshotCopy(copy)
+/** The new cluster starts above every revision in the target, and records that it takes the place of the backups there. */
+function succeed(target: Target | undefined, name: string, state: BackupState): BackupState {
+  const predecessors = listPredecessors(target?.backups ?? [])
+  return { ...withProvenance(state, { name, predecessors }), ...(target && { minRevision: target.minRevision }) }
 }
 
-/** Writes a snapshot of the archive into a temporary file. */
-async function restoreArchive(
+/** @param point set if `name` is an archive, which may end with `#` and the ID of a cluster or an origin */
+async function openNamed(name: string, point: RestorePoint | undefined, options: ReadOptions): Promise<BackupState> {
+  const [, location = name, cluster] = (point && /^(.+)#([\da-f]{1,16})$/.exec(name)) ?? []
+  const neighbors = locateTarget(location)
+  // A named backup must also be restored without the permission to list its bucket.
+  const target =
+    neighbors &&
+    (await searchTarget({ ...neighbors, environment: process.env, ...options }).catch((error: Error) => {
+      options.logger.warn('cannot list the other backups, so a later restore of the latest may ask which to use', {
+        error: error.cause,
+      })
+      return undefined
+    }))
+  const state = await (point === undefined
+    ? openSnapshot(name, options)
+    : openArchive(location, point, options, cluster))
+  return succeed(target, name, state)
+}
+
+async function openSnapshot(name: string, { identityFiles }: ReadOptions): Promise<BackupState> {
+  return openSnapshotCopy(await openLocalCopy(name, { ...defaultStoreFlags, identity: identityFiles }, process.env))
+}
+
+async function openArchive(
   location: string,
   point: RestorePoint,
   { identityFiles, logger }: ReadOptions,
-): Promise<LocalCopy> {
-  const archive = await Archive.open(location, defaultStoreFlags, process.env, identityFiles)
+  cluster = '',
+): Promise<BackupState> {
+  const root = await Archive.open(location, defaultStoreFlags, process.env, identityFiles)
+  const archive = point.generation === undefined ? await selectBranch(root, point, cluster) : root
+  return openSnapshotCopy(await restoreArchive(archive, await endAtCluster(archive, point, cluster), logger))
+}
+
+/** Writes a snapshot of the archive into a temporary file. */
+async function restoreArchive(archive: Archive, point: RestorePoint, logger: Logger): Promise<LocalCopy> {
   await using replay = await Replay.open(archive, point)
   const copy = await writeTemporaryCopy(buildSnapshot(replay))
   const { revision, completeUntilMs } = replay.reached

@@ -222,6 +222,8 @@ function checkRestore(values: Values): void {
     throw invalidConfigError('--restore-identity-file needs --restore-from, the encrypted backup')
   for (const flag of ['restore-snapshots', 'restore-archive'] as const)
     if (values[flag] !== '' && from !== 'latest') throw invalidConfigError(`--${flag} needs --restore-from=latest`)
+  if (values['restore-required'] && from === '')
+    throw invalidConfigError('--restore-required needs --restore-from=latest')
   if (snapshots === '') return
   if (!/\{time\}[^/]*$/.test(snapshots))
     throw invalidConfigError(

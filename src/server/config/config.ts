@@ -132,6 +132,7 @@ export interface Config {
   /** Where to search if `restoreFrom` is `latest`. If both are empty, `restoreFrom` is a name. */
   readonly restoreSnapshots: string
   readonly restoreArchive: string
+  readonly restoreRequired: boolean
   /** If not empty, `restoreFrom` is an archive or `latest`. */
   readonly restoreToTime: string
   readonly restoreIdentityFile: string
@@ -251,6 +252,7 @@ function memberSettings(values: Values, warn: Warn) {
     initialRootPasswordFile: values['initial-root-password-file'],
     restoreFrom: values['restore-from'],
     restoreSnapshots: values['restore-snapshots'],
+    restoreRequired: values['restore-required'],
     restoreArchive: values['restore-archive'],
     restoreIdentityFile: values['restore-identity-file'],
     restoreToTime: values['restore-to-time'],

@@ -247,6 +247,7 @@ export const flags = {
   'restore-from': keelson(text, '', 'Snapshot to restore if this member bootstraps a new cluster under --membership=managed: a file, s3://BUCKET/KEY, or latest. Has no effect otherwise.'),
   'restore-snapshots': keelson(text, '', 'The snapshots that --restore-from=latest searches, as a name with {time}. The cluster starts empty if there is no backup.'),
   'restore-archive': keelson(text, '', 'The archive that --restore-from=latest searches.'),
+  'restore-required': keelson(bool, false, 'Fail instead of starting empty if --restore-from=latest finds no backup.'),
   'restore-to-time': keelson(restoreTime, '', 'The time to restore, such as 2026-12-17T14:05:00Z, or latest. If set, --restore-from or --restore-archive must name an archive.'),
   'restore-identity-file': keelson(text, '', 'File with the age private key for --restore-from. Needed only while an encrypted snapshot or archive is restored.'),
   'replaced-ids': keelson(list, [], 'IDs of the clusters and volumes that a restore in place has replaced. A managed pod sets their data aside instead of starting it.'),

@@ -22,6 +22,7 @@ import {
   type SlotPhase,
 } from '../../generated/keelson/lifecycle.ts'
 import { AlarmType } from '../../protocols/api/member-port.ts'
+import { ifAssigned } from '../../state/cluster/origin.ts'
 import type { Member } from '../member/member.ts'
 
 /** Lets a response reach the controller before the peer port closes. */
@@ -125,7 +126,8 @@ function status({ self, member: getMember }: LifecycleOptions): Parameters<typeo
     .flatMap(({ memberId, alarm }) => (alarm === AlarmType.CORRUPT ? [memberId] : []))
   const successors = member.isLeader ? member.leadership.successors() : []
   const raftStatus = { leader, term, commit, applied, lastIndex, lastTerm, standing, successors, corrupt }
-  return { ...self(), ...raftStatus, members: member.machine.membership.storedMembers() }
+  const { membership } = member.machine
+  return { ...self(), ...raftStatus, members: membership.storedMembers(), origin: ifAssigned(membership.origin) }
 }
 
 /** Lists the members after a linearizable read, so a response proves that the responder's cluster has a quorum. */

@@ -241,7 +241,9 @@ export class ManagedPod {
   async #open(admission: FirstStart | undefined, recover: boolean): Promise<Host> {
     const { host: options, slot } = this.#options
     const restore = admission?.kind === 'permit' ? admission.restore : undefined
-    const backup = restore ? () => this.#staged.open(restore.id, restore.minRevision) : this.#options.backup
+    const backup = restore
+      ? () => this.#staged.open(restore.id, restore.minRevision, this.#options.replacedIds)
+      : this.#options.backup
     const config = {
       ...options.config,
       initialCluster: [{ name: slot, peerUrls: options.config.advertisePeerUrls }],

@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Files } from '../../platform/io/files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { type BackupState, openSnapshotCopy } from '../../state/etcd-database/open-snapshot.ts'
+import { unbounded } from '../../state/cluster/origin.ts'
+import { type BackupState, openSnapshotCopy, withProvenance } from '../../state/etcd-database/open-snapshot.ts'
 import { spaceOf } from '../../storage/engine/keyspace.ts'
 import { dataNames, stagedRestorePath } from '../member/data-files.ts'
 
@@ -42,12 +43,17 @@ export class StagedRestores {
     this.#ids = ids.filter((id) => /^[\da-f]+$/.test(id))
   }
 
-  /** Leaves out the alarms, which concern the old members and would block the restored cluster. */
-  async open(id: string, minRevision: number): Promise<BackupState> {
+  /**
+   * Leaves out the alarms, which concern the old members and would block the restored cluster.
+   * @param replacedIds the clusters and volumes that restores in place have stopped, the oldest first
+   */
+  async open(id: string, minRevision: number, replacedIds: readonly string[] = []): Promise<BackupState> {
     const path = stagedRestorePath(this.#dataDir, id)
     const state = await openSnapshotCopy({ path, [Symbol.asyncDispose]: async () => {} })
+    const clusterIds = replacedIds.filter((each) => /^[\da-f]{1,16}$/.test(each)).toReversed()
+    const predecessors = clusterIds.map((each) => ({ id: each, revision: unbounded, timeMs: unbounded }))
     return {
-      ...state,
+      ...withProvenance(state, { predecessors }),
       minRevision,
       async *scan(range) {
         for await (const rows of state.scan(range)) yield rows.filter(({ key }) => spaceOf(key) !== 'alarms')

@@ -44,6 +44,9 @@ export function dispatchEvent(
     case 'downgradeChanged':
       member.onDowngrade()
       break
+    case 'originMissed':
+      member.onOriginMissed()
+      break
     case 'leaseGranted':
       observe?.onLeaseGranted(event.lease.ttlSeconds)
       member.leases.lessor.onGranted(event.lease)

@@ -2,6 +2,7 @@ import { RequestError } from '../../base/errors.ts'
 import { AlarmTypeName, type FastPathStatus } from '../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhase } from '../../generated/keelson/replica.ts'
 import type { Alarm, Call, HashKv, MaintenancePort, StatusInfo } from '../../protocols/api/member-port.ts'
+import { ifAssigned } from '../../state/cluster/origin.ts'
 import { lowestClusterVersion } from '../../state/cluster/versions.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
 import { fastPathStatus } from './loop/fast-path-report.ts'
@@ -73,6 +74,7 @@ export class Maintenance implements MaintenancePort {
       isLearner: this.isLearner,
       errors,
       fastPath: this.fastPath(),
+      origin: ifAssigned(machine.membership.origin),
       downgrade: machine.membership.downgrade,
     }
   }

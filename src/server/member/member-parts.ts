@@ -2,6 +2,7 @@
 
 import type { MemoryStorage } from '../../consensus/raft/memory-storage.ts'
 import type { Clock } from '../../platform/io/clock.ts'
+import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Files } from '../../platform/io/files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Tracer } from '../../platform/telemetry/tracing.ts'
@@ -35,6 +36,7 @@ export interface MemberParts {
   readonly memberId: bigint
   readonly clusterId: bigint
   readonly clock: Clock
+  readonly entropy: Entropy
   readonly files: Files
   /** Replaces `clock` for lease expiry, so that a test can skip time without causing timeouts. */
   readonly leaseClock?: Clock | undefined

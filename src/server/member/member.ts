@@ -96,6 +96,8 @@ export class Member implements MemberPort {
   /** The permit as of the last update of the leader's tasks. */
   #maintains = true
   #publishing = false
+  /** True if another member needs this member's origin record. */
+  #owesOrigin = false
   #published: (() => void) | undefined
   /** Resolves once this member has published its name and URLs, and compared its history. It serves clients from then on. */
   readonly published: Promise<void>
@@ -306,7 +308,7 @@ export class Member implements MemberPort {
     }
     // The new version may enable proposal ids, which need an epoch. Check only after this batch has completed
     // its requests, because one of them may be this member's publication.
-    this.#clock.setTimer(0, () => this.#beginEpoch())
+    this.#clock.setTimer(0, () => this.#publishIfNeeded())
     // A new leader may propose the same version as its predecessor.
     if (from === to) return
     const logFields = { 'cluster-id': hexId(this.clusterId), 'local-member-id': hexId(this.memberId) }
@@ -499,10 +501,16 @@ export class Member implements MemberPort {
 
   /**
    * A member's proposal ids need an epoch, which is the log index of the entry that publishes the member. If ids were
-   * enabled after that entry, the member publishes again to get an epoch.
+   * enabled after that entry, the member publishes again to get an epoch. The entry also announces the origin.
    */
-  #beginEpoch(): void {
-    if (!this.#publishing && this.machine.appliedProposals.idsEnabled && !this.proposals.hasEpoch) this.#publish()
+  #publishIfNeeded(): void {
+    const needsEpoch = this.machine.appliedProposals.idsEnabled && !this.proposals.hasEpoch
+    if (!this.#publishing && (needsEpoch || this.#owesOrigin)) this.#publish()
+  }
+
+  onOriginMissed(): void {
+    this.#owesOrigin = true
+    this.#clock.setTimer(0, () => this.#publishIfNeeded())
   }
 
   #publish(): void {
@@ -515,13 +523,21 @@ export class Member implements MemberPort {
       'cluster-id': hexId(this.clusterId),
       'publish-timeout': `${this.limits.requestTimeoutMs / 1000}s`,
     }
-    const value = { memberId: this.memberId, memberAttributes: { name, clientUrls: [...advertiseClientUrls] } }
+    this.#owesOrigin = false
+    const originAnnouncement = {
+      origin: this.machine.membership.origin,
+      appliedIndex: this.machine.appliedIndex,
+      nonce: hexId(this.#parts.entropy.u64()),
+      timeMs: Math.floor(this.#clock.wallMs()),
+    }
+    const memberAttributes = { name, clientUrls: [...advertiseClientUrls] }
+    const value = { memberId: this.memberId, memberAttributes, originAnnouncement }
     this.consensus.propose({ case: 'clusterMemberAttrSet', value }, (error) => {
       if (error === undefined) {
         this.#logger.info('published local member to cluster through raft', logFields)
         this.#publishing = false
         this.#published?.()
-        this.#beginEpoch()
+        this.#publishIfNeeded()
         return
       }
       // Every joining member is stopped once, to install its first snapshot.

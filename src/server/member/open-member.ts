@@ -103,6 +103,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
     truncator,
     peers,
     regions,
+    entropy: options.entropy,
     directory: options.directory,
     leaseClock: options.leaseClock,
     verifyFiles: options.verifyFiles,

@@ -101,7 +101,10 @@ export class LocalCluster {
    */
   async changeState(from: ReplicaState, change: Partial<ReplicaState>, skipRevisions = 0): Promise<ReplicaState> {
     const state = { ...from, ...change, version: from.version + 1 }
-    await this.#proposeAsLeader({ case: 'replicaStateChange', value: { state, skipRevisions } })
+    await this.#proposeAsLeader({
+      case: 'replicaStateChange',
+      value: { state, skipRevisions, timeMs: Math.floor(this.clock.wallMs()) },
+    })
     return state
   }
 

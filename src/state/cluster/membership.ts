@@ -7,12 +7,15 @@
  *   cluster          id | version | downgrade   u64be | encoded version | target version, only during a downgrade
  *   cluster          replica                    keelson.replica.ReplicaState, only after cross-cluster replication
  *
+ * The cluster's origin follows the eight bytes of its id. Earlier releases reject an unknown row, but keep and copy this one whole.
+ *
  * An invalid change (see `conf-changes.ts`) fails on every member and modifies nothing.
  */
 import { createHash } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
 import type { Reason } from '../../base/errors.ts'
 import type { Member } from '../../generated/etcdserverpb/cluster.ts'
+import { Origin } from '../../generated/keelson/origin.ts'
 import { MemberRow } from '../../generated/keelson/raft.ts'
 import { ReplicaState } from '../../generated/keelson/replica.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
@@ -20,6 +23,7 @@ import type { Engine, WriteOp } from '../../storage/engine/engine.ts'
 import { idKey, keyWithoutPrefix, parseIdKey, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
 import { checkAdd, checkPromote, checkRemove, checkUpdate, type Members } from './conf-changes.ts'
 import { computeClusterId, memberId } from './ids.ts'
+import { adoptedOrigin } from './origin.ts'
 import { decodeLevel, defaultLevel, ProtocolLevel, stripLevel } from './protocol-level.ts'
 import { standaloneState } from './replica-state.ts'
 import { lowestClusterVersion } from './versions.ts'
@@ -64,6 +68,7 @@ export class Membership implements Members {
   #version: { readonly encoded: string; readonly plain: string; readonly level: number } | undefined
   #downgradeTarget = ''
   #replica = standaloneState
+  #origin = adoptedOrigin
   #ops: WriteOp[] = []
   #hasOnlyIds = false
 
@@ -103,6 +108,18 @@ export class Membership implements Members {
 
   get replica(): ReplicaState {
     return this.#replica
+  }
+
+  get origin(): Origin {
+    return this.#origin
+  }
+
+  setOrigin(origin: Origin): void {
+    this.#origin = origin
+    const id = Buffer.allocUnsafe(clusterIdBytes)
+    id.writeBigUInt64BE(this.#clusterId)
+    const value = origin === adoptedOrigin ? id : Buffer.concat([id, Origin.encode(origin)])
+    this.#ops.push({ key: clusterIdKey, value })
   }
 
   /** All members, sorted by unsigned id in ascending order. */
@@ -153,14 +170,12 @@ export class Membership implements Members {
   }
 
   /** Records the id and the initial members of a new cluster. */
-  bootstrap(clusterId: bigint, members: readonly NewMember[]): void {
+  bootstrap(clusterId: bigint, members: readonly NewMember[], origin = adoptedOrigin): void {
     assert(this.#clusterId === 0n && this.#members.size === 0, 'a cluster is bootstrapped only once', this.#clusterId)
     assert(clusterId !== 0n && members.length > 0, 'a cluster has an id and members', clusterId, members.length)
     this.#clusterId = clusterId
-    const id = Buffer.allocUnsafe(8)
-    id.writeBigUInt64BE(clusterId)
     this.#counts.add('cluster', 1)
-    this.#ops.push({ key: clusterIdKey, value: id })
+    this.setOrigin(origin)
     for (const member of members) this.#insert(member)
   }
 
@@ -324,8 +339,10 @@ export class Membership implements Members {
   }
 
   #restoreSetting(name: string, value: Buffer): void {
-    if (name === 'id') this.#clusterId = value.readBigUInt64BE(0)
-    else if (name === 'version') this.#version = decodeVersion(value.toString())
+    if (name === 'id') {
+      this.#clusterId = value.readBigUInt64BE(0)
+      if (value.length > clusterIdBytes) this.#origin = Origin.decode(value.subarray(clusterIdBytes))
+    } else if (name === 'version') this.#version = decodeVersion(value.toString())
     else if (name === 'downgrade') this.#downgradeTarget = value.toString()
     else if (name === 'replica') this.#replica = ReplicaState.decode(value)
     else assert(false, 'the cluster setting is known to this version', name)
@@ -356,6 +373,12 @@ export class Membership implements Members {
   }
 }
 
+/** Returns the value of a row as it is hashed. The origin changes with each start, and earlier releases do not update it. */
+export function withoutOrigin(key: Buffer, value: Buffer): Buffer {
+  return key.length === clusterIdKey.length && key.equals(clusterIdKey) ? value.subarray(0, clusterIdBytes) : value
+}
+
+const clusterIdBytes = 8
 const clusterIdKey = spaceKey('cluster', 'id')
 const replicaKey = spaceKey('cluster', 'replica')
 const versionKey = spaceKey('cluster', 'version')

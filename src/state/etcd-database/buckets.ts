@@ -7,7 +7,7 @@
  *   alarm            AlarmMember -> empty                           cluster    clusterVersion, downgrade
  *   meta             consistent_index, term -> u64be; confState -> JSON; storageVersion; compaction markers
  *
- * Keelson adds the bucket `keelson_quotas` if there are quotas. etcd ignores a bucket that it does not know.
+ * Keelson adds the bucket `keelson_origin`, and `keelson_quotas` if there are quotas. etcd ignores a bucket that it does not know.
  */
 
 import { AlarmMember } from '../../generated/etcdserverpb/maintenance.ts'
@@ -18,9 +18,11 @@ import { keyWithoutPrefix, type SpaceName, spaceKey, spaceRange } from '../../st
 import { Alarms } from '../cluster/alarms.ts'
 import { decodeConfState } from '../cluster/conf-state-record.ts'
 import { Membership } from '../cluster/membership.ts'
+import { ifAssigned } from '../cluster/origin.ts'
 import { isWaitingForTarget } from '../cluster/replica-status.ts'
 import { Leases } from '../lease/leases.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from '../mvcc/row-log.ts'
+import { encodeOriginRow, originBucket } from './origin-bucket.ts'
 import { handleEachKind } from './state-kinds.ts'
 
 export const metaKeys = {
@@ -73,6 +75,13 @@ export async function smallBuckets(
   const versions = isWaitingForTarget(membership.replica)
     ? { cluster: feedTargetVersion, storage: feedTargetVersion }
     : { cluster: membership.version, storage: storageVersion }
+  const position = [
+    row(metaKeys.appliedIndex, u64(BigInt(applied.index))),
+    row(metaKeys.appliedTerm, u64(BigInt(applied.term))),
+    row(metaKeys.confState, encodeConfStateJson(applied.confState)),
+  ]
+  const origin = ifAssigned(membership.origin)
+  const positionValues = position.map(({ value }) => value)
   const parts = handleEachKind<Readonly<Record<string, readonly Row[]>>>({
     keys: 'the caller streams them',
     alarms: {
@@ -100,14 +109,10 @@ export async function smallBuckets(
         ...(versions.cluster === undefined ? [] : [row('clusterVersion', versions.cluster)]),
         row('downgrade', JSON.stringify({ 'target-version': downgrade.targetVersion, enabled: downgrade.enabled })),
       ],
+      ...(origin && { [originBucket]: [encodeOriginRow(origin, positionValues)] }),
       members: membership.members().map((member) => row(member.id.toString(16), encodeMemberJson(member))),
       members_removed: membership.removed().map((id) => row(id.toString(16), 'removed')),
-      meta: [
-        row(metaKeys.appliedIndex, u64(BigInt(applied.index))),
-        row(metaKeys.appliedTerm, u64(BigInt(applied.term))),
-        row(metaKeys.confState, encodeConfStateJson(applied.confState)),
-        ...(versions.storage === '' ? [] : [row(metaKeys.storageVersion, versions.storage)]),
-      ],
+      meta: [...position, ...(versions.storage === '' ? [] : [row(metaKeys.storageVersion, versions.storage)])],
     },
     compaction: {
       meta: markers.map(({ key, value }) =>

@@ -7,6 +7,7 @@
 import type { Member } from '../../generated/etcdserverpb/cluster.ts'
 import { AlarmMember } from '../../generated/etcdserverpb/maintenance.ts'
 import { LeaseRow } from '../../generated/keelson/etcd_files.ts'
+import type { Origin } from '../../generated/keelson/origin.ts'
 import type { Files, OpenFile } from '../../platform/io/files.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, KeyRange, Row } from '../../storage/engine/engine.ts'
@@ -14,9 +15,11 @@ import { type SpaceName, spaceKey, spaceNames, spaceRange } from '../../storage/
 import { BoltCorruptError, BoltReader } from '../../storage/etcd-files/bolt/reader.ts'
 import { type Configuration, parseConfState } from '../../storage/etcd-files/configuration.ts'
 import { Alarms } from '../cluster/alarms.ts'
+import type { Provenance } from '../cluster/origin.ts'
 import { leaseRow } from '../lease/leases.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from '../mvcc/row-log.ts'
 import { authKeys, metaKeys, sharedBuckets } from './buckets.ts'
+import { findOrigin, originBucket } from './origin-bucket.ts'
 import type { SpaceOfKind, StateKind } from './state-kinds.ts'
 
 const revisionBytes = 17
@@ -107,6 +110,23 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
   /** Returns the contents of the `members` bucket, which can be stale: see `configuration.ts`. */
   async members(): Promise<readonly Member[]> {
     return (await readBucket(this.bolt, 'members')).map(({ key, value }) => parseMember(key.toString(), value))
+  }
+
+  /** The IDs of the current and the removed members, in hex. */
+  async memberIds(): Promise<string[]> {
+    const rows = [...(await readBucket(this.bolt, 'members')), ...(await readBucket(this.bolt, 'members_removed'))]
+    return rows.map(({ key }) => key.toString())
+  }
+
+  /** Undefined if etcd or a release before 0.6 wrote the database. */
+  async origin(): Promise<Origin | undefined> {
+    const names = [metaKeys.appliedIndex, metaKeys.appliedTerm, metaKeys.confState]
+    const position = names.map((name) => this.#meta.get(name) ?? Buffer.alloc(0))
+    return findOrigin(await readBucket(this.bolt, originBucket), position)
+  }
+
+  async provenance(): Promise<Provenance> {
+    return { origin: await this.origin(), fallbackId: (await this.memberIds())[0], revision: await this.revision() }
   }
 
   async *scan({ from, to }: KeyRange): AsyncGenerator<readonly Row[]> {

@@ -2,6 +2,7 @@
 import type { ReplicaState } from '../../generated/keelson/replica.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { SnapshotFile, type SnapshotSource } from '../../storage/etcd-files/snapshot-file.ts'
+import type { Provenance } from '../cluster/origin.ts'
 import { EtcdDatabase } from './database.ts'
 
 /**
@@ -19,6 +20,8 @@ export async function openSnapshotDatabase({ openReader, databaseBytes, onRead }
 /** The state of an old cluster, without its members. */
 export interface BackupState extends Pick<Engine, 'scan'>, AsyncDisposable {
   revision(): Promise<number>
+  /** What the new cluster records as its origin. */
+  provenance(): Promise<Provenance>
   /** The lowest revision at which the new cluster may start. Set if clients may have seen revisions far above the backup's. */
   readonly minRevision?: number
   /** Set if the new cluster follows the old one. It then keeps the old cluster's revision. */
@@ -34,6 +37,7 @@ export async function openSnapshotCopy(copy: AsyncDisposable & SnapshotSource): 
     return {
       scan: (range) => state.scan(range),
       revision: () => state.revision(),
+      provenance: () => state.provenance(),
       async [Symbol.asyncDispose]() {
         await state[Symbol.asyncDispose]()
         await copy[Symbol.asyncDispose]()
@@ -43,4 +47,9 @@ export async function openSnapshotCopy(copy: AsyncDisposable & SnapshotSource): 
     await copy[Symbol.asyncDispose]()
     throw error
   }
+}
+
+/** Adds what only the caller knows to the origin that a restore records. The result owns `state`. */
+export function withProvenance(state: BackupState, known: Pick<Provenance, 'name' | 'predecessors'>): BackupState {
+  return { ...state, provenance: async () => ({ ...(await state.provenance()), ...known }) }
 }

@@ -104,6 +104,14 @@ the snapshots from before a reinstallation or a restore:
       recipients.length === 0 ? '' : ' and store its fingerprint, without which --keep never deletes it'
     await using history = await runStep(`read ${name} back${fingerprint}`, readBack(store, saved, signal))
     await session.out(`Read back: SHA-256 ${saved.digest}, revision ${history.revision}\n`)
+    if (isS3(name) && hasTime(name)) {
+      const { writeOriginFile } = await import('../../operations/retention/origin-file.ts')
+      await writeOriginFile(store, name, history).catch((error: Error) =>
+        session.printStderr(
+          `Warning: could not write ${name}.origin, which --keep needs in cold storage: ${error.message}`,
+        ),
+      )
+    }
     if (keep === 0) return
     const steps = applyRetention(store, { pattern, newest: name, history, keep, signal })
     const report = await runStep('delete older snapshots', printRetention(steps, session))
@@ -133,7 +141,7 @@ async function printRetention(steps: AsyncIterable<RetentionStep>, session: Sess
   let report: RetentionReport = { notContinued: 0, example: '', reason: '' }
   for await (const step of steps) {
     if (step.outcome === 'deleted') await session.out(`Deleted ${escapeForTerminal(step.name)}\n`)
-    else if (step.outcome === 'denied') session.printStderr(`Warning: could not delete ${step.name}: ${step.reason}`)
+    else if (step.outcome !== 'kept') session.printStderr(`Warning: could not delete ${step.name}: ${step.reason}`)
     else {
       await session.out(`Kept ${escapeForTerminal(step.name)}, because ${escapeForTerminal(step.reason)}\n`)
       const newest = step.name > report.example ? { example: step.name, reason: step.reason } : report

@@ -8,6 +8,7 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { Client } from '../../../src/client/index.ts'
 import { Archive } from '../../../src/operations/archive/archive.ts'
 import { requestBase } from '../../../src/operations/archive/base-request.ts'
+import { selectBranch } from '../../../src/operations/archive/branches.ts'
 import { readExtents } from '../../../src/operations/archive/chain.ts'
 import { applyRetention } from '../../../src/operations/archive/retention.ts'
 import { verifyArchive } from '../../../src/operations/archive/verify.ts'
@@ -88,6 +89,7 @@ async function checkLatest(target: string, createTarget: () => Promise<unknown>)
     await assert.rejects(openLatest(target, config), /failed: .*(NoSuchBucket|no such).*To start empty/)
   await createTarget()
   assert.equal(await openLatest(target, withoutKey), undefined)
+  await assert.rejects(openLatest(target, { restoreRequired: true }), /there is no backup in/)
 
   await using original = await install()
   await original.put(1)
@@ -115,13 +117,15 @@ async function checkLatest(target: string, createTarget: () => Promise<unknown>)
   const takeOver = (await readExtents(archive)).extents[0]?.first.clusterId
   await using takingOver = startArchiver(archive, reinstalled.endpoints, { recipients: [recipient], takeOver })
   await takingOver.until('a base is saved', () => takingOver.archiver.totals.baseSnapshots === 1)
-  assert.deepEqual(await openLatest(target), [4, bump + 10])
+  await assert.rejects(openLatest(target), /The choices are .*k-20900101T000000Z.db \(revision 10 .* started empty/)
 
-  await using restored = await install({ from: `${target}/k-20900101T000000Z.db` })
-  await restored.save(`${target}/k-20910101T000000Z.db`)
-  assert.deepEqual(await openLatest(target), [bump + 10, 2 * bump + 10])
-  await archive.store.create(`${target}/k-20920101T000000Z.db`, Buffer.from('damaged'))
-  await assert.rejects(openLatest(target), /k-20920101T000000Z.db may be the backup to restore/)
+  await using named = await openBackup({
+    restoreFrom: `${target}/k-archive#${takeOver}`,
+    restoreToTime: 'latest',
+    restoreIdentityFile: keyFile,
+  })
+  const { revision, predecessors = [] } = (await named?.provenance()) ?? assert.fail()
+  assert.deepEqual([revision, new Set(predecessors.map(({ id }) => id)).size], [4, 2], 'the choice is recorded')
 }
 
 test('latest finds the newest data of the right installation in a directory', () =>
@@ -154,7 +158,7 @@ test('an archiver waits for its cluster, follows it through a restore, and keeps
   const archive = await openArchive(testDirectory(t))
   const connection = { endpoints: [`127.0.0.1:${port}`], credentials: { user: 'root', password: 'secret' } }
   const retention = { generations: 1 }
-  const options = { takeOverRestored: true, waitForClusterMs: 600_000, silenceMs: 600_000 }
+  const options = { takeOverRestored: true, waitForClusterMs: 600_000 }
   await using running = startArchiver(archive, [], { connection, retention, ...options })
   const { archiver } = running
   await running.until('it retries', () => archiver.totals.failures > 0)
@@ -182,45 +186,33 @@ test('an archiver waits for its cluster, follows it through a restore, and keeps
   assert.deepEqual(await applyRetention(archive, retention, Date.now()), [1])
 })
 
-test('a starting archiver takes over only for a restored cluster, and only a silent archive', async (t) => {
+test("a copy writes next to production's silent archiver, and is the latest only while production has not gone on", async (t) => {
+  const target = testDirectory(t)
   const from = join(folder, 'second-site.db')
-  const archive = await openArchive(testDirectory(t))
+  const archive = await openArchive(`${target}/k-archive`)
+  const options = { takeOverRestored: true }
+  async function putAndArchive(cluster: Awaited<ReturnType<typeof install>>) {
+    await using running = startArchiver(archive, cluster.endpoints, options)
+    await running.catchUp()
+    await cluster.put(1)
+    return { timeMs: await running.markTime(), ...running.archiver.totals }
+  }
+  const readRevision = async (point = {}, cluster = '') =>
+    (await fingerprintArchive(await selectBranch(archive, point, cluster), point)).revision
   await using original = await install()
+  const { timeMs } = await putAndArchive(original)
   await original.save(from)
-  await using restored = await install({ from })
-  await using empty = await install()
-  const options = { takeOverRestored: true, silenceMs: 10 }
-  await using owner = startArchiver(archive, original.endpoints)
-  await owner.catchUp()
-  // The owner stores a segment between any two listings.
-  const live = await openArchive(archive.location)
-  live.list = async () => {
-    await original.put(1)
-    await owner.catchUp()
-    return archive.list()
-  }
-  const takeOver = async (...args: Parameters<typeof startArchiver>): Promise<void> => {
-    const running = startArchiver(...args)
-    await running.until('a base is saved', () => running.archiver.totals.baseSnapshots === 1)
-    await running.stop()
-  }
-  await assert.rejects(takeOver(live, restored.endpoints, options), /archiver still writes/)
-  await owner.stop()
-  await assert.rejects(takeOver(archive, empty.endpoints, options), /add --take-over/)
-  await assert.rejects(takeOver(archive, restored.endpoints), /add --take-over/)
-  await takeOver(archive, restored.endpoints, options)
-  assert.deepEqual((await verifyArchive(archive)).damage, [])
+  await using copy = await install({ from })
+  await assert.rejects(startArchiver(archive, copy.endpoints).finished, /add --take-over/)
+  await putAndArchive(copy)
+  assert.equal((await openLatest(target))?.[0], bump + 3)
+  assert.deepEqual([await readRevision(), await readRevision({ timeMs })], [bump + 3, 2])
 
-  const replaced = (await readExtents(archive)).extents[0]?.first.clusterId
-  await using released = startArchiver(archive, restored.endpoints, {
-    ...options,
-    takeOver: replaced,
-    retention: { ms: 1 },
-  })
-  await released.catchUp()
-  await released.archiver.upkeep.deleteExpired(Date.now())
-  assert.deepEqual(
-    (await archive.list()).generations.map(({ id }) => id),
-    [2],
-  )
+  assert.equal((await putAndArchive(original)).baseSnapshots, 0, 'production resumes its generation')
+  assert.deepEqual([(await openLatest(target))?.[0], await readRevision()], [3, 3])
+  assert.equal((await putAndArchive(copy)).baseSnapshots, 0, 'the copy resumes its branch')
+  await assert.rejects(openLatest(target), /The choices are .* started empty .*branch-.* was restored/)
+  const verified = await runKeelsonctl(['archive', 'verify', archive.location, '--write-out=json'])
+  assert.equal(verified.status, 0, verified.stderr)
+  assert.equal(await readRevision({}, JSON.parse(verified.stdout).generations[1].cluster_id), bump + 4)
 })

@@ -5,7 +5,13 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { Client } from '../../../src/client/index.ts'
+import { defaultStoreFlags, openSnapshotStore } from '../../../src/operations/backup/snapshot-store.ts'
+import { describeSnapshot } from '../../../src/operations/retention/catalog.ts'
+import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
+import { etcdutlProgram } from '../../support/etcd-programs.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { commandOutput } from '../../support/run-command.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
@@ -20,8 +26,12 @@ async function snapshot(...words: string[]): Promise<string> {
 }
 
 /** `k=v` puts, `-k` deletes, `compact` compacts, and `idle` adds Raft entries without revisions. */
-async function withCluster<T>(dataDir: string, use: (run: (steps: string) => Promise<string>) => Promise<T>) {
-  await using member = await KeelsonProcess.start({ dataDir })
+async function withCluster<T>(
+  dataDir: string,
+  use: (run: (steps: string) => Promise<string>) => Promise<T>,
+  args: readonly string[] = [],
+) {
+  await using member = await KeelsonProcess.start({ dataDir, args })
   await using client = new Client({ endpoints: member.endpoint, dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
   return await use(async (steps) => {
     for (const step of steps.split(' ').filter(Boolean)) {
@@ -51,7 +61,7 @@ async function saveNextToLate(target: string, endpoint: string): Promise<string 
 before(async () => {
   const original = join(folder, 'original')
   await withCluster(original, async (run) => snapshot('save', early, await run('seed=1 counter=1')))
-  cpSync(original, join(folder, 'rolled back'), { recursive: true })
+  for (const name of ['rolled back', 'forced']) cpSync(original, join(folder, name), { recursive: true })
   await withCluster(original, async (run) => {
     const endpoint = await run('counter=2 order=precious')
     await snapshot('save', late, endpoint)
@@ -59,54 +69,50 @@ before(async () => {
   })
 })
 
-test('a cluster supersedes its own snapshots for as long as one of their keys is left', async () => {
+test('a cluster supersedes its own snapshots, also once none of their keys is left', async () => {
   await withCluster(join(folder, 'original'), async (run) => {
     const outcomes = []
     for (const steps of ['', '-order compact', '-seed counter=3 compact', '-counter counter=1 compact'])
       outcomes.push(await saveNextToLate(join(folder, `own${outcomes.length}`), await run(steps)))
-    assert.deepEqual(outcomes, ['deleted', 'deleted', 'deleted', 'none of its keys is left in this cluster'])
+    assert.deepEqual(outcomes, ['deleted', 'deleted', 'deleted', 'deleted'])
   })
 })
 
-test('a reinstalled cluster supersedes nothing, also once it has caught up and compacted', async () => {
-  await withCluster(join(folder, 'reinstalled'), async (run) => {
-    const outcomes = []
-    for (const steps of ['seed=1', 'other=1 other=2 other=3 other=4 idle', 'compact'])
-      outcomes.push(await saveNextToLate(join(folder, `new${outcomes.length}`), await run(steps)))
-    const differs = 'its history differs by revision 3'
-    assert.deepEqual(outcomes, ['it has the higher revision 5', differs, differs])
+// Each cluster ends without a row that contradicts `late`, so only the records can protect it.
+for (const [name, expected] of [
+  ['reinstalled', /another history: .* started empty/],
+  ['restored', /another history/],
+  ['forced', /another history/],
+  ['rolled back', /has forked/],
+] as const) {
+  test(`a cluster that was ${name} supersedes nothing, also once it has caught up and compacted`, async () => {
+    const dataDir = join(folder, name)
+    if (name === 'restored') await snapshot('restore', early, `--data-dir=${dataDir}`)
+    const steps = 'seed=1 counter=1 -seed -counter a=1 a=2 idle compact'
+    const outcome = await withCluster(
+      dataDir,
+      async (run) => saveNextToLate(dataDir, await run(steps)),
+      name === 'forced' ? ['--force-new-cluster'] : [],
+    )
+    assert.match(outcome ?? '', expected)
   })
+}
+
+test('a cluster that etcd has restored has the same hash, and does not inherit the origin', {
+  skip: fullFormOnly || etcdMissing(),
+}, async () => {
+  const [dataDir, saved] = [join(folder, 'on etcd'), join(folder, 'etcd.db')]
+  const status = await commandOutput(etcdutlProgram(), ['snapshot', 'status', late])
+  assert.equal(await snapshot('status', late), status)
+  await commandOutput(etcdutlProgram(), ['snapshot', 'restore', late, `--data-dir=${dataDir}/etcd`])
+  await using etcd = await EtcdProcess.start(dataDir)
+  await snapshot('save', saved, `--endpoints=${etcd.endpoint}`)
+  await using client = new Client({ endpoints: etcd.endpoint, requestTimeoutMs: 60_000 })
+  assert.match(await snapshot('hashkv', late), new RegExp(`^${(await client.maintenance.hashKv(0)).hash},`))
+  const store = await openSnapshotStore(saved, defaultStoreFlags, {})
+  assert.equal((await describeSnapshot(store, late)).origin?.kind, 'empty')
+  assert.equal((await describeSnapshot(store, saved)).origin, undefined)
 })
-
-for (const [name, steps, revision] of [
-  ['refilled with the same keys and another value', 'seed=1 counter=1 counter=2 order=ordinary idle compact', 5],
-  ['rolled back', 'a=1 -a b=1 idle compact', 4],
-] as const) {
-  test(`a cluster that was ${name} supersedes nothing`, async () => {
-    const dataDir = join(folder, name)
-    await withCluster(dataDir, async (run) =>
-      assert.equal(await saveNextToLate(dataDir, await run(steps)), `its history differs by revision ${revision}`),
-    )
-  })
-}
-
-for (const [name, flags, steps, expected] of [
-  [
-    'a raised revision',
-    ['--bump-revision=1000000000', '--mark-compacted'],
-    'counter=9 idle compact',
-    /precedes a restore/,
-  ],
-  ['its revision', [], 'a=1 -a a=1 idle compact', /differs by revision 4/],
-] as const) {
-  test(`a cluster that was restored to an earlier point with ${name} supersedes nothing later`, async () => {
-    const dataDir = join(folder, name)
-    await snapshot('restore', early, `--data-dir=${dataDir}`, ...flags)
-    await withCluster(dataDir, async (run) =>
-      assert.match((await saveNextToLate(dataDir, await run(steps))) ?? '', expected),
-    )
-  })
-}
 
 test('other histories and unreadable files stay, and do not count towards --keep', async () => {
   const nameOf = (day: number): string => join(folder, `shared-2025010${day}T000000Z.db`)

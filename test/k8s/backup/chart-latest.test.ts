@@ -5,6 +5,7 @@ import { dirname } from 'node:path'
 import { test } from 'node:test'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { eventually } from '../../support/eventually.ts'
+import { chartFolder } from '../../support/kubernetes/chart.ts'
 import { programsFolder, skipLong as skip } from '../../support/kubernetes/control-plane.ts'
 import { runCommand } from '../../support/run-command.ts'
 import { ChartRelease } from '../chart-release.ts'
@@ -30,6 +31,11 @@ async function putAndArchive(key: string): Promise<void> {
   await eventually(`revision ${revision} is archived`, isArchived, 240_000)
 }
 
+function awaitEvent(reason: string): Promise<string> {
+  const words = ['get', 'events', `--field-selector=reason=${reason}`, '--output=jsonpath={..message}']
+  return eventually(`${reason} is posted`, async () => (await release.plane.kubectl(...words)) || undefined, 120_000)
+}
+
 async function backUp(job: string): Promise<void> {
   await release.plane.kubectl('create', 'job', '--from=cronjob/keelson-backup', job)
   await release.plane.kubectl('wait', '--for=condition=complete', `job/${job}`, '--timeout=3m')
@@ -45,6 +51,7 @@ test('the same values start empty at first, and later bring back the data and it
     'backup.archive.enabled=true,backup.archive.every=100ms',
   ]
   await release.install(...values)
+  assert.match(await awaitEvent('ClusterStartedEmpty'), /latest found no backup/)
   await putAndArchive('in-snapshot')
   await backUp('before')
   await putAndArchive('only-in-archive')
@@ -58,17 +65,8 @@ test('the same values start empty at first, and later bring back the data and it
   await release.install(...values)
   assert.equal((await keelsonctl('keelson-0', 'get', 'only-in-archive', '--print-value-only')).trim(), 'yes')
   await backUp('after')
-  const readEvents = async () =>
-    (await plane.kubectl(
-      'get',
-      'events',
-      '--field-selector=reason=BackupsNotContinued',
-      '--output=jsonpath={..message}',
-    )) || undefined
-  assert.match(
-    await eventually('the event is posted', readEvents, 120_000),
-    /continue 1 of .* kept \/backup\/keelson-\w+\.db\.age/,
-  )
+  assert.match(await awaitEvent('ClusterRestored'), /from generation 1 of \/archive\/keelson-archive/)
+  assert.match(await awaitEvent('BackupsNotContinued'), /continue 1 of .* kept \/backup\/keelson-\w+\.db\.age/)
   await putAndArchive('after-the-restore')
 })
 
@@ -88,4 +86,11 @@ test("the runbook's command moves the older backups out of the target", { skip }
   await plane.kubectl('wait', '--for=condition=complete', 'job/move-backups', '--timeout=3m')
   await backUp('moved')
   assert.doesNotMatch(await plane.kubectl('logs', 'job/moved'), /Kept/)
+})
+
+test("a staging copy starts from another release's latest backup", { skip }, async () => {
+  const values = 'replicaCount=1,auth.enabled=true,restore.from=latest,restore.identitySecret=backup-key'
+  const source = '--set=fullnameOverride=staging,restore.source=default/keelson'
+  await release.plane.helm('install', 'staging', chartFolder, '--wait', `--set=${values}`, source)
+  assert.equal((await keelsonctl('staging-0', 'get', 'after-the-restore', '--print-value-only')).trim(), 'yes')
 })

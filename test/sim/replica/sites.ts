@@ -224,9 +224,11 @@ async function loadRows(state: BackupState): Promise<BackupState> {
   const rows: Row[] = []
   for await (const chunk of state.scan({ from: Buffer.of(0), to: Buffer.of(0xff) })) rows.push(...chunk)
   const revision = await state.revision()
+  const provenance = await state.provenance()
   return {
     ...(state.replica && { replica: state.replica }),
     revision: async () => revision,
+    provenance: async () => provenance,
     async *scan({ from, to }) {
       yield rows.filter(({ key }) => key.compare(from) >= 0 && key.compare(to) < 0)
     },

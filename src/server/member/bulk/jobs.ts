@@ -4,6 +4,7 @@
  */
 
 import { crc32c } from '../../../base/crc32c.ts'
+import { withoutOrigin } from '../../../state/cluster/membership.ts'
 import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'
 import { type HashPlan, hashPlannedRows } from '../../../state/mvcc/hash-kv.ts'
 import { splitRange } from '../../../state/mvcc/read-ahead.ts'
@@ -98,7 +99,7 @@ export async function hashEngine(engine: Engine): Promise<number> {
   await using view = engine.view()
   for (const space of replicatedSpaces) {
     for await (const chunk of view.scan(spaceRange(space))) {
-      for (const { key, value } of chunk) hash = crc32c(value, crc32c(key, hash))
+      for (const { key, value } of chunk) hash = crc32c(withoutOrigin(key, value), crc32c(key, hash))
     }
   }
   return hash

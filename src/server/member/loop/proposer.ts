@@ -72,7 +72,8 @@ export class Proposer {
       return
     }
     const data = proposals.encode(request, toCommandHeader(caller))
-    if (this.#isTooLarge(data, caller)) {
+    // A low limit must not keep a member from publishing itself, and so from serving.
+    if (this.#isTooLarge(data, caller) && request.case !== 'clusterMemberAttrSet') {
       this.#options.soon(() => finish(new RequestError('RequestTooLarge'), undefined))
       return
     }

@@ -14,8 +14,10 @@ import type { Entry } from '../../../consensus/raft/entry.ts'
 import { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import type { HardState } from '../../../consensus/raft/storage.ts'
 import type { Member } from '../../../generated/etcdserverpb/cluster.ts'
+import type { Origin } from '../../../generated/keelson/origin.ts'
 import { decodeConfState, encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { bootstrapMembers, Membership } from '../../../state/cluster/membership.ts'
+import { emptyOrigin } from '../../../state/cluster/origin.ts'
 import {
   type Applied,
   appliedKey,
@@ -82,12 +84,17 @@ export async function bootstrapEngine(options: {
   token: string
   /** Counts of the rows already in the engine, when the cluster starts from another cluster's state. */
   counts?: RowCounter
+  origin?: Origin
 }): Promise<MemberIdentity & { readonly firstWrite: FirstWrite }> {
-  const { engine, name, initialCluster, token, counts = new RowCounter() } = options
+  const { engine, name, initialCluster, token, counts = new RowCounter(), origin = emptyOrigin } = options
   const { clusterId, members } = bootstrapMembers(initialCluster, token)
   const own = members.find((member) => member.name === name)
   assert(own !== undefined, 'this member is in --initial-cluster', name)
-  return { memberId: own.id, clusterId, firstWrite: await writeInitialState({ engine, clusterId, members, counts }) }
+  return {
+    memberId: own.id,
+    clusterId,
+    firstWrite: await writeInitialState({ engine, clusterId, members, counts, origin }),
+  }
 }
 
 /** Writes the members and their configuration as a cluster's initial state. Returns the WAL's first write. */
@@ -99,10 +106,12 @@ export async function writeInitialState(options: {
   readonly counts: RowCounter
   /** The term to continue from, when the cluster has existed before under etcd. */
   readonly term?: number
+  /** Absent for the data of etcd, whose origin is unknown. */
+  readonly origin?: Origin
 }): Promise<FirstWrite> {
   const { engine, clusterId, members, counts, term = bootstrapTerm } = options
   const membership = new Membership(counts)
-  membership.bootstrap(clusterId, members)
+  membership.bootstrap(clusterId, members, options.origin)
   const idsOf = (learners: boolean): bigint[] =>
     members.filter(({ isLearner }) => isLearner === learners).map(({ id }) => id)
   const record = encodeConfState({ ...emptyConfState, voters: idsOf(false), learners: idsOf(true) })

@@ -6,7 +6,7 @@
  *    members, or by this member if it was alone. An unacknowledged entry may take effect, like any request that got no
  *    response. Only this member's own removal is skipped or undone.
  * 2. All other members are removed permanently, as if they had been removed one by one.
- * 3. The log restarts after the resulting state. The cluster keeps its id.
+ * 3. The log restarts after the resulting state. The cluster keeps its id, and gets a new origin.
  *
  * Once these steps have changed any data, the member cannot rejoin its old peers. If they are interrupted, the next
  * start therefore completes them, even without the flag. A later start ignores the flag: see `force-record.ts`.
@@ -17,8 +17,11 @@ import { hexId } from '../../../base/bytes.ts'
 import { decodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
 import { emptyConfState, toConfChangeV2 } from '../../../consensus/raft/conf-state.ts'
 import { type Entry, isConfChange, noData } from '../../../consensus/raft/entry.ts'
+import type { Origin } from '../../../generated/keelson/origin.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
+import { deriveOrigin, unbounded } from '../../../state/cluster/origin.ts'
+import { defaultRevisionBump } from '../../../state/mvcc/revision-bump.ts'
 import { type OpenedWal, Wal } from '../../../storage/wal/wal.ts'
 import { memberNames, stateDirectories } from '../data-files.ts'
 import { isRegionMember } from '../regions-port.ts'
@@ -66,7 +69,7 @@ export async function runForceNewCluster(options: ForceNewClusterOptions, mode: 
   }
   const marker = join(directory.member, memberNames.forcingMarkers[mode])
   await files.makeDirectory(marker)
-  await forceNewCluster(options, machine, log, memberId)
+  await forceNewCluster(options, machine, log, memberId, mode)
   const { revision } = machine.store
   await machine.close()
   if (mode === 'skipRevisions') {
@@ -84,6 +87,7 @@ async function forceNewCluster(
   machine: StateMachine,
   log: OpenedWal,
   memberId: bigint,
+  mode: ForceNewClusterMode,
 ): Promise<void> {
   const { hardState } = log
   const voted = votedEntries(log)
@@ -95,6 +99,7 @@ async function forceNewCluster(
     entries.map((entry) => (entry.index > commit && isRemovalOf(memberId, entry) ? toEmptyEntry(entry) : entry)),
   )
   const confState = { ...emptyConfState, voters: [memberId] }
+  machine.membership.setOrigin(deriveForcedOrigin(machine, mode))
   const removed = machine.removeOtherMembers(memberId, confState, config.advertisePeerUrls)
   await machine.drain()
   await machine.sync()
@@ -111,6 +116,19 @@ async function forceNewCluster(
     'removed-member-ids': removed.map(hexId),
     'commit-index': index,
     'entries-not-known-committed': index - commit,
+  })
+}
+
+/** Only the controller's recovery is known to replace the old cluster. The flag can also start a copy of a data directory. */
+function deriveForcedOrigin({ membership, store: { revision } }: StateMachine, mode: ForceNewClusterMode): Origin {
+  const { origin } = membership
+  const id = origin.id || hexId(membership.clusterId)
+  const stopped = { id, revision: revision + defaultRevisionBump - 1, timeMs: unbounded }
+  return deriveOrigin('forced', {
+    origin,
+    fallbackId: id,
+    revision,
+    predecessors: mode === 'skipRevisions' ? [stopped] : [],
   })
 }
 

@@ -5,8 +5,10 @@
 
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
+import type { Origin } from '../../../generated/keelson/origin.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { Membership } from '../../../state/cluster/membership.ts'
+import { deriveOrigin, emptyOrigin } from '../../../state/cluster/origin.ts'
 import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { defaultRevisionBump } from '../../../state/mvcc/revision-bump.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
@@ -181,7 +183,7 @@ async function bootstrap(options: PrepareOptions): Promise<{ readonly bootstrapp
     return bootstrapEngine({
       engine,
       name: config.name,
-      counts: await fillFromBackup(options, engine),
+      ...(await fillFromBackup(options, engine)),
       ...((await discover?.()) ?? { initialCluster: config.initialCluster, token: config.initialClusterToken }),
     })
   })
@@ -198,11 +200,14 @@ function initialize<T extends InitialLog>(options: PrepareOptions, fill: (engine
   })
 }
 
-/** Copies the backup, if any, into the engine and returns the row counts. */
-async function fillFromBackup({ backup, logger }: PrepareOptions, engine: Engine): Promise<RowCounter> {
+/** Copies the backup, if any, into the engine and returns the row counts and the cluster's origin. */
+async function fillFromBackup(
+  { backup, logger }: PrepareOptions,
+  engine: Engine,
+): Promise<{ counts: RowCounter; origin: Origin }> {
   const counts = new RowCounter()
   await using state = await backup?.()
-  if (state === undefined) return counts
+  if (state === undefined) return { counts, origin: emptyOrigin }
   const { replica, minRevision = 0 } = state
   const bumpRevision = replica === undefined ? Math.max(defaultRevisionBump, minRevision - (await state.revision())) : 0
   const imported = await importBackup(state, { engine, counts, bumpRevision })
@@ -215,7 +220,7 @@ async function fillFromBackup({ backup, logger }: PrepareOptions, engine: Engine
     `bootstrapping a new cluster from ${replica === undefined ? 'a backup' : "its source's snapshot"}`,
     imported,
   )
-  return counts
+  return { counts, origin: deriveOrigin(replica === undefined ? 'restored' : 'replica', await state.provenance()) }
 }
 
 /**

@@ -15,6 +15,7 @@ import { join } from 'node:path'
 import type { Clock } from '../../../platform/io/clock.ts'
 import { type DirectoryLock, lockDirectory } from '../../../platform/io/directory-lock.ts'
 import type { Files } from '../../../platform/io/files.ts'
+import { deriveOrigin } from '../../../state/cluster/origin.ts'
 import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
@@ -96,7 +97,8 @@ async function build(options: RestoreOptions, state: BackupState, stagingPath: s
     fill: async (engine) => {
       const counts = new RowCounter()
       const imported = await importBackup(state, { engine, counts, bumpRevision })
-      return { ...imported, ...(await bootstrapEngine({ engine, name, initialCluster, token, counts })) }
+      const origin = deriveOrigin('restored', await state.provenance())
+      return { ...imported, ...(await bootstrapEngine({ engine, name, initialCluster, token, counts, origin })) }
     },
   })
   return { memberId, clusterId, revision, rows }

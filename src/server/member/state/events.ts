@@ -16,6 +16,8 @@ export type ApplyEvent =
   | { readonly type: 'confChanged'; readonly changeId: bigint; readonly failed: Reason | undefined }
   | { readonly type: 'clusterVersionSet'; readonly from: string | undefined; readonly to: string }
   | { readonly type: 'downgradeChanged' }
+  /** A member has announced an origin that lacks an update. */
+  | { readonly type: 'originMissed' }
   | { readonly type: 'alarmsChanged' }
   | { readonly type: 'leaseGranted'; readonly lease: Lease }
   | { readonly type: 'leaseCheckpointed'; readonly lease: Lease }

@@ -1,8 +1,12 @@
 import { unreachable } from '../../../base/assert.ts'
+import { hexId } from '../../../base/bytes.ts'
 import type { Reason } from '../../../base/errors.ts'
 import type { ConfChangeSingle } from '../../../consensus/raft/conf-state.ts'
+import type { OriginAnnouncement } from '../../../generated/keelson/origin.ts'
 import type { MemberChange } from '../../../generated/keelson/raft.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
+import { hasMissedUpdate, mergeOrigin } from '../../../state/cluster/origin.ts'
+import type { ApplyEvent } from './events.ts'
 
 /** Applies one change to the member list. Returns the failure reason, if any. */
 export function applyMemberChange(
@@ -31,4 +35,15 @@ export function applyMemberChange(
     membership.setPlacement(id, Buffer.from(memberChange.placement))
   }
   return undefined
+}
+
+/** Merges the origin that a starting member has announced in the entry at `index`. */
+export function applyOriginAnnouncement(
+  membership: Membership,
+  announcement: OriginAnnouncement,
+  index: number,
+  events: ApplyEvent[],
+): void {
+  if (hasMissedUpdate(membership.origin, announcement)) events.push({ type: 'originMissed' })
+  membership.setOrigin(mergeOrigin(membership.origin, announcement, index, hexId(membership.clusterId)))
 }

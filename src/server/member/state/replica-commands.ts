@@ -3,6 +3,7 @@
  * cluster's replication phase forbids.
  */
 
+import { hexId } from '../../../base/bytes.ts'
 import type { Reason } from '../../../base/errors.ts'
 import {
   ReplicaPhase,
@@ -13,6 +14,7 @@ import {
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { AuthStore } from '../../../state/auth/auth-store.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
+import { promoteOrigin, unbounded } from '../../../state/cluster/origin.ts'
 import {
   acceptsWrites,
   hasSource,
@@ -56,7 +58,7 @@ export function checkReplicaPhase(state: ReplicaState, request: CommandRequest):
 
 export function applyStateChange(
   { store, leases, membership }: ReplicatedState,
-  { state, skipRevisions }: ReplicaStateChange,
+  { state, skipRevisions, timeMs }: ReplicaStateChange,
 ): Outcome<undefined> {
   const before = membership.replica
   if (state === undefined || state.version !== before.version + 1) return { failed: 'ReplicaStateChanged' }
@@ -64,6 +66,13 @@ export function applyStateChange(
   if (membership.downgrade.enabled) return { failed: 'DowngradeInProcess' }
   membership.setReplica(skipRevisions > 0 ? { ...state, promotedRevision: store.revision } : state)
   if (hasSource(before) && acceptsWrites(state)) {
+    // A source that is only presumed lost may still run.
+    const source = {
+      id: hexId(before.remoteClusterId),
+      revision: store.revision,
+      timeMs: state.isSourceLost ? 0 : unbounded,
+    }
+    membership.setOrigin(promoteOrigin(membership.origin, source, timeMs || state.contactTimeMs))
     // The source may have renewed any lease since its checkpoint, so every lease restarts with its full TTL.
     for (const { id, ttlSeconds, remainingTtlSeconds } of leases.list()) {
       if (ttlSeconds === 0 || remainingTtlSeconds > 0) leases.set(id, ttlSeconds || unknownTtlSeconds)

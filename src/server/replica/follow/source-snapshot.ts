@@ -98,6 +98,7 @@ async function downloadSourceSnapshot(options: SourceSnapshotOptions): Promise<B
   return {
     replica,
     revision: () => snapshot.revision(),
+    provenance: () => snapshot.provenance(),
     async *scan(range) {
       let bytes = 0
       for await (const rows of snapshot.scan(range)) {

@@ -5,7 +5,7 @@ import { duration } from '../../../platform/command-line/flags.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
 import { Interrupt } from '../shared/interrupt.ts'
-import { archiveHelp, openArchive } from './flags.ts'
+import { archiveHelp, cluster, openBranch } from './flags.ts'
 
 export const archiveBase = command({
   name: 'base',
@@ -15,12 +15,12 @@ export const archiveBase = command({
 and no server. It fails if no archiver accepts the request within a minute.
 
 ${archiveHelp}`,
-  flags: { ...storeFlags, timeout: duration('how long to wait for the base', 3_600_000) },
+  flags: { ...storeFlags, cluster, timeout: duration('how long to wait for the base', 3_600_000) },
   async run({ session, flags, args }) {
     session.rejectFormats('fields', 'protobuf', 'table')
     const location = singleArgument(args, 'archive base expects one argument, the archive')
     if (flags.timeout <= 0) throw badArguments(`--timeout is ${flags.timeout}ms: it must be positive, such as 10m`)
-    const archive = await openArchive(location, flags, session)
+    const archive = await openBranch(location, flags, session)
     const { requestBase } = await import('../../../operations/archive/base-request.ts')
     using interrupt = new Interrupt({ once: true })
     const { generation, revision, timeMs, base } = await requestBase(archive, flags.timeout, interrupt.signal).catch(

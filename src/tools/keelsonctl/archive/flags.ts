@@ -1,4 +1,6 @@
 /** Flags and arguments that the `archive` commands share. */
+
+import { hexId } from '../../../base/bytes.ts'
 import { formatTime, parseTime } from '../../../base/human-time.ts'
 import type { Archive } from '../../../operations/archive/archive.ts'
 import type { RestorePoint } from '../../../operations/archive/choose-generation.ts'
@@ -17,8 +19,12 @@ export const timeHelp = `A time is 2026-12-17T14:05:00Z, '2026-12-17 15:05 +01:0
 the archiver by then. If changes of the last seconds may be missing, the command prints the time until which the result
 is complete. It fails if the archive does not know the state at that time: see 'archive list'.`
 
+export const cluster = text(
+  "ID of the cluster or origin whose branch to use, if the archive has several: see 'archive list'",
+)
+
 /** The flags of the commands that read keys and values. */
-export const readFlags = { ...storeFlags, identity }
+export const readFlags = { ...storeFlags, identity, cluster }
 
 export const pointFlags = {
   'to-time': text('the time to go back to'),
@@ -77,6 +83,25 @@ export async function openArchive(
     session.environment,
     flags.identity,
   )
+}
+
+/** Opens the branch of an archive that `--cluster` names, or else the one that the recorded origins select for `point`. */
+export async function openBranch(
+  location: string,
+  flags: StoreFlags & { readonly identity?: readonly string[]; readonly cluster: string },
+  session: Session,
+  point: RestorePoint = {},
+): Promise<Archive> {
+  const id = flags.cluster === '' ? '' : parseFlag('cluster', flags.cluster, parseClusterId)
+  const root = await openArchive(location, flags, session)
+  const branch = await (await import('../../../operations/archive/branches.ts')).selectBranch(root, point, id)
+  if (branch !== root) session.printStderr(`Using the branch ${branch.location}`)
+  return branch
+}
+
+export function parseClusterId(text: string): string {
+  if (!/^[0-9a-f]{1,16}$/i.test(text)) throw new Error("want a cluster ID in hex, as 'archive list' prints it")
+  return hexId(BigInt(`0x${text}`))
 }
 
 /** Opens a replay up to `point` and passes it to `use`. Ctrl-C stops the replay and removes its temporary files. */

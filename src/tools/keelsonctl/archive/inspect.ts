@@ -1,15 +1,18 @@
 /** `archive list` and `archive verify`. */
 
+import { describeOrigin } from '../../../base/describe-origin.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import type { Archive } from '../../../operations/archive/archive.ts'
 import type { GenerationExtent } from '../../../operations/archive/chain.ts'
 import { storeFlags } from '../../../operations/backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
+import { identity } from '../shared/encryption-flags.ts'
 import type { Session } from '../shared/session.ts'
 import { formatColumns, formatTable } from '../shared/table.ts'
-import { archiveHelp, openArchive, readFlags } from './flags.ts'
+import { archiveHelp, openArchive } from './flags.ts'
 
 export const archiveList = command({
   name: 'list',
@@ -22,11 +25,9 @@ ${archiveHelp}`,
   flags: storeFlags,
   async run({ session, flags, args }) {
     const archive = await openArchive(readLocation('list', session, args), flags, session)
-    await printExtents(
-      session,
-      archive,
-      await (await import('../../../operations/archive/chain.ts')).listExtents(archive),
-    )
+    const branches = await (await import('../../../operations/archive/branches.ts')).readBranches(archive)
+    if (branches.every(isEmpty)) throw (await import('../../../operations/archive/chain.ts')).noArchiveError(archive)
+    await printBranches(session, branches)
   },
 })
 
@@ -39,16 +40,22 @@ missing, damaged or duplicated file, and then exits with code 1. It needs no key
 also decrypts every segment, which proves that the key works.
 
 ${archiveHelp}`,
-  flags: readFlags,
+  flags: { ...storeFlags, identity },
   async run({ session, flags, args }) {
     const archive = await openArchive(readLocation('verify', session, args), flags, session)
-    const result = await (await import('../../../operations/archive/verify.ts')).verifyArchive(archive)
-    if (result.extents.length + result.damage.length === 0)
-      throw new Failure(ExitCode.Error, `${archive.location} holds no archive`)
-    await printExtents(session, archive, result)
+    const { readBranches } = await import('../../../operations/archive/branches.ts')
+    const { verifyArchive } = await import('../../../operations/archive/verify.ts')
+    const branches: Findings[] = []
+    for (const branch of await readBranches(archive))
+      branches.push({ ...branch, ...(await verifyArchive(branch.archive)) })
+    if (branches.every(isEmpty)) throw new Failure(ExitCode.Error, `${archive.location} holds no archive`)
+    await printBranches(session, branches)
     if (session.format !== 'simple') return
     await session.out('The archive is intact.\n')
-    if (!archive.hasIdentities && result.extents.some(({ first }) => first.recipients !== undefined))
+    if (
+      !archive.hasIdentities &&
+      branches.flatMap(({ extents }) => extents).some(({ first }) => first.recipients !== undefined)
+    )
       await session.out('It is encrypted, and only its checksums were verified. Add --identity to test a key.\n')
   },
 })
@@ -58,11 +65,17 @@ function readLocation(name: string, session: Session, args: readonly string[]): 
   return singleArgument(args, `archive ${name} expects one argument, the archive`)
 }
 
-async function printExtents(
-  session: Session,
-  archive: Archive,
-  { extents, damage }: { readonly extents: readonly GenerationExtent[]; readonly damage: readonly Error[] },
-): Promise<void> {
+interface Findings {
+  readonly archive: Archive
+  readonly extents: readonly GenerationExtent[]
+  readonly damage: readonly Error[]
+}
+
+function isEmpty({ extents, damage }: Findings): boolean {
+  return extents.length + damage.length === 0
+}
+
+async function tabulate({ archive, extents, damage }: Findings) {
   const spans = extents.map(({ generation, first, last, damage }) => ({
     generation: generation.id,
     cluster_id: first.clusterId,
@@ -81,8 +94,22 @@ async function printExtents(
     to_revision: toRevision,
   }))
   const problems = [...damage, ...blind.damage].map(({ message }) => message)
+  const { location } = archive
+  const generations = spans.map((span, index) => {
+    const { recipients = [], origin } = extents[index]?.first ?? {}
+    return { ...span, recipients, location, origin: origin?.id }
+  })
+  const origin = extents.at(-1)?.first.origin
+  const title = origin === undefined ? location : `${location} (origin ${origin.id}, which ${describeOrigin(origin)})`
+  return { title, spans, generations, outages, problems }
+}
+
+async function printBranches(session: Session, branches: readonly Findings[]): Promise<void> {
+  const tables = await Promise.all(branches.filter((each) => !isEmpty(each)).map(tabulate))
+  const problems = tables.flatMap((each) => each.problems)
   if (session.format === 'json') {
-    const generations = spans.map((span, index) => ({ ...span, recipients: extents[index]?.first.recipients ?? [] }))
+    const generations = tables.flatMap((each) => each.generations)
+    const outages = tables.flatMap((each) => each.outages)
     await session.print({ simple: () => [], json: () => ({ generations, outages, problems }) })
   } else {
     const format = (headers: readonly string[], rows: readonly object[]): string =>
@@ -91,9 +118,12 @@ async function printExtents(
         rows: rows.map((row) => Object.values(row).map(String)),
       })
     const spanHeaders = ['from', 'to', 'from revision', 'to revision']
-    await session.out(format(['generation', 'cluster id', ...spanHeaders, 'segments'], spans))
-    if (outages.length > 0)
-      await session.out('\nThese periods cannot be restored by time:\n', format(['cause', ...spanHeaders], outages))
+    for (const [index, { title, spans, outages }] of tables.entries()) {
+      if (branches.length > 1) await session.out(`${index > 0 ? '\n' : ''}${escapeForTerminal(title)}:\n`)
+      await session.out(format(['generation', 'cluster id', ...spanHeaders, 'segments'], spans))
+      if (outages.length > 0)
+        await session.out('\nThese periods cannot be restored by time:\n', format(['cause', ...spanHeaders], outages))
+    }
   }
   if (problems.length > 0) throw new Failure(ExitCode.Error, `the archive is damaged:\n${problems.join('\n')}`)
 }

@@ -9,7 +9,7 @@ import { command } from '../shared/command.ts'
 import { formatKeyOrValue, parseKeyArgument } from '../shared/explorer.ts'
 import { formatJson } from '../shared/json.ts'
 import type { Session } from '../shared/session.ts'
-import { archiveHelp, openArchive, parsePoint, readFlags } from './flags.ts'
+import { archiveHelp, openBranch, parsePoint, readFlags } from './flags.ts'
 
 export const archiveLog = command({
   name: 'log',
@@ -40,7 +40,7 @@ ${archiveHelp}`,
     }
     const prefix = parseKeyArgument(flags.prefix)
     const range = keyRange(prefix || '\0', prefixEnd(prefix))
-    const archive = await openArchive(location, flags, session)
+    const archive = await openBranch(location, flags, session, until)
     const { readChangeLog } = await import('../../../operations/archive/change-log.ts')
     const problems: string[] = []
     for await (const entry of readChangeLog(archive, { range, since, until })) {

@@ -4,7 +4,7 @@ import { badArguments } from '../../../platform/command-line/failure.ts'
 import { bool, text } from '../../../platform/command-line/flags.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
-import { archiveHelp, openArchive, parseFlag } from './flags.ts'
+import { archiveHelp, cluster, openBranch, parseFlag } from './flags.ts'
 
 export const archivePrune = command({
   name: 'prune',
@@ -12,11 +12,12 @@ export const archivePrune = command({
   summary: 'Deletes old bases and their segments',
   description: `Deletes what 'archive run --keep' would, and prints the oldest point that remains. It works on a full disk and while the
 archiver runs. It never deletes the newest base, and deletes nothing unless an intact base with its segments remains.
-Unlike an archiver with --take-over-restored, it also deletes the generations of a replaced cluster.
+It works on one branch. Unlike the archiver, it also deletes the generations of a replaced cluster there.
 
 ${archiveHelp}`,
   flags: {
     ...storeFlags,
+    cluster,
     keep: text('how many bases to keep with their segments, or how long, such as 7d'),
     'dry-run': bool('show what would be deleted'),
   },
@@ -26,7 +27,7 @@ ${archiveHelp}`,
     if (!given.has('keep')) throw badArguments('archive prune needs --keep, such as --keep 7d or --keep 2')
     const { executeDeletion, parseRetention, planDeletion } = await import('../../../operations/archive/retention.ts')
     const retention = parseFlag('keep', flags.keep, parseRetention)
-    const archive = await openArchive(location, flags, session)
+    const archive = await openBranch(location, flags, session)
     if ((await archive.list()).generations.length === 0)
       throw (await import('../../../operations/archive/chain.ts')).noArchiveError(archive)
     const deletion = await planDeletion(archive, retention, Date.now())

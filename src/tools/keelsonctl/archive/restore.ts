@@ -8,7 +8,8 @@ import {
   archiveHelp,
   describeChoice,
   formatCompleteUntil,
-  openArchive,
+  openBranch,
+  parseClusterId,
   pointFlags,
   readFlags,
   readPointFlags,
@@ -42,11 +43,18 @@ ${archiveHelp}`,
     if (keysOnly && point.revision === undefined) throw badArguments('--allow-stale-users needs --to-revision')
     const flagsFor = (name: string, other: string): typeof defaultStoreFlags =>
       isS3(name) || !isS3(other) ? flags : defaultStoreFlags
-    const archive = await openArchive(location, { ...flagsFor(location, file), identity: flags.identity }, session)
+    const archive = await openBranch(
+      location,
+      { ...flagsFor(location, file), identity: flags.identity, cluster: flags.cluster },
+      session,
+      point,
+    )
     const store = await openSnapshotStore(file, flagsFor(file, location), session.environment)
     if (await store.exists(file)) throw badArguments(`${file} exists: remove it, or choose another name`)
     const { buildSnapshot } = await import('../../../operations/archive/restore.ts')
-    const reached = await withReplay(archive, { ...point, keysOnly }, async (replay) => {
+    const { endAtCluster } = await import('../../../operations/archive/branches.ts')
+    const end = await endAtCluster(archive, point, flags.cluster && parseClusterId(flags.cluster))
+    const reached = await withReplay(archive, { ...end, keysOnly }, async (replay) => {
       let readError: unknown
       async function* chunks(): AsyncGenerator<Buffer> {
         try {

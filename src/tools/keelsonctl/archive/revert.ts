@@ -11,7 +11,7 @@ import {
   archiveHelp,
   describeChoice,
   formatCompleteUntil,
-  openArchive,
+  openBranch,
   pointFlags,
   readFlags,
   readPointFlags,
@@ -40,7 +40,7 @@ ${archiveHelp}`,
     const point = readPointFlags(flags, given)
     if (Object.keys(point).length === 0)
       throw badArguments("archive revert needs --to-time or --to-revision: 'archive list' shows what is archived")
-    const archive = await openArchive(location, flags, session)
+    const archive = await openBranch(location, flags, session, point)
     const { keys, clusterId, ...reached } = await readArchivedKeys(archive, point, prefix, (kv) => kv, flags.exact)
     const json = {
       to_revision: reached.revision,

@@ -1,5 +1,4 @@
 import { parseTcpAddress } from '../../../base/address.ts'
-import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { Client } from '../../../client/index.ts'
 import { storeFlags } from '../../../operations/backup/snapshot-store.ts'
@@ -10,13 +9,11 @@ import { command } from '../shared/command.ts'
 import { readRecipients } from '../shared/encryption-flags.ts'
 import { applyEnvironmentFlags } from '../shared/global-flags.ts'
 import { Interrupt } from '../shared/interrupt.ts'
-import { archiveHelp, openArchive, parseFlag } from './flags.ts'
+import { archiveHelp, openArchive, parseClusterId, parseFlag } from './flags.ts'
 
 /** The chart sets these flags through variables, which the images of earlier releases ignore. */
 const variableFlags = {
-  'take-over-restored': bool(
-    "take over if a restore has raised this cluster's revision (or KEELSONCTL_TAKE_OVER_RESTORED)",
-  ),
+  'take-over-restored': bool("let a restored cluster use another cluster's archive (or KEELSONCTL_TAKE_OVER_RESTORED)"),
   'wait-for-cluster': duration('how long to retry the first connection (or KEELSONCTL_WAIT_FOR_CLUSTER)', 0),
 }
 
@@ -28,8 +25,9 @@ export const archiveRun = command({
 base once a day, after a gap, and if the newest files are damaged. It works with Keelson and with etcd. With
 authentication, the user needs the root role. It exits if the archive belongs to another cluster.
 
-With --take-over-restored, a starting archiver first waits 75s plus --every, and exits if another archiver writes
-meanwhile. The generations of a replaced cluster then expire only once --take-over names that cluster.
+With --take-over-restored, a restored cluster continues the archive if it is known to have replaced the archive's cluster.
+Otherwise it writes to a branch, the subdirectory branch-ID. The generations of another history expire only once
+--take-over names their cluster.
 
 ${archiveHelp}`,
   flags: {
@@ -101,8 +99,3 @@ ${archiveHelp}`,
     })
   },
 })
-
-function parseClusterId(text: string): string {
-  if (!/^[0-9a-f]{1,16}$/i.test(text)) throw new Error("want a cluster ID in hex, as 'archive list' prints it")
-  return hexId(BigInt(`0x${text}`))
-}

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { findDiscontinuity } from './continuity.ts'
 import { encodeFingerprint, readFingerprint } from './fingerprint.ts'
 import type { Change, History } from './history.ts'
-import { findDiscontinuity } from './lineage.ts'
 
 function put(main: number, createRevision: number, keyNumber = createRevision): Change {
   return { main, sub: 0, createRevision, keyNumber, keyHash: -createRevision, rowHash: -main }
@@ -50,6 +50,12 @@ for (const [name, older, newer, expected] of [
     history(many),
     history(many.with(17_000, { ...put(17_002, 17_002), rowHash: 1 })),
     differsBy(17_002),
+  ],
+  [
+    'without an origin, a history needs a surviving key',
+    history([put(2, 2)]),
+    history([put(5, 5)]),
+    'none of its keys is left in this cluster',
   ],
   ['an update of an untracked key continues a history', untracked, history([put(2, 2), put(5, 4)]), undefined],
   [

@@ -1,0 +1,37 @@
+/** The facts about backups from which `lineage.ts` decides. None of them needs a private key. */
+import type { Origin } from '../../generated/keelson/origin.ts'
+
+/** Where a snapshot stands in its cluster's history. */
+export interface Standing {
+  /** Absent if etcd or a release before 0.6 made the backup. */
+  readonly origin?: Origin | undefined
+  readonly revision: number
+  readonly appliedIndex: number
+  /** The current and the removed members, in hex. */
+  readonly memberIds: readonly string[]
+}
+
+/** A snapshot, or a generation of an archive. A generation has the revision of its end, and otherwise its base's standing. */
+export interface Backup extends Standing {
+  readonly name: string
+  /** The times of its oldest and its newest state, by the clock of the machine that saved it. */
+  readonly fromMs: number
+  readonly toMs: number
+  /** Only an archive has it. */
+  readonly clusterId?: string
+}
+
+export interface UnreadableBackup extends Pick<Backup, 'name' | 'fromMs' | 'toMs'> {
+  readonly problem: string
+  /** True if the file is in an archival storage class. */
+  readonly isCold?: boolean
+}
+
+/** A running cluster, or the cluster that wrote a generation. */
+export interface Writer {
+  readonly clusterId: string
+  readonly origin?: Origin | undefined
+  readonly revision: number
+  /** Absent in the generations of releases before 0.6. */
+  readonly appliedIndex?: number
+}

@@ -1,0 +1,55 @@
+/** One fault for each rule by which backups are deleted, chosen or continued. */
+import { type Mutant, mutate } from './mutate.ts'
+
+export const backupMutants: readonly Mutant[] = [
+  ...mutate('operations/lineage/lineage.ts', {
+    'another origin is pruned': ["if (origins === 'other')", 'if (false)'],
+    'a rolled-back disk prunes what it has lost': ['lastStart.index < index &&', 'false &&'],
+    'a clone prunes its original': ['if (lacksStart(later.origin, lastStart))', 'if (false)'],
+    'a recovery by 0.5 prunes what it has lost': ['if (suggestsRestore(newer, older))', 'if (false)'],
+    'an origin proves no ownership': ["if (origins === 'same')", 'if (false)'],
+    'a copy supersedes later writes': ['revision <= record.revision && ', ''],
+    'a copy supersedes an idle source': [' && toMs <= record.timeMs', ''],
+    'a source wins over a newer copy': ['one.toMs + slackMs > other.toMs', 'true'],
+    'the newest history wins without a record': [' && seesAsCopy(one, other)', ''],
+    'latest ignores a fork': ['if (haveForked(furthest, other))', 'if (false)'],
+    'latest passes over a newer backup of its history': ['if (other.toMs <= furthest.toMs)', 'if (true)'],
+    'latest ignores a newer unreadable file': ['toMs >= best.toMs || ', ''],
+    'an old cold file blocks latest': ['isCold !== true && ', ''],
+    'a copy takes over a branch': ['each.timeMs === unbounded && ', ''],
+    'a restore in place gets a new branch': [' || hasStopped(cluster, owner)', ''],
+    'an empty cluster shares the archive': ["!isKind(cluster.origin, 'empty')", 'true'],
+    'an abandoned generation expires': ['writer.isAbandoned !== true && ', ''],
+    "another cluster's generation expires": ['options.takeOverRestored !== true && ', ''],
+  }),
+  ...mutate(
+    'operations/lineage/inference.ts',
+    {
+      'a new cluster prunes older snapshots without an origin': ['if (predates(olderMs, newer.origin))', 'if (false)'],
+      'other members do not matter': ['!sharesMember(newer, older)', 'false'],
+    },
+    'src/operations/lineage/lineage.test.ts',
+  ),
+  ...mutate(
+    'operations/lineage/lineage.ts',
+    { 'a running copy wins over a recreated cluster': ['({ isSource }) => isSource', '() => true'] },
+    'test/sim/backups/stories.test.ts',
+  ),
+  ...mutate('operations/retention/continuity.ts', {
+    'the first pass accepts another value': [' && this.#isEqual(next, change)', ''],
+    'the second pass accepts an unknown key': ['return { differsAt: next.createRevision }', 'continue'],
+    'unrelated contents without an origin are pruned': ["result === 'disjoint' &&", 'false &&'],
+  }),
+  ...mutate('operations/retention/retention.ts', {
+    'a cold snapshot of unknown origin is deleted': ["ownership?.is === 'own'", "ownership?.is !== 'other'"],
+  }),
+  ...mutate('operations/archive/retention.ts', {
+    'the last intact generation is deleted': ['await requireIntactGeneration(archive, kept, signal)', ''],
+    'a branch in use is deleted': ['last.timeMs > oldestKept.first.timeMs', 'false'],
+    "another cluster's branch is deleted": ['ownsGeneration(owner.cluster, writer, owner)', 'true'],
+  }),
+  ...mutate('state/cluster/origin.ts', {
+    'a later ID replaces the first': ['ours.index < theirs.index ?', 'ours.index > theirs.index ?'],
+    'an upgraded member is not told the origin': ['start.index <= appliedIndex &&', 'false &&'],
+  }),
+]
