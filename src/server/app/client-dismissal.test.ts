@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { findings, sickFindings } from '../member/condition/findings.fixture.ts'
 import { MemberCondition } from '../member/condition/member-condition.ts'
-import type { Finding } from '../member/condition/transitions.ts'
+import type { Availability, Finding } from '../member/condition/transitions.ts'
 import { ClientDismissal } from './client-dismissal.ts'
+
+const halted: Finding = { kind: 'halted', damage: { message: 'checksum', mayPass: false }, isSoleVoter: false }
+
+function becomes(availability: Availability): Finding {
+  return { kind: 'availability', availability, hasServingPeer: availability === 'stalled' || availability === 'cutOff' }
+}
 
 /** Counts how often each kind of connection is closed in two minutes. */
 function countCloses(...reported: readonly Finding[]) {
@@ -26,21 +31,21 @@ function countCloses(...reported: readonly Finding[]) {
   })
   const condition = new MemberCondition()
   condition.listen(() => dismissal.onCondition(condition))
-  for (const finding of [findings.agreed, ...reported]) condition.report(finding)
+  for (const finding of [{ kind: 'agreed' } as const, ...reported]) condition.report(finding)
   for (let second = 0; second < 120; second++) for (const run of rounds) run()
   return counts
 }
 
 test('a member that cannot serve closes all connections every second, until it has recovered', () => {
-  for (const finding of [findings.halted, sickFindings.stalled, sickFindings.cutOff])
+  for (const finding of [halted, becomes('stalled'), becomes('cutOff')])
     assert.deepEqual(countCloses(finding), { stranded: 120, other: 120, idle: 120 })
-  assert.deepEqual(countCloses(sickFindings.cutOff, sickFindings.available), { stranded: 0, other: 0, idle: 0 })
+  assert.deepEqual(countCloses(becomes('cutOff'), becomes('available')), { stranded: 0, other: 0, idle: 0 })
 })
 
 test('an isolated member keeps the connections that need no quorum', () => {
-  assert.deepEqual(countCloses(sickFindings.isolated), { stranded: 120, other: 0, idle: 0 })
+  assert.deepEqual(countCloses(becomes('isolated')), { stranded: 120, other: 0, idle: 0 })
 })
 
 test('a slow member asks its clients to reconnect less and less often, and risks no request', () => {
-  assert.deepEqual(countCloses(sickFindings.slow), { stranded: 14, other: 14, idle: 0 })
+  assert.deepEqual(countCloses({ kind: 'slow', cause: 'disk' }), { stranded: 14, other: 14, idle: 0 })
 })
