@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { readdir, readFile, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, type TestContext, test } from 'node:test'
-import { generateX25519Identity, identityToRecipient } from 'age-encryption'
+import { generateHybridIdentity, generateX25519Identity, identityToRecipient } from 'age-encryption'
 import {
   alterStore,
   fingerprintArchive,
@@ -14,7 +14,7 @@ import {
 } from '../../../test/support/archive.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { TestServer } from '../../testing/index.ts'
-import { parseRecipients, readIdentities } from '../backup/age-keys.ts'
+import { findMixWarning, parseRecipients, readIdentities } from '../backup/age-keys.ts'
 import { segmentName } from './archive.ts'
 import { decrypt, encryptWithLabel, readLabel } from './encryption.ts'
 import { verifyArchive } from './verify.ts'
@@ -144,4 +144,13 @@ test('an invalid key is rejected without printing a private key', async (t) => {
       parse,
       ({ message }: Error) => expected.test(message) && !message.includes(identity.slice(16, 40)),
     )
+})
+
+test('a comma separates recipients except in a comment, and a classic key next to a post-quantum one gets a warning', async () => {
+  const classic = await identityToRecipient(await generateX25519Identity())
+  const hybrid = await identityToRecipient(await generateHybridIdentity())
+  assert.deepEqual(await parseRecipients([`\ufeff# Former key,${hybrid}\r\n${classic}\r\n`]), [classic])
+  const both = await parseRecipients([`${classic},# Operations, second key\n${hybrid}, ${classic}`])
+  assert.match(findMixWarning(both) ?? '', RegExp(`no post-quantum protection: remove or replace ${classic}$`))
+  assert.deepEqual([findMixWarning([classic]), findMixWarning([hybrid])], [undefined, undefined])
 })

@@ -23,9 +23,10 @@ export async function parseRecipients(given: readonly string[]): Promise<string[
   const remedy = "give a public key that begins with age1, as 'age-keygen -y KEY_FILE' prints it"
   for (const text of given) {
     if (/AGE-SECRET-KEY-/i.test(text)) throw badArguments(`--recipient is a private key: ${remedy}`)
-    if (listKeyLines(text).length === 0) throw badArguments(`--recipient ${JSON.stringify(text)} has no key: ${remedy}`)
+    if (listRecipients(text).length === 0)
+      throw badArguments(`--recipient ${JSON.stringify(text)} has no key: ${remedy}`)
   }
-  const recipients = [...new Set(given.flatMap(listKeyLines).map(({ key }) => key))].sort()
+  const recipients = [...new Set(given.flatMap(listRecipients))].sort()
   for (const recipient of recipients) {
     try {
       await encryptWithNewKey([recipient], Buffer.alloc(0))
@@ -34,6 +35,19 @@ export async function parseRecipients(given: readonly string[]): Promise<string[
     }
   }
   return recipients
+}
+
+/** As in any list flag, commas also separate keys. A comment lasts to the end of its line. */
+function listRecipients(text: string): string[] {
+  const keys = text.replace(/(^|,)\s*#.*/gm, '').split(/[,\r\n]/)
+  return keys.map((key) => key.trim()).filter((key) => key !== '')
+}
+
+/** age rejects such a mix. Release 0.5 accepted it, and an upgrade must not stop the backups. */
+export function findMixWarning(recipients: readonly string[]): string | undefined {
+  const classic = recipients.filter((recipient) => !/^age1(tag)?pq1/.test(recipient))
+  if (classic.length === 0 || classic.length === recipients.length) return undefined
+  return `--recipient mixes post-quantum and classic keys, so the backup has no post-quantum protection: remove or replace ${classic.join(', ')}`
 }
 
 /**

@@ -10,12 +10,12 @@ import type { NewSnapshot } from '../../operations/retention/new-snapshot.ts'
 import { formatRetentionReport, type RetentionReport } from '../../operations/retention/report.ts'
 import type { RetentionStep } from '../../operations/retention/retention.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
-import { integer, list, text } from '../../platform/command-line/flags.ts'
+import { integer, text } from '../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
-import { readRecipients } from './shared/encryption-flags.ts'
+import { readRecipients, recipientFlag } from './shared/encryption-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import type { Session } from './shared/session.ts'
 import { directoryFlags, directoryHelp, rejectDirectoryFlags, snapshotDirectory } from './shared/snapshot-source.ts'
@@ -50,7 +50,7 @@ the snapshots from before a reinstallation or a restore:
     ...directoryFlags,
     'data-dir': text('Read this data directory instead of calling a member'),
     keep: integer('Number of snapshots to keep among those that differ only in {time}; 0 keeps all'),
-    recipient: list('age public key (age1...) to encrypt the snapshot to; can be repeated', []),
+    recipient: recipientFlag('age public key (age1...) to encrypt the snapshot to; can be repeated'),
     'report-file': text(
       `File for a JSON report on the snapshots of other histories that --keep found (or ${reportVariable})`,
     ),
@@ -68,7 +68,7 @@ the snapshots from before a reinstallation or a restore:
     if (keep > 0 && !isSeries(pattern)) {
       throw badArguments('--keep needs {time} in the last part of the name, to tell snapshots apart')
     }
-    const recipients = await readRecipients(flags, given)
+    const recipients = await readRecipients(flags, given, (line) => session.printStderr(line))
     if (recipients.length === 0 && pattern.endsWith('.age'))
       session.printStderr(`Warning: ${pattern} is not encrypted, because --recipient is not given`)
     const isOffline = given.has('data-dir')

@@ -4,9 +4,9 @@ import { Client } from '../../../client/index.ts'
 import { storeFlags } from '../../../operations/backup/snapshot-store.ts'
 import { bulkWindowBytes } from '../../../operations/follower/connection.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
-import { bool, duration, type FlagValues, list, text } from '../../../platform/command-line/flags.ts'
+import { bool, duration, type FlagValues, text } from '../../../platform/command-line/flags.ts'
 import { command } from '../shared/command.ts'
-import { readRecipients } from '../shared/encryption-flags.ts'
+import { readRecipients, recipientFlag } from '../shared/encryption-flags.ts'
 import { applyEnvironmentFlags } from '../shared/global-flags.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import { archiveHelp, openArchive, parseClusterId, parseFlag } from './flags.ts'
@@ -36,7 +36,7 @@ ${archiveHelp}`,
     every: duration('how often the changes are stored; a disaster loses at most about this much', 10_000),
     'base-every': duration('how often a new base is saved, which bounds the time that a restore takes', 86_400_000),
     keep: text('how many bases to keep with their segments, or how long, such as 7d; 0 keeps all', '0'),
-    recipient: list('age public key (age1...) to encrypt the archive to; can be repeated', []),
+    recipient: recipientFlag('age public key (age1...) to encrypt the archive to; can be repeated'),
     'take-over': text('ID of the cluster that wrote the archive so far, if this cluster replaces it'),
     ...variableFlags,
     'verify-every': duration('how often the whole archive is read and verified; 0 disables this', 0),
@@ -58,7 +58,7 @@ ${archiveHelp}`,
     if (waitForClusterMs < 0)
       throw badArguments(`--wait-for-cluster is ${waitForClusterMs}ms: give a duration such as 10m, or 0`)
     const takeOver = given.has('take-over') ? parseFlag('take-over', flags['take-over'], parseClusterId) : undefined
-    const recipients = await readRecipients(flags, given)
+    const recipients = await readRecipients(flags, given, (line) => session.printStderr(line))
     const { parseRetention } = await import('../../../operations/archive/retention.ts')
     const retention = parseFlag('keep', flags.keep, parseRetention)
     const metricsAddress =

@@ -1,6 +1,6 @@
 /** The flags for age keys, which the `snapshot` and `archive` commands share. */
 import { badArguments } from '../../../platform/command-line/failure.ts'
-import type { FlagSpec } from '../../../platform/command-line/flags.ts'
+import { type FlagSpec, list } from '../../../platform/command-line/flags.ts'
 
 export const identity: FlagSpec<readonly string[]> = {
   typeName: 'strings',
@@ -10,14 +10,24 @@ export const identity: FlagSpec<readonly string[]> = {
   parse: (path, previous = []) => [...previous, path],
 }
 
+/** A value is kept whole, because it may be the text of a recipients file, whose comments can have commas. */
+export function recipientFlag(help: string): FlagSpec<readonly string[]> {
+  return { ...list(help, []), parse: (text, previous = []) => (text === '' ? previous : [...previous, text]) }
+}
+
 /** Returns the checked public keys of `--recipient`, or none if the flag is not given. */
 export async function readRecipients(
   flags: { readonly recipient: readonly string[] },
   given: ReadonlySet<string>,
+  warn: (line: string) => void,
 ): Promise<readonly string[]> {
   if (!given.has('recipient')) return []
   // An unset variable in a script must not turn encryption off.
   if (flags.recipient.length === 0)
     throw badArguments('--recipient is empty: give an age public key, which begins with age1')
-  return (await import('../../../operations/backup/age-keys.ts')).parseRecipients(flags.recipient)
+  const { findMixWarning, parseRecipients } = await import('../../../operations/backup/age-keys.ts')
+  const recipients = await parseRecipients(flags.recipient)
+  const warning = findMixWarning(recipients)
+  if (warning !== undefined) warn(`Warning: ${warning}`)
+  return recipients
 }
