@@ -166,6 +166,7 @@ export function createServices(parts: MemberParts) {
     serverVersion: encodeVersion(config.serverVersion, supportedLevel),
     usesEarlyCommit: config.fastPath !== undefined && regions === undefined,
     hasQuotas: () => machine.quotas.size > 0,
+    hasByteLimits: () => machine.quotas.list().some(({ limits }) => (limits?.bytes ?? 0) > 0),
     versionOf: (id) => peers.versionOf(id),
     isLeader: () => leadership.isLeader,
     propose: (request, finish) => consensus.propose(request, finish),

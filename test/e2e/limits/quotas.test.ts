@@ -188,7 +188,7 @@ test('quotas leave a cluster with its backups', async (t) => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: `${data.path}/source`, args: ['--bcrypt-cost=4'] })
   await using client = connect(server.endpoint)
-  await client.quotas.set('ann/', { keys: 1 })
+  await client.quotas.set('ann/', { keys: 1, bytes: 6 })
   await client.kv.put('ann/1', 'x')
   const snapshot = `${data.path}/saved.snap`
   assert.equal((await runKeelsonctl(['--endpoints', server.endpoint, 'snapshot', 'save', snapshot])).status, 0)
@@ -199,11 +199,12 @@ test('quotas leave a cluster with its backups', async (t) => {
     return KeelsonProcess.start({ dataDir })
   }
 
-  await t.test('a restored cluster enforces them', async () => {
+  await t.test('a restored cluster enforces them, with their allowance', async () => {
     await using restored = await restore(snapshot)
     await using other = connect(restored.endpoint)
     await assert.rejects(other.kv.put('ann/2', ''), exceeded)
     assert.deepEqual(await usage(other), { 'ann/': [1, 6] })
+    await other.kv.put('ann/1', 'a small update')
   })
 
   await t.test('etcd starts from the snapshot', { skip: etcdMissing() ?? false }, async () => {

@@ -59,6 +59,8 @@ test('quotas pass from a source to its replica, and on to the target of a feed',
   await t.test("no quota at a feed's target blocks a revision, and the target ends with the same quotas", async () => {
     const [snapshot, dataDir] = [join(directory, 'snapshot'), join(directory, 'target')]
     await client.quotas.set('removed/', { keys: 1 })
+    // A byte limit in the snapshot would enable the target's allowance.
+    await client.quotas.set('a/', { keys: 1 })
     await save(client, snapshot)
     await client.quotas.remove('a/')
     for (const key of ['a/3', 'a/4']) await client.put(key, '')

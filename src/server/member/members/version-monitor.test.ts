@@ -16,7 +16,7 @@ const settled = () => new Promise((resolve) => setImmediate(resolve))
  * Creates a leader, member 1, whose proposals are applied immediately. `others` holds the versions that members 2, 3,
  * ... report, or undefined for no response.
  */
-function setUp(others: (string | undefined)[] = [], { level = 0, usesEarlyCommit = false } = {}) {
+function setUp(others: (string | undefined)[] = [], { level = 0, usesEarlyCommit = false, hasQuotas = false } = {}) {
   const clock = new SimulatedClock()
   const membership = new Membership(new RowCounter())
   const member = (id: bigint): Member => ({ id, name: '', peerUrls: [], clientUrls: [], isLearner: false })
@@ -33,7 +33,8 @@ function setUp(others: (string | undefined)[] = [], { level = 0, usesEarlyCommit
     membership,
     serverVersion: encodeVersion('3.7.1', level),
     usesEarlyCommit,
-    hasQuotas: () => false,
+    hasQuotas: () => hasQuotas,
+    hasByteLimits: () => hasQuotas,
     versionOf: async (id) => {
       const version = others[Number(id) - 2]
       if (version === undefined) throw new Error('unreachable')
@@ -41,7 +42,7 @@ function setUp(others: (string | undefined)[] = [], { level = 0, usesEarlyCommit
     },
     isLeader: () => state.isLeader,
     propose: (request: CommandRequest, finish) => {
-      if (request.case === 'clusterVersionSet') {
+      if (request.case === 'clusterVersionSet' || request.case === 'protocolLevelRaise') {
         set.push(request.value.ver)
         membership.setVersion(request.value.ver)
       } else if (request.case === 'downgradeInfoSet') membership.setDowngrade(request.value.ver)
@@ -135,4 +136,16 @@ test('a request raises the protocol level only if all members support it and no 
   membership.setDowngrade('')
   assert.equal(await monitor.raiseLevel(3), true)
   assert.equal(membership.protocolLevel, 3)
+})
+
+test("a restore enables the quotas' allowance if every member supports it, and an upgrade does not", async () => {
+  for (const peerLevel of [4, 5]) {
+    const { monitor, membership, others } = setUp([undefined], { level: 5, hasQuotas: true })
+    for (const level of [undefined, peerLevel, 5]) {
+      others[0] = level === undefined ? undefined : encodeVersion('3.7.1', level)
+      monitor.check()
+      await settled()
+    }
+    assert.equal(membership.protocolLevel, peerLevel)
+  }
 })

@@ -30,6 +30,7 @@ export interface VersionMonitorOptions {
   readonly usesEarlyCommit: boolean
   /** A restored cluster can have quotas before it has their protocol level. */
   readonly hasQuotas: () => boolean
+  readonly hasByteLimits: () => boolean
   /** Fetches another member's version in the same form. Rejects if the member does not report one. */
   readonly versionOf: (id: bigint) => Promise<string>
   readonly isLeader: () => boolean
@@ -114,8 +115,7 @@ export class VersionMonitor {
     if (membership.protocolLevel >= neededLevel) return true
     const members = await this.#fetchMemberVersions()
     const ver = decideClusterVersion({ ...this.#currentVersions(), members, neededLevel })
-    const command = neededLevel > ProtocolLevel.Quotas ? 'protocolLevelRaise' : 'clusterVersionSet'
-    if (ver !== undefined && decodeLevel(ver) >= neededLevel) await this.#propose({ case: command, value: { ver } })
+    if (ver !== undefined && decodeLevel(ver) >= neededLevel) await this.#propose(this.#versionCommand(ver))
     return membership.protocolLevel >= neededLevel
   }
 
@@ -136,12 +136,20 @@ export class VersionMonitor {
   }
 
   #neededLevel(): number {
-    const { usesEarlyCommit, hasQuotas, membership } = this.#options
+    const { usesEarlyCommit, hasQuotas, hasByteLimits, membership } = this.#options
+    // Only a restore gives a primary quotas below their level. Such a cluster is new, so it has no earlier release to return to.
+    if (membership.protocolLevel < ProtocolLevel.Quotas && membership.replica === standaloneState && hasByteLimits())
+      return ProtocolLevel.QuotaAllowance
     return Math.max(
       usesEarlyCommit ? ProtocolLevel.EarlyCommit : defaultLevel,
       membership.replica === standaloneState ? defaultLevel : ProtocolLevel.Replica,
       hasQuotas() ? ProtocolLevel.Quotas : defaultLevel,
     )
+  }
+
+  #versionCommand(ver: string): CommandRequest {
+    const raises = decodeLevel(ver) > Math.max(ProtocolLevel.Quotas, this.#options.membership.protocolLevel)
+    return { case: raises ? 'protocolLevelRaise' : 'clusterVersionSet', value: { ver } }
   }
 
   #currentVersions(): { readonly cluster: string | undefined; readonly downgradeTarget: string } {
@@ -157,7 +165,7 @@ export class VersionMonitor {
     } else if (from !== stripLevel(version)) {
       logger.info('updating cluster version using v3 API', { from: shortVersion(from), to: shortVersion(version) })
     }
-    propose({ case: 'clusterVersionSet', value: { ver: version } }, (error) => {
+    propose(this.#versionCommand(version), (error) => {
       if (error !== undefined) logger.warn('failed to update cluster version', { error })
     })
   }
