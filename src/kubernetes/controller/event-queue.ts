@@ -19,6 +19,8 @@ export interface EventQueueOptions {
 }
 
 const maxQueuedEvents = 1000
+/** The API server rejects a longer message. */
+const messageBytesMax = 1024
 const maxAttempts = 12
 const retryMs = 10_000
 const flushMs = 1_000
@@ -82,7 +84,7 @@ export class EventQueue {
       involvedObject: { apiVersion: 'apps/v1', kind: 'StatefulSet', name: statefulSet, namespace, uid },
       type,
       reason,
-      message: message.slice(0, 1000),
+      message: truncateMessage(message),
       action: reason,
       eventTime: new V1MicroTime(atMs),
       reportingComponent: 'keelson-controller',
@@ -93,4 +95,12 @@ export class EventQueue {
       count: 1,
     }
   }
+}
+
+/** Cuts between characters. */
+export function truncateMessage(message: string): string {
+  if (Buffer.byteLength(message) <= messageBytesMax) return message
+  const ellipsis = '...'
+  const { read } = new TextEncoder().encodeInto(message, new Uint8Array(messageBytesMax - ellipsis.length))
+  return message.slice(0, read) + ellipsis
 }

@@ -16,6 +16,7 @@ import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
 import { SeededEntropy } from '../../../test/support/simulated/entropy.ts'
 import { silentLogger } from '../../platform/telemetry/log.ts'
 import { watchTimeoutMs } from './api-connection.ts'
+import { truncateMessage } from './event-queue.ts'
 import { hasIpv6 } from './ipv6.fixture.ts'
 import { KubeClient } from './kube-client.ts'
 
@@ -301,4 +302,10 @@ test('an API server is reached over IPv6', { skip: !hasIpv6 && 'no IPv6 loopback
   const { kube, answer } = await setUp(t, { host: '[::1]' })
   const [set] = await Promise.all([kube.readSet(), answer('GET statefulsets/k', { spec: { replicas: 5 } })])
   assert.equal(set?.replicas, 5)
+})
+
+test("an event's message is cut to 1,024 bytes, between characters", () => {
+  assert.equal(truncateMessage('x'.repeat(1024)), 'x'.repeat(1024))
+  assert.equal(truncateMessage('利'.repeat(342)), `${'利'.repeat(340)}...`)
+  assert.equal(truncateMessage(`xx${'😀'.repeat(256)}`), `xx${'😀'.repeat(254)}...`)
 })
