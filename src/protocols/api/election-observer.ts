@@ -13,12 +13,14 @@ import { header } from './header.ts'
 import { type LockQueue, queuePrefix, watchDefaults } from './lock-queue.ts'
 import type { MemberPort } from './member-port.ts'
 import type { ResponseStream } from './service.ts'
+import { StreamAccess } from './stream-access.ts'
 
 export class ElectionObserver {
   readonly #backend: MemberPort
   readonly #queue: LockQueue
   readonly #name: string
   readonly #stream: ResponseStream<LeaderResponseInit>
+  readonly #access: StreamAccess
   #watches: WatchStream | undefined
   /** Interrupts the current wait, for example when the stream closes. */
   #wake: (() => void) | undefined
@@ -29,6 +31,7 @@ export class ElectionObserver {
     this.#queue = queue
     this.#name = name
     this.#stream = stream
+    this.#access = new StreamAccess(backend, stream)
   }
 
   start(): void {
@@ -45,6 +48,7 @@ export class ElectionObserver {
     while (!this.#stream.ended) {
       const oldest = await this.#queue.readOldest(this.#name, this.#stream)
       if (this.#stream.ended) return
+      this.#access.onAuthorized()
       let key = oldest.kv?.key
       let revision = oldest.revision
       if (key === undefined) {
@@ -60,7 +64,7 @@ export class ElectionObserver {
   }
 
   #send(response: LeaderResponseInit): boolean {
-    this.#writable = this.#stream.write(response)
+    this.#writable = this.#access.check() && this.#stream.write(response)
     return this.#writable
   }
 

@@ -103,6 +103,10 @@ export interface AuthPort {
   /** True if this member must catch up before it can validate the call's token. */
   isTokenAhead?(call: Call): boolean
   readonly enabled: boolean
+  /** Changes with every change to a user or role. */
+  readonly revision: number
+  /** True if `keelsonctl access` or the controller manages users of this cluster. */
+  hasDeclaration(): boolean
   /**
    * Returns an error if the call is denied. Returns a promise if this member must first catch up to validate the token.
    */

@@ -20,6 +20,7 @@ import { header } from './header.ts'
 import type { MemberPort } from './member-port.ts'
 import type { BidiStream, Handlers, Observer, Timer, Timers } from './service.ts'
 import { encodeEventList, eventValueBytes, toSharedEvents } from './shared-events.ts'
+import { StreamAccess } from './stream-access.ts'
 
 /** The fraction of the interval over which the progress notifications of different streams are spread. */
 const progressJitter = 0.1
@@ -29,6 +30,9 @@ const copiedBytesMax = 4096
 const eventOverheadBytes = 64
 /** Events are sent while the connection has room for a message of this size. */
 const resumeBytes = 256 * 1024
+
+/** How soon a stream without events ends after its user is removed. */
+const accessCheckMs = 10_000
 
 /** An empty key means the lowest possible key. */
 const firstKey = '\0'
@@ -57,6 +61,8 @@ class WatchCall {
   readonly #client: Client
   /** Set while events are held back because responses have used up their memory. */
   #memoryWait: Pick<Reservation, 'release'> | undefined
+  readonly #access: StreamAccess
+  #accessTimer: Timer | undefined
   #progressTimer: Timer | undefined
   /** The stream does not read requests while `#full` or `#authorizing` is true. */
   #full = false
@@ -80,6 +86,7 @@ class WatchCall {
     this.#backend = backend
     this.#timers = timers
     this.#stream = stream
+    this.#access = new StreamAccess(backend, stream)
     this.#openedMs = timers.nowMs()
     this.#client = backend.resources.clients.identify(stream)
     this.#watches = backend.keys.openWatch({
@@ -94,6 +101,7 @@ class WatchCall {
   start(): void {
     this.#stream.onEnd(() => {
       this.#progressTimer?.cancel()
+      this.#accessTimer?.cancel()
       this.#memoryWait?.release()
       this.#transfer?.onStreamChanged()
       this.#watches.close()
@@ -139,16 +147,25 @@ class WatchCall {
     }
   }
 
-  /**
-   * Permissions are checked only once, at creation. As in etcd, an invalid start revision is rejected before
-   * authorization.
-   */
+  /** As in etcd, an invalid start revision is rejected before authorization. */
   #create(request: HubRequest): void {
     const { key, rangeEnd, startRevision } = request
     const rejection = startRevision < 0 ? undefined : this.#authorize(key, rangeEnd)
-    if (rejection === undefined) this.#watches.create(request)
+    if (rejection === undefined) this.#createAuthorized(request)
     else if (rejection instanceof RequestError) this.#rejectCreate(rejection)
     else this.#createLater(request, rejection)
+  }
+
+  #createAuthorized(request: HubRequest): void {
+    if (request.startRevision >= 0) this.#access.onAuthorized()
+    if (this.#access.hasUser && this.#accessTimer === undefined) this.#checkAccessLater()
+    this.#watches.create(request)
+  }
+
+  #checkAccessLater(): void {
+    this.#accessTimer = this.#timers.after(accessCheckMs, () => {
+      if (this.#access.check()) this.#checkAccessLater()
+    })
   }
 
   #authorize(key: string, rangeEnd: string): ReturnType<MemberPort['auth']['authorize']> {
@@ -172,7 +189,7 @@ class WatchCall {
     authorization
       .then((rejection) => {
         if (this.#stream.ended) return
-        if (rejection === undefined) this.#watches.create(request)
+        if (rejection === undefined) this.#createAuthorized(request)
         else this.#rejectCreate(rejection)
         this.#authorizing = false
         if (!this.#full) this.#stream.resume()
@@ -199,6 +216,7 @@ class WatchCall {
    * response, and a client that never reads could otherwise exhaust memory.
    */
   #send(message: WatchMessage): boolean {
+    if (!this.#access.check()) return false
     if (this.#followers !== undefined) this.#followers.push(message)
     else if (this.#write(message)) return true
     this.#onFull()
@@ -207,6 +225,8 @@ class WatchCall {
 
   #sendLarge(head: WatchMessage, plan: Promise<RowPlan<EventRows>>): void {
     assert(this.#followers === undefined, 'a full stream gets no events')
+    // If the check fails, the stream ends before the transfer has read any event.
+    this.#access.check()
     this.#transfer ??= new EventTransfer({
       stream: this.#stream,
       resources: this.#backend.resources,

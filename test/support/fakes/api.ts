@@ -84,6 +84,8 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
     },
     auth: {
       enabled: false,
+      revision: 1,
+      hasDeclaration: () => false,
       authorize: () => undefined,
       identify: () => undefined,
       findIdentity: () => undefined,

@@ -11,6 +11,7 @@
 import { randomInt } from 'node:crypto'
 import { openEnd } from '../../../base/bytes.ts'
 import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
+import { ledgerRolePrefix } from '../../../base/reserved-roles.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { PasswordRequester, Passwords } from '../../../platform/io/passwords.ts'
@@ -85,6 +86,14 @@ export class Access implements AuthPort {
 
   get enabled(): boolean {
     return this.#auth.enabled
+  }
+
+  get revision(): number {
+    return this.#auth.revision
+  }
+
+  hasDeclaration(): boolean {
+    return this.#auth.roleNames().some((name) => name.startsWith(ledgerRolePrefix))
   }
 
   /** The identity under which this member's own commands run. */
