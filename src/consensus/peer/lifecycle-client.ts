@@ -54,8 +54,18 @@ export class LifecycleClient {
     return LifecycleLeaveResponse.decode(await this.#query(url, 'lifecycleLeave', body))
   }
 
-  async permit(url: string, volumeId: string, token: string, restore?: PermittedRestore): Promise<void> {
-    await this.#command(url, 'lifecyclePermit', LifecyclePermitRequest.encode({ volumeId, token, restore }))
+  async permit(
+    url: string,
+    volumeId: string,
+    token: string,
+    restore?: PermittedRestore,
+    holdsClients = false,
+  ): Promise<void> {
+    await this.#command(
+      url,
+      'lifecyclePermit',
+      LifecyclePermitRequest.encode({ volumeId, token, restore, holdsClients }),
+    )
   }
 
   async change(url: string, request: LifecycleChangeRequestInit): Promise<LifecycleChangeResponse> {

@@ -1412,6 +1412,8 @@ export interface LifecyclePermitRequest {
   readonly token: string
   /** Set for a restore in place. */
   readonly restore: PermittedRestore | undefined
+  /** If the cluster starts from a backup, it serves no client until the controller has applied the declared users. */
+  readonly holdsClients: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -1419,6 +1421,7 @@ export interface LifecyclePermitRequestInit {
   readonly volumeId?: string | undefined
   readonly token?: string | undefined
   readonly restore?: PermittedRestoreInit | undefined
+  readonly holdsClients?: boolean | undefined
 }
 
 export const LifecyclePermitRequest: Codec<LifecyclePermitRequest, LifecyclePermitRequestInit> = {
@@ -1462,6 +1465,9 @@ export function sizeLifecyclePermitRequest(m: LifecyclePermitRequestInit): numbe
   if (m.restore !== undefined) {
     bytes += 1 + keep(reserve(), sizePermittedRestore(m.restore))
   }
+  if (m.holdsClients !== undefined && m.holdsClients) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -1480,15 +1486,20 @@ export function writeLifecyclePermitRequest(m: LifecyclePermitRequestInit, buffe
     at = writeKept(buffer, at)
     at = writePermittedRestore(m.restore, buffer, at)
   }
+  if (m.holdsClients !== undefined && m.holdsClients) {
+    buffer[at++] = 32
+    at = writeBool(buffer, at, m.holdsClients)
+  }
   return at
 }
 
-const fieldsOfLifecyclePermitRequest: FieldNames = { 1: 'volume_id', 2: 'token', 3: 'restore' }
+const fieldsOfLifecyclePermitRequest: FieldNames = { 1: 'volume_id', 2: 'token', 3: 'restore', 4: 'holds_clients' }
 
 export function readLifecyclePermitRequest(r: Reader): LifecyclePermitRequest {
   let volumeId: string = ''
   let token: string = ''
   let restore: PermittedRestore | undefined
+  let holdsClients: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1505,11 +1516,14 @@ export function readLifecyclePermitRequest(r: Reader): LifecyclePermitRequest {
         r.leave(outer)
         break
       }
+      case 32:
+        holdsClients = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.lifecycle.LifecyclePermitRequest', fieldsOfLifecyclePermitRequest)
     }
   }
-  return { volumeId, token, restore }
+  return { volumeId, token, restore, holdsClients }
 }
 
 export function createLifecyclePermitRequest(init?: LifecyclePermitRequestInit): LifecyclePermitRequest {
@@ -1517,6 +1531,7 @@ export function createLifecyclePermitRequest(init?: LifecyclePermitRequestInit):
     volumeId: init?.volumeId ?? '',
     token: init?.token ?? '',
     restore: init?.restore === undefined ? undefined : createPermittedRestore(init.restore),
+    holdsClients: init?.holdsClients ?? false,
   }
 }
 
@@ -1528,6 +1543,7 @@ export function toJsonLifecyclePermitRequest(
   if (m.volumeId !== undefined && m.volumeId !== '') json['volume_id'] = m.volumeId
   if (m.token !== undefined && m.token !== '') json['token'] = m.token
   if (m.restore !== undefined) json['restore'] = toJsonPermittedRestore(m.restore, lists)
+  if (m.holdsClients !== undefined && m.holdsClients) json['holds_clients'] = m.holdsClients
   return json
 }
 
@@ -1538,6 +1554,10 @@ export function fromJsonLifecyclePermitRequest(json: unknown, depth = 0): Lifecy
     volumeId: fromText(pick(from, 'volume_id', 'volumeId'), 'keelson.lifecycle.LifecyclePermitRequest.volume_id'),
     token: fromText(pick(from, 'token', 'token'), 'keelson.lifecycle.LifecyclePermitRequest.token'),
     restore: optional(pick(from, 'restore', 'restore'), (value) => fromJsonPermittedRestore(value, depth + 1)),
+    holdsClients: fromBool(
+      pick(from, 'holds_clients', 'holdsClients'),
+      'keelson.lifecycle.LifecyclePermitRequest.holds_clients',
+    ),
   }
 }
 

@@ -8,6 +8,7 @@ import { urlStrings } from '../config/urls.ts'
 import { serverVersion } from '../config/version.ts'
 import { rejectEtcdVolume } from '../managed/etcd-volume.ts'
 import { ManagedPod } from '../managed/managed-pod.ts'
+import { isHeld, waitWhileHeld } from '../managed/restore-hold.ts'
 import type { Quarantine } from '../managed/volume-plan.ts'
 import { Host, type HostOptions } from '../member/host.ts'
 import { accessCalls } from './access-calls.ts'
@@ -122,8 +123,10 @@ export async function start(startOptions: StartOptions): Promise<void> {
   if (peerAddress !== undefined) embedding?.onPeerPort(host, peerAddress.port)
   const published = host.published.then(() => waiting.abort())
   const hasLostQuorum = await Promise.race([published, waitForLostQuorum(host, options, waiting.signal)])
-  if (hasLostQuorum && !awaitsInitialAuth({ config, host })) await listeners.serveWithoutQuorum()
+  if (hasLostQuorum && !awaitsInitialAuth({ config, host }) && !(config.managed && isHeld(host)))
+    await listeners.serveWithoutQuorum()
   await host.published
+  if (config.managed) await waitWhileHeld(host, options, stopped.signal)
   const recording = activity.recording('internal')
   await enableInitialAuth({
     ...options,

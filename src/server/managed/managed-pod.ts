@@ -22,6 +22,7 @@ import { FormerMembers } from './former-members.ts'
 import { type LocalPodStatus, lifecycleHandlers, type RestoreHooks, responseDelayMs } from './lifecycle-calls.ts'
 import { pollForAdmission, type QuarantineOptions, waitInQuarantine } from './quarantine.ts'
 import { hasQuorumElsewhere, isBadSector, phaseAfterFailedOpen, phaseWhileRunning } from './replacement.ts'
+import { withHold } from './restore-hold.ts'
 import { StagedRestores } from './staged-restores.ts'
 import { Termination, type TerminationOptions } from './termination.ts'
 import {
@@ -258,7 +259,7 @@ export class ManagedPod {
     const host = await Host.open({
       ...options,
       config,
-      backup: admission?.kind === 'permit' ? backup : undefined,
+      backup: admission?.kind === 'permit' ? withHold(backup, admission) : undefined,
       bootstrapProblem: async () => undefined,
       lifecycle: this.#handlers(),
       onRemoved: () => this.#onRemoved(),

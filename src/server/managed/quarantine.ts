@@ -88,12 +88,12 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
             mayHoldOnlyCopy: options.mayHoldOnlyCopy ?? false,
           }),
           member: () => undefined,
-          permit: async ({ volumeId: forVolume, token, restore }) => {
+          permit: async ({ volumeId: forVolume, token, restore, holdsClients }) => {
             const lacksSnapshot =
               restore !== undefined && !options.restore?.status().stagedRestores.includes(restore.id)
             if (phase !== SlotPhase.AWAITING_ADMISSION || forVolume !== volumeId || lacksSnapshot)
               throw new RequestError('MembersChanged')
-            onPermit({ kind: 'permit', token, restore })
+            onPermit({ kind: 'permit', token, restore, holdsClients })
           },
           recover: () => Promise.reject(new RequestError('Stopped')),
         }),

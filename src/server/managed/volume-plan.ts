@@ -39,7 +39,12 @@ export interface Quarantine {
 
 /** Lets a new member start: as the first of its cluster, or as one that a cluster has added. */
 export type FirstStart =
-  | { readonly kind: 'permit'; readonly token: string; readonly restore: PermittedRestore | undefined }
+  | {
+      readonly kind: 'permit'
+      readonly token: string
+      readonly restore: PermittedRestore | undefined
+      readonly holdsClients?: boolean
+    }
   | {
       readonly kind: 'admitted'
       readonly clusterId: bigint

@@ -13,6 +13,8 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { restoreHoldRole } from '../../../src/base/reserved-roles.ts'
+import { AccessClient } from '../../../src/consensus/peer/access-client.ts'
 import { LifecycleClient } from '../../../src/consensus/peer/lifecycle-client.ts'
 import { PeerClient } from '../../../src/consensus/peer/peer-client.ts'
 import { MemberChangeKind, SlotPhase } from '../../../src/generated/keelson/lifecycle.ts'
@@ -494,7 +496,7 @@ test('a member that the quorum recovery removed keeps its data, which can be sav
   await running(1).kill()
 })
 
-test('a volume with a bootstrap permit restores the backup named by --restore-from', async () => {
+test('a volume with a bootstrap permit restores the backup named by --restore-from, and serves when the controller says so', async () => {
   const backup = join(directory, 'backup.db')
   const words = [keelsonctl, `--endpoints=127.0.0.1:${clientPort(0)}`, 'snapshot', 'save', backup]
   await promisify(execFile)(process.execPath, words)
@@ -507,7 +509,19 @@ test('a volume with a bootstrap permit restores the backup named by --restore-fr
 
   start(2, `--restore-from=${backup}`)
   assert.equal((await inPhase(2, SlotPhase.AWAITING_ADMISSION)).volumeId, volumeId)
-  await lifecycle.permit(peerUrl(2), volumeId, 'another')
+  await lifecycle.permit(peerUrl(2), volumeId, 'another', undefined, true)
+  const waitForHold = () =>
+    running(2).waitForLine(({ msg }) => msg.startsWith('serving no clients until the controller'))
+  await waitForHold()
+  await running(2).kill()
+  start(2)
+  await waitForHold()
+  await assert.rejects(fetch(`http://127.0.0.1:${clientPort(2)}/version`), /fetch failed/)
+  assert.deepEqual([await probe(2, '/livez'), await probe(2, '/readyz')], [200, 503])
+  await new AccessClient(client, signing).change(peerUrl(2), {
+    case: 'authRoleDelete',
+    value: { role: restoreHoldRole },
+  })
   await running(2).waitForLine(({ msg }) => msg === 'ready to serve client requests')
   using to = new TestClient(`127.0.0.1:${clientPort(2)}`)
   const { header, kvs } = await to.call(methods.range, { key: 'a' })
