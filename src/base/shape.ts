@@ -44,6 +44,12 @@ export const shape = {
   list<T>(item: Shape<T>): Shape<readonly T[]> {
     return (value, path) => anyList(value, path).map((each, index) => item(each, `${path}[${index}]`))
   },
+  dictionary<T>(item: Shape<T>): Shape<Readonly<Record<string, T>>> {
+    return (value, path) =>
+      Object.fromEntries(
+        Object.entries(anyObject(value, path)).map(([name, each]) => [name, item(each, `${path}.${name}`)]),
+      )
+  },
   object<F extends Fields>(fields: F): Shape<ObjectOf<F>> {
     return (value, path) => {
       const object = anyObject(value, path)

@@ -2,6 +2,7 @@
  * Small faults that the unit tests must detect: a missing sync, a lagging position, a count that is not reduced, a lost
  * wake-up, a mistaken boundary, or a stale result that replaces newer state.
  */
+import { accessMutants } from './access.ts'
 import { backupMutants } from './backups.ts'
 import { type Mutant, mutate } from './mutate.ts'
 import { placementMutants } from './placement.ts'
@@ -97,6 +98,7 @@ export const mutants: readonly Mutant[] = [
   ...mutate('platform/tls/watched-files.ts', {
     'a lack of descriptors hides a renewal': ['if (isResourceShortage(error)) return this.#value', ''],
   }),
+  ...accessMutants,
   ...podMutants,
   ...mutate('server/managed/former-members.ts', {
     'a member that was forced out is deleted': ['!isRemovedByQuorum || ', ''],

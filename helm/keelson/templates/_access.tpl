@@ -46,11 +46,13 @@ The Secret with the login of this release's own clients, as JSON with `name`, `k
 {{/* The Secret of each user, as a JSON object by user name. */}}
 {{- define "keelson.userSecrets" -}}
 {{- $secrets := dict -}}
+{{- $fullname := include "keelson.fullname" . -}}
 {{- if include "keelson.enablesAuth" . }}{{ $_ := set $secrets "root" (include "keelson.rootSecret" . | fromJson) }}{{ end -}}
 {{- range $name, $user := include "keelson.withoutNulls" .Values.auth.users | fromJson -}}
-{{- if not $user.existingSecret -}}
+{{- if $user.absent -}}
+{{- else if not $user.existingSecret -}}
 {{- $suffix := regexReplaceAll "[^a-z0-9]+" (lower $name) "-" | trimAll "-" -}}
-{{- $_ := set $secrets $name (dict "name" (printf "%s-user-%s" (include "keelson.fullname" $) $suffix) "key" "password" "generate" true) -}}
+{{- $_ := set $secrets $name (dict "name" (printf "%s-user-%s" $fullname $suffix) "key" "password" "generate" true) -}}
 {{- else if not $user.certificate -}}
 {{- $_ := set $secrets $name (dict "name" $user.existingSecret "key" (default "password" $user.existingSecretKey) "generate" false) -}}
 {{- end -}}
@@ -63,7 +65,9 @@ The Secret with the login of this release's own clients, as JSON with `name`, `k
 {{- $auth := dict -}}
 {{- if include "keelson.enablesAuth" . }}{{ $_ := set $auth "enabled" true }}{{ end -}}
 {{- $users := dict -}}
-{{- range $name, $user := include "keelson.withoutNulls" .Values.auth.users | fromJson }}{{ $_ := set $users $name (pick $user "certificate" "roles" "permissions") }}{{ end -}}
+{{- range $name, $user := include "keelson.withoutNulls" .Values.auth.users | fromJson -}}
+{{- $_ := set $users $name (empty $user.absent | ternary (pick $user "certificate" "roles" "permissions") (dict "absent" true)) -}}
+{{- end -}}
 {{- with $users }}{{ $_ := set $auth "users" . }}{{ end -}}
 {{- with include "keelson.withoutNulls" .Values.auth.roles | fromJson }}{{ $_ := set $auth "roles" . }}{{ end -}}
 {{- $declaration := dict -}}
@@ -96,10 +100,54 @@ The Secret with the login of this release's own clients, as JSON with `name`, `k
 {{ toJson $access }}
 {{- end }}
 
+{{/*
+The ConfigMaps for an input that is too large for an annotation, as a JSON object of base64 texts by name. `kubectl apply` repeats each
+object in its annotations, which may have 256 KiB in all.
+*/}}
+{{- define "keelson.accessParts" -}}
+{{- $parts := dict -}}
+{{- $text := include "keelson.access" . -}}
+{{- if and .Values.controller.enabled (gt (len $text) (mul 64 1024)) (not (include "keelson.predatesAccessParts" .)) -}}
+{{- $encoded := b64enc $text -}}
+{{- $size := mul 192 1024 | int -}}
+{{- range $index, $start := untilStep 0 (len $encoded) $size -}}
+{{- $_ := set $parts (printf "%s-access-%d" (include "keelson.fullname" $) $index) (substr $start (add $start $size | int) $encoded) -}}
+{{- end -}}
+{{- end -}}
+{{ toJson $parts }}
+{{- end }}
+
+{{/* The annotation keelson/access. It always names root's Secret, which the next upgrade looks up. */}}
+{{- define "keelson.accessAnnotation" -}}
+{{- $text := include "keelson.access" . -}}
+{{- with include "keelson.accessParts" . | fromJson -}}
+{{- $parts := dict "configMaps" (keys . | sortAlpha) "sha256" (sha256sum $text) -}}
+{{ dict "parts" $parts "secrets" (pick (default dict (fromJson $text).secrets) "root") | toJson }}
+{{- else -}}
+{{ $text }}
+{{- end -}}
+{{- end }}
+
+{{/* Non-empty if image.tag is a release that knows neither those ConfigMaps nor absent users. */}}
+{{- define "keelson.predatesAccessParts" -}}{{ if regexMatch "^v?0[.][0-5][.][0-9]" (toString .Values.image.tag) }}true{{ end }}{{- end }}
+
+{{/* The limits also keep the controller's Role and its record, which name every Secret, within the size of an annotation. */}}
+{{- define "keelson.checkAccessSize" -}}
+{{- $remedy := "share permissions through auth.roles, or declare the rest in a file for `keelsonctl access apply`" -}}
+{{- $users := include "keelson.withoutNulls" .Values.auth.users | fromJson | len -}}
+{{- if gt $users 2000 }}{{ fail (printf "auth.users has %d users, and the limit is 2000: declare the rest in a file for `keelsonctl access apply`" $users) }}{{ end -}}
+{{- $bytes := include "keelson.access" . | len -}}
+{{- $limit := and .Values.controller.enabled (not (include "keelson.predatesAccessParts" .)) | ternary 512 224 -}}
+{{- if gt $bytes (mul $limit 1024) -}}
+{{- fail (printf "auth.users, auth.roles and quotas take %d KiB as JSON, and the limit is %d KiB: %s" (div (add $bytes 1023) 1024) $limit $remedy) -}}
+{{- end -}}
+{{- end }}
+
 {{/* Non-empty if image.tag is a release that cannot apply a declaration. */}}
 {{- define "keelson.predatesAccess" -}}{{ if regexMatch "^v?0[.][0-4][.][0-9]" (toString .Values.image.tag) }}true{{ end }}{{- end }}
 
 {{- define "keelson.checkAccess" -}}
+{{- include "keelson.checkAccessSize" . -}}
 {{- $values := .Values -}}
 {{- $client := $values.tls.client -}}
 {{- $hasObjects := or $values.auth.users $values.auth.roles $values.quotas -}}
@@ -107,13 +155,17 @@ The Secret with the login of this release's own clients, as JSON with `name`, `k
 {{- fail "a replica copies its users, roles and quotas from the source: set auth.users, auth.roles and quotas after the promotion, when you remove follow.endpoints" -}}
 {{- end -}}
 {{- range $name, $user := include "keelson.withoutNulls" $values.auth.users | fromJson -}}
+{{- if and $user.absent (eq $name "root") }}{{ fail "auth.users.root cannot be absent, because root is never deleted: remove the entry" }}{{ end -}}
+{{- if eq $name "root" }}{{ fail "auth.users.root is declared by auth.enabled: set auth.existingSecret to choose its password" }}{{ end -}}
+{{- if $user.absent -}}
+{{- if include "keelson.predatesAccessParts" $ }}{{ fail (printf "image.tag %s cannot apply auth.users.%s.absent: use 0.6.0 or later" $values.image.tag $name) }}{{ end -}}
+{{- else -}}
 {{- if regexMatch `[\p{Cc}\p{Zl}\p{Zp}\x{202a}-\x{202e}\x{2066}-\x{2069}\x{feff}]` $name -}}
 {{- fail (printf "auth.users has the name %+q with a control character: remove that character" $name) -}}
 {{- end -}}
 {{- if and (not $values.controller.enabled) (not $user.certificate) (regexMatch `(^|/)[.]{0,2}(/|$)` $name) -}}
 {{- fail (printf "auth.users.%s gives no name for a password file: rename the user, or set controller.enabled=true" $name) -}}
 {{- end -}}
-{{- if eq $name "root" }}{{ fail "auth.users.root is declared by auth.enabled: set auth.existingSecret to choose its password" }}{{ end -}}
 {{- if not (or $user.existingSecret (regexMatch "[A-Za-z0-9]" $name)) -}}
 {{- fail (printf "auth.users.%s gives no name for a Secret: set its existingSecret" $name) -}}
 {{- end -}}
@@ -124,6 +176,7 @@ The Secret with the login of this release's own clients, as JSON with `name`, `k
 {{- fail (printf "auth.users.%s.certificate is issued only with tls.client.mode=auto: issue one with the common name %s yourself, and name it in existingSecret" $name $name) -}}
 {{- end -}}
 {{- end -}}
+{{- end -}}
 {{- if not (include "keelson.rootSecret" . | fromJson) -}}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.fullname" .) | dig "metadata" "annotations" "keelson/access" "{}" | fromJson -}}
 {{- $root := dig "secrets" "root" dict $live -}}
@@ -132,11 +185,12 @@ The Secret with the login of this release's own clients, as JSON with `name`, `k
 {{- end -}}
 {{- end -}}
 {{- $owners := dict -}}
+{{- $hasRegions := include "keelson.hasRegions" . -}}
 {{- range $name, $secret := include "keelson.userSecrets" . | fromJson -}}
 {{- $value := eq $name "root" | ternary "auth.existingSecret" (printf "auth.users.%s.existingSecret" $name) -}}
 {{- if $secret.generate -}}
 {{- if not $values.controller.enabled }}{{ fail (printf "only the controller generates the Secret of %s: set %s, or controller.enabled=true" $name $value) }}{{ end -}}
-{{- if include "keelson.hasRegions" $ }}{{ fail (printf "each region would generate another Secret for %s: set %s to the same password in all regions" $name $value) }}{{ end -}}
+{{- if $hasRegions }}{{ fail (printf "each region would generate another Secret for %s: set %s to the same password in all regions" $name $value) }}{{ end -}}
 {{- if include "keelson.predatesAccess" $ }}{{ fail (printf "image.tag %s cannot generate the Secret of %s: use 0.5.0 or later" $values.image.tag $name) }}{{ end -}}
 {{- with get $owners $secret.name }}{{ fail (printf "the users %s and %s would share the Secret %s: set %s" . $name $secret.name $value) }}{{ end -}}
 {{- $_ := set $owners $secret.name $name -}}

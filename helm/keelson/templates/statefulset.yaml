@@ -24,7 +24,7 @@ metadata:
     {{- include "keelson.volumeAnnotations" .Values.persistence | nindent 4 }}
     {{- end }}
     {{- if and .Values.controller.enabled (not (.Values.follow).endpoints) }}
-    keelson/access: {{ include "keelson.access" . | quote }}
+    keelson/access: {{ include "keelson.accessAnnotation" . | quote }}
     {{- end }}
     {{- if .Values.controller.paused }}
     keelson/paused: 'true'

@@ -93,9 +93,11 @@ async function executeStep(step: Step, observation: Observation, options: ActOpt
       if (outcome === done) await kube.annotateSet({ [metadataKeys.clusterId]: '', [metadataKeys.forgetCluster]: '' })
       return outcome
     }
-    case 'permit':
-      await lifecycle.permit(getPodUrl(step.slot), step.volumeId, step.token, step.restore)
+    case 'permit': {
+      const holdsClients = kube.cached().set?.annotations[metadataKeys.access] !== undefined
+      await lifecycle.permit(getPodUrl(step.slot), step.volumeId, step.token, step.restore, holdsClients)
       return done
+    }
     case 'restore':
       return writeMembership(withRestore(membership, step.record, step.replacedIds))
     case 'retire':

@@ -45,6 +45,7 @@ const requests: Readonly<Record<RequestName, Request>> = {
   readMembership: ({ core }, target) => core.readNamespacedConfigMap(target),
   createMembership: ({ core }, target) => core.createNamespacedConfigMap(target),
   updateMembership: ({ core }, target) => core.replaceNamespacedConfigMap(target),
+  readDeclaration: ({ core }, target) => core.readNamespacedConfigMap(target),
   readSecret: ({ core }, target) => core.readNamespacedSecret(target),
   createSecret: ({ core }, target) => core.createNamespacedSecret(target),
   updateSecret: ({ core }, target) => core.patchNamespacedSecret(target),

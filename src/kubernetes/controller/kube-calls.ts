@@ -51,6 +51,7 @@ export const kubeCalls = {
   readMembership: { group: '', resource: 'configmaps', verb: 'get', named: true, why: 'the bootstrap record' },
   createMembership: { group: '', resource: 'configmaps', verb: 'create', named: false, why: 'the bootstrap record' },
   updateMembership: { group: '', resource: 'configmaps', verb: 'update', named: true, why: 'the bootstrap record and the status' },
+  readDeclaration: { group: '', resource: 'configmaps', verb: 'get', named: true, why: 'a declaration of users that is too large for an annotation' },
   readSecret: { group: '', resource: 'secrets', verb: 'get', named: true, flags: secretFlags, why: 'certificates, CAs, the lifecycle secret and the logins of users' },
   createSecret: { group: '', resource: 'secrets', verb: 'create', named: false, flags: secretFlags, why: 'the first certificates and the lifecycle secret' },
   updateSecret: { group: '', resource: 'secrets', verb: 'patch', named: true, flags: secretFlags, why: 'renewed certificates; the owner reference of an orphaned Secret' },

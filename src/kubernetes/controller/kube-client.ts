@@ -23,6 +23,7 @@ import type {
   KubeBackupPod,
   KubeBackups,
   KubeClaim,
+  KubeDeclarations,
   KubeEvent,
   KubePod,
   KubeSecret,
@@ -55,7 +56,7 @@ const alreadyDeletedStatuses = [404, 409]
 /** Kubernetes sets this label on every pod of a StatefulSet. */
 const podNameLabel = 'statefulset.kubernetes.io/pod-name'
 
-export class KubeClient implements Kube, KubeBackups, KubeSecrets {
+export class KubeClient implements Kube, KubeBackups, KubeDeclarations, KubeSecrets {
   readonly lease: LeaseClient
   readonly #name: string
   readonly #api: ApiConnection
@@ -155,6 +156,11 @@ export class KubeClient implements Kube, KubeBackups, KubeSecrets {
       fieldSelector: 'status.phase=Succeeded',
     }
     return (await this.#api.call<V1PodList>('listPods', { ...selectors, signal })).items.map(toBackupPod)
+  }
+
+  async readDeclarationPart(name: string): Promise<Buffer> {
+    const { binaryData } = await this.#api.call<V1ConfigMap>('readDeclaration', { name })
+    return Buffer.from(binaryData?.['part'] ?? '', 'base64')
   }
 
   async readSecret(name: string): Promise<KubeSecret | undefined> {

@@ -149,6 +149,11 @@ export interface KubeBackups {
   listBackupPods(signal: AbortSignal): Promise<readonly KubeBackupPod[]>
 }
 
+export interface KubeDeclarations {
+  /** Reads a ConfigMap that holds a part of a large declaration. */
+  readDeclarationPart(name: string): Promise<Buffer>
+}
+
 /** The Secrets that the controller maintains: certificates, CAs and the lifecycle secret. */
 export interface KubeSecrets {
   readSecret(name: string): Promise<KubeSecret | undefined>

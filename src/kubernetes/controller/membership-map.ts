@@ -24,6 +24,8 @@ export const metadataKeys = {
   backupOf: 'keelson/backup-of',
   access: 'keelson/access',
   accessRecord: 'keelson/access-record',
+  /** Any new value makes the controller read the Secrets of all declared users at once. */
+  readSecrets: 'keelson/read-secrets',
   /** A label on each generated Secret with a login. Its value is the StatefulSet's name. */
   loginOf: 'keelson/login-of',
 } as const

@@ -1,7 +1,8 @@
 /** Executes a plan. */
 import { BrokenInvariant } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { type AccessPlan, type Change, describeChange } from './plan.ts'
+import { type Change, describeChange } from './change.ts'
+import type { AccessPlan } from './plan.ts'
 import type { AccessCommand } from './state.ts'
 
 export interface ApplyResult {

@@ -1,6 +1,7 @@
 /** The declared users, roles and quotas. Keys and prefixes are strings of bytes, and names are text. */
 import { type Permission, PermissionType } from '../../generated/authpb/auth.ts'
 import type { QuotaLimits } from '../../generated/keelson/quota.ts'
+import { rootName } from '../../state/auth/auth-store.ts'
 
 export interface Declaration {
   /** Tells apart several declarations for one cluster. A declaration removes only what it has created. */
@@ -8,6 +9,8 @@ export interface Declaration {
   /** False leaves authentication as it is. */
   readonly enablesAuth: boolean
   readonly users: ReadonlyMap<string, DeclaredUser>
+  /** The users that must not exist, whoever has created them. They are not in `users`. */
+  readonly absentUsers: ReadonlySet<string>
   readonly roles: ReadonlyMap<string, readonly Permission[]>
   readonly quotas: ReadonlyMap<string, QuotaLimits>
   /** What is valid, but probably not what its author meant. */
@@ -23,7 +26,8 @@ export interface DeclaredUser {
   readonly permissions: readonly Permission[]
 }
 
-export { rootName } from '../../state/auth/auth-store.ts'
+export { ledgerRolePrefix } from '../../base/reserved-roles.ts'
+export { rootName }
 export const defaultOwner = 'default'
 
 export const accessTypes = {
@@ -34,9 +38,16 @@ export const accessTypes = {
 
 /** A user's own permissions are held by the role with this prefix and the user's name. */
 export const ownRolePrefix = 'user:'
-/** See `ledger.ts`. */
-export const ledgerRolePrefix = 'keelson-declared:'
 
-export function isEmpty({ enablesAuth, users, roles, quotas }: Declaration): boolean {
-  return !enablesAuth && users.size + roles.size + quotas.size === 0
+export function isEmpty({ enablesAuth, users, absentUsers, roles, quotas }: Declaration): boolean {
+  return !enablesAuth && users.size + absentUsers.size + roles.size + quotas.size === 0
+}
+
+/** A user's declared roles, and those that its name and its own permissions imply. */
+export function rolesOf(name: string, { roles, permissions }: DeclaredUser): string[] {
+  const implied = [
+    ...(name === rootName ? [rootName] : []),
+    ...(permissions.length > 0 ? [`${ownRolePrefix}${name}`] : []),
+  ]
+  return [...new Set([...roles, ...implied])]
 }

@@ -3,6 +3,7 @@ import { keyFromBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { formatKey, unescapeKey } from '../../base/format-key.ts'
 import { parseByteLimit, parseCountLimit } from '../../base/parse-limit.ts'
+import { restoreHoldRole } from '../../base/reserved-roles.ts'
 import type { Permission } from '../../generated/authpb/auth.ts'
 import { QuotaLimits, QuotaSetRequest } from '../../generated/keelson/quota.ts'
 import { isGrantable } from '../../state/auth/grants.ts'
@@ -32,7 +33,13 @@ export function parseDeclaration(text: string, format: FileFormat | undefined): 
   const top = new Field(document)
   const { owner, auth, quotas } = top.fields('owner', 'auth', 'quotas')
   const { enabled, users, roles } = auth.fields('enabled', 'users', 'roles')
-  const declaredUsers = new Map(users.declaredEntries().map(([name, user]) => [name, readUser(name, user)]))
+  const declaredUsers = new Map<string, DeclaredUser>()
+  const absentUsers = new Set<string>()
+  for (const [name, field] of users.declaredEntries()) {
+    const user = readUser(name, field)
+    if (user === 'absent') absentUsers.add(name)
+    else declaredUsers.set(name, user)
+  }
   const enablesAuth = enabled.boolean()
   if (enablesAuth && !declaredUsers.has(rootName)) {
     declaredUsers.set(rootName, { at: enabled.at, login: undefined, roles: [], permissions: [] })
@@ -41,18 +48,24 @@ export function parseDeclaration(text: string, format: FileFormat | undefined): 
     owner: owner.text() ?? defaultOwner,
     enablesAuth,
     users: declaredUsers,
+    absentUsers,
     roles: new Map(roles.declaredEntries().map(([name, role]) => [name, readRole(name, role)])),
     quotas: new Map(quotas.declaredEntries().map(([prefix, quota]) => readQuota(prefix, quota))),
     warnings: top.warnings,
   }
 }
 
-function readUser(name: string, user: Field): DeclaredUser {
+function readUser(name: string, user: Field): DeclaredUser | 'absent' {
   if (name === '') throw user.error('needs a name')
   const inline = user.entries().find(([key]) => key === 'password')?.[1]
   if (inline !== undefined)
     throw inline.error('must not be written into the declaration. Use passwordFile or passwordEnv')
-  const fields = user.fields('passwordFile', 'passwordEnv', 'certificate', 'roles', 'permissions')
+  const fields = user.fields('passwordFile', 'passwordEnv', 'certificate', 'roles', 'permissions', 'absent')
+  // The other fields are ignored, because Helm merges new values into the earlier ones.
+  if (fields.absent.boolean()) {
+    if (name === rootName) throw fields.absent.error('cannot be true, because root is never deleted. Remove the field')
+    return 'absent'
+  }
   const [file, variable] = [fields.passwordFile.text(), fields.passwordEnv.text()]
   const logins: NonNullable<DeclaredUser['login']>[] = []
   if (file !== undefined) logins.push({ file })
@@ -73,9 +86,15 @@ function readUser(name: string, user: Field): DeclaredUser {
 }
 
 function readRole(name: string, role: Field): readonly Permission[] {
-  if (name === '' || name === rootName || name.startsWith(ownRolePrefix) || name.startsWith(ledgerRolePrefix)) {
+  if (
+    name === '' ||
+    name === rootName ||
+    name === restoreHoldRole ||
+    name.startsWith(ownRolePrefix) ||
+    name.startsWith(ledgerRolePrefix)
+  ) {
     throw role.error(
-      `has a reserved name. Use one that is not ${rootName}, and starts with neither ${ownRolePrefix} nor ${ledgerRolePrefix}`,
+      `has a reserved name. Use one that is not ${rootName} or ${restoreHoldRole}, and starts with neither ${ownRolePrefix} nor ${ledgerRolePrefix}`,
     )
   }
   return role.fields('permissions').permissions.items().map(readPermission)

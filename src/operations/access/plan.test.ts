@@ -3,9 +3,10 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { AccessCluster } from '../../../test/support/fakes/access-cluster.ts'
 import { applyPlan } from './apply.ts'
+import { describeChange } from './change.ts'
 import { exportDeclaration } from './export.ts'
 import { parseDeclaration } from './parse.ts'
-import { describeChange, type PasswordCheck, type PlanInput, planAccess } from './plan.ts'
+import { type PasswordCheck, type PlanInput, planAccess } from './plan.ts'
 import { needsPasswordOf } from './state.ts'
 
 /** A user's password is its `passwordEnv`, and is stored as its own hash. `missing` is a password that cannot be read. */
@@ -36,6 +37,8 @@ async function apply(cluster: AccessCluster, declared: object, leftovers?: PlanI
   return applied.map(describeChange)
 }
 
+const staysWith = (roles: string): string =>
+  `it stays with its login and ${roles}, because the declaration did not create it. Declare it with \`absent: true\` to delete it`
 const root = { passwordEnv: 'r' }
 const shop = { passwordEnv: 's', permissions: [{ prefix: '/shop/', access: 'readwrite' }] }
 const declare = (users: object, more: object = {}) => ({ auth: { enabled: true, users: { root, ...users }, ...more } })
@@ -83,9 +86,84 @@ test('only what a declaration has created is removed, and only by that declarati
   cluster.addUser('anna', 'a', 'readers')
   assert.deepEqual(await apply(cluster, { owner: 'other' }), [])
   assert.deepEqual(await apply(cluster, {}, 'keep'), [])
-  assert.deepEqual(await apply(cluster, {}), ['remove user shop', 'remove role user:old', 'remove role user:shop'])
+  assert.deepEqual(await apply(cluster, {}), [
+    'remove user shop',
+    `release user old: revoke role user:old; ${staysWith('no role')}`,
+    'remove role user:old',
+    'remove role user:shop',
+  ])
   assert.deepEqual(prepare(cluster, {}).plan.kept, ['role readers is no longer declared, but user anna holds it'])
   assert.deepEqual(cluster.auth.userNames(), ['anna', 'old', 'root'])
+})
+
+/** A cluster from before its declaration, which then adopts everything. */
+async function adoptCluster(): Promise<AccessCluster> {
+  const cluster = new AccessCluster()
+  cluster.apply({ case: 'authRoleAdd', value: { name: 'or/ders' } })
+  cluster.apply({ case: 'quotaSet', value: { prefix: '/orders/', limits: { keys: 7 } } })
+  cluster.addUser('a/ü', 'a', 'or/ders')
+  assert.deepEqual(await apply(cluster, exportDeclaration(cluster.state)), [])
+  assert.deepEqual(prepare(cluster, exportDeclaration(cluster.state)).plan.setup, [])
+  return cluster
+}
+
+test('an adopted user loses only its declared roles, and the plan says what stays', async () => {
+  const cluster = await adoptCluster()
+  cluster.apply({ case: 'authUserGrantRole', value: { user: 'a/ü', role: 'root' } })
+  assert.deepEqual(prepare(cluster, {}, 'keep').plan.kept, [
+    'user a/ü is no longer declared, but still has its declared access',
+  ])
+  assert.deepEqual(await apply(cluster, {}), [
+    `release user a/ü: revoke role or/ders; ${staysWith('role root')}`,
+    'release role or/ders: it stays as it is, because the declaration did not create it',
+    'release quota "/orders/": it stays as it is, because the declaration did not create it',
+  ])
+  assert.deepEqual([cluster.state.users.get('a/ü')?.roles, cluster.quotas.size], [['root'], 1])
+})
+
+test('a user whose creation was interrupted is still removed', async () => {
+  for (let commandsMax = 2; commandsMax < 9; commandsMax++) {
+    const cluster = new AccessCluster()
+    await prepare(cluster, { auth: { users: { shop } } }).apply(commandsMax)
+    await apply(cluster, {})
+    assert.deepEqual(cluster.auth.userNames(), [])
+  }
+})
+
+test('an interrupted change of an adopted user leaves no role unrecorded', async () => {
+  for (let commandsMax = 2; commandsMax < 7; commandsMax++) {
+    const cluster = await adoptCluster()
+    await prepare(cluster, { auth: { users: { 'a/ü': { roles: ['root'] } } } }).apply(commandsMax)
+    await prepare(cluster, {}).apply(commandsMax)
+    await apply(cluster, {})
+    const { users, roles } = cluster.state
+    assert.deepEqual([users.get('a/ü')?.roles, roles.get('keelson-declared:default')], [[], []])
+  }
+})
+
+test('an adopted user keeps its roles until the last declaration drops it', async () => {
+  const cluster = await adoptCluster()
+  await apply(cluster, { ...exportDeclaration(cluster.state), owner: 'other' })
+  assert.match((await apply(cluster, {})).join(), /^release user a\/ü: it keeps its roles, because the owner other/)
+  assert.match((await apply(cluster, { owner: 'other' })).join(), /^release user a\/ü: revoke role/)
+})
+
+test('any user but root can be declared absent', async () => {
+  const cluster = await adoptCluster()
+  cluster.addUser('anna', 'a')
+  await apply(cluster, declare({ shop }), 'keep')
+  const absent = { ...shop, absent: true }
+  const declared = declare({ shop: absent, anna: absent, 'a/ü': absent, unknown: absent })
+  assert.deepEqual(await apply(cluster, declared, 'keep'), ['remove user shop', 'remove user a/ü', 'remove user anna'])
+  assert.deepEqual(await apply(cluster, declared, 'keep'), [])
+  assert.throws(() => prepare(cluster, declare({ root: absent })), /auth.users.root.absent cannot be true/)
+})
+
+test('root keeps its roles, and is not recreated', async () => {
+  const cluster = new AccessCluster()
+  await apply(cluster, declare({ root: { ...root, roles: ['x'] } }, { roles: { x: {} } }))
+  assert.deepEqual(await apply(cluster, declare({})), [])
+  assert.deepEqual(await apply(cluster, declare({ root: { certificate: true } })), [])
 })
 
 test('a released user is never removed', async () => {
@@ -158,9 +236,10 @@ test('after any interrupted changes, one pass gives the state of a new cluster, 
       await apply(fresh, last)
       assert.deepEqual(sorted(cluster), sorted(fresh))
       for (const name of fresh.auth.userNames()) assert.equal(cluster.hashOf(name), fresh.hashOf(name))
+      assert.deepEqual(prepare(cluster, last).plan.setup, [])
       for (const declared of [last, exportDeclaration(cluster.state)]) {
-        const { setup, changes, problems } = prepare(cluster, declared).plan
-        assert.deepEqual([...setup, ...changes, ...problems], [])
+        const { changes, problems } = prepare(cluster, declared).plan
+        assert.deepEqual([...changes, ...problems], [])
       }
       assert.deepEqual(
         [cluster.hashOf('anna'), cluster.state.users.get('anna')?.roles, cluster.quotas.get('/anna/')?.keys],

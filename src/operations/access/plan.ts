@@ -2,45 +2,36 @@
  * Compares a declaration with a cluster, for the controller and `keelsonctl access`. It performs no I/O.
  *
  * Invariants:
- *  1. If nothing differs, the plan is empty. Any change to users or roles invalidates all JWTs.
- *  2. Only declared objects are changed, and only those in the ledger are removed. No command touches a key.
+ *  1. If nothing differs and the ledger has every declared object, the plan is empty. Any change to users or roles invalidates all JWTs.
+ *  2. Only declared objects are changed, and only those that the declaration has created or marks as absent are removed. An
+ *     adopted user that is no longer declared loses only its declared roles. No command touches a key.
  *  3. A user with a problem, such as a missing password, stays exactly as it is.
  *  4. Authentication is never disabled. It is enabled last, and only if every declared user can log in.
  *  5. The user root is never deleted, never loses a role, and never loses a password that could not be checked.
  *  6. After any prefix of the commands, planning again leads to the same result.
  */
-import { formatKey, formatName } from '../../base/format-key.ts'
+import { formatName } from '../../base/format-key.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
 import type { Permission } from '../../generated/authpb/auth.ts'
 import type { QuotaLimits } from '../../generated/keelson/quota.ts'
-import { type Declaration, type DeclaredUser, ownRolePrefix, rootName } from './declaration.ts'
-import { Ledger, type ObjectKind } from './ledger.ts'
+import { type Change, showName } from './change.ts'
+import { type DeclaredUser, ownRolePrefix, rolesOf, rootName } from './declaration.ts'
+import { grantName, Ledger, type ObjectKind } from './ledger.ts'
+import { type LeftoverInput, planLeftovers } from './leftovers.ts'
 import { diffPermissions, type Edit } from './permissions.ts'
+import { assertSafeCommands } from './safety.ts'
 import type { AccessCommand, AccessState } from './state.ts'
 
 /** How a declared password compares with the user's. A client cannot check a password while authentication is off. */
 export type PasswordCheck = 'matches' | 'differs' | 'unchecked' | { readonly problem: string }
 
-export interface PlanInput {
-  readonly declaration: Declaration
-  readonly state: AccessState
+export interface PlanInput extends LeftoverInput {
   /** A user without an entry keeps its password. */
   readonly passwords: ReadonlyMap<string, PasswordCheck>
-  /** What happens to an object that the declaration has created and no longer names. `release` makes it an undeclared one. */
-  readonly leftovers: 'remove' | 'keep' | 'release'
-}
-
-export interface Change {
-  readonly action: 'add' | 'change' | 'remove' | 'release' | 'enable'
-  readonly kind: ObjectKind | 'authentication'
-  /** A quota's prefix is quoted. */
-  readonly name: string
-  readonly details: readonly string[]
-  readonly commands: readonly AccessCommand[]
 }
 
 export interface AccessPlan {
-  /** Creates the ledger and the root role, if the changes need them. */
+  /** Changes nobody's access: creates the ledger and the root role if they are needed, and records what is adopted. */
   readonly setup: readonly AccessCommand[]
   readonly changes: readonly Change[]
   /** The users that cannot be made as declared. */
@@ -71,12 +62,38 @@ export function planAccess(input: PlanInput): AccessPlan {
     ...users.filter(([name]) => name === rootName).flatMap(planUser),
     ...(enables ? [enableAuth] : []),
   ]
-  const commands = changes.flatMap((change) => change.commands)
+  const adoptions = recordAdoptions(input, ledger, users)
+  const commands = [...adoptions, ...changes.flatMap((change) => change.commands)]
+  assertSafeCommands(commands, { ...input, ledger, blockedUsers: new Set(problems.map(({ user }) => user)) })
   const needsLedger = !ledger.exists && commands.some((command) => ledger.isEntry(command))
   const grantsRoot = commands.some((command) => command.case === 'authUserGrantRole' && command.value.role === rootName)
-  const setup: AccessCommand[] = needsLedger ? [ledger.create()] : []
+  const setup: AccessCommand[] = [...(needsLedger ? [ledger.create()] : []), ...adoptions]
   if (grantsRoot && !state.roles.has(rootName)) setup.push({ case: 'authRoleAdd', value: { name: rootName } })
   return { setup, changes, problems, kept: leftovers.kept }
+}
+
+function recordAdoptions(
+  { declaration, state }: PlanInput,
+  ledger: Ledger,
+  users: readonly [string, DeclaredUser][],
+): AccessCommand[] {
+  const isAdopted = (kind: ObjectKind, name: string): boolean => state[`${kind}s`].has(name) && !ledger.has(kind, name)
+  const ofUsers = users.flatMap(([name, user]) => {
+    if (name === rootName || !isAdopted('user', name)) return []
+    const [wanted, held] = [rolesOf(name, user), state.users.get(name)?.roles ?? []]
+    const revoked = ledger.grantsOf(name).filter((role) => !wanted.includes(role) && !held.includes(role))
+    return [
+      ...ledger.add('adopted-user', name),
+      ...wanted.flatMap((role) => ledger.add('grant', grantName(name, role))),
+      ...revoked.flatMap((role) => ledger.remove('grant', grantName(name, role))),
+    ]
+  })
+  const ofOthers = (['role', 'quota'] as const).flatMap((kind) =>
+    [...declaration[`${kind}s`].keys()].flatMap((name) =>
+      isAdopted(kind, name) ? ledger.add(`adopted-${kind}`, name) : [],
+    ),
+  )
+  return [...ofUsers, ...ofOthers]
 }
 
 const enableAuth: Change = {
@@ -102,7 +119,7 @@ function findProblem(
     return `it ${held?.acceptsPassword ? 'has a password' : 'accepts only a certificate'}, and root cannot be recreated to change that`
   }
   const replacesPassword = held !== undefined && check === 'unchecked' && declaration.enablesAuth
-  if (name === rootName && replacesPassword && !ledger.names('user').includes(rootName)) {
+  if (name === rootName && replacesPassword && !ledger.has('user', rootName)) {
     return 'it exists with a password that cannot be checked while authentication is off: run `auth enable` to keep that password, or `user delete root` to replace it'
   }
   const unknown = user.roles.find((role) => role !== rootName && !declaration.roles.has(role) && !state.roles.has(role))
@@ -124,14 +141,6 @@ function editRole(name: string, permissions: readonly Permission[], state: Acces
   const held = state.roles.get(name)
   const create: Edit = { text: '', commands: [...ledger.add('role', name), { case: 'authRoleAdd', value: { name } }] }
   return [...(held === undefined ? [create] : []), ...diffPermissions(name, held ?? [], permissions)]
-}
-
-function rolesOf(name: string, { roles, permissions }: DeclaredUser): string[] {
-  const implied = [
-    ...(name === rootName ? [rootName] : []),
-    ...(permissions.length > 0 ? [`${ownRolePrefix}${name}`] : []),
-  ]
-  return [...new Set([...roles, ...implied])]
 }
 
 function changeUser(
@@ -165,7 +174,10 @@ function changeUser(
   for (const role of name === rootName ? [] : held.filter((each) => !wanted.includes(each))) {
     edits.push({
       text: `revoke role ${formatName(role)}`,
-      commands: [{ case: 'authUserRevokeRole', value: { name, role } }],
+      commands: [
+        { case: 'authUserRevokeRole', value: { name, role } },
+        ...ledger.remove('grant', grantName(name, role)),
+      ],
     })
   }
   if (exists && !recreates && (check === 'differs' || (check === 'unchecked' && enables))) {
@@ -198,86 +210,4 @@ function toChange(
   const details = edits.map(({ text }) => text).filter((text) => text !== '')
   const commands = edits.flatMap((edit) => edit.commands)
   return [{ action: existing.has(name) ? 'change' : 'add', kind, name: showName(kind, name), details, commands }]
-}
-
-function showName(kind: ObjectKind, name: string): string {
-  return kind === 'quota' ? formatKey(name) : name
-}
-
-/** @param applied the declared users that have no problem */
-function planLeftovers(
-  { declaration, state, leftovers }: PlanInput,
-  ledger: Ledger,
-  applied: ReadonlyMap<string, DeclaredUser>,
-): { changes: Change[]; kept: string[] } {
-  const goneUsers = ledger.names('user').filter((name) => !declaration.users.has(name) && name !== rootName)
-  const isDeclaredRole = (role: string): boolean => {
-    const name = role.startsWith(ownRolePrefix) ? role.slice(ownRolePrefix.length) : undefined
-    if (name === undefined) return declaration.roles.has(role)
-    return declaration.users.has(name) && applied.get(name)?.permissions.length !== 0
-  }
-  // Deleting a role would also change the users who still hold it.
-  const findHolder = (role: string): string | undefined =>
-    [...new Set([...state.users.keys(), ...applied.keys()])].find((name) => {
-      const declared = applied.get(name)
-      const held = declared === undefined || name === rootName ? (state.users.get(name)?.roles ?? []) : []
-      const roles = [...held, ...(declared?.roles ?? [])]
-      return roles.includes(role) && !goneUsers.includes(name) && role !== `${ownRolePrefix}${name}`
-    })
-  const found: {
-    kind: ObjectKind
-    name: string
-    exists: boolean
-    remove: AccessCommand
-    holder?: string | undefined
-  }[] = [
-    ...goneUsers.map(
-      (name) =>
-        ({
-          kind: 'user',
-          name,
-          exists: state.users.has(name),
-          remove: { case: 'authUserDelete', value: { name } },
-        }) as const,
-    ),
-    ...ledger
-      .names('role')
-      .filter((role) => !isDeclaredRole(role))
-      .map((role) => {
-        const remove = { case: 'authRoleDelete', value: { role } } as const
-        return { kind: 'role', name: role, exists: state.roles.has(role), remove, holder: findHolder(role) } as const
-      }),
-    ...ledger
-      .names('quota')
-      .filter((prefix) => !declaration.quotas.has(prefix))
-      .map((prefix) => {
-        return {
-          kind: 'quota',
-          name: prefix,
-          exists: state.quotas.has(prefix),
-          remove: { case: 'quotaRemove', value: { prefix } },
-        } as const
-      }),
-  ]
-  const changes: Change[] = []
-  const kept: string[] = []
-  for (const { kind, name, exists, remove, holder } of found) {
-    const subject = { kind, name: showName(kind, name), details: [] }
-    if (!exists || leftovers === 'release')
-      changes.push({ ...subject, action: 'release', commands: [ledger.remove(kind, name)] })
-    else if (leftovers === 'keep') kept.push(`${describeObject(subject)} is no longer declared`)
-    else if (holder !== undefined)
-      kept.push(`${describeObject(subject)} is no longer declared, but user ${formatName(holder)} holds it`)
-    else changes.push({ ...subject, action: 'remove', commands: [remove, ledger.remove(kind, name)] })
-  }
-  return { changes, kept }
-}
-
-export function describeObject({ kind, name }: Pick<Change, 'kind' | 'name'>): string {
-  if (kind === 'authentication') return kind
-  return `${kind} ${kind === 'quota' ? name : formatName(name)}`
-}
-
-export function describeChange({ action, kind, name, details }: Change): string {
-  return `${action} ${describeObject({ kind, name })}${details.length > 0 ? `: ${details.join('; ')}` : ''}`
 }

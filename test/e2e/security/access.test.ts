@@ -73,7 +73,40 @@ for (const server of ['Keelson', 'etcd']) {
       credentials: { user: 'root', password: 'second' },
     })
     assert.deepEqual([await root.auth.users(), await root.get('/shop/a')], [['api', 'root'], 'kept'])
+    if (server === 'Keelson') await checkRemovedWatchers(member.endpoint, root, cwd)
   })
+}
+
+/** Adopts three users who are watching. Then one is no longer declared, one is absent, and one loses an unrelated role. */
+async function checkRemovedWatchers(endpoints: string, root: Client, cwd: string): Promise<void> {
+  const apply = async (declared: object): Promise<string> => {
+    const readerOf = (key: string) => ({ permissions: [{ key, access: 'read' }] })
+    const auth = { users: declared, roles: { orders: readerOf('order'), other: readerOf('other') } }
+    writeFileSync(join(cwd, 'team.json'), JSON.stringify({ owner: 'team', auth }))
+    const words = [`--endpoints=${endpoints}`, '--user=root:second', 'access', 'apply', '--prune', 'team.json']
+    return (await runKeelsonctl(words, { cwd })).stdout
+  }
+  const names = ['dropped', 'absent', 'narrowed']
+  for (const name of names) await root.auth.addUser(name, 'pw')
+  await apply(Object.fromEntries(names.map((name) => [name, { roles: ['orders', 'other'] }])))
+  const clients = names.map((user) => new Client({ ...patient, endpoints, credentials: { user, password: 'pw' } }))
+  try {
+    const watches = clients.map((client) => client.watch('order', { startRevision: 1 })[Symbol.asyncIterator]())
+    await root.put('order', 'before')
+    await Promise.all(watches.map((watch) => watch.next()))
+    const outcomes = watches.map((watch) =>
+      watch.next().then(
+        () => 'event',
+        ({ message }: Error) => message,
+      ),
+    )
+    const output = await apply({ absent: { absent: true }, narrowed: { roles: ['orders'] } })
+    assert.match(output, /remove user absent\nrelease user dropped: revoke role orders; .*it stays/)
+    await root.put('order', 'after')
+    assert.match((await Promise.all(outcomes)).join(), /permission denied,.*permission denied,event$/)
+  } finally {
+    await Promise.all(clients.map((client) => client.close()))
+  }
 }
 
 test('a new cluster opens no client port before authentication is on, and its archiver follows a rotation', async (t) => {

@@ -29,6 +29,7 @@ automountServiceAccountToken: false
 {{- $readOnly = append $readOnly .name }}
 {{- end }}
 {{- end }}
+{{- $readOnly = compact $readOnly | uniq }}
 {{- range $secrets }}{{ $readOnly = without $readOnly . }}{{ end }}
 ---
 # Exactly the calls in src/kubernetes/controller/kube-calls.ts. `create` cannot be restricted by resource name.
@@ -64,6 +65,12 @@ rules:
     resources: [configmaps]
     resourceNames: [{{ include "keelson.fullname" . }}-membership]
     verbs: [get, update]
+  {{- with include "keelson.accessParts" . | fromJson }}
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: {{ keys . | sortAlpha | toJson }}
+    verbs: [get]
+  {{- end }}
   - apiGroups: ['']
     resources: [configmaps, events{{ if $secrets }}, secrets{{ end }}]
     verbs: [create]
@@ -76,7 +83,7 @@ rules:
       {{- end }}
     verbs: [get, patch]
   {{- end }}
-  {{- with compact $readOnly | uniq }}
+  {{- with $readOnly }}
   - apiGroups: ['']
     resources: [secrets]
     resourceNames: {{ toJson . }}

@@ -4,12 +4,14 @@ import { test } from 'node:test'
 import { AccessCluster } from '../../../../test/support/fakes/access-cluster.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { SeededEntropy } from '../../../../test/support/simulated/entropy.ts'
+import { restoreHoldRole } from '../../../base/reserved-roles.ts'
 import { LifecycleAccessResponse } from '../../../generated/keelson/lifecycle.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { CertificateKeeper } from '../certificate-keeper.ts'
 import type { KubeEvent, KubeSecret } from '../kube.ts'
 import { toKubeSet } from '../kube-objects.ts'
 import { AccessKeeper, type AccessKeeperOptions } from './access-keeper.ts'
+import { secretsPerPass } from './logins.ts'
 
 const dayMs = 86_400_000
 const hashOf = (password = ''): string => createHash('sha256').update(password).digest('hex')
@@ -25,6 +27,9 @@ class Release {
   isReplica = false
   isLeading = true
   kubeWrites = 0
+  secretReads = 0
+  bcryptRuns = 0
+  readonly configMaps = new Map<string, Buffer>()
   readonly kube: AccessKeeperOptions['kube'] = {
     cached: () => ({ set: this.#set, pods: [], claims: [], synced: true }),
     readSet: async () => this.#set,
@@ -32,7 +37,11 @@ class Release {
       this.kubeWrites++
       Object.assign(this.annotations, annotations)
     },
-    readSecret: async (name) => this.secrets.get(name),
+    readSecret: async (name) => {
+      this.secretReads++
+      return this.secrets.get(name)
+    },
+    readDeclarationPart: async (name) => this.configMaps.get(name) ?? Buffer.alloc(0),
     writeSecret: async (name, { data }) => {
       this.kubeWrites++
       this.setSecret(name, { ...this.secrets.get(name)?.data, ...data })
@@ -61,7 +70,10 @@ class Release {
       openPasswords: () => ({
         waiting: 0,
         hash: async (password) => hashOf(password),
-        matches: async (password, hash) => hashOf(password) === hash,
+        matches: async (password, hash) => {
+          this.bcryptRuns++
+          return hashOf(password) === hash
+        },
         close: async () => undefined,
       }),
     })
@@ -93,6 +105,16 @@ class Release {
     await this.keeper.reconcile('leader')
     const { status, reason, message } = this.keeper.condition ?? {}
     return `${status} ${reason} ${message}`.trim()
+  }
+
+  /** Acts as a restore of a backup in which this user had another password. */
+  restore(name: string, password: string): void {
+    this.cluster.apply({ case: 'authUserChangePassword', value: { name, hashedPassword: btoa(hashOf(password)) } })
+    this.cluster.apply({ case: 'authRoleAdd', value: { name: restoreHoldRole } })
+  }
+
+  get isHeld(): boolean {
+    return this.cluster.state.roles.has(restoreHoldRole)
   }
 
   setSecret(name: string, data: Record<string, string>): void {
@@ -310,3 +332,98 @@ test('a password of several lines is not set, but a user who already has it keep
   })
   assert.match(await release.pass(), /^True Synced user shop: .*several lines/)
 })
+
+async function install(users: object): Promise<Release> {
+  const release = new Release()
+  release.declare(users)
+  await release.install()
+  return release
+}
+
+test('a restored cluster is held until its passwords are applied, also through failures', async (t) => {
+  const release = await install({ shop })
+  release.restore('shop', 'leaked')
+  t.mock.method(release.kube, 'readSecret', () => Promise.reject(new Error('timeout')), { times: 2 })
+  assert.match(await release.pass(), /user shop: timeout/)
+  assert.ok(release.isHeld)
+  t.mock.method(release.cluster, 'apply', () => assert.fail('no leader'), { times: 1 })
+  await release.pass()
+  assert.ok(release.isHeld)
+  await release.pass()
+  assert.deepEqual([release.isHeld, release.cluster.hashOf('shop')], [false, hashOf(release.file('k-shop'))])
+})
+
+test('a missing Secret, an invalid declaration or none does not hold a restored cluster', async () => {
+  const release = await install({ shop })
+  for (const change of [
+    () => release.declare({ shop }, ['shop']),
+    () => release.declare({ shop: { roles: 1 } }),
+    () => delete release.annotations['keelson/access'],
+  ]) {
+    release.restore('shop', 'old')
+    change()
+    await release.pass()
+    assert.equal(release.isHeld, false)
+  }
+})
+
+test('with many users, a quiet pass reads few Secrets and runs no bcrypt, and no outdated password is applied', async () => {
+  const names = Array.from({ length: 3 * secretsPerPass }, (_, index) => `u${index}`)
+  const release = await install(Object.fromEntries(names.map((name) => [name, {}])))
+  const rotate = (password: string): void => {
+    for (const name of names) release.setSecret(`k-${name}`, { password })
+  }
+  const countWith = (password: string) =>
+    names.filter((name) => release.cluster.hashOf(name) === hashOf(password)).length
+  release.secretReads = 0
+  await release.pass()
+  assert.deepEqual([release.secretReads, release.bcryptRuns], [secretsPerPass + 1, 0])
+  rotate('in turn')
+  for (let pass = 0; pass < 3; pass++) await release.pass()
+  assert.equal(countWith('in turn'), names.length)
+  const reasonsToReadAll = {
+    'on request': () => Object.assign(release.annotations, { 'keelson/read-secrets': '1' }),
+    'after a restore': () => release.restore('root', 'old'),
+    'also set by hand': () => {
+      const hashedPassword = btoa(hashOf('also set by hand'))
+      for (const name of names)
+        release.cluster.apply({ case: 'authUserChangePassword', value: { name, hashedPassword } })
+    },
+  }
+  for (const [password, cause] of Object.entries(reasonsToReadAll)) {
+    rotate(password)
+    cause()
+    await release.pass()
+    assert.equal(countWith(password), names.length, password)
+  }
+})
+
+test('a declaration in ConfigMaps is applied only if they match the annotation', async () => {
+  const release = await install({ shop })
+  release.declare({})
+  release.configMaps.set('a', Buffer.from(release.annotations['keelson/access'] ?? ''))
+  release.declare({ shop, ü: shop })
+  const text = release.annotations['keelson/access'] ?? ''
+  release.annotations['keelson/access'] = JSON.stringify({ parts: { configMaps: ['a', 'b'], sha256: hashOf(text) } })
+  await release.pass()
+  assert.deepEqual(release.cluster.auth.userNames(), ['root', 'shop'])
+  const [bytes, cut] = [Buffer.from(text), text.indexOf('ü') + 1]
+  release.configMaps.set('a', bytes.subarray(0, cut)).set('b', bytes.subarray(cut))
+  await release.pass()
+  assert.deepEqual(release.cluster.auth.userNames(), ['root', 'shop', 'ü'])
+})
+
+for (const [key, text, problem] of [
+  ['access', '{"declaration":null}', 'declaration must be an object'],
+  ['access', '{"declaration":{},"secrets":{"a":{"name":"a","key":"k","generate":"no"}}}', 'secrets.a.generate must be'],
+  ['access-record', '{"ownsLedger":"false"}', 'ownsLedger must be true or false'],
+  ['access-record', '{', ''],
+] as const) {
+  test(`the annotation keelson/${key}=${text} removes no user`, async () => {
+    const release = await install({ shop })
+    release.declare({})
+    release.annotations[`keelson/${key}`] = text
+    assert.match(await release.pass(), RegExp(`^False InvalidDeclaration .*annotation keelson/${key}: ${problem}`))
+    assert.deepEqual(release.cluster.auth.userNames(), ['root', 'shop'])
+  })
+}

@@ -1,40 +1,39 @@
 /**
- * Keeps the cluster's users, roles and quotas as the release declares them. A pass reads the Secrets and the cluster, plans with
- * `operations/access`, and applies the plan through the leader's peer port. Passwords are checked and hashed here, so that none
- * leaves this process. A pass runs next to the membership loop, and never delays it.
+ * Keeps the cluster's users, roles and quotas as the release declares them. A pass observes the Secrets and the cluster, decides in
+ * `plan-pass.ts`, and acts through the leader's peer port. A pass runs next to the membership loop, and never delays it.
+ *
+ * A restored cluster serves no client until a pass ends its hold. The hold outlasts a failure that a retry may solve. It does not
+ * wait for an operator, because one application's missing Secret must not keep all others from recovering.
  */
 import { createHash } from 'node:crypto'
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { formatName } from '../../../base/format-key.ts'
+import { restoreHoldRole } from '../../../base/reserved-roles.ts'
 import type { AccessClient } from '../../../consensus/peer/access-client.ts'
-import type { LifecycleAccessResponse } from '../../../generated/keelson/lifecycle.ts'
-import { QuotaLimits } from '../../../generated/keelson/quota.ts'
-import { applyPlan } from '../../../operations/access/apply.ts'
-import { isEmpty, rootName } from '../../../operations/access/declaration.ts'
-import {
-  type Change,
-  describeChange,
-  describeObject,
-  type PasswordCheck,
-  planAccess,
-} from '../../../operations/access/plan.ts'
-import { type AccessCommand, type AccessState, needsPasswordOf } from '../../../operations/access/state.ts'
-import { findPasswordProblem, findPasswordWarning } from '../../../platform/io/password-text.ts'
-import { type Passwords, passwordBytesMax } from '../../../platform/io/passwords.ts'
+import { type ApplyResult, applyPlan } from '../../../operations/access/apply.ts'
+import { type Change, describeChange, describeObject } from '../../../operations/access/change.ts'
+import { rootName } from '../../../operations/access/declaration.ts'
+import type { AccessPlan } from '../../../operations/access/plan.ts'
+import { type AccessCommand, needsPasswordOf } from '../../../operations/access/state.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import { memberItself } from '../../../resources/clients.ts'
 import type { Condition, Notice } from '../actions.ts'
-import type { Kube, KubeSecrets, KubeSet } from '../kube.ts'
+import type { Kube, KubeDeclarations, KubeSecrets, KubeSet } from '../kube.ts'
 import { metadataKeys } from '../membership-map.ts'
-import { type AccessRecord, type ReleaseAccess, readAccessRecord, readReleaseAccess } from './release-access.ts'
-import { recordRootLogin } from './root-password.ts'
-import { type SharedFiles, UserSecrets, type UserSecretsOptions } from './user-secrets.ts'
+import { Logins, type LoginsOptions } from './logins.ts'
+import { isHeld, listHashes, type ObservedAccess, type PassPlan, planPass } from './plan-pass.ts'
+import {
+  type AccessRecord,
+  InvalidAccess,
+  managesAccess,
+  type ReleaseAccess,
+  readAccessRecord,
+  readReleaseAccess,
+} from './release-access.ts'
 
-export interface AccessKeeperOptions extends UserSecretsOptions {
-  readonly kube: KubeSecrets & Pick<Kube, 'cached' | 'readSet' | 'annotateSet' | 'postEvent'>
+export interface AccessKeeperOptions extends LoginsOptions {
+  readonly kube: KubeSecrets & KubeDeclarations & Pick<Kube, 'cached' | 'readSet' | 'annotateSet' | 'postEvent'>
   readonly members: Pick<AccessClient, 'read' | 'change'>
-  readonly openPasswords: (cost: number) => Passwords
   readonly logger: Logger
   /** False once this controller has lost the lease. Its pass must not undo what the next one applies. */
   readonly isLeading: () => boolean
@@ -42,19 +41,23 @@ export interface AccessKeeperOptions extends UserSecretsOptions {
   readonly onChange: () => void
 }
 
-/** A password, or why the Secret gives none. */
-type Login = string | { readonly problem: string }
+interface Declared {
+  readonly release: ReleaseAccess
+  readonly record: AccessRecord | undefined
+}
 
-/** Bounds how soon a changed Secret, or a change by hand, is noticed. Secrets cannot be watched by name together. */
+/** Bounds how soon a changed Secret, or a change by hand, is noticed. */
 const passIntervalMs = 10_000
 /** An election, or a leader of an earlier release during an upgrade, is no reason for a warning. */
 const patienceMs = 120_000
-const requester = { client: memberItself, isWanted: () => true }
+const reportedItemsMax = 20
+const endHold: AccessCommand = { case: 'authRoleDelete', value: { role: restoreHoldRole } }
 
 export class AccessKeeper {
   readonly #options: AccessKeeperOptions
-  readonly #secrets: UserSecrets
-  #passwords: { readonly cost: number; readonly threads: Passwords } | undefined
+  readonly #logins: Logins
+  /** The declaration, and the annotations for which it was read. */
+  #loaded: { readonly version: string; readonly release: ReleaseAccess } | undefined
   #running: Promise<void> | undefined
   /** When the last pass began, and what it saw. */
   #last: { readonly atMs: number; readonly inputs: string } | undefined
@@ -68,7 +71,7 @@ export class AccessKeeper {
 
   constructor(options: AccessKeeperOptions) {
     this.#options = options
-    this.#secrets = new UserSecrets(options)
+    this.#logins = new Logins(options)
   }
 
   /** Undefined if the release declares nothing. */
@@ -86,7 +89,7 @@ export class AccessKeeper {
     if (set === undefined || set.deleting || (set.annotations[metadataKeys.paused] ?? 'false') !== 'false')
       return Promise.resolve()
     this.#isNewCluster ||= isBootstrapping
-    const inputs = `${leaderUrl} ${this.#isNewCluster} ${set.annotations[metadataKeys.access]}`
+    const inputs = `${leaderUrl} ${this.#isNewCluster} ${readVersion(set)}`
     const now = { atMs: clock.monotonicMs(), inputs }
     if (
       this.#running === undefined &&
@@ -101,17 +104,16 @@ export class AccessKeeper {
   }
 
   async close(): Promise<void> {
-    await this.#passwords?.threads.close()
+    await this.#logins.close()
   }
 
   async #pass(cached: KubeSet, leaderUrl: string | undefined): Promise<void> {
-    const { kube, clock } = this.#options
+    const { clock } = this.#options
     const isNew = this.#isNewCluster
     try {
-      // The cache may lack this controller's latest record.
-      const set = this.#readDeclaration(cached) && (await kube.readSet())
-      const release = set && this.#readDeclaration(set)
-      if (set !== undefined && release !== undefined) await this.#sync(set, release, leaderUrl, isNew)
+      const declared = await this.#readDeclared(cached)
+      if (declared !== undefined) await this.#sync(declared, leaderUrl, isNew)
+      else if (leaderUrl !== undefined) await this.#endHoldWithoutDeclaration(leaderUrl)
       if (isNew) this.#isNewCluster = false
       this.#unreachableSinceMs = undefined
     } catch (error) {
@@ -123,81 +125,92 @@ export class AccessKeeper {
     }
   }
 
-  /** Returns undefined if there is nothing to do. */
-  #readDeclaration(set: KubeSet): ReleaseAccess | undefined {
+  /** Returns undefined if there is nothing to apply. */
+  async #readDeclared(cached: KubeSet): Promise<Declared | undefined> {
     try {
-      const release = readReleaseAccess(set)
-      if (release !== undefined && (!isEmpty(release.declaration) || readAccessRecord(set) !== undefined))
-        return release
+      // The cache may lack this controller's latest record.
+      const set = (await this.#loadRelease(cached)) && (await this.#options.kube.readSet())
+      const release = set && (await this.#loadRelease(set))
+      if (set !== undefined && release !== undefined) return { release, record: readAccessRecord(set) }
       this.#condition = undefined
     } catch (error) {
-      this.#report('False', 'InvalidDeclaration', `nothing is applied, because ${errorMessage(error)}`)
+      if (!(error instanceof InvalidAccess)) throw error
+      this.#report('False', 'InvalidDeclaration', `nothing is applied: ${error.message}`)
     }
     return undefined
   }
 
-  async #sync(set: KubeSet, release: ReleaseAccess, leaderUrl: string | undefined, isNew: boolean): Promise<void> {
-    const { kube, members, isLeading } = this.#options
-    const { declaration } = release
-    let record = readAccessRecord(set)
-    const save = async (next: AccessRecord): Promise<AccessRecord> => {
-      if (JSON.stringify(next) !== JSON.stringify(record))
-        await kube.annotateSet({ [metadataKeys.accessRecord]: JSON.stringify(next) })
-      return next
+  async #loadRelease(set: KubeSet): Promise<ReleaseAccess | undefined> {
+    const [annotation, version] = [set.annotations[metadataKeys.access], readVersion(set)]
+    // The chart of a replica, or of an earlier release, has no annotation.
+    if (annotation === undefined) return undefined
+    if (this.#loaded?.version !== version) {
+      this.#loaded = { version, release: await readReleaseAccess(annotation, this.#options.kube) }
+      this.#logins.invalidate()
     }
-    record = await save({ ...record, ...(isNew && { managesRoot: true, ownsLedger: true }) })
-    const logins = await this.#readLogins(release, record)
-    const generated = [...release.secrets].flatMap(([user, { name, generate }]) =>
-      generate && (typeof logins.get(user) === 'string' || record?.generated?.includes(name)) ? [name] : [],
-    )
-    record = await save({ ...record, generated })
+    return managesAccess(set, this.#loaded.release) ? this.#loaded.release : undefined
+  }
+
+  /** A failure is no condition of a release that declares nothing. A leader of release 0.4 lacks the calls, and holds nothing. */
+  async #endHoldWithoutDeclaration(leaderUrl: string): Promise<void> {
+    try {
+      if (isHeld(await this.#options.members.read(leaderUrl))) await this.#send(leaderUrl, endHold)
+    } catch (error) {
+      if (error instanceof BrokenInvariant) throw error
+      this.#options.logger.info('cannot check whether a restored cluster waits for its users; retrying', { error })
+    }
+  }
+
+  async #sync(declared: Declared, leaderUrl: string | undefined, isNew: boolean): Promise<void> {
+    const { release } = declared
+    const { record, polled } = await this.#pollSecrets(declared, isNew)
     if (leaderUrl === undefined) {
-      const problems = [...logins].flatMap(([user, login]) =>
-        typeof login === 'string' ? [] : [`user ${formatName(user)}: ${login.problem}`],
-      )
+      const problems = this.#logins.listProblems()
       return problems.length > 0
-        ? this.#report('False', 'NotApplied', problems.join('; '))
+        ? this.#report('False', 'NotApplied', summarize(problems))
         : this.#report('Unknown', 'NoLeader')
     }
-    const cluster = await members.read(leaderUrl)
+    const cluster = await this.#options.members.read(leaderUrl)
     if (cluster.isReplica) return this.#report('Unknown', 'Replica', 'a replica takes its users from its source')
+    const observed = await this.#observePasswords({ release, record, cluster }, polled)
+    const planned = planPass(observed)
+    this.#reportResult(release, planned.plan, await this.#act(leaderUrl, observed, planned))
+  }
 
-    const threads = await this.#threadsFor(cluster.bcryptCost)
-    const hashes = new Map(cluster.users.map(({ name, password }) => [name.toString(), password.toString('latin1')]))
-    const passwords = new Map<string, PasswordCheck>()
-    for (const [user, login] of logins) {
-      const hash = hashes.get(user)
-      if (typeof login !== 'string') passwords.set(user, login)
-      else
-        passwords.set(
-          user,
-          hash && (await threads.matches(login, hash, requester)) ? 'matches' : checkNewPassword(login),
-        )
-    }
-    const password = logins.get(rootName)
-    if (typeof password === 'string') {
-      record = await save(
-        recordRootLogin(record, {
-          hash: hashes.get(rootName),
-          password,
-          matches: passwords.get(rootName) === 'matches',
-        }),
-      )
-      if (record.managesRoot !== true) passwords.set(rootName, { problem: describeMismatch(release) })
-    }
+  /** Needs no leader: the members of a new cluster start only once root's Secret exists. */
+  async #pollSecrets({ release, record: stored }: Declared, isNew: boolean) {
+    const record = await this.#save(stored, { ...stored, ...(isNew && { managesRoot: true, ownsLedger: true }) })
+    const polled = await this.#logins.poll(release, record)
+    const generated = [...release.secrets].flatMap(([user, { name, generate }]) =>
+      generate && (this.#logins.passwordOf(user) !== undefined || record.generated?.includes(name)) ? [name] : [],
+    )
+    return { record: await this.#save(record, { ...record, generated }), polled }
+  }
 
-    const leftovers = record.ownsLedger ? 'remove' : 'release'
-    const plan = planAccess({ declaration, state: toState(cluster), passwords, leftovers })
-    const execute = async (command: AccessCommand): Promise<unknown> => {
-      const request = await withHash(command, logins, threads)
-      if (!isLeading()) throw new Error('the controller has lost its lease')
-      return members.change(leaderUrl, request)
-    }
-    // Another release's entries leave the ledger before this release adds any, so that the two are never confused.
-    const inherited = record.ownsLedger ? [] : plan.changes.filter(({ action }) => action === 'release')
+  /** A password from an earlier pass may be outdated, so it is read again before it is set, and before a restored cluster serves. */
+  async #observePasswords(
+    { release, record, cluster }: Pick<ObservedAccess, 'release' | 'record' | 'cluster'>,
+    polled: ReadonlySet<string>,
+  ): Promise<ObservedAccess> {
+    const compare = () => this.#logins.compare(listHashes(cluster), cluster.bcryptCost)
+    const isRestored = isHeld(cluster)
+    const doubtful = [...(await compare())].filter(
+      ([user, check]) => !polled.has(user) && (isRestored || check === 'differs'),
+    )
+    await this.#logins.read(
+      doubtful.map(([user]) => user),
+      release,
+      record,
+    )
+    return { release, record, cluster, checks: await compare(), rootPassword: this.#logins.passwordOf(rootName) }
+  }
+
+  async #act(leaderUrl: string, observed: ObservedAccess, { inherited, record, plan }: PassPlan): Promise<ApplyResult> {
+    const execute = async (command: AccessCommand) =>
+      this.#send(leaderUrl, await this.#withHash(command, observed.cluster.bcryptCost))
     if (inherited.length > 0) {
       const { failures } = await applyPlan({ ...plan, setup: [], changes: inherited }, execute)
-      if (failures.length > 0) throw new Error(failures.join('; '))
+      if (failures.length > 0) throw new Error(summarize(failures))
       const list = inherited.map(describeObject).join(', ')
       this.#postEvent(
         'Warning',
@@ -205,60 +218,49 @@ export class AccessKeeper {
         `an earlier release declared ${list}. They stay until you delete them`,
       )
     }
-    await save({ ...record, ownsLedger: true })
-    const changes = plan.changes.filter((change) => !inherited.includes(change))
-    const { applied, failures } = await applyPlan({ ...plan, changes }, execute)
+    await this.#save(observed.record, record)
+    const result = await applyPlan(plan, execute)
+    const hasAppliedUsers = plan.changes.every((change) => change.kind === 'quota' || result.applied.includes(change))
+    if (isHeld(observed.cluster) && hasAppliedUsers && !this.#logins.hasTransientProblem) await execute(endHold)
+    return result
+  }
+
+  async #withHash(command: AccessCommand, cost: number): Promise<AccessCommand> {
+    const user = needsPasswordOf(command)
+    if (user === undefined) return command
+    const hashedPassword = Buffer.from(await this.#logins.hash(user, cost)).toString('base64')
+    return { ...command, value: Object.assign({ hashedPassword }, command.value) } as AccessCommand
+  }
+
+  async #send(leaderUrl: string, command: AccessCommand): Promise<void> {
+    if (!this.#options.isLeading()) throw new Error('the controller has lost its lease')
+    await this.#options.members.change(leaderUrl, command)
+  }
+
+  async #save(stored: AccessRecord | undefined, next: AccessRecord): Promise<AccessRecord> {
+    const text = JSON.stringify(next)
+    if (text !== JSON.stringify(stored)) await this.#options.kube.annotateSet({ [metadataKeys.accessRecord]: text })
+    return next
+  }
+
+  #reportResult({ declaration }: ReleaseAccess, plan: AccessPlan, { applied, failures }: ApplyResult): void {
+    const passwords = [...declaration.users.keys()].map((user) => this.#logins.passwordOf(user))
     const inputs = createHash('sha256')
-      .update(JSON.stringify([set.annotations[metadataKeys.access], [...logins]]))
+      .update(JSON.stringify([this.#loaded?.version, passwords]))
       .digest('hex')
     this.#reportChanges(applied, inputs === this.#synced)
     // A change can lose a race with a member that creates root, or with an election. The next pass plans again.
     const isFirstFailure = failures.length > 0 && !this.#hasFailed
     this.#hasFailed = failures.length > 0
-    if (isFirstFailure) return this.#options.logger.info('cannot apply a declared change; retrying', { failures })
-    const problems = [...plan.problems.map(({ user, text }) => `user ${formatName(user)}: ${text}`), ...failures]
+    if (isFirstFailure) {
+      this.#options.logger.info('cannot apply a declared change; retrying', { failures })
+      return
+    }
+    const problems = [...failures, ...plan.problems.map(({ user, text }) => `user ${formatName(user)}: ${text}`)]
     this.#synced = problems.length === 0 ? inputs : undefined
-    if (problems.length > 0) this.#report('False', 'NotApplied', problems.join('; '))
-    else this.#report('True', 'Synced', [...plan.kept, ...listWarnings(release, logins)].join('; '))
-  }
-
-  async #readLogins(
-    { declaration, secrets, connection }: ReleaseAccess,
-    record: AccessRecord,
-  ): Promise<Map<string, Login>> {
-    const logins = new Map<string, Login>()
-    let shared: Promise<SharedFiles> | undefined
-    const readShared = (): Promise<SharedFiles> => {
-      shared ??= this.#secrets.readShared(connection)
-      return shared
-    }
-    for (const [name, { login }] of declaration.users) {
-      const secret = secrets.get(name)
-      if (secret === undefined) continue
-      const owner = {
-        name,
-        secret,
-        usesCertificate: login === 'certificate',
-        wasGenerated: record.generated?.includes(secret.name) === true,
-      }
-      try {
-        const password = await this.#secrets.reconcile(owner, readShared)
-        if (password !== undefined) logins.set(name, checkPassword(password, secret.name))
-      } catch (error) {
-        if (error instanceof BrokenInvariant) throw error
-        logins.set(name, { problem: errorMessage(error) })
-      }
-    }
-    return logins
-  }
-
-  /** The threads remember each password that matched, so a pass without changes runs no bcrypt. */
-  async #threadsFor(cost: number): Promise<Passwords> {
-    if (this.#passwords?.cost !== cost) {
-      await this.close()
-      this.#passwords = { cost, threads: this.#options.openPasswords(cost) }
-    }
-    return this.#passwords.threads
+    if (problems.length > 0) this.#report('False', 'NotApplied', summarize(problems))
+    else
+      this.#report('True', 'Synced', summarize([...plan.kept, ...declaration.warnings, ...this.#logins.listWarnings()]))
   }
 
   /** @param isRevert true if neither the declaration nor a Secret has changed, so the cluster must have */
@@ -283,54 +285,13 @@ export class AccessKeeper {
   }
 }
 
-function checkNewPassword(password: string): PasswordCheck {
-  const problem = findPasswordProblem(password)
-  return problem === undefined ? 'differs' : { problem: `the password in its Secret ${problem}` }
+/** A condition is part of the status, whose size must not grow with the number of users. */
+function summarize(items: readonly string[]): string {
+  const omitted = items.length - reportedItemsMax
+  return [...items.slice(0, reportedItemsMax), ...(omitted > 0 ? [`and ${omitted} more`] : [])].join('; ')
 }
 
-function listWarnings({ declaration }: ReleaseAccess, logins: ReadonlyMap<string, Login>): string[] {
-  const ofPasswords = [...logins].flatMap(([user, login]) => {
-    const warning = typeof login === 'string' ? findPasswordWarning(login) : undefined
-    return warning === undefined ? [] : [`user ${formatName(user)}: the password in its Secret ${warning}`]
-  })
-  return [...declaration.warnings, ...ofPasswords]
-}
-
-function checkPassword(password: string, secret: string): Login {
-  const subject = `the password in the Secret ${secret}`
-  // Decoding replaces invalid bytes with U+FFFD, and UTF-16 text has NUL bytes.
-  if (password.includes('\ufffd') || password.includes('\0')) return { problem: `${subject} is not UTF-8 text` }
-  if (Buffer.byteLength(password) > passwordBytesMax)
-    return { problem: `${subject} is longer than ${passwordBytesMax} bytes` }
-  return password
-}
-
-function describeMismatch({ secrets }: ReleaseAccess): string {
-  const secret = `the Secret ${secrets.get(rootName)?.name}`
-  return `it had another password than ${secret} before the controller managed it, and keeps that password. Write it, or a new one, to the Secret`
-}
-
-function toState({ enabled, users, roles, quotas }: LifecycleAccessResponse): AccessState {
-  return {
-    enabled,
-    users: new Map(
-      users.map(({ name, roles, options }) => [
-        name.toString(),
-        { roles, acceptsPassword: options?.noPassword !== true },
-      ]),
-    ),
-    roles: new Map(roles.map(({ name, keyPermission }) => [name.toString(), keyPermission])),
-    quotas: new Map(quotas.map(({ prefix, limits }) => [prefix, limits ?? QuotaLimits.create({})])),
-  }
-}
-
-async function withHash(
-  command: AccessCommand,
-  logins: ReadonlyMap<string, Login>,
-  threads: Passwords,
-): Promise<AccessCommand> {
-  const password = logins.get(needsPasswordOf(command) ?? '')
-  if (typeof password !== 'string') return command
-  const hashedPassword = Buffer.from(await threads.hash(password, requester)).toString('base64')
-  return { ...command, value: Object.assign({ hashedPassword }, command.value) } as AccessCommand
+/** Changes whenever the declaration and all Secrets must be read again. */
+function readVersion({ annotations }: KubeSet): string {
+  return `${annotations[metadataKeys.readSecrets]} ${annotations[metadataKeys.access]}`
 }

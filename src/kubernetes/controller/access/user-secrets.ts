@@ -39,6 +39,9 @@ export interface SecretOwner {
   readonly wasGenerated: boolean
 }
 
+/** A Secret that only an operator can correct. */
+export class UnusableSecret extends Error {}
+
 const passwordBytes = 24
 
 export class UserSecrets {
@@ -65,9 +68,10 @@ export class UserSecrets {
     if (usesCertificate) return undefined
     const { data } = await this.#require(secret.name)
     const username = trimSecret(data['username'] ?? name)
-    if (username !== name) throw new Error(`the key username of the Secret ${secret.name} is not ${formatName(name)}`)
+    if (username !== name)
+      throw new UnusableSecret(`the key username of the Secret ${secret.name} is not ${formatName(name)}`)
     const password = trimSecret(data[secret.key] ?? '')
-    if (password === '') throw new Error(`the Secret ${secret.name} has no value for the key ${secret.key}`)
+    if (password === '') throw new UnusableSecret(`the Secret ${secret.name} has no value for the key ${secret.key}`)
     if (secret.copyTo !== undefined) await this.#copy(password, secret.copyTo, await shared())
     return password
   }
@@ -86,7 +90,7 @@ export class UserSecrets {
 
   async #require(name: string): Promise<KubeSecret> {
     const found = await this.#options.kube.readSecret(name)
-    if (found === undefined) throw new Error(`the Secret ${name} does not exist`)
+    if (found === undefined) throw new UnusableSecret(`the Secret ${name} does not exist`)
     return found
   }
 
@@ -117,7 +121,7 @@ export class UserSecrets {
     const known = found === undefined ? this.#lastPasswords.get(name) : found.data[key]
     if (known !== undefined && trimSecret(known) !== '') return known
     if (found === undefined && wasGenerated) {
-      throw new Error(
+      throw new UnusableSecret(
         `the Secret ${name} was deleted. Create it again: with the key ${key} to keep a password, or empty to get a new one`,
       )
     }

@@ -1,7 +1,8 @@
 /** The `access` commands: `diff`, `apply` and `export`. They load the planner and the parsers only when they run. */
 import { RequestError } from '../../../base/errors.ts'
 import { formatName } from '../../../base/format-key.ts'
-import type { AccessPlan, Change } from '../../../operations/access/plan.ts'
+import { type Change, describeChange } from '../../../operations/access/change.ts'
+import type { AccessPlan } from '../../../operations/access/plan.ts'
 import { needsPasswordOf } from '../../../operations/access/state.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { bool, type FlagValues, text } from '../../../platform/command-line/flags.ts'
@@ -11,7 +12,9 @@ import { command, type Group } from '../shared/command.ts'
 import type { Session } from '../shared/session.ts'
 
 const flags = {
-  prune: bool('remove the users, roles and quotas that an earlier version of the declaration created'),
+  prune: bool(
+    'remove the users, roles and quotas that an earlier version of the declaration created, and revoke the roles that it gave other users',
+  ),
   'password-dir': text('a directory with one password file for each user, named as the user', '', { isFile: true }),
 }
 
@@ -58,6 +61,8 @@ const apply = command({
     ]
     const client = await session.client()
     const { applied, failures } = await applyPlan(plan, (each) => execute(client, each, passwords))
+    if (plan.setup.length > 0 && plan.changes.length === 0)
+      session.printStderr('Recorded which existing users, roles and quotas the file declares')
     if (applied.length > 0 || failures.length === 0) await printChanges(session, applied)
     if (failures.length > 0)
       throw new Failure(ExitCode.Error, `${failures.join('\n')}\nRun the command again to apply the rest.`)
@@ -133,7 +138,6 @@ async function prepare(
 }
 
 async function printChanges(session: Session, changes: readonly Change[]): Promise<void> {
-  const { describeChange } = await import('../../../operations/access/plan.ts')
   await session.print({
     simple: () =>
       changes.length === 0 ? ['Nothing differs\n'] : changes.map((change) => `${describeChange(change)}\n`),
