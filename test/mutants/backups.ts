@@ -12,6 +12,7 @@ export const backupMutants: readonly Mutant[] = [
     'a copy supersedes an idle source': [' && toMs <= record.timeMs', ''],
     'a source wins over a newer copy': ['one.toMs + slackMs > other.toMs', 'true'],
     'the newest history wins without a record': [' && seesAsCopy(one, other)', ''],
+    'a running copy wins over a recreated cluster': ['({ isSource }) => isSource', '() => true'],
     'latest ignores a fork': ['if (haveForked(furthest, other))', 'if (false)'],
     'latest passes over a newer backup of its history': ['if (other.toMs <= furthest.toMs)', 'if (true)'],
     'latest ignores a newer unreadable file': ['toMs >= best.toMs || ', ''],
@@ -29,11 +30,6 @@ export const backupMutants: readonly Mutant[] = [
       'other members do not matter': ['!sharesMember(newer, older)', 'false'],
     },
     'src/operations/lineage/lineage.test.ts',
-  ),
-  ...mutate(
-    'operations/lineage/lineage.ts',
-    { 'a running copy wins over a recreated cluster': ['({ isSource }) => isSource', '() => true'] },
-    'test/sim/backups/stories.test.ts',
   ),
   ...mutate('operations/retention/continuity.ts', {
     'the first pass accepts another value': [' && this.#isEqual(next, change)', ''],

@@ -23,6 +23,8 @@ const origins: Readonly<Record<string, OriginInit>> = {
   D: restored('D', 5),
   R: restored('R', unbounded, unbounded),
   E: { id: 'E', kind: 'empty', timeMs: minuteMs / 2 },
+  // Restored from another cluster, while P had backups in the target.
+  S: { id: 'S', kind: 'restored', predecessors: [{ id: 'P', revision: 5, timeMs: 1 }] },
   // Upgraded.
   U: { id: 'U', kind: 'adopted' },
   V: { id: 'V', kind: 'adopted' },
@@ -78,7 +80,7 @@ for (const [behavior, words, expected] of [
   test(behavior, () => assert.equal(choose(words), expected))
 
 test('latest lists the choices if no record decides', () => {
-  for (const words of ['P9 D6', 'D6 P5', 'P5 E9', 'P9 B6', 'P6 B9', 'B6 C9', 'a5 b9', 'b5^ a9', 'a7 a6']) {
+  for (const words of ['P9 D6', 'D6 P5', 'S6 P9', 'P5 E9', 'P9 B6', 'P6 B9', 'B6 C9', 'a5 b9', 'b5^ a9', 'a7 a6']) {
     const namesAll = ({ message }: Error) => words.split(' ').every((name) => message.includes(`${name} (revision`))
     assert.throws(() => choose(words), namesAll, words)
   }
@@ -94,7 +96,7 @@ test('a cluster owns only the earlier snapshots of its own log', () => {
   const cases = {
     own: ['P9 P5', 'B9 P3'],
     unproven: ['Ua9 a5', 'Ua9 Va5', 'Pa9 a5'],
-    other: ['D9 P5', 'P5 P9', 'B9 P5', 'C9 B5', 'P9^ P5', 'a9 b5', 'Ea9 a5'],
+    other: ['D9 P5', 'P9 D5', 'P5 P9', 'B9 P5', 'C9 B5', 'P9^ P5', 'a9 b5', 'Ea9 a5'],
   }
   for (const [expected, pairs] of Object.entries(cases)) {
     for (const [newer = '', older = ''] of pairs.map((pair) => pair.split(' ')))
