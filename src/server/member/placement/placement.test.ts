@@ -64,7 +64,11 @@ const harmless: readonly [string, transfersMax: number, Scenario][] = [
     withLoad({ blockedShare: 1, periodMs: 150, cpuShare: 1 }, { blockedShare: 0.4, periodMs: 5, cpuShare: 0.4 }),
   ],
   ['saturation under equal CPU limits', 1, equalLimits],
-  ['saturation of a preferred leader', 1, { ...equalLimits, priorities: [2] }],
+  [
+    'a load that only the preferred leader cannot bear',
+    1,
+    { priorities: [2], machine: (member, { leader }) => member === 0 && leader === 0 && { ...stopped, cpuShare: 0.2 } },
+  ],
   ["saturation of the leader's link", 1, withLoad({ linkMs: 200 }, {})],
   ['a client that keeps one member busy', 0, withFault(1, { blockedShare: 0.7, periodMs: 400, cpuShare: 0.7 })],
   ['occasional long syncs', 0, { machine: (_, { random }) => random.chance(0.05) && { syncMs: 900 } }],
