@@ -9,7 +9,7 @@ export const sickMemberMutants: readonly Mutant[] = [
   ...mutate('protocols/api/outage.ts', { 'sick member: a step of a call is retryable': ['call.isInner || ', ''] }),
   ...mutate('server/app/client-dismissal.ts', {
     'sick member: local readers lose their connections': ['selects: isStranded', 'selects: () => true'],
-    'sick member: a slow member closes idle connections': ['closesIdle: false', 'closesIdle: true'],
+    'sick member: a slow member closes idle connections': ['isUrgent: false', 'isUrgent: true'],
   }),
   ...mutate(`${availability}/detector.ts`, {
     'sick member: an election counts as isolation': ['this.#options.isQuorum(silent)', 'true'],

@@ -3,7 +3,7 @@
  *
  * etcd's Go client uses all its endpoints in turn, and never gives one up. It tries a call up to 100 times, 25 ms apart:
  * a read after any `Unavailable`, and a write only after the text of `Overloaded`. It resumes a watch after any
- * `Unavailable` except `NoLeader`. Other clients may not retry at all, so their calls keep waiting for a quorum unless
+ * `Unavailable` except `NoLeader`. Unknown clients may not retry at all, so their calls keep waiting for a quorum unless
  * another member is known to serve.
  */
 import { RequestError } from '../../base/errors.ts'
@@ -18,7 +18,13 @@ import type { Call, Outage } from './member-port.ts'
 export const goClientAttempts = 100
 
 export function isGoClient(call: Call): boolean {
-  return call.metadata('client-api-version') !== undefined && call.metadata('user-agent')?.includes('grpc-go/') === true
+  return retries(call) && call.metadata('user-agent')?.includes('grpc-go/') === true
+}
+
+/** True for etcd's Go client and for Keelson's client, but not for generated stubs, which send no API version. */
+function retries(call: Call): boolean {
+  if (call.metadata('client-api-version') === undefined) return false
+  return /grpc-(?:go|node-js)\//.test(call.metadata('user-agent') ?? '')
 }
 
 export function requiresLeader(call: Call): boolean {
@@ -43,7 +49,7 @@ export function staysLocal(outage: Outage, { path }: MethodDefinition, request: 
 
 /** True if a call that the member cannot serve gets a retryable error. Otherwise it waits, or fails with `NoLeader`. */
 export function isSentAway({ hasServingPeer }: Outage, call: Call): boolean {
-  return requiresLeader(call) ? hasServingPeer && isGoClient(call) : hasServingPeer || isGoClient(call)
+  return requiresLeader(call) ? hasServingPeer && isGoClient(call) : hasServingPeer || retries(call)
 }
 
 /**
@@ -52,5 +58,5 @@ export function isSentAway({ hasServingPeer }: Outage, call: Call): boolean {
  */
 export function findWaitingError(outage: Outage, call: Call, kind: 'read' | 'write'): RequestError | undefined {
   if (call.isInner || !isSentAway(outage, call)) return undefined
-  return new RequestError(kind === 'write' || isGoClient(call) ? 'Overloaded' : outage.reason)
+  return new RequestError(kind === 'write' || retries(call) ? 'Overloaded' : outage.reason)
 }

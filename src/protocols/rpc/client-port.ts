@@ -22,15 +22,8 @@ import { getUnderlyingConnection } from '../../platform/io/underlying-connection
 import { installTlsChecks } from '../../platform/tls/accept.ts'
 import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
 import type { Log } from '../api/service.ts'
+import type { Dismissal } from './dismissal.ts'
 import { Http1Connection } from './http1-connection.ts'
-
-/** Which of the present connections to close gracefully. */
-export interface Dismissal {
-  /** Receives the `connection` of the calls. */
-  readonly selects: (connection: object) => boolean
-  /** HTTP/1 can announce a close only in a response, so closing an idle connection may fail a request on its way. */
-  readonly closesIdle: boolean
-}
 
 /** Accepts HTTP/2 connections. */
 export interface ConnectionHost {
@@ -38,7 +31,7 @@ export interface ConnectionHost {
   /** Sets the handler for non-gRPC requests over TLS. */
   setHttpHandler(listener: RequestListener): void
   /** Sends GOAWAY on the selected connections, and keeps accepting new ones. */
-  dismiss?(selects: Dismissal['selects']): void
+  dismiss?(dismissal: Dismissal): void
   drain(): Promise<void>
 }
 
@@ -177,14 +170,18 @@ export class ClientPort {
     return this.#connections.size
   }
 
-  /** Asks clients to reconnect. An idle HTTP/1 connection is closed only if an earlier call has selected it too. */
-  dismiss({ selects, closesIdle }: Dismissal): void {
-    this.#options.grpc?.dismiss?.(selects)
+  /**
+   * Asks clients to reconnect. HTTP/1 can announce a close only in a response, so an idle connection is closed only if
+   * that is urgent, and an earlier call has selected it too.
+   */
+  dismiss(dismissal: Dismissal): void {
+    const { selects, isUrgent } = dismissal
+    this.#options.grpc?.dismiss?.(dismissal)
     for (const socket of this.#connections) {
       const response = this.#responses.get(socket)
       if (response === undefined || !selects(socket)) continue
       if (response === 'idle') {
-        if (closesIdle && this.#dismissed.has(socket)) socket.destroySoon()
+        if (isUrgent && this.#dismissed.has(socket)) socket.destroySoon()
       } else if (!response.headersSent) response.setHeader('connection', 'close')
       this.#dismissed.add(socket)
     }

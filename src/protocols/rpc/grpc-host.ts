@@ -3,7 +3,7 @@
  * after it detects the protocol. Each call is counted when its status is sent, whether by a handler or by grpc-js.
  */
 import type { RequestListener } from 'node:http'
-import type { Http2Session } from 'node:http2'
+import type { Http2Session, IncomingHttpHeaders } from 'node:http2'
 import type { Duplex } from 'node:stream'
 import {
   type ConnectionInjector,
@@ -25,6 +25,7 @@ import { Clients } from '../../resources/clients.ts'
 import { recordedServices } from '../api/recorded.ts'
 import type { HostedMethod, Observer } from '../api/service.ts'
 import { closeDeadConnections } from './dead-connections.ts'
+import { type Dismissal, postponesGoAway } from './dismissal.ts'
 import { type CallPorts, GrpcBidiStream, GrpcResponseStream, GrpcUnaryCall, runHandler } from './grpc-call.ts'
 import { emulateGrpcGo, getHttp2Server, statusText, timeoutMsMax } from './grpc-js-hooks.ts'
 import { type GrpcHostOptions, receiveOverheadBytes } from './host-options.ts'
@@ -37,7 +38,8 @@ export class GrpcHost {
   readonly #injector: ConnectionInjector
   readonly #options: GrpcHostOptions
   readonly #paths: ReadonlySet<string>
-  readonly #sessions = new Set<Http2Session>()
+  /** Each session, with the headers of its open calls. */
+  readonly #sessions = new Map<Http2Session, Set<IncomingHttpHeaders>>()
   #httpHandler: RequestListener | undefined
 
   constructor(options: GrpcHostOptions) {
@@ -79,13 +81,21 @@ export class GrpcHost {
     enforcePingPolicy(http2Server, minTimeMs, () => options.timers.nowMs())
     closeDeadConnections(http2Server, options.timers)
     http2Server.on('session', (session) => {
-      this.#sessions.add(session)
+      const calls = new Set<IncomingHttpHeaders>()
+      this.#sessions.set(session, calls)
+      session.on('stream', (stream, headers) => {
+        calls.add(headers)
+        stream.once('close', () => calls.delete(headers))
+      })
       session.once('close', () => this.#sessions.delete(session))
     })
   }
 
-  dismiss(selects: (connection: object) => boolean): void {
-    for (const session of this.#sessions) if (selects(session)) session.close()
+  dismiss(dismissal: Dismissal): void {
+    const postpones = (headers: IncomingHttpHeaders): boolean =>
+      postponesGoAway(dismissal, headers[':path'] ?? '', headers['user-agent'])
+    for (const [session, calls] of this.#sessions)
+      if (dismissal.selects(session) && ![...calls].some(postpones)) session.close()
   }
 
   /** Accepts a plaintext or already decrypted HTTP/2 connection, with all its bytes unread. */

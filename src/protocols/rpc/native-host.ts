@@ -11,8 +11,10 @@ import { getVerifiedCommonName } from '../../platform/tls/accept.ts'
 import { clientsTickMs } from '../../resources/clients.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { Timer } from '../api/service.ts'
+import { type Dismissal, postponesGoAway } from './dismissal.ts'
 import { openCall } from './grpc/calls.ts'
 import { Deadlines } from './grpc/deadlines.ts'
+import { GrpcStream } from './grpc/grpc-stream.ts'
 import { RejectedStream } from './grpc/rejected-stream.ts'
 import { Routes, type RoutingResult } from './grpc/routes.ts'
 import { type CallPorts, GrpcSession } from './grpc/session.ts'
@@ -158,9 +160,12 @@ export class NativeHost {
   }
 
   /** Spares a connection during its handshake, which could only be aborted. An HTTP request names the socket. */
-  dismiss(selects: (connection: object) => boolean): void {
+  dismiss(dismissal: Dismissal): void {
+    const postpones = (stream: Stream): boolean =>
+      stream instanceof GrpcStream && postponesGoAway(dismissal, stream.path, stream.metadata('user-agent'))
     for (const [connection, { session }] of this.#connections) {
-      if (connection.isEstablished && (selects(connection) || selects(session.socket ?? connection))) connection.drain()
+      const isSelected = dismissal.selects(connection) || dismissal.selects(session.socket ?? connection)
+      if (isSelected && connection.isEstablished && !connection.hasStream(postpones)) connection.drain()
     }
   }
 

@@ -23,10 +23,10 @@ function countCloses(...reported: readonly Finding[]) {
       },
     },
     isStranded: (connection) => connection === stranded,
-    dismiss: ({ selects, closesIdle }) => {
+    dismiss: ({ selects, isUrgent }) => {
       counts.stranded += Number(selects(stranded))
       counts.other += Number(selects({}))
-      counts.idle += Number(closesIdle && selects({}))
+      counts.idle += Number(isUrgent && selects({}))
     },
   })
   const condition = new MemberCondition()

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../platform/io/clock.ts'
-import type { Dismissal } from '../../protocols/rpc/client-port.ts'
+import type { Dismissal } from '../../protocols/rpc/dismissal.ts'
 import type { MemberCondition } from '../member/condition/member-condition.ts'
 
 const roundMs = 1_000
@@ -45,10 +45,10 @@ export class ClientDismissal {
   #run({ permits, outage }: MemberCondition): void {
     const { dismiss, isStranded } = this.#options
     const { earlyRounds, earlyEvery, lateEvery } = whileServing
-    if (!permits.reads || outage?.hasServingPeer) dismiss({ selects: () => true, closesIdle: true })
+    if (!permits.reads || outage?.hasServingPeer) dismiss({ selects: () => true, isUrgent: true })
     // Without a quorum a Service has no endpoints, so a client that only reads locally could not connect again.
-    else if (outage !== undefined) dismiss({ selects: isStranded, closesIdle: true })
+    else if (outage !== undefined) dismiss({ selects: isStranded, isUrgent: true })
     else if (++this.#rounds % (this.#rounds <= earlyRounds ? earlyEvery : lateEvery) === 0)
-      dismiss({ selects: () => true, closesIdle: false })
+      dismiss({ selects: () => true, isUrgent: false })
   }
 }

@@ -23,7 +23,7 @@ interface Case {
 }
 
 const hangDisk: Case['inject'] = (_, sick) => sick.running.tell({ diskHangs: true })
-const slowDisk: Case['inject'] = (_, sick) => sick.running.tell({ diskDelayMs: 500 })
+const slowDisk: Case['inject'] = (_, sick) => sick.running.tell({ diskDelayMs: 900 })
 const isolate: Case['inject'] = (cluster, sick) => cluster.isolate(sick)
 const cutFromLeader: Case['inject'] = (cluster, sick, leader) => [cluster.cut(sick, leader), cluster.cut(leader, sick)]
 const blockEgress: Case['inject'] = (cluster, sick) => cluster.members.map((peer) => cluster.cut(sick, peer))

@@ -210,6 +210,10 @@ export class Connection {
     this.sender.windowUpdate(stream.id, bytes)
   }
 
+  hasStream(matches: (stream: Stream) => boolean): boolean {
+    return [...this.#streams.values()].some(matches)
+  }
+
   get isEstablished(): boolean {
     return this.#sawSettings
   }
