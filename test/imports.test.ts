@@ -153,6 +153,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...[api, config, member, mvcc, cluster, etcdDatabase, etcdFiles, commandLine, io, tls, telemetry],
     // `kubectl keelson` finds a release by the chart's conventions, and `console` logs in through the console's routes.
     ...['kubernetes/api', podConventions, 'protocols/console'],
+    // `cleanup` searches a target, and decides from the recorded origins.
+    ...[latest, lineage],
   ],
   'tools/proxy-programs': [
     ...['tools/proxy', 'tools/keelsonctl', 'client', scraping, api, rpc, http],

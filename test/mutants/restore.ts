@@ -32,4 +32,19 @@ export const restoreMutants: readonly Mutant[] = [
     'only one volume needs space': ['volumes.every(', 'volumes.some('],
     'a second restore reuses revisions': ['record?.restore?.minRevision ?? 0', '0'],
   }),
+  ...mutate('tools/keelsonctl/restore/cleanup-plan.ts', {
+    'kept data of another cause is deleted': ['!isReplaced || ', ''],
+    'a diverged state is deleted': [" || name.includes('/')", ''],
+    'the directory around a diverged state is deleted': ['other.pod === pod', 'false'],
+    "another history's backups are deleted": ['findSuperseded({ ...origin, predecessors }, backups)', 'backups'],
+    "a copy deletes its source's backups": ['timeMs === unbounded', 'true'],
+    "a copy deletes its source's past": ['shared.includes(backup)', 'false'],
+    'a neighbor passes for the source': ['=> isSource)', '=> true)'],
+    'the last generations are deleted': ["!hasOwnBackup(facts, 'archive')", 'false'],
+  }),
+  ...mutate('tools/keelsonctl/restore/cleanup-steps.ts', {
+    'the last backup is deleted': ['origin?.id === originId', 'true'],
+    'an own backup is deleted': ['!origins.has(originId)', 'true'],
+    'the backups of a cluster that still writes are deleted': ['unseen !== undefined', 'false'],
+  }, 'src/tools/keelsonctl/restore/cleanup-plan.test.ts'),
 ]

@@ -174,7 +174,10 @@ export const rows = [
   { paths: guides('install.md'), tests: ['test/deploy/image', 'test/e2e/packaging/package-systemd.test.ts'] },
   { paths: guides('point-in-time.md'), tests: ['test/e2e/backup/archive.test.ts'] },
   { paths: guides('kubernetes'), tests: ['test/helm/gitops'], kubernetes: ['packaging/guide'] },
-  { paths: guides('kubernetes-backup.md', 'kubernetes-restore.md'), kubernetes: ['backup/guides'] },
+  {
+    paths: guides('kubernetes-backup.md', 'kubernetes-restore.md', 'kubernetes-staging.md'),
+    kubernetes: ['backup/guides'],
+  },
   { paths: guides('kube-apiserver.md'), kubernetes: ['api/kubeadm'] },
   { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: ['docs/reference/access-control.md'], tests: ['test/e2e/security/security-table'] },

@@ -239,7 +239,8 @@ export const stages = {
     nightly: true,
     commands: ['suite -- kubernetes'],
     ...controlPlane,
-    tools: [...controlPlane.tools, 'consumers kubeadm prometheus', 'release'],
+    tools: [...controlPlane.tools, 'consumers kubeadm moto prometheus', 'release'],
+    packages: { ...controlPlane.packages, 'age-keygen': 'age' },
   },
   containers: {
     summary: 'the image on Docker and under a real kubelet',

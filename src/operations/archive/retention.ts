@@ -161,6 +161,15 @@ function findOldestKept(
   return byCount ?? (ms === undefined ? undefined : findOldestByAge(extents, nowMs - ms, nowMs))
 }
 
+/** Deletes generations that the operator has given up, and finishes any deletion that was interrupted. */
+export async function deleteGenerations(archive: Archive, ids: readonly number[]): Promise<void> {
+  const all = listFiles(await archive.list())
+  const marked = all.filter(({ name, generation }) => name === deletionMarkerName(generation))
+  const generations = [...marked.map(({ generation }) => generation), ...ids]
+  const files = all.filter(({ generation }) => generations.includes(generation))
+  await executeDeletion(archive, { generations, files, oldestKept: undefined })
+}
+
 /** Deletes the bases that were saved for a generation that does not exist. The caller must not be saving a base. */
 export async function deleteUncommittedBases(archive: Archive): Promise<void> {
   const listing = await archive.list()
@@ -211,7 +220,8 @@ function findOldestByAge(
   return extents.slice(0, recentAt < 0 ? undefined : recentAt).findLast(({ first }) => first.timeMs <= cutoffMs)
 }
 
-async function requireIntactGeneration(
+/** @throws Error unless one of these generations passes a verification */
+export async function requireIntactGeneration(
   archive: Archive,
   kept: readonly GenerationExtent[],
   signal: AbortSignal | undefined,

@@ -1,11 +1,11 @@
 /**
- * Runs every command of the backup and restore guides in a terminal, on one release with a local S3 service. Only the example
+ * Runs every command of the backup, restore and staging guides in a terminal, on one release with a local S3 service. Only the example
  * values in `examples` are replaced. Between the sections, the test plays the application.
  */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { symlinkSync, writeFileSync } from 'node:fs'
+import { appendFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { noS3, S3Server } from '../../e2e/backup/s3-server.ts'
@@ -92,8 +92,9 @@ test("the backup guide's commands work as documented", { skip }, async () => {
   const { plane } = release
   env = pluginEnvironment(home, plane.kubeconfig)
   symlinkSync(join(root, 'helm'), join(home, 'helm'))
-  // Pods reach this machine at the API server's address.
-  s3 = await S3Server.start(await plane.kubectl('get', 'endpointslice', 'kubernetes', '-o=jsonpath={..addresses[0]}'))
+  const apiServer = await plane.kubectl('get', 'endpointslice', 'kubernetes', '-o=jsonpath={..addresses[0]}')
+  // Pods reach this machine at the address after the API server's.
+  s3 = await S3Server.start(apiServer.replace(/1$/, '2'))
   assert.ok((await fetch(`${s3.url}/backups`, { method: 'PUT' })).ok)
   examples.set('https://minio.example:9000', s3.url)
   await release.install(
@@ -136,6 +137,16 @@ test("the restore guide's commands work as documented", { skip }, async () => {
   assert.doesNotMatch(left, RegExp(fillIn('kept-|8e9e05c52164694d|keelson-20261231T120000Z.db.age')))
   assert.match(left, /encrypted.*CLUSTER ID/s)
   assert.match(await shell(`${plugin} cleanup`), /^Nothing was changed/)
+})
+
+test("the staging guide's commands work as documented", { skip }, async () => {
+  await shell('kubectl create namespace staging')
+  for (const step of backupGuideSections().get('Back up to S3') ?? [])
+    if ('command' in step && step.command.includes('create secret'))
+      await shell(fillIn(step.command).replace('-n keelson', '-n staging'))
+  appendFileSync(join(home, 'backup.yaml'), 'replicaCount: 1\ncontroller: { replicas: 1 }\n')
+  await follow('# Make a staging copy on Kubernetes')
+  assert.match(await shell('kubectl keelson -n staging get /app/order'), /later/)
   assert.deepEqual([...sections.keys()], [])
 })
 

@@ -156,3 +156,14 @@ test('a local file is restored without a quorum, and the old majority does not s
   await plane.kubectl('annotate', 'statefulset', 'keelson', 'keelson/paused-')
   await plane.settled(3, restoreLimitMs)
 })
+
+test('cleanup deletes the kept data and the old snapshot from their volumes, but only with the code', {
+  skip: skipLong,
+}, async () => {
+  const { stdout, stderr } = await runPlugin(env, 'cleanup')
+  assert.ok(stdout.includes(snapshot), stdout + stderr)
+  await succeed('cleanup', /--confirm=\w+(?=\nNothing was changed)/.exec(stderr)?.[0] ?? assert.fail(stderr))
+  for (const ordinal of [0, 1, 2]) assert.doesNotMatch((await listVolume(ordinal)).join(), /kept-/)
+  const files = readdirSync(await release.plane.volumeOf('keelson-backup')).join()
+  assert.ok(files.includes('.db.age') && !files.includes(snapshot), files)
+})

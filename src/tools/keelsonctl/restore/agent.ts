@@ -1,5 +1,5 @@
 /**
- * The steps of `backups` and `restore` that run where the data is. The plugin and the pods can be of different releases, so a
+ * The steps of the backup commands that run where the data is. The plugin and the pods can be of different releases, so a
  * step's arguments and its JSON result may only gain fields.
  */
 import { createHash } from 'node:crypto'
@@ -19,7 +19,7 @@ import { httpGet } from '../shared/member-http.ts'
 import type { Session } from '../shared/session.ts'
 import { withSnapshotFile } from '../shared/snapshot-file.ts'
 import type { SourceFlags } from '../shared/snapshot-source.ts'
-import type { ListedSnapshot, VerifiedSnapshot, VolumeReport } from './results.ts'
+import { type ListedSnapshot, targetKinds, type VerifiedSnapshot, type VolumeReport } from './results.ts'
 
 const revisionTimeoutMs = 10_000
 
@@ -40,6 +40,14 @@ export async function runAgentStep(session: Session, args: readonly string[], fl
     case 'stage':
       await stage(session, path, rest)
       return print({ timeMs: Date.now() })
+    case 'survey':
+    case 'delete': {
+      // Imported lazily, because other steps count towards a member's memory limit.
+      const { deleteFromTarget, surveyTarget } = await import('./cleanup-steps.ts')
+      const kind = shape.oneOf(targetKinds)(rest[0], 'the kind of target')
+      if (step === 'delete') return deleteFromTarget(session, path, kind, flags)
+      return print(await surveyTarget(session, path, kind, flags.identity))
+    }
     default:
       throw badArguments(`unknown step ${step}: use the plugin of the release that the pods run`)
   }

@@ -18,7 +18,7 @@ export type RestoreChoice =
   | { readonly action: 'start'; readonly supersedes: RestoreRequest | undefined }
   | ({ readonly action: 'follow' } & LatestRestore)
 
-type State = Omit<ControllerState, 'version'>
+type State = Pick<ControllerState, 'record' | 'request' | 'status'>
 
 const stuckReasons: readonly string[] = ['RestoreFailed', 'RestoreHeld', 'RestoreRequested'] satisfies NoticeReason[]
 

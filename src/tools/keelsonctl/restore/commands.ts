@@ -13,6 +13,10 @@ import type { Selection } from './source.ts'
 
 const accessHelp = `It needs kubectl on the PATH, and reads the backups through a temporary pod, so you need no access to the bucket or volume.`
 
+const releaseIdentity = {
+  ...identity,
+  help: "file with the age private key, or - for stdin (default: the release's restore.identitySecret)",
+}
 const confirm = text('the confirmation code that an earlier run has printed, instead of the prompt')
 
 function checkConfirmationFlags(flags: ConfirmationFlags): void {
@@ -72,10 +76,7 @@ waits for a restore that is in progress. Repeating a confirmed command changes n
 ${accessHelp}`,
   flags: {
     ...pointFlags,
-    identity: {
-      ...identity,
-      help: "file with the age private key, or - for stdin (default: the release's restore.identitySecret)",
-    },
+    identity: releaseIdentity,
     'allow-stale-users': bool('restore a revision even if users or roles changed at an unknown point of its outage'),
     'dry-run': bool('decrypt and verify the backup, and check the free space, but change nothing'),
     confirm,
@@ -99,10 +100,39 @@ ${accessHelp}`,
   },
 })
 
+export const cleanup = command({
+  name: 'cleanup',
+  usage: 'cleanup [--dry-run]',
+  summary: 'Deletes the data and the backups that a restore on Kubernetes has replaced',
+  description: `Lists the kept data, the snapshots and the archive generations of the clusters that this release has replaced, asks for a
+confirmation code, and deletes them. This cannot be undone. Anything else stays, and is listed with the reason.
+
+The cluster must be healthy. The command backs it up first if it has no snapshot, and again after deleting snapshots, which
+resolves their alert. After an interruption, run the command again.
+
+${accessHelp}`,
+  flags: {
+    'dry-run': bool('show what would be deleted'),
+    confirm,
+    'source-is-gone': bool(
+      'also delete the backups that this release was installed from; their cluster must never run again',
+    ),
+    identity: releaseIdentity,
+  },
+  async run({ session, args, flags }) {
+    session.rejectFormats('fields', 'protobuf', 'table', 'json')
+    checkConfirmationFlags(flags)
+    if (args.length > 0 || session.globals.pod !== '')
+      throw badArguments("cleanup accepts no arguments and no --pod: 'kept remove' deletes one directory")
+    const { cleanUp } = await import('./cleanup.ts')
+    await withSite(session, (site) => cleanUp(site, flags))
+  },
+})
+
 export const k8sAgent = command({
   name: 'agent',
   usage: 'k8s agent <step> <path> [arguments]',
-  summary: "Runs a step of 'backups' or 'restore' in a pod; not for direct use",
+  summary: "Runs a step of 'backups', 'restore' or 'cleanup' in a pod; not for direct use",
   flags: sourceFlags,
   async run({ session, args, flags }) {
     await (await import('./agent.ts')).runAgentStep(session, args, flags)

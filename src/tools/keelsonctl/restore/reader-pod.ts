@@ -23,12 +23,17 @@ const heartbeatFile = '/tmp/heartbeat'
 const heartbeatMs = 30_000
 const pollMs = 500
 
-export async function startReaderPod(site: Site, template: V1PodTemplateSpec): Promise<ReaderPod> {
+/** The volumes are read-only unless `mayDelete` is set. */
+export async function startReaderPod(
+  site: Site,
+  template: V1PodTemplateSpec,
+  { mayDelete = false } = {},
+): Promise<ReaderPod> {
   const { session, signal, namespace, statefulSet } = site
   const pods = await listPods(namespace)
   for (const pod of pods)
     if (pod.metadata?.labels?.[readerLabel] === statefulSet && hasExited(pod)) await deletePod(site, pod)
-  const body = describeReaderPod(site, template, pods)
+  const body = describeReaderPod(site, template, pods, mayDelete)
   const pod = await namespace.call(CoreV1Api, { verb: 'create', resource: 'pods' }, (core, namespace) =>
     core.createNamespacedPod({ namespace, body }),
   )
@@ -82,6 +87,7 @@ function describeReaderPod(
   { statefulSet, members }: Site,
   template: V1PodTemplateSpec,
   others: readonly V1Pod[],
+  mayDelete: boolean,
 ): V1Pod {
   const spec = defined(template.spec, 'a workload has a pod spec')
   const { ports: _, ...original } = defined(spec.containers[0], 'a pod has a container')
@@ -115,7 +121,7 @@ function describeReaderPod(
           command: ['sh', '-c', `while sleep ${(5 * heartbeatMs) / 1000} && rm ${heartbeatFile}; do :; done`],
           volumeMounts: (original.volumeMounts ?? []).map((mount) => ({
             ...mount,
-            readOnly: mount.mountPath !== '/tmp',
+            readOnly: mayDelete ? mount.readOnly === true : mount.mountPath !== '/tmp',
           })),
         },
       ],

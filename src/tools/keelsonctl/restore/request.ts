@@ -9,6 +9,7 @@ import {
   membershipSuffix,
   parseStatus,
   readBootstrapRecord,
+  readReplacedIds,
   readRestoreRequest,
   restoreRequestKey,
 } from '../../../kubernetes/controller/membership-map.ts'
@@ -23,6 +24,7 @@ export interface ControllerState {
   readonly version: string
   readonly record: BootstrapRecord | undefined
   readonly request: RestoreRequest | undefined
+  readonly replacedIds: readonly string[]
   readonly status: MembershipStatus | undefined
 }
 
@@ -41,7 +43,13 @@ export async function readControllerState({ namespace, statefulSet }: Site): Pro
   )
   const map = { data, version: metadata?.resourceVersion ?? '' }
   const record = readBootstrapRecord(map, { annotations: {}, start: 0 })
-  return { version: map.version, record, request: readRestoreRequest(map), status: parseStatus(data) }
+  return {
+    version: map.version,
+    record,
+    request: readRestoreRequest(map),
+    replacedIds: readReplacedIds(map),
+    status: parseStatus(data),
+  }
 }
 
 /** Writes or removes the request. Returns false, and changes nothing, unless the state is as expected. */

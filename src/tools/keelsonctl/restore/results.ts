@@ -53,3 +53,34 @@ export type ArchiveSpan = ArchiveListing['generations' | 'outages'][number]
 /** The output of `archive restore`. `time` is when the last restored change was archived. */
 export const reachedPoint = object({ time: string, complete_until: optional(string) })
 export type ReachedPoint = ShapeOf<typeof reachedPoint>
+
+/** The archive is cleaned first, because it shows soonest that another cluster still writes. */
+export const targetKinds = ['archive', 'snapshots'] as const
+export type TargetKind = (typeof targetKinds)[number]
+
+const origin = object({
+  ...{ id: string, kind: string, timeMs: number, clusterId: string, source: string, sourceRevision: count },
+  ...{ version: count, index: count, starts: list(object({ index: count, nonce: string })) },
+  predecessors: list(object({ id: string, revision: count, timeMs: number, isSource: boolean, start: string })),
+})
+
+/** The origin of the running cluster, and the readable backups in one target. */
+export const targetSurvey = object({
+  origin,
+  backups: list(
+    object({
+      name: string,
+      origin: optional(origin),
+      revision: count,
+      appliedIndex: count,
+      memberIds: list(string),
+      fromMs: number,
+      toMs: number,
+    }),
+  ),
+})
+export type TargetSurvey = ShapeOf<typeof targetSurvey>
+
+/** The input of the step `delete`: the running cluster, and the backups as the preview has seen them. */
+export const backupDeletion = object({ originId: string, backups: list(object({ name: string, toMs: number })) })
+export type BackupDeletion = ShapeOf<typeof backupDeletion>

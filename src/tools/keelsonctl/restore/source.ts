@@ -1,5 +1,6 @@
 /** Turns what the user has selected into a verified snapshot, at the place that can read it. */
 import { posix, resolve } from 'node:path'
+import { hexId } from '../../../base/bytes.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import type { RestorePoint } from '../../../operations/archive/choose-generation.ts'
@@ -11,6 +12,7 @@ import { realFiles } from '../../../platform/io/real-files.ts'
 import { memberPod } from '../../../platform/kubernetes/member-pod.ts'
 import { readSecret } from '../kubernetes/release.ts'
 import { type ReaderPod, startReaderPod, volumeTemplate } from './reader-pod.ts'
+import { readControllerState } from './request.ts'
 import { type ReachedPoint, reachedPoint, type VerifiedSnapshot, verifiedSnapshot } from './results.ts'
 import { Runner } from './runner.ts'
 import type { MemberVolume, Site } from './site.ts'
@@ -101,13 +103,15 @@ export class SourceOpener implements AsyncDisposable {
     ]
     if (timeMs !== undefined) flags.push(`--to-time=${formatTime(timeMs)}`)
     if (revision !== undefined) flags.push(`--to-revision=${revision}`)
+    const { generations } = await listTargetArchive(runner, target)
+    const clusterId = hexId((await readControllerState(this.#site)).record?.clusterId ?? 0n)
+    // A copy of this cluster may write to another branch.
+    const hasBranches = new Set(generations.map(({ location }) => location)).size > 1
+    if (hasBranches && generations.some((each) => each.cluster_id === clusterId)) flags.push(`--cluster=${clusterId}`)
     const reached = await runner.json(reachedPoint, ['archive', 'restore', target.location, scratchFile, ...flags], {
       input: this.#identities,
     })
-    const revisions = (await listTargetArchive(runner, target)).generations.flatMap((each) => [
-      each.from_revision,
-      each.to_revision,
-    ])
+    const revisions = generations.flatMap((each) => [each.from_revision, each.to_revision])
     return this.#verify(runner, [scratchFile], describeArchivePoint(reached), revisions)
   }
 
@@ -163,7 +167,10 @@ export class SourceOpener implements AsyncDisposable {
 }
 
 /** Returns the content of an identity file with the keys of `--identity`, or else of the chart's `restore.identitySecret`. */
-async function readPrivateKeys({ namespace, members }: Site, files: readonly string[]): Promise<Buffer | undefined> {
+export async function readPrivateKeys(
+  { namespace, members }: Site,
+  files: readonly string[],
+): Promise<Buffer | undefined> {
   if (files.length > 0) return Buffer.from((await readIdentityKeys(files)).join('\n'))
   const { volume, file } = memberPod.restoreIdentity
   const name = members.flatMap(({ pod }) => pod.spec?.volumes ?? []).find((each) => each.name === volume)
