@@ -18,8 +18,8 @@ import { eventually } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { noS3, S3Server } from '../../support/s3-server.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
-import { noS3, S3Server } from './s3-server.ts'
 
 const run = promisify(execFile)
 type Environment = Readonly<Record<string, string>>

@@ -20,8 +20,8 @@ import { freePorts } from '../../support/free-port.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { noS3, S3Server } from '../../support/s3-server.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
-import { noS3, S3Server } from './s3-server.ts'
 
 const folder = testDirectory({ after })
 const service = noS3 ? undefined : await S3Server.start()

@@ -19,8 +19,8 @@ import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { TcpProxy } from '../../support/peer/proxy.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { noS3, S3Server } from '../../support/s3-server.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
-import { noS3, S3Server } from './s3-server.ts'
 
 // The SDK's Node version warning is only relevant when updating the SDK.
 process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'

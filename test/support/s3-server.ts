@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { installations } from '../../support/external-programs.ts'
+import { installations } from './external-programs.ts'
 
 const onPath = (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, 'moto_server'))
 const program = [installations.moto.program('moto_server'), ...onPath].find((path) => existsSync(path))
