@@ -54,6 +54,8 @@ export interface RpcProperties {
   readonly withoutQuorum?: true
   /** The call is meant for the member that receives it, so a sick member does not send it to another. */
   readonly isLocal?: true
+  /** The member responds from its own state, so the call works without a quorum. */
+  readonly isAlwaysSerializable?: true
   /** A stream that a stopping member lets finish. Other streams are closed. */
   readonly isFinite?: true
   /**
@@ -124,7 +126,7 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
   '/etcdserverpb.Lease/LeaseRevoke':     { kind: 'write', isReadOnly: false, recovery: 'repeat' },
   '/etcdserverpb.Lease/LeaseKeepAlive':  { kind: 'read',  isReadOnly: false, recovery: 'repeat' },
   '/etcdserverpb.Lease/LeaseTimeToLive': { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
-  '/etcdserverpb.Lease/LeaseLeases':     { kind: 'read',  isReadOnly: true,  recovery: 'repeat' },
+  '/etcdserverpb.Lease/LeaseLeases':     { kind: 'read',  isReadOnly: true,  recovery: 'repeat', isAlwaysSerializable: true },
 
   '/etcdserverpb.Maintenance/Alarm':      { kind: 'admin', isReadOnly: false, recovery: 'repeat' },
   '/etcdserverpb.Maintenance/Status':     { kind: 'read',  isReadOnly: true,  recovery: 'repeat', onLearner: 'always', withoutQuorum: true, isLocal: true },
@@ -150,12 +152,12 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
 
   '/keelson.diagnostics.Diagnostics/MemberReports': { kind: 'read', isReadOnly: true, recovery: 'repeat', onLearner: 'always', withoutQuorum: true, isLocal: true },
 
-  '/keelson.explorer.Explorer/Tree':    { kind: 'read',  isReadOnly: true,  recovery: 'wait' },
+  '/keelson.explorer.Explorer/Tree':    { kind: 'read',  isReadOnly: true,  recovery: 'wait', isAlwaysSerializable: true },
   '/keelson.explorer.Explorer/Search':  { kind: 'read',  isReadOnly: true,  recovery: 'resume' },
-  '/keelson.explorer.Explorer/Weigh':   { kind: 'read',  isReadOnly: true,  recovery: 'wait' },
+  '/keelson.explorer.Explorer/Weigh':   { kind: 'read',  isReadOnly: true,  recovery: 'wait', isAlwaysSerializable: true },
   '/keelson.explorer.Explorer/History': { kind: 'read',  isReadOnly: true,  recovery: 'wait' },
-  '/keelson.explorer.Explorer/Changes': { kind: 'read',  isReadOnly: true,  recovery: 'wait' },
-  '/keelson.explorer.Explorer/Locks':   { kind: 'read',  isReadOnly: true,  recovery: 'wait' },
+  '/keelson.explorer.Explorer/Changes': { kind: 'read',  isReadOnly: true,  recovery: 'wait', isAlwaysSerializable: true },
+  '/keelson.explorer.Explorer/Locks':   { kind: 'read',  isReadOnly: true,  recovery: 'wait', isAlwaysSerializable: true },
   '/keelson.explorer.Explorer/Preview': { kind: 'read',  isReadOnly: true,  recovery: 'wait' },
   '/keelson.explorer.Explorer/Apply':   { kind: 'write', isReadOnly: false, recovery: 'wait' },
 

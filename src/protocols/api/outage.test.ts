@@ -7,6 +7,7 @@ import { KvService, TxnRequest } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { WatchService } from '../../generated/etcdserverpb/watch.ts'
+import { ExplorerService } from '../../generated/keelson/explorer.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
 import { callHandler } from './inner-call.ts'
 import { findWaitingError } from './outage.ts'
@@ -42,6 +43,8 @@ const rows: Record<string, readonly [MethodDefinition, request: object, metadata
   'a watch with a newer token':   [watch, {}, { token: 'new' }, 'CutOff CutOff CutOff -'],
   'a watch with a leader':        [watch, {}, { hasleader: 'true' }, 'CutOff - - -'],
   'a renewal':                    [LeaseService.methods.leaseKeepAlive, {}, {}, 'Overloaded Overloaded Overloaded -'],
+  'the list of leases':           [LeaseService.methods.leaseLeases, {}, {}, 'CutOff CutOff - -'],
+  'the tree of keys':             [ExplorerService.methods.tree, {}, {}, 'CutOff CutOff - -'],
   'a login':                      [AuthService.methods.authenticate, {}, {}, 'Overloaded Overloaded Overloaded -'],
   'the auth status':              [AuthService.methods.authStatus, {}, {}, 'Overloaded Overloaded Overloaded -'],
   'the local member list':        [ClusterService.methods.memberList, {}, {}, '- - - -'],

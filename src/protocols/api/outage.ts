@@ -37,14 +37,17 @@ export function toRetryable({ path }: MethodDefinition, error: RequestError): Re
   return isRead ? error : new RequestError('Overloaded')
 }
 
-/** True if the member can serve the request by itself. A watch is better off at a member that still gets events. */
+/**
+ * True if the member should serve the request by itself. A watch, and a read whose client has not asked for possibly
+ * outdated data, are better off at a member that still gets events.
+ */
 export function staysLocal(outage: Outage, { path }: MethodDefinition, request: unknown): boolean {
-  const { kind, recovery, isLocal } = rpcTable.get(path) ?? {}
+  const { kind, recovery, isLocal, isAlwaysSerializable = false } = rpcTable.get(path) ?? {}
   if (kind === 'probe' || isLocal) return true
   if (path === KvService.methods.txn.path) return [isReadOnly, isSerializable].every((is) => is(request as TxnRequest))
   const { serializable, linearizable } = request as { readonly serializable?: boolean; readonly linearizable?: boolean }
   if (path === ClusterService.methods.memberList.path) return linearizable !== true
-  return serializable === true || (recovery === 'resume' && !outage.hasServingPeer)
+  return serializable === true || ((isAlwaysSerializable || recovery === 'resume') && !outage.hasServingPeer)
 }
 
 /** True if a call that the member cannot serve gets a retryable error. Otherwise it waits, or fails with `NoLeader`. */
