@@ -46,6 +46,11 @@ test('an isolated member keeps the connections that need no quorum', () => {
   assert.deepEqual(countCloses(becomes('isolated')), { stranded: 120, other: 0, idle: 0 })
 })
 
+test('a stalled member keeps all connections while no peer serves', () => {
+  const stalled = { kind: 'availability', availability: 'stalled', hasServingPeer: false } as const
+  assert.deepEqual(countCloses(stalled), { stranded: 0, other: 0, idle: 0 })
+})
+
 test('a slow member asks its clients to reconnect less and less often, and risks no request', () => {
   assert.deepEqual(countCloses({ kind: 'slow', cause: 'disk' }), { stranded: 14, other: 14, idle: 0 })
 })

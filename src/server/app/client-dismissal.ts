@@ -47,7 +47,9 @@ export class ClientDismissal {
     const { earlyRounds, earlyEvery, lateEvery } = whileServing
     if (!permits.reads || outage?.hasServingPeer) dismiss({ selects: () => true, isUrgent: true })
     // Without a quorum a Service has no endpoints, so a client that only reads locally could not connect again.
-    else if (outage !== undefined) dismiss({ selects: isStranded, isUrgent: true })
+    else if (outage?.reason === 'CutOff') dismiss({ selects: isStranded, isUrgent: true })
+    // A stalled member can ask its peers, and none of them serves.
+    else if (outage !== undefined) return
     else if (++this.#rounds % (this.#rounds <= earlyRounds ? earlyEvery : lateEvery) === 0)
       dismiss({ selects: () => true, isUrgent: false })
   }

@@ -13,7 +13,8 @@ const peers = (two: Status, three: Status, isReady = true): Pick<Observation, 'p
 const hearsLeader = { leader: 2n, hasHeartbeat: true }
 const well = { ...hearsLeader, readIndex: 5, ...peers('serves', 'serves') }
 const hung = { ...well, diskWait: 1 }
-const alone = peers('silent', 'silent')
+const alone = { ...peers('silent', 'silent'), disconnected: [2n, 3n] }
+const withoutThree = { ...well, disconnected: [3n] }
 
 /** Returns each change of member 1 of three, with its second. */
 function run(phases: readonly Phase[]): string {
@@ -24,7 +25,7 @@ function run(phases: readonly Phase[]): string {
   let last = { availability: 'available', needsSurvey: false }
   const changes = ticks.flatMap((seen, tick) => {
     const { availability, needsSurvey } = last
-    last = detector.tick({ ...nothing, ...seen, peers: needsSurvey ? (seen.peers ?? []) : [] })
+    last = detector.tick({ ...nothing, disconnected: [], ...seen, peers: needsSurvey ? (seen.peers ?? []) : [] })
     return last.availability === availability ? [] : `${last.availability} ${Math.round(tick / 10)}`
   })
   return changes.join(', ')
@@ -39,6 +40,9 @@ const cases: Record<string, readonly [phases: readonly Phase[], changes: string]
   'a leader that responds but cannot commit is no evidence': [[[9, { ...peers('responds', 'responds'), ...hearsLeader }]], ''],
   'a long election changes nothing, although a peer is the first to serve': [[[9, peers('silent', 'responds')], [0.8, peers('silent', 'serves')], [1, well]], ''],
   'peers that have exited cannot have a quorum': [[[9, peers('exited', 'silent')]], ''],
+  'peers that fail one after the other are a lost quorum': [[[6, withoutThree], [9, alone]], ''],
+  'links that fail within seconds are one fault': [[[2, withoutThree], [9, alone]], 'isolated 5'],
+  'a peer that has returned counts again': [[[6, withoutThree], [1, well], [9, alone]], 'isolated 10'],
   'a hung disk without a leader changes nothing': [[[9, { ...peers('exited', 'responds'), diskWait: 2 }]], ''],
   'streams may reconnect later than calls': [[[5, alone], [3, peers('serves', 'serves')], [1, well]], 'isolated 3, recovering 8'],
   'a member catches up before it serves': [[[5, peers('silent', 'serves')], [4, { ...well, appliedIndex: 4 }], [1, well]], 'cutOff 3, recovering 9'],

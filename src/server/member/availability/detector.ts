@@ -8,6 +8,9 @@
  *   the silent peers could form a quorum    isolated    nobody knows
  *   otherwise                               available   no member serves, so requests wait here as well as anywhere
  *
+ * A member's own fault silences all its peers together. A peer that was already absent while this member had a quorum
+ * has probably failed, so it does not count among the silent peers.
+ *
  * Time advances by ticks, so that a paused process blames neither its disk nor its peers.
  */
 import { backOffMs } from '../../../base/back-off.ts'
@@ -24,6 +27,8 @@ const timeouts = {
   evidence: 1,
   /** The same at the end of a partition, when calls get through before the Raft streams have reconnected. */
   evidenceAfterIsolation: 4,
+  /** For how long this member must have had a quorum without a peer. The links of one fault fail closer together. */
+  absence: 5,
 }
 /** A shorter election timeout does not make connections or the clients' retries any faster. */
 const electionTimeoutMsMin = 1_000
@@ -34,7 +39,7 @@ export interface PeerState {
   readonly id: bigint
   /** `asked` until the first call has ended. A peer that `responds` serves no linearizable reads. */
   readonly status: 'asked' | 'silent' | 'exited' | 'responds' | 'serves'
-  /** True if the peer's own condition lets it pass the readiness check. */
+  /** True if the peer's condition lets it pass the readiness check, and its last read has not failed. */
   readonly isReady: boolean
 }
 
@@ -47,6 +52,8 @@ export interface Observation {
   readonly appliedIndex: number
   /** For how long committed entries have waited for the disk, as a fraction of the stall threshold. */
   readonly diskWait: number
+  /** The voters to which this member has no connection. */
+  readonly disconnected: readonly bigint[]
   /** The other voters. Empty without a survey. */
   readonly peers: readonly PeerState[]
 }
@@ -78,6 +85,9 @@ export class AvailabilityDetector {
   #heartbeats: { readonly firstMs: number; lastMs: number } | undefined
   /** The first read index after a partition. Requests would wait until it is applied. */
   #catchUpIndex: number | undefined
+  /** For each disconnected voter, when the first read index arrived without it. */
+  readonly #absentSinceMs = new Map<bigint, number>()
+  #confirmedMs = 0
   #outages = 0
   #lastOutageMs = 0
 
@@ -105,9 +115,12 @@ export class AvailabilityDetector {
     }
   }
 
-  #record({ readIndex, hasHeartbeat, peers }: Observation): void {
+  #record({ readIndex, hasHeartbeat, disconnected, peers }: Observation): void {
     const nowMs = this.#nowMs
+    for (const id of this.#absentSinceMs.keys()) if (!disconnected.includes(id)) this.#absentSinceMs.delete(id)
     if (readIndex !== undefined) {
+      for (const id of disconnected) if (!this.#absentSinceMs.has(id)) this.#absentSinceMs.set(id, nowMs)
+      this.#confirmedMs = nowMs
       this.#probedMs = nowMs
       this.#unconfirmedSinceMs = undefined
     }
@@ -132,7 +145,8 @@ export class AvailabilityDetector {
     // A member that only receives cannot ask. But a leader that keeps leading without it has a quorum of others.
     const { firstMs, lastMs } = this.#heartbeats ?? {}
     if (leader !== undefined && silent.includes(leader) && this.#hasLasted(firstMs, 'cutOff', lastMs)) return 'cutOff'
-    return this.#options.isQuorum(silent) ? 'isolated' : undefined
+    const mayRun = silent.filter((id) => !this.#hasLasted(this.#absentSinceMs.get(id), 'absence', this.#confirmedMs))
+    return this.#options.isQuorum(mayRun) ? 'isolated' : undefined
   }
 
   #countOutage(): void {

@@ -94,7 +94,9 @@ export class AvailabilityMonitor {
   }
 
   #observe(): Observation {
-    const { memberId, consensus, reads, machine } = this.#parts
+    const { memberId, consensus, reads, machine, peers } = this.#parts
+    const voters = machine.membership.members().flatMap(({ id, isLearner }) => (id === memberId || isLearner ? [] : id))
+    const survey = this.#survey
     const { leader, heartbeats, disk } = consensus
     const hasHeartbeat = heartbeats !== this.#heartbeats
     this.#heartbeats = heartbeats
@@ -104,16 +106,13 @@ export class AvailabilityMonitor {
       readIndex: reads.takeLatestIndex(),
       appliedIndex: machine.appliedIndex,
       diskWait: disk.heldTicks / disk.thresholdTicks,
-      peers: this.#survey === undefined ? [] : this.#readPeers(this.#survey),
+      disconnected: voters.filter((id) => peers.connectedSinceMs(id) === undefined),
+      peers: survey === undefined ? [] : voters.map((id) => this.#readPeer(survey, id)),
     }
   }
 
-  #readPeers(survey: PeerSurvey): PeerState[] {
-    const { memberId, machine } = this.#parts
-    return machine.membership
-      .members()
-      .filter(({ id, isLearner }) => id !== memberId && !isLearner)
-      .map(({ id }) => (this.#exitedMs.has(id) ? { id, status: 'exited', isReady: false } : survey.read(id)))
+  #readPeer(survey: PeerSurvey, id: bigint): PeerState {
+    return this.#exitedMs.has(id) ? { id, status: 'exited', isReady: false } : survey.read(id)
   }
 
   #report({ availability, hasServingPeer }: Assessment): void {

@@ -62,7 +62,7 @@ export class PeerSurvey {
       return { ...state, status: 'serves' }
     } catch (error) {
       logger.debug('a peer serves no linearizable read', { 'remote-peer-id': hexId(id), error })
-      return error instanceof RequestError ? { ...state, status: 'responds' } : state
+      return { id, status: error instanceof RequestError ? 'responds' : state.status, isReady: false }
     }
   }
 }
