@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type MetricRow, metricTable } from '../../../src/platform/telemetry/metric-table.ts'
 import { limits } from '../../../src/server/member/limits.ts'
-import { TestClient } from '../../support/client.ts'
+import { methods, TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
@@ -72,6 +72,9 @@ const zeroOnSingleMember: { readonly [N in Name]?: string } = {
   pendingEvents: momentary,
   diskSilence: momentary,
   stateDamaged: notHappened,
+  memberSick: notHappened,
+  leaderTransfers: notHappened,
+  quorumRoundTrip: 'whole milliseconds, and a single member is its own quorum',
   repairInProgress: notHappened,
   repairs: notHappened,
   logRepairs: notHappened,
@@ -217,6 +220,10 @@ test('three members record metrics for peer traffic, snapshot markers and a sent
   await truncateLog(await cluster.leader())
   await behind.start()
   await cluster.assertConsistent()
+  // A marker waits until its state is in table files.
+  const leader = await cluster.leader()
+  await leader.client.call(methods.defragment, {})
+  await truncateLog(leader)
   const expected = Object.entries(zeroOnSingleMember).flatMap(([name, reason]) =>
     reason === onlyOthers ? [name as Name] : [],
   )
