@@ -43,6 +43,7 @@ export type Conventions = (
   env: Environment,
   readFile: (path: string) => string,
   log: DeferredLogLine[],
+  givenFlags: ReadonlyMap<string, string>,
 ) => {
   /** Replaces the process's environment. */
   readonly env: Environment
@@ -89,7 +90,7 @@ function parse(
   if (scanned.given.get('version') !== undefined && scanned.given.get('version') !== 'false') {
     return { kind: 'exit', code: 0, stdout: versionText(), stderr: '', log: [] }
   }
-  const { env, defaultConfigFile, complete } = conventions(processEnv, readFile, log)
+  const { env, defaultConfigFile, complete } = conventions(processEnv, readFile, log, scanned.given)
   const file =
     scanned.given.get('config-file') || env['ETCD_CONFIG_FILE'] || env['KEELSON_CONFIG_FILE'] || defaultConfigFile
   const settings = file ? fromFile(file, readFile, log) : fromFlags(scanned.given, env, log)

@@ -201,7 +201,7 @@ export function defaultInitialCluster(values: Values): string {
   return values['initial-advertise-peer-urls'].map(({ text }) => `${values.name}=${text}`).join(',')
 }
 
-export function resolveDataDir(values: Values): string {
+export function resolveDataDir(values: Pick<Values, 'data-dir' | 'name'>): string {
   return values['data-dir'] || `${values.name}.etcd`
 }
 

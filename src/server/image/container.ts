@@ -1,5 +1,5 @@
 /** What the image's conventions need to know about the container's files. */
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { isLockName } from '../../platform/io/directory-lock.ts'
 import { errorCode } from '../../platform/io/files.ts'
@@ -14,14 +14,24 @@ export interface Container {
   readonly workingDirectory: string
   /** The mount points, except for the root and the kernel's file systems. */
   readonly volumes: readonly string[]
-  exists(path: string): boolean
+  /** Also true if a directory on the path denies access. */
+  mayExist(path: string): boolean
   inspect(dataDir: string): DirectoryContent
 }
 
 export function currentContainer(): Container {
   const mountPoints = parseMounts(readIfExists(mountTablePath) ?? '').map(({ mountPoint }) => mountPoint)
   const volumes = mountPoints.filter((path) => !/^\/($|(dev|proc|sys)(\/|$))/.test(path))
-  return { workingDirectory: process.cwd(), volumes, exists: existsSync, inspect }
+  return { workingDirectory: process.cwd(), volumes, mayExist, inspect }
+}
+
+function mayExist(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) !== undefined
+  } catch (error) {
+    // The member reports the error when it reads the file.
+    return errorCode(error) !== 'ENOTDIR'
+  }
 }
 
 function inspect(dataDir: string): DirectoryContent {

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict'
+import { mkdirSync, rmdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'node:test'
+import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { parseCommandLine } from '../config/command-line.ts'
 import type { Environment } from '../config/environment.ts'
 import { bitnamiConfigFile } from './bitnami.ts'
-import type { DirectoryContent } from './container.ts'
+import { currentContainer, type DirectoryContent } from './container.ts'
 import { imageConventions } from './conventions.ts'
 
 interface Definition {
@@ -22,7 +25,7 @@ function parse({ args = [], env = {}, volumes = [], content = {}, files = {} }: 
   const conventions = imageConventions({
     workingDirectory: '/var/lib/keelson',
     volumes: ['/var/lib/keelson', ...volumes],
-    exists: (path) => path in files,
+    mayExist: (path) => path in files,
     inspect: (path) => content[path] ?? 'none',
   })
   const result = parseCommandLine(args, env, (path) => files[path] ?? assert.fail('no such file'), conventions)
@@ -41,6 +44,8 @@ const dataDirs: readonly [string, Definition, string][] = [
   ['an absolute directory', { args: ['--data-dir=/new'], env: open, content: { [bitnami]: 'data' } }, '/new'],
   ['an unreadable volume of certificates', { volumes: ['/etcd-certs'], content: { '/etcd-certs': 'unreadable' } }, own],
   ["Bitnami's config file", { files: { [bitnamiConfigFile]: 'data-dir: /kv' } }, '/kv'],
+  ['an override that names its data', { env: { ETCD_CFG_NAME: 'a', ETCD_CFG_DATA_DIR: own }, content: { [own]: 'data' } }, own],
+  ['a config file that it names', { args: ['--config-file=/f'], files: { '/f': 'data-dir: /kv' }, content: { [own]: 'data' } }, '/kv'],
   ['a restored snapshot', { env: { ETCD_START_FROM_SNAPSHOT: 'yes' }, content: { [bitnami]: 'data' } }, bitnami],
 ]
 for (const [name, definition, expected] of dataDirs)
@@ -52,6 +57,8 @@ const rejections: readonly [string, Definition, RegExp][] = [
   ['data in another volume', { volumes: ['/srv'], content: { '/srv/data': 'data' } }, /data-dir to \/srv\/data,/],
   ['an unreadable usual volume', { volumes: ['/etcd-data'], content: { '/etcd-data': 'unreadable' } }, /data-dir to \/etcd-data,/],
   ['a directory that Bitnami ignored', { env: { ...open, ETCD_DATA_DIR: '/kv' }, content: { [bitnami]: 'data' } }, /Remove the variable/],
+  ['data and a config file that 0.5 ignored', { args: ['--data-dir=/kv'], files: { [bitnamiConfigFile]: 'name: a' }, content: { '/kv': 'data' } }, /that file, to \/kv\./],
+  ['data and a name that 0.5 ignored', { env: { ETCD_CFG_NAME: 'a' }, content: { [own]: 'data', [bitnami]: 'data' } }, /default.etcd may hold/],
   ['an empty password', { env: { ETCD_ROOT_PASSWORD: '' } }, /is empty: set it/],
   ['no password and no anonymous access', { env: { ALLOW_NONE_AUTHENTICATION: 'no' } }, /is empty: set it/],
   ['a password of two lines', { env: { ETCD_ROOT_PASSWORD: 'a\nb' } }, /has several lines/],
@@ -66,6 +73,20 @@ for (const [name, definition, expected] of rejections) {
     assert.match(log, expected)
   })
 }
+
+test('a config file in a directory that denies access does not count as absent', (t) => {
+  const directory = join(testDirectory(t), 'conf')
+  const mayExist = (): boolean => currentContainer().mayExist(join(directory, 'etcd.yaml'))
+  assert.equal(mayExist(), false)
+  mkdirSync(directory, { mode: 0 })
+  // No mode keeps root out.
+  const isRoot = process.geteuid?.() === 0
+  if (isRoot) process.seteuid?.(1000)
+  const result = mayExist()
+  if (isRoot) process.seteuid?.(0)
+  rmdirSync(directory)
+  assert.equal(result, true)
+})
 
 test("only a definition for Bitnami's image listens on every address by default", () => {
   const hostOf = (definition: Definition) => parse(definition).config?.listenClientUrls[0]?.host

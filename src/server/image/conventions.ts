@@ -2,12 +2,14 @@
  * Runs a container that was defined for etcd's image or Bitnami's. The definition either works, or the member exits and names
  * the edit. It never serves an empty or an open store instead.
  */
-import { isAbsolute } from 'node:path'
+import { isAbsolute, resolve } from 'node:path'
 import { quoteShellWord } from '../../base/shell-word.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import type { Conventions, Settings } from '../config/command-line.ts'
 import { defaultInitialCluster, resolveDataDir } from '../config/config.ts'
 import { startupConfigError } from '../config/config-error.ts'
+import { type Environment, variableSuffix } from '../config/environment.ts'
+import { flags } from '../config/flags.ts'
 import { type BitnamiVariables, bitnamiConfigFile, readBitnamiVariables } from './bitnami.ts'
 import { type Container, currentContainer } from './container.ts'
 import { bitnamiDataDir, locateData } from './locate-data.ts'
@@ -15,18 +17,19 @@ import { bitnamiDataDir, locateData } from './locate-data.ts'
 const sourceName = "the image's default"
 
 export function imageConventions(container: Container = currentContainer()): Conventions {
-  return (env, readFile, log) => {
+  return (env, readFile, log, givenFlags) => {
     const bitnami = readBitnamiVariables(env, readFile)
     log.push(...bitnami.log)
     return {
       env: bitnami.env,
-      defaultConfigFile: container.exists(bitnamiConfigFile) ? bitnamiConfigFile : undefined,
+      defaultConfigFile: container.mayExist(bitnamiConfigFile) ? bitnamiConfigFile : undefined,
       complete: (settings, configFile) => {
         // The chart states every setting, and its controller owns the users.
         if (settings.values().membership === 'managed') return {}
         requireAccessChoice(settings, bitnami)
         applyBitnamiDefaults(settings, bitnami, configFile)
         const dataDir = chooseDataDir(settings, container, log)
+        rejectAbandonedData(dataDir, givenFlags, env, container)
         if (container.inspect(dataDir) === 'none') checkEmptyStart(dataDir, settings, bitnami, container)
         return { initialRootPassword: bitnami.rootPassword }
       },
@@ -67,6 +70,29 @@ function chooseDataDir(settings: Settings, container: Container, log: DeferredLo
     log.push({ level: 'warn', msg: 'this member keeps its data, and ignores the data in another directory', fields })
   }
   return path
+}
+
+/**
+ * Release 0.5 ignored Bitnami's config file and variables, so its data is where the flags and etcd's variables point.
+ * @throws ConfigError if the member would leave that data behind
+ */
+function rejectAbandonedData(
+  dataDir: string,
+  givenFlags: ReadonlyMap<string, string>,
+  env: Environment,
+  container: Container,
+): void {
+  const read = (name: string): string =>
+    givenFlags.get(name) || env[`ETCD_${variableSuffix(name)}`] || env[`KEELSON_${variableSuffix(name)}`] || ''
+  if (read('config-file') !== '') return
+  const values = { 'data-dir': read('data-dir'), name: read('name') || flags.name.default }
+  const earlier = resolve(container.workingDirectory, resolveDataDir(values))
+  if (earlier === resolve(dataDir) || container.inspect(earlier) === 'none') return
+  throw startupConfigError(
+    `${earlier} may hold this member's data, but Bitnami's settings select ${dataDir}. Nothing was changed. ` +
+      `To keep that data, set ETCD_CFG_DATA_DIR, or data-dir in ${bitnamiConfigFile} if you mount that file, to ${earlier}. ` +
+      `To use ${dataDir} instead, move that data away`,
+  )
 }
 
 /** @throws ConfigError if Bitnami's image would have started with data */
