@@ -16,9 +16,13 @@ export interface HostInTest extends Partial<Omit<HostOptions, 'config'>> {
 }
 
 /** Opens the member, which runs once `start` is called. Unspecified options have the flags' defaults. */
-export function openHost({ config, ...options }: HostInTest): Promise<Host> {
+export function openHost(options: HostInTest): Promise<Host> {
+  return Host.open(hostOptions(options))
+}
+
+export function hostOptions({ config, ...options }: HostInTest): HostOptions {
   const own = config.initialCluster.find(({ name }) => name === config.name)?.peerUrls ?? []
-  return Host.open({
+  return {
     config: {
       walDir: '',
       storageEngine: 'rocksdb',
@@ -83,5 +87,5 @@ export function openHost({ config, ...options }: HostInTest): Promise<Host> {
     },
     bootstrapProblem: async () => undefined,
     ...options,
-  })
+  }
 }

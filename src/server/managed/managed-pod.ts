@@ -20,7 +20,7 @@ import { type DataDirectory, lockDataDirectory } from '../member/start/data-dire
 import { findPeers } from './find-peers.ts'
 import { FormerMembers } from './former-members.ts'
 import { type LocalPodStatus, lifecycleHandlers, type RestoreHooks, responseDelayMs } from './lifecycle-calls.ts'
-import { pollForAdmission, type QuarantineOptions, waitInQuarantine } from './quarantine.ts'
+import { createLifecycleTransport, pollForAdmission, type QuarantineOptions, waitInQuarantine } from './quarantine.ts'
 import { hasQuorumElsewhere, isBadSector, phaseAfterFailedOpen, phaseWhileRunning } from './replacement.ts'
 import { withHold } from './restore-hold.ts'
 import { StagedRestores } from './staged-restores.ts'
@@ -256,6 +256,7 @@ export class ManagedPod {
     }
     const volume = this.#record
     const opened = new AbortController()
+    const withoutLog = this.#quarantineOptions({ phase: SlotPhase.STARTING, reason: '' }, volume)
     const host = await Host.open({
       ...options,
       config,
@@ -263,8 +264,8 @@ export class ManagedPod {
       bootstrapProblem: async () => undefined,
       lifecycle: this.#handlers(),
       onRemoved: () => this.#onRemoved(),
-      canBeReplaced: () =>
-        hasQuorumElsewhere(this.#quarantineOptions({ phase: SlotPhase.CORRUPT, reason: '' }, volume), this.#lifecycle),
+      canBeReplaced: () => hasQuorumElsewhere(withoutLog, this.#lifecycle),
+      createInterimTransport: () => createLifecycleTransport(withoutLog, this.#handlers()),
       onStatus: (status, condition) => {
         options.onStatus?.(status, condition)
         this.#onRepairStatus(status, volume, opened.signal)

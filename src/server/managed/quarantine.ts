@@ -44,14 +44,61 @@ const rpcTimeoutMs = 2_000
 
 /** Resolves with the admission decision. Rejects on shutdown or if the peer port cannot be bound. */
 export async function waitInQuarantine(options: QuarantineOptions): Promise<Admission> {
-  const { phase, reason, volume, signal, logger, clock, entropy, tls, version, signing } = options
+  const { phase, reason, volume, signal, logger, clock, tls, version, signing } = options
   const { slot, volumeId, clusterId, memberId } = volume
   logger.info('outside the cluster', { slot, 'volume-id': volumeId, phase: phaseNames[phase], reason })
   let onPermit: (permit: Admission) => void = () => undefined
   const permitted = new Promise<Admission>((resolve) => {
     onPermit = (permit) => clock.setTimer(responseDelayMs, () => resolve(permit))
   })
-  const transport = new PeerTransport<never>({
+  const lifecycle = lifecycleHandlers({
+    signing,
+    restore: options.restore,
+    self: () => ({
+      slot,
+      volumeId,
+      clusterId,
+      memberId,
+      phase,
+      reason,
+      version,
+      mayHoldOnlyCopy: options.mayHoldOnlyCopy ?? false,
+    }),
+    member: () => undefined,
+    permit: async ({ volumeId: forVolume, token, restore, holdsClients }) => {
+      const lacksSnapshot = restore !== undefined && !options.restore?.status().stagedRestores.includes(restore.id)
+      if (phase !== SlotPhase.AWAITING_ADMISSION || forVolume !== volumeId || lacksSnapshot)
+        throw new RequestError('MembersChanged')
+      onPermit({ kind: 'permit', token, restore, holdsClients })
+    },
+    recover: () => Promise.reject(new RequestError('Stopped')),
+  })
+  const transport = createLifecycleTransport(options, lifecycle)
+  const client = new PeerClient({ clock, tls })
+  const finished = new AbortController()
+  const stopped = new Promise<never>((_, reject) => {
+    signal.addEventListener('abort', () => reject(new RequestError('Stopped')), { signal: finished.signal })
+    if (signal.aborted) reject(new RequestError('Stopped'))
+  })
+  try {
+    for (const { url } of await transport.listen(options.listenPeerUrls))
+      logger.info('now serving peer', { address: url })
+    const polled = pollForAdmission(options, client, finished.signal)
+    return await Promise.race([permitted, polled, stopped])
+  } finally {
+    finished.abort()
+    client.close()
+    await transport.close()
+  }
+}
+
+/** The peer port of a process without a member, which serves only the controller's calls. */
+export function createLifecycleTransport(
+  options: QuarantineOptions,
+  lifecycle: ReturnType<typeof lifecycleHandlers>,
+): PeerTransport<never> {
+  const { logger, clock, entropy, tls, version } = options
+  return new PeerTransport<never>({
     // Handshakes from members are rejected, because the member that they expect is not running here yet.
     self: { memberId: 0n, clusterId: 0n, version, peerUrls: () => options.advertisePeerUrls },
     codec: {
@@ -74,48 +121,10 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
       rpc: {
         // A damaged member takes a peer without this call for release 0.3.
         repairStatus: { from: 'members', handle: () => Promise.reject(new RequestError('Stopped')) },
-        ...lifecycleHandlers({
-          signing,
-          restore: options.restore,
-          self: () => ({
-            slot,
-            volumeId,
-            clusterId,
-            memberId,
-            phase,
-            reason,
-            version,
-            mayHoldOnlyCopy: options.mayHoldOnlyCopy ?? false,
-          }),
-          member: () => undefined,
-          permit: async ({ volumeId: forVolume, token, restore, holdsClients }) => {
-            const lacksSnapshot =
-              restore !== undefined && !options.restore?.status().stagedRestores.includes(restore.id)
-            if (phase !== SlotPhase.AWAITING_ADMISSION || forVolume !== volumeId || lacksSnapshot)
-              throw new RequestError('MembersChanged')
-            onPermit({ kind: 'permit', token, restore, holdsClients })
-          },
-          recover: () => Promise.reject(new RequestError('Stopped')),
-        }),
+        ...lifecycle,
       },
     },
   })
-  const client = new PeerClient({ clock, tls })
-  const finished = new AbortController()
-  const stopped = new Promise<never>((_, reject) => {
-    signal.addEventListener('abort', () => reject(new RequestError('Stopped')), { signal: finished.signal })
-    if (signal.aborted) reject(new RequestError('Stopped'))
-  })
-  try {
-    for (const { url } of await transport.listen(options.listenPeerUrls))
-      logger.info('now serving peer', { address: url })
-    const polled = pollForAdmission(options, client, finished.signal)
-    return await Promise.race([permitted, polled, stopped])
-  } finally {
-    finished.abort()
-    client.close()
-    await transport.close()
-  }
 }
 
 /** Polls all peers every second. Never resolves for foreign data, which needs an operator, or once `finished`. */

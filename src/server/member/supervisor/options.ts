@@ -1,3 +1,4 @@
+import type { PeerTransport } from '../../../consensus/peer/transport.ts'
 import type { FileReader } from '../../../platform/io/files.ts'
 import type { StartJob } from '../bulk/jobs.ts'
 import type { MemberCondition } from '../condition/member-condition.ts'
@@ -32,6 +33,8 @@ export interface HostOptions
   readonly onStatus?: ((status: RepairStatus, condition: MemberCondition) => void) | undefined
   /** True if a controller could replace this member now. Without it, the wait for an unreadable log has no end. */
   readonly canBeReplaced?: (() => Promise<boolean>) | undefined
+  /** Serves the controller while the log is unreadable, because a silent pod blocks a restore. */
+  readonly createInterimTransport?: (() => PeerTransport<never>) | undefined
   /** Interrupts the wait for a volume or a repair, which makes `Host.open` reject. */
   readonly signal?: AbortSignal | undefined
 }

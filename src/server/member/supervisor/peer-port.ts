@@ -1,5 +1,6 @@
 import { assert, defined } from '../../../base/assert.ts'
 import type { BoundAddress } from '../../../consensus/peer/peer-server.ts'
+import type { PeerTransport } from '../../../consensus/peer/transport.ts'
 import { supportedLevel } from '../../../state/cluster/protocol-level.ts'
 import type { MemberIdentity } from '../start/bootstrap.ts'
 import type { HostOptions } from './options.ts'
@@ -16,6 +17,7 @@ export class PeerPort {
   readonly #options: HostOptions
   readonly #receivers: Receivers
   #bound: readonly BoundAddress[] | undefined
+  #interim: PeerTransport<never> | undefined
 
   constructor(options: HostOptions, receivers: Receivers) {
     this.#options = options
@@ -39,10 +41,28 @@ export class PeerPort {
   async listen(): Promise<readonly BoundAddress[]> {
     if (this.#bound !== undefined) return this.#bound
     const { config, logger } = this.#options
+    await this.#closeInterim()
     this.#bound = await defined(this.peers, 'the identity is known').transport.listen(config.listenPeerUrls)
     for (const { url, host, port } of this.#bound)
       logger.info('now serving peer', { address: url, bound: `${host}:${port}` })
     return this.#bound
+  }
+
+  /** Opens the port for the controller alone until `listen`, because the identity may be unknown. */
+  async listenInterim(): Promise<void> {
+    if (this.#bound !== undefined || this.#interim !== undefined) return
+    this.#interim = this.#options.createInterimTransport?.()
+    await this.#interim?.listen(this.#options.config.listenPeerUrls)
+  }
+
+  async close(): Promise<void> {
+    await this.#closeInterim()
+    await this.peers?.close()
+  }
+
+  async #closeInterim(): Promise<void> {
+    await this.#interim?.close()
+    this.#interim = undefined
   }
 
   #create(identity: MemberIdentity): Peers {

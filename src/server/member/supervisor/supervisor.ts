@@ -250,7 +250,7 @@ export class Supervisor {
     this.#generation?.closed.abort()
     await Promise.all([this.#generation?.member?.stop(), this.#options.bulkJobs.close()])
     await this.#marking
-    await this.port.peers?.close()
+    await this.port.close()
     requireClosed(this.#generation?.member)
   }
 
@@ -282,10 +282,11 @@ export class Supervisor {
   }
 
   #retryWhileUnreadable(attempt: () => Promise<void>): Promise<void> {
-    const onWait = (damage: Damage): void => {
+    const onWait = async (damage: Damage): Promise<void> => {
       this.#withoutLog = new MemberCondition()
       this.#withoutLog.report({ kind: 'stateless', damage })
       this.#publishStatus()
+      if (this.#generation === undefined) await this.port.listenInterim()
     }
     return retryWhileUnreadable({ ...this.#options, signal: this.#stopped.signal, onWait }, attempt)
   }

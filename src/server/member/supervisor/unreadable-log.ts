@@ -24,7 +24,7 @@ export interface LogWaitOptions extends Pick<HostOptions, 'config' | 'files' | '
   readonly directory: { readonly wal: string }
   readonly signal: AbortSignal
   /** Called after each failed attempt. */
-  readonly onWait: (damage: Damage) => void
+  readonly onWait: (damage: Damage) => Promise<void>
 }
 
 /** A read error in the state is damage instead, which a peer can repair. */
@@ -49,7 +49,7 @@ export async function retryWhileUnreadable(options: LogWaitOptions, attempt: () 
       const message = error instanceof WalCorruptError ? `${error.file}: ${error.what}` : errorMessage(error)
       const advice = `${readErrorAdvice}. If the error lasts, ${replacementAdvice(config.name, config.advertisePeerUrls)}`
       logger.error('waiting for the Raft log to become readable', { error: message, advice })
-      onWait({ message, mayPass: true })
+      await onWait({ message, mayPass: true })
     }
     await sleep(clock, backOffMs(retries, firstRetryMs, maxRetryMs), signal)
     signal.throwIfAborted()
