@@ -49,6 +49,8 @@ export interface CleanupPlan {
 /** Each item with the reason why it stays, or with undefined if it is deleted. */
 type Verdicts<T> = (readonly [T, string | undefined])[]
 
+const clockSkewMs = 60_000
+
 export function planCleanup(facts: CleanupFacts): CleanupPlan {
   const [kept, backups] = [judgeKept(facts), judgeBackups(facts)]
   const deleted = <T>(verdicts: Verdicts<T>): T[] =>
@@ -85,9 +87,13 @@ function judgeBackups(facts: CleanupFacts): Verdicts<BackupItem> {
   // Only the controller knows of the restores that release 0.5 made.
   const replaced = replacedIds.map((id) => ({ id, revision: unbounded, timeMs: unbounded, isSource: false, start: '' }))
   const stopped = [...origin.predecessors.filter(({ timeMs }) => timeMs === unbounded), ...replaced]
-  const predecessors = [...stopped, ...origin.predecessors.filter(({ isSource }) => isSource)]
+  // A source has one record for the restored point, and others for the later backups that the restore found.
+  const sourceIds = origin.predecessors.filter(({ isSource }) => isSource).map(({ id }) => id)
+  const predecessors = [...stopped, ...origin.predecessors.filter(({ id }) => sourceIds.includes(id))]
+  // A restore in a copy of the namespace records the original's ID as stopped. A later backup disproves that.
+  const silentSince = stopped.map((each) => ({ ...each, timeMs: origin.timeMs + clockSkewMs }))
   const superseded = findSuperseded({ ...origin, predecessors }, backups)
-  const ended = isSourceGone ? superseded : findSuperseded({ ...origin, predecessors: stopped }, backups)
+  const ended = isSourceGone ? superseded : findSuperseded({ ...origin, predecessors: silentSince }, backups)
   const foreign = backups.filter((each) => each.origin?.id !== origin.id)
   const others = new Map(
     foreign.flatMap((each) => (each.origin && !ended.includes(each) ? [[each.origin.id, each.origin]] : [])),
