@@ -63,9 +63,9 @@ export async function runProgram(
       streams.stdout.write(commandHelp(program, found))
       return 0
     }
-    // As in etcdctl, `--cluster` is the only command-specific flag that the environment can set.
+    // As in etcdctl, the boolean `--cluster` is the only command-specific flag that the environment can set.
     const { cluster } = specs as FlagSpecs
-    const inherited: FlagSpecs = cluster === undefined ? connectionFlags : { ...connectionFlags, cluster }
+    const inherited: FlagSpecs = cluster?.fallback === false ? { ...connectionFlags, cluster } : connectionFlags
     const usesKubernetes =
       program.isKubectlPlugin === true || Object.keys(kubernetesFlags).some((name) => commandLine.given.has(name))
     const parsed = applyEnvironmentFlags(commandLine, inherited, environment, usesKubernetes)
