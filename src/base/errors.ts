@@ -283,11 +283,11 @@ export const errorTable = {
     code: Code.PermissionDenied,
     text: 'keelson: this call is not signed with the secret of the cluster',
   },
-  /** The member is already receiving a snapshot. The sender retries later. */
   AccessChanged: {
     code: Code.Unavailable,
     text: "keelson: the user's permissions have changed: open the stream again",
   },
+  /** The member is already receiving a snapshot. The sender retries later. */
   SnapshotBusy: { code: Code.Unavailable, text: 'keelson: a snapshot is already being received by this member' },
   SnapshotStale: { code: Code.FailedPrecondition, text: 'keelson: this member does not need that snapshot' },
 } as const satisfies Record<string, { code: Code; text: string; hasDetail?: true }>
