@@ -18,6 +18,8 @@ export const backupMutants: readonly Mutant[] = [
     'latest ignores a newer unreadable file': ['toMs >= best.toMs || ', ''],
     'an old cold file blocks latest': ['isCold !== true && ', ''],
     'a copy takes over a branch': ['each.timeMs === unbounded && ', ''],
+    'a clone takes over a branch': [' && !isForkOf(cluster, owner)', ''],
+    'a fork after a base is missed': ['index <= end.appliedIndex', 'false'],
     'a restore in place gets a new branch': [' || hasStopped(cluster, owner)', ''],
     'an empty cluster shares the archive': ["!isKind(cluster.origin, 'empty')", 'true'],
     'an abandoned generation expires': ['writer.isAbandoned !== true && ', ''],
@@ -42,7 +44,7 @@ export const backupMutants: readonly Mutant[] = [
   ...mutate('operations/archive/retention.ts', {
     'the last intact generation is deleted': ['await requireIntactGeneration(archive, kept, signal)', ''],
     'a branch in use is deleted': ['last.timeMs > oldestKept.first.timeMs', 'false'],
-    "another cluster's branch is deleted": ['ownsGeneration(owner.cluster, writer, owner)', 'true'],
+    "another cluster's branch is deleted": ['writer.clusterId === owner.takeOver', 'true'],
   }),
   ...mutate('state/cluster/origin.ts', {
     'a later ID replaces the first': ['ours.index < theirs.index ?', 'ours.index > theirs.index ?'],

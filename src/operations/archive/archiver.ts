@@ -13,7 +13,7 @@ import { realClock, sleep } from '../../platform/io/clock.ts'
 import { isOutOfSpace } from '../backup/snapshot-store.ts'
 import { retryWhileSlow } from '../follower/first-contact.ts'
 import { HistoryCompacted, RevisionTooLarge } from '../follower/revision-stream.ts'
-import { isSameWriter, mayShareArchive } from '../lineage/lineage.ts'
+import { isSameWriter, mayShareArchive, mustLeaveBranch } from '../lineage/lineage.ts'
 import type { Writer } from '../lineage/records.ts'
 import { type Archive, baseRequestName } from './archive.ts'
 import { type BaseOptions, saveBase } from './base.ts'
@@ -21,7 +21,7 @@ import { requestPollMsMax } from './base-request.ts'
 import type { GenerationExtent } from './chain.ts'
 import { ArchiveInUse, ChainWriter, type StoredSegment, storeSegment } from './chain-writer.ts'
 import { ChangeFollower, HistoryBroken, type SourceAccess } from './follower.ts'
-import { findOwnBranch, OtherCluster, otherClusterError } from './resume.ts'
+import { type ArchiveState, findOwnBranch, OtherCluster, otherClusterError } from './resume.ts'
 import { deleteUncommittedBases } from './retention.ts'
 import { compressRecords, encodeSegment, type SegmentHeader } from './segment.ts'
 import { readStatus, readWriter } from './source.ts'
@@ -51,6 +51,8 @@ const clockStepMsMax = 600_000
 interface OpenGeneration {
   readonly writer: ChainWriter
   readonly baseTimeMs: number
+  /** The last segment of an earlier archiver. It is the writer's position until the cluster is found to continue it. */
+  readonly resumedAt: SegmentHeader | undefined
 }
 
 /** Why a generation ends. Only with `base` does the next generation follow without missing a revision. */
@@ -120,39 +122,73 @@ export class Archiver {
   }
 
   async #archiveUntilStopped(): Promise<never> {
-    const { signal } = this.options
-    const resumedCheck = await this.#start()
+    const resumedCheck = await this.#start(await this.#findBranch())
     this.#upkeepTasks.push(
       this.upkeep.deletePeriodically(() => this.#nowMs()),
       resumedCheck.done.then(() => this.upkeep.verifyPeriodically()),
     )
     const index = this.#upkeepTasks.length
     for (;;) {
-      const current = defined(this.#current, 'a generation is open')
       this.#upkeepTasks[index] = this.upkeep.deleteExpired(this.#nowMs())
-      const ending = await this.#follow(current)
-      const { writer } = current
-      const isGap = ending === 'gap' || ending === 'other history'
-      if (isGap) await this.#recordGap()
-      writer.cutSegment({ sealed: true })
-      await this.#flush(writer, signal)
-      const id = writer.stored.generation + 1
-      if (typeof ending === 'object') await this.#commit(ending.base)
-      else {
-        const base = await this.#saveBaseWithRetries(id, signal)
-        await this.#commit(base, isGap ? undefined : writer.stored, ending === 'other history')
-      }
+      await this.#writeGeneration().catch((error: unknown) => this.#moveAfterConflict(error))
       await this.#upkeepTasks[index]
     }
   }
 
-  /** Opens a generation. Changes nothing in an archive that the archiver may not write to. */
-  async #start(): Promise<{ readonly done: Promise<void> }> {
-    const { archive: root, client, logger, signal } = this.options
+  /** Writes the open generation to its end, and opens the next. */
+  async #writeGeneration(): Promise<void> {
+    const { signal } = this.options
+    const current = defined(this.#current, 'a generation is open')
+    const ending = await this.#follow(current)
+    if (ending === 'other history' && this.#mustLeaveBranch(current)) {
+      await this.#start(await this.#findBranch(true))
+      return
+    }
+    const { writer } = current
+    const isGap = ending === 'gap' || ending === 'other history'
+    if (isGap) await this.#recordGap()
+    writer.cutSegment({ sealed: true })
+    await this.#flush(writer, signal)
+    if (typeof ending === 'object') return this.#commit(ending.base)
+    const base = await this.#saveBaseWithRetries(writer.stored.generation + 1, signal)
+    await this.#commit(base, isGap ? undefined : writer.stored, ending === 'other history')
+  }
+
+  /** An archiver that has followed the generation is its owner's, and displaces no other by staying. */
+  #mustLeaveBranch({ writer, resumedAt }: OpenGeneration): boolean {
+    const [cluster, owner] = [this.#cluster, this.#owner]
+    if (writer.position !== resumedAt || cluster === undefined || owner === undefined) return false
+    return mustLeaveBranch(cluster, owner, this.options)
+  }
+
+  /**
+   * A clone that has every archived change looks like a restart, so its archiver continues the branch. This archiver then finds a
+   * start there that its cluster lacks, and writes to another branch.
+   * @throws `error`, unless that is its cause
+   */
+  async #moveAfterConflict(error: unknown): Promise<void> {
+    if (!(error instanceof ArchiveInUse) || this.options.signal.aborted) throw error
+    this.#current = undefined
+    const branch = await this.#findBranch()
+    if (branch.archive.location === this.#archive.location) throw error
+    await this.#start(branch)
+  }
+
+  /** Changes nothing in an archive that the archiver may not write to. */
+  async #findBranch(needsNewBranch = false): Promise<ArchiveState> {
+    const { archive: root, client, signal } = this.options
     await this.#retryWhileSlow(() => readStatus(client, signal))
-    this.#cluster = await this.#retryWhileSlow(() => readWriter(client, signal))
+    const cluster = await this.#retryWhileSlow(() => readWriter(client, signal))
     await root.createDirectory()
-    const { archive, nextId, owner, newest, damage } = await findOwnBranch(root, this.#cluster, this.options)
+    const branch = await findOwnBranch(root, cluster, this.options, needsNewBranch)
+    this.#cluster = cluster
+    return branch
+  }
+
+  /** Opens a generation. */
+  async #start({ archive, nextId, owner, newest, damage }: ArchiveState): Promise<{ readonly done: Promise<void> }> {
+    const { archive: root, logger, signal } = this.options
+    this.#current = undefined
     this.#archive = archive
     this.#owner = owner
     if (archive !== root) {
@@ -197,7 +233,8 @@ export class Archiver {
     using wait = new AbortScope(signal)
     await Promise.race([done, sleep(realClock, resumeCheckMs, wait.signal)])
     signal.throwIfAborted()
-    this.#open(await archive.readSegment(generation, last.number), first)
+    const segment = await archive.readSegment(generation, last.number)
+    this.#open(segment, first, segment.header)
     if (!this.upkeep.isDamaged(generation.id))
       logger.info('resuming the archive', { generation: generation.id, revision: last.revision })
     return { done }
@@ -236,10 +273,10 @@ export class Archiver {
     logger.info('saved a base', { generation: header.generation, revision: header.revision, file: header.base })
   }
 
-  #open(last: StoredSegment, first: SegmentHeader): void {
+  #open(last: StoredSegment, first: SegmentHeader, resumedAt?: SegmentHeader): void {
     const { clock = realClock } = this.options
     const archive = this.#archive
-    this.#current = { writer: new ChainWriter(archive, last, clock), baseTimeMs: first.timeMs }
+    this.#current = { writer: new ChainWriter(archive, last, clock), baseTimeMs: first.timeMs, resumedAt }
   }
 
   /** Writes a generation until it has to be sealed. */

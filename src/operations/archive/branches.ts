@@ -2,7 +2,14 @@
  * A cluster that may be a copy of an archive's cluster writes to a subdirectory, `branch-ID`, which is an ordinary archive.
  * The archive's own directory counts as the first branch.
  */
-import { AmbiguousBackups, chooseBranch, descendsFrom, isSameWriter } from '../lineage/lineage.ts'
+import {
+  AmbiguousBackups,
+  chooseBranch,
+  chooseFork,
+  descendsFrom,
+  findForkId,
+  isSameWriter,
+} from '../lineage/lineage.ts'
 import type { Backup, Writer } from '../lineage/records.ts'
 import type { Archive } from './archive.ts'
 import { type Extents, type GenerationExtent, readExtents } from './chain.ts'
@@ -39,13 +46,13 @@ export function nameGeneration({ location }: Archive, id: number): string {
 
 export function describeGeneration(archive: Archive, { generation, first, last }: GenerationExtent): Backup & Writer {
   const { origin, clusterId, memberIds = [], appliedIndex = 0 } = first
-  const span = { fromMs: first.timeMs, toMs: last.timeMs, revision: last.revision }
+  const span = { fromMs: first.timeMs, toMs: last.timeMs, revision: last.revision, logEnd: last.logEnd }
   return { name: nameGeneration(archive, generation.id), origin, clusterId, memberIds, appliedIndex, ...span }
 }
 
 /**
  * Returns the branch of the cluster in use, or that of a predecessor if the point is older than that branch.
- * @param cluster a cluster ID or an origin's ID, which says which cluster is in use
+ * @param cluster a cluster ID, an origin's ID or a fork's ID, which says which cluster is in use
  * @throws Error if that cluster has no branch, or the records leave the choice open
  */
 export async function selectBranch(root: Archive, point: RestorePoint = {}, cluster = ''): Promise<Archive> {
@@ -54,7 +61,7 @@ export async function selectBranch(root: Archive, point: RestorePoint = {}, clus
   const generations = branches.flatMap(({ archive, extents }) =>
     extents.map((extent) => ({ ...describeGeneration(archive, extent), archive, first: extent.first })),
   )
-  const named = generations.filter(({ origin, clusterId }) => ['', origin?.id, clusterId].includes(cluster))
+  const named = generations.filter((each) => ['', each.origin?.id, each.clusterId, findForkId(each)].includes(cluster))
   if (cluster !== '' && named.length === 0)
     throw new Error(`${root.location} has no generation of cluster ${cluster}: see 'archive list'`)
   // A branch without a readable generation may be the one in use.
@@ -89,7 +96,11 @@ const selectionAdvice = 'Select a cluster or an origin with --cluster ID, or in 
 function chooseCurrent<G extends Backup & Writer & { readonly archive: Archive }>(all: readonly G[]): G | undefined {
   const owners = new Map(all.map((each) => [each.archive, each]))
   try {
-    return chooseBranch(all.filter((each) => isSameWriter(each, owners.get(each.archive) ?? each)))
+    const current = all.filter((each) => isSameWriter(each, owners.get(each.archive) ?? each))
+    const chosen = chooseBranch(current)
+    if (chosen === undefined) return undefined
+    const forks = [...owners.values()].filter((owner) => isSameWriter(chosen, owner))
+    return chooseFork(forks.map(({ archive }) => current.filter((each) => each.archive === archive)))
   } catch (error) {
     throw error instanceof AmbiguousBackups ? withAdvice(error) : error
   }

@@ -142,10 +142,10 @@ export class ChainWriter implements ChangeSink {
       return compressed
     })
     // `#position` may be a whole segment header.
-    const { clusterId, revision, lastRowDigest, proof, compactRevision, authVersion } = this.#position
+    const { clusterId, revision, lastRowDigest, proof, compactRevision, authVersion, logEnd } = this.#position
     const outages = this.#outages.takeOutages()
     const fields = {
-      ...{ clusterId, revision, lastRowDigest, proof, compactRevision, authVersion, sealed },
+      ...{ clusterId, revision, lastRowDigest, proof, compactRevision, authVersion, logEnd, sealed },
       ...{ timeMs: this.completeUntilMs, receivedMs: this.#receivedMs, confirmed: this.#outages.confirmed },
       clockOffsetMs: this.clock.offsetMs || undefined,
       outages: outages.length > 0 ? outages : undefined,

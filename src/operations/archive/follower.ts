@@ -5,6 +5,7 @@
  */
 import { hexId, keyToBytes } from '../../base/bytes.ts'
 import type { Client, ClientOptions } from '../../client/index.ts'
+import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { type Quota, QuotaLimits } from '../../generated/keelson/quota.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import { realClock } from '../../platform/io/clock.ts'
@@ -98,6 +99,19 @@ export class ChangeFollower implements Copy {
   }
 
   async checkHistory(source: RemoteMember, isNewConnection: boolean, signal: AbortSignal): Promise<void> {
+    await this.#compareHistory(source, isNewConnection, signal)
+    if (isNewConnection) await this.#recordLogEnd(source)
+  }
+
+  async #recordLogEnd(source: RemoteMember): Promise<void> {
+    const { origin, raftAppliedIndex: appliedIndex } = await source.outlastBacklog(() =>
+      source.call(MaintenanceService.methods.status, { withOrigin: true }),
+    )
+    const lastStart = origin?.starts.at(-1)
+    if (lastStart !== undefined) this.#report(undefined, { logEnd: { appliedIndex, lastStart } })
+  }
+
+  async #compareHistory(source: RemoteMember, isNewConnection: boolean, signal: AbortSignal): Promise<void> {
     const position = this.#position
     const { clusterId, revision, proof } = position
     if (hexId(source.clusterId) !== clusterId) {
@@ -188,7 +202,9 @@ export class ChangeFollower implements Copy {
   /** The writes of a fenced cluster's clients go to another cluster, so the archive lacks them, and its lag must grow. */
   async checkAlarms(source: RemoteMember): Promise<boolean> {
     const wasFenced = this.#isFenced
-    this.#isFenced = await isRemoteFenced(source)
+    // Each poll also advances the log's end, in the same round trip.
+    const [isFenced] = await Promise.all([isRemoteFenced(source), this.#position.logEnd && this.#recordLogEnd(source)])
+    this.#isFenced = isFenced
     if (this.#isFenced && !wasFenced) {
       this.#logger.error("a replica has fenced the cluster, so the archive lacks the new primary's writes", {
         advice: `set --endpoints to the new primary, and add --take-over ${this.#position.clusterId} or choose another --to`,

@@ -26,19 +26,22 @@ export interface ArchiveState {
 
 /**
  * Returns the branch to which the cluster's archiver writes. Changes nothing.
+ * @param needsNewBranch true if the cluster has contradicted the branch that the records select
  * @throws OtherCluster; Error if the store fails, or a newer release wrote the archive, or `recipients` would end its encryption
  */
 export async function findOwnBranch(
   root: Archive,
   cluster: Writer,
   options: TakeOver & { readonly recipients?: readonly string[] },
+  needsNewBranch = false,
 ): Promise<ArchiveState> {
   const states: ArchiveState[] = []
   for (const branch of await readBranches(root)) states.push(await readArchiveState(branch))
   const owners = states.flatMap((state) => (state.owner === undefined ? [] : [{ ...state.owner, state }]))
   const lastOwner = owners.at(-1)
   if (lastOwner === undefined) return defined(states[0], 'the root is a branch')
-  const place = placeArchiver(cluster, owners, options)
+  owners.sort((a, b) => a.timeMs - b.timeMs)
+  const place = needsNewBranch ? 'new branch' : placeArchiver(cluster, owners, options)
   if (place === 'rejected') throw otherClusterError(root, lastOwner.clusterId, cluster.clusterId)
   const { recipients } = place === 'new branch' ? lastOwner : place
   if (recipients !== undefined && (options.recipients ?? []).length === 0) {
@@ -59,7 +62,8 @@ async function readArchiveState({ archive, extents, damage: all, listing }: Bran
   const newest = extents.at(-1)
   const later = listing.generations.filter(({ id }) => id > (newest?.generation.id ?? 0))
   const owner =
-    (await findNewestHeader(archive, later)) ?? (newest && { ...newest.first, revision: newest.last.revision })
+    (await findNewestHeader(archive, later)) ??
+    (newest && { ...newest.first, revision: newest.last.revision, logEnd: newest.last.logEnd })
   return { archive, nextId: newestId + 1, owner, newest, damage }
 }
 

@@ -9,6 +9,7 @@ import { TestServer } from '../../testing/index.ts'
 import type { Archive } from './archive.ts'
 import { saveBase } from './base.ts'
 import { requestBase } from './base-request.ts'
+import { selectBranch } from './branches.ts'
 import { applyRetention, expireOtherBranches } from './retention.ts'
 import type { SegmentHeader } from './segment.ts'
 import { verifyArchive } from './verify.ts'
@@ -120,11 +121,24 @@ test("another cluster's branch expires only once it is named, and older than eve
 
 test('an archiver keeps the generation whose changes its cluster has lost, while later ones expire', async (t) => {
   const archive = await openArchive(testDirectory(t))
-  await addGeneration(archive, 1, { revision: 500, sealed: false })
+  await addGeneration(archive, 1, { revision: 500 })
   await using running = startArchiver(archive, server.endpoints, { retention: { generations: 1 } })
   await running.until('a base is saved', () => running.archiver.totals.baseSnapshots === 1)
   await requestBase(archive, 120_000, t.signal)
   await running.archiver.upkeep.deleteExpired(Date.now())
   const { extents, damage } = await verifyArchive(archive)
   assert.deepEqual([extents.map(({ generation }) => generation.id), damage], [[1, 3], []])
+})
+
+test('a starting archiver neither seals nor expires an open generation that its cluster contradicts', async (t) => {
+  const archive = await openArchive(testDirectory(t))
+  await addGeneration(archive, 1, { revision: 500, sealed: false })
+  for (const bases of [1, 0]) {
+    await using running = startArchiver(archive, server.endpoints, { retention: { generations: 1 } })
+    await running.until('it has a branch', () => ![0, 500].includes(running.archiver.revision))
+    await running.archiver.upkeep.deleteExpired(Date.now())
+    assert.equal(running.archiver.totals.baseSnapshots, bases)
+    assert.deepEqual((await archive.list()).generations, [{ id: 1, segments: [0] }])
+  }
+  assert.match((await selectBranch(archive)).location, /branch-/)
 })

@@ -2,7 +2,7 @@
 
 import { assert } from '../../base/assert.ts'
 import { parseLongDuration } from '../../base/human-time.ts'
-import { type ArchivedWriter, mayExpire, ownsGeneration, type TakeOver } from '../lineage/lineage.ts'
+import { type ArchivedWriter, mayExpire, type TakeOver } from '../lineage/lineage.ts'
 import type { Writer } from '../lineage/records.ts'
 import { type Archive, deletionMarkerName, type Listing, parseFileName } from './archive.ts'
 import { listBranches } from './branches.ts'
@@ -113,8 +113,9 @@ export async function applyRetention(
 }
 
 /**
- * Deletes the generations that the owner has in other branches, and those of the cluster that `--take-over` names, once its own
- * branch alone satisfies the retention. A branch that was written after the oldest point to keep may be in use, and stays whole.
+ * Deletes the generations that the cluster named by `--take-over` has in other branches, once the owner's branch alone satisfies the
+ * retention. A branch that was written after the oldest point to keep may be in use, and stays whole. The owner's own origin
+ * permits no deletion there, because a clone has the same.
  */
 export async function* expireOtherBranches(
   root: Archive,
@@ -132,7 +133,7 @@ export async function* expireOtherBranches(
   for (const archive of others) {
     const { extents, listing } = await readExtents(archive)
     if (extents.some(({ last }) => last.timeMs > oldestKept.first.timeMs)) continue
-    const owned = [...listWriters(extents)].filter(([, writer]) => ownsGeneration(owner.cluster, writer, owner))
+    const owned = [...listWriters(extents)].filter(([, writer]) => writer.clusterId === owner.takeOver)
     const files = listFiles(listing)
     const interrupted = files.filter(({ name, generation }) => name === deletionMarkerName(generation))
     const generations = [...interrupted.map(({ generation }) => generation), ...owned.map(([id]) => id)]
@@ -147,7 +148,10 @@ export async function* expireOtherBranches(
 function listWriters(extents: readonly GenerationExtent[]): Map<number, ArchivedWriter> {
   const abandoned = new Set(extents.flatMap(({ first }) => first.abandoned ?? []))
   return new Map(
-    extents.map(({ first }) => [first.generation, { ...first, isAbandoned: abandoned.has(first.history) }]),
+    extents.map(({ first, last }) => [
+      first.generation,
+      { ...first, logEnd: last.logEnd, isAbandoned: abandoned.has(first.history) },
+    ]),
   )
 }
 

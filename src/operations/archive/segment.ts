@@ -13,6 +13,7 @@ import { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import type { Origin } from '../../generated/keelson/origin.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import { isEncrypted } from '../backup/age-file.ts'
+import type { LogEnd } from '../lineage/records.ts'
 import { encryptWithLabel, readLabel } from './encryption.ts'
 
 export const formatVersion = 1
@@ -26,6 +27,8 @@ export interface Position {
   readonly lastRowDigest: string
   /** Missing in a base, and in archives of earlier releases. */
   readonly proof?: HistoryProof | undefined
+  /** Missing in a base, and if the cluster has no origin. */
+  readonly logEnd?: LogEnd | undefined
   readonly compactRevision: number
   /** Changes whenever users, roles or the enabled flag change. */
   readonly authVersion: string

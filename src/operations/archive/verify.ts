@@ -56,7 +56,9 @@ export async function verifyArchive(archive: Archive, signal?: AbortSignal): Pro
 async function isOtherHistory(archive: Archive, one: Generation, other: Generation): Promise<boolean> {
   const [a, b] = [await readHeader(archive, one, 0), await readHeader(archive, other, 0)]
   if (a instanceof ArchiveDamaged || b instanceof ArchiveDamaged) return false
-  return !ownsGeneration(b, { ...a, isAbandoned: b.abandoned?.includes(a.history) === true }, {})
+  const last = await readHeader(archive, one, one.segments.at(-1) ?? 0)
+  const logEnd = last instanceof ArchiveDamaged ? undefined : last.logEnd
+  return !ownsGeneration(b, { ...a, logEnd, isAbandoned: b.abandoned?.includes(a.history) === true }, {})
 }
 
 /** Names every damaged file of the generation, not only the first. */

@@ -142,3 +142,13 @@ test("another history's generations expire only once their cluster is named", ()
     assert.ok(mayExpire(cluster, other, { takeOverRestored: true, takeOver: other.clusterId }))
   }
 })
+
+test("a clone is told from its original by the end of a generation, if the generation's base precedes the fork", () => {
+  const original = { ...writer('P3', '1'), revision: 6, toMs: minuteMs, logEnd: { appliedIndex: 6, lastStart: start } }
+  const clone = writer('C9', '1')
+  assert.equal(placeArchiver(clone, [original], {}), 'new branch')
+  assert.equal(placeArchiver(writer('P3', '1'), [clone], {}), 'new branch')
+  assert.equal(placeArchiver(writer('P7', '1'), [original, clone], {}), original)
+  assert.ok(!mayExpire(clone, original, {}))
+  assert.throws(() => chooseLatest([original, clone], []), /not in one sequence/)
+})

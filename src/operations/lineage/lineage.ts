@@ -11,7 +11,7 @@
 import { assert, defined } from '../../base/assert.ts'
 import { describeOrigin } from '../../base/describe-origin.ts'
 import { formatTime } from '../../base/human-time.ts'
-import type { Origin, Predecessor } from '../../generated/keelson/origin.ts'
+import type { MemberStart, Origin, Predecessor } from '../../generated/keelson/origin.ts'
 import { type HistoryEnd, isKind, lacksStart, unbounded } from '../../state/cluster/origin.ts'
 import {
   groupByMembers,
@@ -27,7 +27,7 @@ import {
 } from './inference.ts'
 import type { Backup, Standing, UnreadableBackup, Writer } from './records.ts'
 
-type LogPosition = Pick<Writer, 'origin' | 'appliedIndex'>
+type LogPosition = Pick<Writer, 'origin' | 'appliedIndex' | 'logEnd'>
 
 /** Members that are upgraded without hearing from each other adopt one history under two IDs for a while. */
 function compareOrigins({ origin: one }: LogPosition, { origin: other }: LogPosition): 'same' | 'other' | 'unknown' {
@@ -46,8 +46,26 @@ function haveForked(one: LogPosition, other: LogPosition): boolean {
   const [earlier, later] = (one.appliedIndex ?? 0) <= (other.appliedIndex ?? 0) ? [one, other] : [other, one]
   const lastStart = earlier.origin?.starts.at(-1)
   if (compareOrigins(one, other) !== 'same' || lastStart === undefined || later.origin === undefined) return false
+  if (startedWithin(one, other) || startedWithin(other, one)) return true
   if (lacksStart(later.origin, lastStart)) return true
   return later.origin.starts.some(({ index }) => lastStart.index < index && index <= (earlier.appliedIndex ?? 0))
+}
+
+/** True if `one` has a start in a part of the log where the generation's archiver saw none, or saw another. */
+function startedWithin(one: LogPosition, { logEnd: end }: LogPosition): boolean {
+  if (end === undefined) return false
+  return [...(one.origin?.starts ?? []), ...(one.logEnd === undefined ? [] : [one.logEnd.lastStart])].some(
+    ({ index, nonce }) => end.lastStart.index <= index && index <= end.appliedIndex && nonce !== end.lastStart.nonce,
+  )
+}
+
+/** Tells the sides of a fork apart. It is shortened, because the whole nonce of the first start is the origin's ID. */
+export function findForkId(position: LogPosition): string | undefined {
+  return findLastStart(position)?.nonce.slice(0, 8)
+}
+
+function findLastStart({ origin, logEnd }: LogPosition): MemberStart | undefined {
+  return logEnd?.lastStart ?? origin?.starts.at(-1)
 }
 
 // Retention
@@ -144,6 +162,23 @@ export function chooseLatest<B extends Backup>(
 export function chooseBranch<B extends Backup>(generations: readonly B[]): B | undefined {
   const hasOutlived = (original: Timeline, copy: Timeline): boolean => original.toMs > copy.first.fromMs
   return chooseTimeline(buildTimelines(generations), archiverSlackMs, hasOutlived)?.furthest
+}
+
+/**
+ * Chooses among the branches of one cluster, each given by its generations. After a rollback, one branch follows the others. If
+ * they were written at the same time, one is a clone's, and no record says which.
+ * @throws AmbiguousBackups
+ */
+export function chooseFork<B extends Backup>(branches: readonly (readonly B[])[]): B {
+  const follows = (one: readonly B[], other: readonly B[]): boolean =>
+    one === other || one.every(({ fromMs }) => other.every(({ toMs }) => toMs < fromMs))
+  const chosen = branches.find((one) => branches.every((other) => follows(one, other)))?.at(-1)
+  if (chosen !== undefined) return chosen
+  const ends = branches.flatMap((each) => each.slice(-1))
+  throw new AmbiguousBackups(
+    'clusters on cloned disks have written several branches',
+    ends.map((each) => ({ ...each, name: `${each.name} with the ID ${findForkId(each) ?? each.clusterId}` })),
+  )
 }
 
 /** What a cluster records about the target that it is restored from, so that a later choice can pass over these backups. */
@@ -277,16 +312,32 @@ export function isSameWriter(one: Writer, other: Writer): boolean {
 /**
  * Decides where a starting archiver writes: after one of the `owners`, each of which wrote the newest generation of a branch,
  * or in a new branch. How long an owner has been silent does not matter.
+ * @param owners in the order of their bases
  */
 export function placeArchiver<W extends Writer>(
   cluster: Writer,
   owners: readonly W[],
   options: TakeOver,
 ): W | 'new branch' | 'rejected' {
-  const own = owners.find((owner) => isSameWriter(cluster, owner))
+  const own = owners.findLast((owner) => isSameWriter(cluster, owner) && !isForkOf(cluster, owner))
   const admitting = owners.filter((owner) => mayShareArchive(cluster, owner, options))
   const replaced = admitting.findLast((owner) => owner.clusterId === options.takeOver || hasStopped(cluster, owner))
   return own ?? replaced ?? (admitting.length > 0 ? 'new branch' : 'rejected')
+}
+
+/** True if a running cluster has the owner's origin, but not all of its log. The cluster's record must be current. */
+function isForkOf(cluster: Writer, owner: Writer): boolean {
+  const start = findLastStart(owner)
+  if (cluster.origin === undefined || start === undefined || compareOrigins(cluster, owner) !== 'same') return false
+  return lacksStart(cluster.origin, start) || haveForked(cluster, owner)
+}
+
+/**
+ * True if a starting archiver, whose cluster contradicts the generation that it has resumed, leaves that branch to its owner. The
+ * cluster's disks were rolled back or cloned. Without an origin, the archiver could not find its new branch again.
+ */
+export function mustLeaveBranch(cluster: Writer, owner: Writer, { takeOver }: TakeOver): boolean {
+  return cluster.origin !== undefined && isSameWriter(cluster, owner) && owner.clusterId !== takeOver
 }
 
 /** False if the location is probably a mistake, or the cluster has come back empty. */

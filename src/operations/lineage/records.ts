@@ -1,5 +1,5 @@
 /** The facts about backups from which `lineage.ts` decides. None of them needs a private key. */
-import type { Origin } from '../../generated/keelson/origin.ts'
+import type { MemberStart, Origin } from '../../generated/keelson/origin.ts'
 
 /** Where a snapshot stands in its cluster's history. */
 export interface Standing {
@@ -11,14 +11,21 @@ export interface Standing {
   readonly memberIds: readonly string[]
 }
 
+/** How far an archiver has seen its cluster's log. A generation's base cannot show a fork that came after it. */
+export interface LogEnd {
+  readonly appliedIndex: number
+  readonly lastStart: MemberStart
+}
+
 /** A snapshot, or a generation of an archive. A generation has the revision of its end, and otherwise its base's standing. */
 export interface Backup extends Standing {
   readonly name: string
   /** The times of its oldest and its newest state, by the clock of the machine that saved it. */
   readonly fromMs: number
   readonly toMs: number
-  /** Only an archive has it. */
+  /** Only an archive has these two. */
   readonly clusterId?: string
+  readonly logEnd?: LogEnd | undefined
 }
 
 export interface UnreadableBackup extends Pick<Backup, 'name' | 'fromMs' | 'toMs'> {
@@ -34,4 +41,5 @@ export interface Writer {
   readonly revision: number
   /** Absent in the generations of releases before 0.6. */
   readonly appliedIndex?: number
+  readonly logEnd?: LogEnd | undefined
 }

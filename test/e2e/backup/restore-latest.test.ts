@@ -1,6 +1,6 @@
 /** `--restore-from=latest` and the archiver's take-over, with the backups of real members that replace each other. */
 import assert from 'node:assert/strict'
-import { mkdir, readdir, truncate, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readdir, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3'
@@ -49,17 +49,19 @@ async function snapshot(...words: string[]): Promise<void> {
 let installations = 0
 
 /** Starts a cluster with IDs of its own, as the controller does. */
-async function install({ from = '', port = 0 } = {}) {
+async function install({ from = '', disk = '', port = 0 } = {}) {
   const dataDir = join(folder, `cluster-${++installations}`)
   const token = `--initial-cluster-token=${installations}`
   if (from !== '')
     await snapshot('restore', from, `--data-dir=${dataDir}`, token, `--bump-revision=${bump}`, '--mark-compacted')
+  if (disk !== '') await cp(disk, dataDir, { recursive: true, filter: (path) => !path.includes('/lock.') })
   const member = await KeelsonProcess.start({ dataDir, port, args: [token] })
   const endpoints = [member.endpoint]
   const client = new Client({ endpoints, dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
   return {
     endpoints,
     client,
+    dataDir,
     async put(count: number): Promise<void> {
       for (let i = 0; i < count; i++) await client.put('key', dataDir)
     },
@@ -212,7 +214,44 @@ test("a copy writes next to production's silent archiver, and is the latest only
   assert.deepEqual([(await openLatest(target))?.[0], await readRevision()], [3, 3])
   assert.equal((await putAndArchive(copy)).baseSnapshots, 0, 'the copy resumes its branch')
   await assert.rejects(openLatest(target), /The choices are .* started empty .*branch-.* was restored/)
+  const prune = ['archive', 'prune', archive.location, '--keep=1', '--dry-run']
+  assert.doesNotMatch(
+    (await runKeelsonctl(prune, { env: { ETCDCTL_CLUSTER: 'true' } })).stderr,
+    /--cluster is/,
+    "etcdctl's variable names no branch",
+  )
   const verified = await runKeelsonctl(['archive', 'verify', archive.location, '--write-out=json'])
   assert.equal(verified.status, 0, verified.stderr)
   assert.equal(await readRevision({}, JSON.parse(verified.stdout).generations[1].cluster_id), bump + 4)
 })
+
+for (const [when, puts] of [
+  ['is idle', 0],
+  ['has gone on', 5],
+] as const) {
+  test(`a clone of the disk does not stop the archiver of an original that ${when}`, {
+    skip: fullFormOnly,
+  }, async (t) => {
+    const target = testDirectory(t)
+    const archive = await openArchive(`${target}/k-archive`)
+    await using original = await install()
+    await using first = startArchiver(archive, original.endpoints)
+    await first.catchUp()
+    await using clone = await install({ disk: original.dataDir })
+    await original.put(puts)
+    await first.markTime()
+    await using second = startArchiver(archive, clone.endpoints)
+    await second.catchUp()
+    await clone.put(20)
+    await original.put(5)
+    await Promise.all([first.markTime(), second.markTime()])
+    await Promise.all([first.stop(), second.stop()])
+    assert.equal(first.archiver.totals.gaps, puts === 0 ? 1 : 0)
+    await assert.rejects(openLatest(target), /The choices are/)
+    const choices = await selectBranch(archive).then(() => '', String)
+    const revisions = []
+    for (const [, id] of choices.matchAll(/with the ID (\w+)/g))
+      revisions.push((await fingerprintArchive(await selectBranch(archive, {}, id), {})).revision)
+    assert.deepEqual(new Set(revisions), new Set([puts + 6, 21]))
+  })
+}

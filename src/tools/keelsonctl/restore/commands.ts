@@ -1,7 +1,7 @@
 /** The backup commands for Kubernetes. Their modules are imported lazily, because the Kubernetes client takes long to load. */
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { bool, text } from '../../../platform/command-line/flags.ts'
-import { pointFlags, readPointFlags } from '../archive/flags.ts'
+import { parseClusterId, parseFlag, pointFlags, readPointFlags } from '../archive/flags.ts'
 import { command } from '../shared/command.ts'
 import { identity } from '../shared/encryption-flags.ts'
 import { Interrupt } from '../shared/interrupt.ts'
@@ -76,6 +76,7 @@ waits for a restore that is in progress. Repeating a confirmed command changes n
 ${accessHelp}`,
   flags: {
     ...pointFlags,
+    cluster: text("ID of the archive's branch to use, if an error has listed several"),
     identity: releaseIdentity,
     'allow-stale-users': bool('restore a revision even if users or roles changed at an unknown point of its outage'),
     'dry-run': bool('decrypt and verify the backup, and check the free space, but change nothing'),
@@ -94,7 +95,9 @@ ${accessHelp}`,
     const point = flags['to-time'] === 'latest' ? {} : readPointFlags(flags, given)
     const allowsStaleUsers = flags['allow-stale-users']
     if (allowsStaleUsers && point.revision === undefined) throw badArguments('--allow-stale-users needs --to-revision')
-    const selection: Selection = name === undefined ? { point, allowsStaleUsers } : { name }
+    const cluster = given.has('cluster') ? parseFlag('cluster', flags.cluster, parseClusterId) : undefined
+    if (cluster !== undefined && count === args.length) throw badArguments('--cluster needs --to-time or --to-revision')
+    const selection: Selection = name === undefined ? { point, allowsStaleUsers, cluster } : { name }
     const { restoreInPlace } = await import('./restore.ts')
     await withSite(session, (site) => restoreInPlace(site, count === 0 ? undefined : selection, flags))
   },

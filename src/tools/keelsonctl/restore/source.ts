@@ -18,7 +18,11 @@ import { Runner } from './runner.ts'
 import type { MemberVolume, Site } from './site.ts'
 import { findArchiveTarget, findSnapshotTarget, listTargetArchive, listTargetSnapshots } from './targets.ts'
 
-type ArchiveSelection = { readonly point: RestorePoint; readonly allowsStaleUsers: boolean }
+type ArchiveSelection = {
+  readonly point: RestorePoint
+  readonly allowsStaleUsers: boolean
+  readonly cluster?: string | undefined
+}
 export type Selection = { readonly name: string } | ArchiveSelection
 
 export interface Source extends VerifiedSnapshot {
@@ -88,7 +92,7 @@ export class SourceOpener implements AsyncDisposable {
     return this.#verify(runner, [name, ...target.storeFlags], `the snapshot ${name}`, revisions)
   }
 
-  async #openArchive({ point: { timeMs, revision }, allowsStaleUsers }: ArchiveSelection): Promise<Source> {
+  async #openArchive({ point: { timeMs, revision }, allowsStaleUsers, cluster }: ArchiveSelection): Promise<Source> {
     const target = await findArchiveTarget(this.#site)
     if (target === undefined)
       throw badArguments(
@@ -107,7 +111,9 @@ export class SourceOpener implements AsyncDisposable {
     const clusterId = hexId((await readControllerState(this.#site)).record?.clusterId ?? 0n)
     // A copy of this cluster may write to another branch.
     const hasBranches = new Set(generations.map(({ location }) => location)).size > 1
-    if (hasBranches && generations.some((each) => each.cluster_id === clusterId)) flags.push(`--cluster=${clusterId}`)
+    if (cluster !== undefined) flags.push(`--cluster=${cluster}`)
+    else if (hasBranches && generations.some((each) => each.cluster_id === clusterId))
+      flags.push(`--cluster=${clusterId}`)
     const reached = await runner.json(reachedPoint, ['archive', 'restore', target.location, scratchFile, ...flags], {
       input: this.#identities,
     })
