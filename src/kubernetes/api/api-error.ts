@@ -6,12 +6,15 @@ export class ApiError extends Error {
   readonly detail: string
   /** Set if the response asks the client to retry later. */
   readonly retryAfterMs: number | undefined
+  /** The machine-readable reasons in the response's `details.causes`. */
+  readonly causes: readonly unknown[]
 
-  constructor(code: number, detail: string, retryAfterMs?: number) {
+  constructor(code: number, detail: string, retryAfterMs?: number, causes: readonly unknown[] = []) {
     super(`the API server responded with ${code}: ${detail}`)
     this.code = code
     this.detail = detail
     this.retryAfterMs = retryAfterMs
+    this.causes = causes
   }
 }
 
@@ -25,7 +28,8 @@ export interface ErrorResponse {
 const retryAfterMaxMs = 300_000
 
 export function toApiError(response: ErrorResponse, wallMs: number): ApiError {
-  return new ApiError(response.code, readDetail(response.body), retryAfterMs(response, wallMs))
+  const { detail, causes } = readStatus(response.body)
+  return new ApiError(response.code, detail, retryAfterMs(response, wallMs), causes)
 }
 
 /** The API server sends seconds; a proxy may send an HTTP date. */
@@ -36,12 +40,13 @@ function retryAfterMs({ code, retryAfter: value }: ErrorResponse, wallMs: number
 }
 
 /** The API server responds with a Status object, but a proxy in front of it may respond with anything. */
-function readDetail(body: string): string {
+function readStatus(body: string): Pick<ApiError, 'detail' | 'causes'> {
   const excerpt = body.slice(0, 200)
   try {
-    return (JSON.parse(body) as { message?: string } | null)?.message ?? excerpt
+    const status = JSON.parse(body) as { message?: string; details?: { causes?: { reason?: unknown }[] } } | null
+    return { detail: status?.message ?? excerpt, causes: status?.details?.causes?.map(({ reason }) => reason) ?? [] }
   } catch {
-    return excerpt
+    return { detail: excerpt, causes: [] }
   }
 }
 

@@ -23,6 +23,7 @@ import { HttpService } from '../controller/http-service.ts'
 import type { KubeSet } from '../controller/kube.ts'
 import { KubeClient } from '../controller/kube-client.ts'
 import { LifecycleSecretKeeper } from '../controller/lifecycle-secret-keeper.ts'
+import { outliveDeletedMembers } from './namespace-deletion.ts'
 import { peerTls } from './peer-tls.ts'
 
 /** The timeout of a status request to a pod. A reconcile pass waits for all of them. */
@@ -134,8 +135,12 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
     peerUrl: (ordinal, set) => formatPeerUrl(config, ordinal, set),
     onFatal,
   })
+  let isNamespaceDeleted = false
+  const onDeletion = (): void => {
+    isNamespaceDeleted = true
+  }
   const http = new HttpService({
-    shutdownIntent: (podName) => controller.shutdownIntent(podName),
+    shutdownIntent: async (podName) => (isNamespaceDeleted ? 'uninstall' : controller.shutdownIntent(podName)),
     isTerminating: (podName) =>
       kube.cached().pods.some(({ name, deletionMs }) => name === podName && deletionMs !== undefined),
     metricsText: render,
@@ -157,7 +162,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
   }).run(stopping.signal)
   return async (): Promise<void> => {
     stopping.abort()
-    await controller.stop()
+    await Promise.all([controller.stop(), outliveDeletedMembers({ kube, clock: realClock, logger, onDeletion })])
     await access.close()
     await kube.stop()
     await monitoring

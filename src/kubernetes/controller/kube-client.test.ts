@@ -309,3 +309,19 @@ test("an event's message is cut to 1,024 bytes, between characters", () => {
   assert.equal(truncateMessage('利'.repeat(342)), `${'利'.repeat(340)}...`)
   assert.equal(truncateMessage(`xx${'😀'.repeat(256)}`), `xx${'😀'.repeat(254)}...`)
 })
+
+test('only the cause NamespaceTerminating of a dry run counts as a deleted namespace', async (t) => {
+  const { kube, next } = await setUp(t)
+  const check = async (code: number, reason: string): Promise<boolean> => {
+    const result = kube.isNamespaceTerminating(t.signal)
+    const { query, response } = await next('POST configmaps')
+    assert.equal(query.get('dryRun'), 'All')
+    response
+      .writeHead(code, { 'content-type': 'application/json' })
+      .end(JSON.stringify({ details: { causes: [{ reason }] } }))
+    return result
+  }
+  assert.equal(await check(403, 'NamespaceTerminating'), true)
+  assert.equal(await check(409, ''), false)
+  await assert.rejects(check(403, 'Other'), /403/)
+})

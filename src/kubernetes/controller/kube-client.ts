@@ -14,7 +14,7 @@ import { defined } from '../../base/assert.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { ignoreStatus, succeedsUnlessConflict } from '../api/api-error.ts'
+import { ApiError, ignoreStatus, succeedsUnlessConflict } from '../api/api-error.ts'
 import { ApiConnection, type ApiConnectionOptions } from './api-connection.ts'
 import { EventQueue } from './event-queue.ts'
 import { Informer } from './informer.ts'
@@ -125,6 +125,18 @@ export class KubeClient implements Kube, KubeBackups, KubeDeclarations, KubeSecr
   async readSet(): Promise<KubeSet | undefined> {
     const set = await ignoreStatus([404], this.#api.call<V1StatefulSet>('readSet', { name: this.#name }))
     return set && toKubeSet(set)
+  }
+
+  /** Reading the namespace would need a further permission, but a terminating namespace also rejects the dry run of a creation. */
+  async isNamespaceTerminating(signal: AbortSignal): Promise<boolean> {
+    const body = { metadata: { name: `${this.#name}${membershipSuffix}` } }
+    try {
+      await succeedsUnlessConflict(this.#api.call('createMembership', { body, dryRun: 'All', signal }))
+      return false
+    } catch (error) {
+      if (error instanceof ApiError && error.causes.includes('NamespaceTerminating')) return true
+      throw error
+    }
   }
 
   async readMembership(): Promise<MembershipConfigMap | undefined> {

@@ -89,7 +89,7 @@ export class Release {
   async deleteNamespace(): Promise<void> {
     await this.helm('uninstall', 'keelson', '--ignore-not-found', '--no-hooks')
     await this.kubectl('delete', 'pods', '--all', '--grace-period=1')
-    await run('kubectl', 'delete', 'namespace', this.namespace)
+    await run('kubectl', 'delete', 'namespace', '--ignore-not-found', this.namespace)
   }
 
   /** The pods, the events and the end of each pod's log. */
