@@ -34,8 +34,8 @@ export async function hangDisk(release: Release, pod: V1Pod): Promise<Heal> {
 export async function dropPackets(...directions: readonly [from: V1Pod[], to: V1Pod[]][]): Promise<Heal> {
   const change = async (action: string): Promise<void> => {
     for (const [from, to] of directions) {
-      const rule = [`--source=${from.map(addressOf)}`, `--destination=${to.map(addressOf)}`, '--jump=DROP']
-      await run('iptables', '--table=raw', action, 'PREROUTING', ...rule)
+      const rule = ['--source', `${from.map(addressOf)}`, '--destination', `${to.map(addressOf)}`, '--jump', 'DROP']
+      await run('iptables', '--table', 'raw', action, 'PREROUTING', ...rule)
     }
   }
   await change('--insert')

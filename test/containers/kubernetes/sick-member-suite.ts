@@ -5,6 +5,7 @@ import type { V1Pod } from '@kubernetes/client-node'
 import type { Client } from '../../../src/client/index.ts'
 import { eventually } from '../../support/eventually.ts'
 import type { LoggedProcess } from '../../support/logged-process.ts'
+import { SteadyWrites } from '../../support/steady-writes.ts'
 import { run, shell, startShell, untilPasses } from '../kit/commands.ts'
 import { addressOf, dropPackets, type Heal, hangDisk, prepareDiskFaults } from '../kit/pod-faults.ts'
 import { connect, type Release, releaseTest, smallValues } from '../kit/release.ts'
@@ -90,6 +91,8 @@ async function assertUnnoticed(fault: Fault, roles: Roles, key: string): Promise
   await direct.put(`${key}/kept`, 'yes', { leaseId: lease.id })
   await using _renewals = await openOn(sick, () => startEtcdctl(endpoint, `lease keep-alive ${lease.id.toString(16)}`))
 
+  // A hung disk affects a member only once the cluster has a write for it. These writes may fail before the detection.
+  await using _load = new SteadyWrites({ writers: 1, gapMs: writeGapMs, write: () => direct.put('load', '') })
   const heal = await fault.start(roles)
   try {
     const startMs = performance.now()
