@@ -36,6 +36,8 @@ const cases: Record<string, readonly [phases: readonly Phase[], changes: string]
   'a member without a leader is cut off if a peer serves': [[[9, peers('silent', 'serves')]], 'cutOff 3'],
   'a member that hears nothing is isolated': [[[9, alone]], 'isolated 3'],
   'lasting heartbeats of a leader that cannot be reached are evidence': [[[9, { ...alone, ...hearsLeader }]], 'isolated 3, cutOff 3'],
+  'that evidence outlasts the stream until a Service has dropped the member': [[[5, { ...alone, ...hearsLeader }], [30, alone]], 'isolated 3, cutOff 3, isolated 25'],
+  'that evidence does not count for the next outage': [[[5, { ...alone, ...hearsLeader }], [1, well], [5, alone]], 'isolated 3, cutOff 3, recovering 5, available 6, isolated 9'],
   'the last heartbeats of a leader without a quorum are no evidence': [[[2.5, { ...alone, ...hearsLeader }], [9, { ...alone, leader: 2n }]], 'isolated 3'],
   'a leader that responds but cannot commit is no evidence': [[[9, { ...peers('responds', 'responds'), ...hearsLeader }]], ''],
   'a long election changes nothing, although a peer is the first to serve': [[[9, peers('silent', 'responds')], [0.8, peers('silent', 'serves')], [1, well]], ''],

@@ -29,6 +29,8 @@ const timeouts = {
   evidenceAfterIsolation: 4,
   /** For how long this member must have had a quorum without a peer. The links of one fault fail closer together. */
   absence: 5,
+  /** For how long heartbeats remain evidence. The leader closes an unanswered stream before a Service drops this member. */
+  heartbeatEvidence: 20,
 }
 /** A shorter election timeout does not make connections or the clients' retries any faster. */
 const electionTimeoutMsMin = 1_000
@@ -83,6 +85,8 @@ export class AvailabilityDetector {
   #peerServesSinceMs: number | undefined
   /** The unbroken series of heartbeats since `#unconfirmedSinceMs`. */
   #heartbeats: { readonly firstMs: number; lastMs: number } | undefined
+  /** The last heartbeat that showed a leader with a quorum of others, since `#unconfirmedSinceMs`. */
+  #evidentLeaderMs: number | undefined
   /** The first read index after a partition. Requests would wait until it is applied. */
   #catchUpIndex: number | undefined
   /** For each disconnected voter, when the first read index arrived without it. */
@@ -123,6 +127,7 @@ export class AvailabilityDetector {
       this.#confirmedMs = nowMs
       this.#probedMs = nowMs
       this.#unconfirmedSinceMs = undefined
+      this.#evidentLeaderMs = undefined
     }
     const isPartitioned = this.#availability === 'cutOff' || this.#availability === 'isolated'
     this.#catchUpIndex = isPartitioned ? (this.#catchUpIndex ?? readIndex) : undefined
@@ -144,9 +149,14 @@ export class AvailabilityDetector {
     const silent = peers.filter(({ status }) => status === 'asked' || status === 'silent').map(({ id }) => id)
     // A member that only receives cannot ask. But a leader that keeps leading without it has a quorum of others.
     const { firstMs, lastMs } = this.#heartbeats ?? {}
-    if (leader !== undefined && silent.includes(leader) && this.#hasLasted(firstMs, 'cutOff', lastMs)) return 'cutOff'
+    if (leader !== undefined && silent.includes(leader) && this.#hasLasted(firstMs, 'cutOff', lastMs)) {
+      this.#evidentLeaderMs = lastMs
+      return 'cutOff'
+    }
     const mayRun = silent.filter((id) => !this.#hasLasted(this.#absentSinceMs.get(id), 'absence', this.#confirmedMs))
-    return this.#options.isQuorum(mayRun) ? 'isolated' : undefined
+    if (!this.#options.isQuorum(mayRun)) return undefined
+    const evidenceMs = this.#evidentLeaderMs
+    return evidenceMs === undefined || this.#hasLasted(evidenceMs, 'heartbeatEvidence') ? 'isolated' : 'cutOff'
   }
 
   #countOutage(): void {
