@@ -233,6 +233,8 @@ export function createServices(parts: MemberParts) {
       isLeader: () => leadership.isLeader,
       hasDiskFailed: () => condition.is('diskFailed'),
       stepDown: () => leadership.stepDown({ minIndex: consensus.status().commit }),
+      hasUncommittedEntries: () => consensus.status().lastIndex > consensus.status().commit,
+      propose: (request, finish) => consensus.propose(request, finish),
     }),
     maintenance: new Maintenance(
       { config, memberId, clock, machine, consensus, regions, condition },

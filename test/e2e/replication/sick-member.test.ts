@@ -128,6 +128,21 @@ for (const [name, { role, inject, condition, args = [], hasOldPeers, isShort }] 
   })
 }
 
+for (const role of ['leader', 'follower']) {
+  test(`an idle ${role} finds its hung disk before a client writes`, { skip: fullFormOnly }, async () => {
+    await using cluster = await startCluster({ nodeArgs: ['--import', faultInjector] })
+    await cluster.waitForClusterVersion()
+    const sick = role === 'leader' ? await cluster.leader() : ((await cluster.followers())[0] ?? assert.fail())
+    const { raftIndex } = await sick.status()
+    await sick.running.tell({ diskHangs: true })
+    await sick.running.waitForLine(({ msg }) => msg.includes('stalled: sending its clients'))
+    const leader = await cluster.leader(cluster.members.filter((member) => member !== sick))
+    const after = await leader.status()
+    assert.ok(after.raftIndex > raftIndex)
+    assert.equal(after.header?.revision, 1)
+  })
+}
+
 async function succeed(endpoints: string, command: readonly string[]): Promise<void> {
   const { status, stderr } = await etcdctl(endpoints, [...flags, ...command])
   assert.equal(status, 0, `${command.join(' ')}: ${stderr}`)

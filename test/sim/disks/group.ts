@@ -110,6 +110,9 @@ export class SimMember {
     })
     this.#stalled = new DiskStallHandler({
       hasDiskFailed: () => false,
+      // This simulation's clients keep writing, so it needs no entry to test the disks.
+      hasUncommittedEntries: () => true,
+      propose: () => {},
       heartbeatIntervalMs,
       disk: this.consensus.disk,
       logger: silentLogger,

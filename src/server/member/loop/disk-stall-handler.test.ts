@@ -18,6 +18,8 @@ function leader() {
     heartbeatIntervalMs,
     isLeader: () => true,
     hasDiskFailed: () => false,
+    hasUncommittedEntries: () => true,
+    propose: () => assert.fail('the cluster is not idle'),
     stepDown: async () => void tries++,
   })
   const tick = async (): Promise<void> => {
@@ -76,6 +78,8 @@ test('a failed write is not logged as a disk that does not respond', (t) => {
       heartbeatIntervalMs,
       isLeader: () => false,
       hasDiskFailed: () => hasFailed,
+      hasUncommittedEntries: () => true,
+      propose: () => assert.fail('the cluster is not idle'),
       stepDown: async () => undefined,
     }).tick()
     return warn.mock.callCount()

@@ -6,7 +6,9 @@
  * If all disks stall in turn, leadership must not circulate forever. The delay before a transfer therefore doubles each
  * time, and resets after ten minutes without a transfer.
  */
+import { AlarmAction, AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import type { Consensus } from './consensus.ts'
 import type { DiskStallDetector } from './disk-stall-detector.ts'
 
 export interface DiskStallHandlerOptions {
@@ -23,6 +25,8 @@ export interface DiskStallHandlerOptions {
    * Transfers leadership to a member that has all committed entries. Resolves on success or failure, and never rejects.
    */
   readonly stepDown: () => Promise<void>
+  readonly hasUncommittedEntries: () => boolean
+  readonly propose: Consensus['propose']
 }
 
 /** Maximum backoff, as a multiple of the stall threshold. */
@@ -45,7 +49,7 @@ export class DiskStallHandler {
   /** Called after each tick of `disk`. */
   tick(): void {
     const { disk, isLeader, heartbeatIntervalMs } = this.#options
-    this.#logStallChange()
+    this.#onStallChange()
     if (disk.heldTicks < this.#heldTicksAtAttempt) this.#heldTicksAtAttempt = 0
     if (++this.#ticksSinceAttempt * heartbeatIntervalMs >= backoffResetMs) this.#backoffFactor = 1
     if (!isLeader() || this.#transferring) return
@@ -62,7 +66,7 @@ export class DiskStallHandler {
     this.#transferring = false
   }
 
-  #logStallChange(): void {
+  #onStallChange(): void {
     const { disk, logger, heartbeatIntervalMs, hasDiskFailed } = this.#options
     if (disk.isStalled === this.#wasStalled || hasDiskFailed()) return
     this.#wasStalled = disk.isStalled
@@ -71,6 +75,16 @@ export class DiskStallHandler {
       logger.warn('the disk is not responding: this member should not be leader until it recovers', {
         'silent-for': silent,
       })
+      this.#testOtherDisks()
     } else logger.info('the disk is responding again')
+  }
+
+  /** Only a commit shows that the other disks work, and an idle cluster has none. Listing the alarms changes nothing. */
+  #testOtherDisks(): void {
+    const { disk, logger, hasUncommittedEntries, propose } = this.#options
+    if (disk.heldTicks > 0 || hasUncommittedEntries()) return
+    propose({ case: 'alarm', value: { action: AlarmAction.GET, memberId: 0n, alarm: AlarmType.NONE } }, (error) => {
+      if (error !== undefined) logger.debug('the entry that tests the other disks was not applied here', { error })
+    })
   }
 }
