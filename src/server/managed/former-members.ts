@@ -7,7 +7,7 @@
 import { join } from 'node:path'
 import { assert } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
-import type { Files } from '../../platform/io/files.ts'
+import { type Files, isResourceShortage } from '../../platform/io/files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { dataNames, memberDirectory, stateDirectories, walDirectory } from '../member/data-files.ts'
 import { holdsOtherHistory, listKeptData } from '../member/kept-data.ts'
@@ -25,10 +25,10 @@ export class FormerMembers {
     this.#logger = logger
   }
 
-  /** True if `member` holds a state or a log. */
+  /** True if `member` holds a state or a log, even an unreadable one. */
   async hasMemberData(): Promise<boolean> {
     for (const path of [...Object.values(stateDirectories(this.#member)), walDirectory(this.#member)]) {
-      if ((await this.#files.stat(path))?.isDirectory && (await this.#files.list(path)).length > 0) return true
+      if ((await this.#files.stat(path))?.isDirectory && (await this.#mayHaveEntries(path))) return true
     }
     return holdsOtherHistory(this.#files, this.#member)
   }
@@ -68,6 +68,16 @@ export class FormerMembers {
       const [path, id] = [join(this.#dataDir, name), BigInt(`0x${hex}`)]
       const isObsolete = isRemovedByQuorum(id) && !(await holdsOtherHistory(this.#files, path))
       await (isObsolete ? this.#delete(path) : this.#keep(path, id))
+    }
+  }
+
+  async #mayHaveEntries(directory: string): Promise<boolean> {
+    try {
+      return (await this.#files.list(directory)).length > 0
+    } catch (error) {
+      if (isResourceShortage(error)) throw error
+      this.#logger.warn('cannot list a directory; assuming that it holds data', { directory, error })
+      return true
     }
   }
 

@@ -14,12 +14,12 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import { silentLogger } from '../../platform/telemetry/log.ts'
 import { ManagedPod } from './managed-pod.ts'
 import { hasQuorumElsewhere } from './replacement.ts'
-import { newVolumeRecord } from './volume-record.ts'
+import { newVolumeRecord, writeVolumeRecord } from './volume-record.ts'
 
 const readError = Object.assign(new Error('EIO'), { code: 'EIO', syscall: 'read' })
 
-/** Starts the pod of a cluster's only member. Its log is unreadable until `resume`. */
-async function startUnreadablePod() {
+/** Starts the pod of a cluster's only member. Its log is unreadable until `resume`. A replaced log cannot be listed either. */
+async function startUnreadablePod({ isReplaced = false } = {}) {
   const directory = await temporaryDirectory()
   const [port] = await freePorts(1)
   const url = `http://127.0.0.1:${port}`
@@ -34,6 +34,13 @@ async function startUnreadablePod() {
   } as const
   await (await openHost({ config })).stop()
 
+  const record = newVolumeRecord(realEntropy, 'a')
+  await writeVolumeRecord(realFiles, directory.path, record)
+  const list: Files['list'] = async (path) => {
+    const names = await realFiles.list(path)
+    if (isReplaced && path.endsWith('/member/wal')) throw readError
+    return names
+  }
   let isFailing = true
   const readFile: Files['readFile'] = (path) =>
     isFailing && path.includes('/wal/') ? Promise.reject(readError) : realFiles.readFile(path)
@@ -46,8 +53,8 @@ async function startUnreadablePod() {
     leaveTimeoutMs: 0,
     peers: [],
     restoreFrom: '',
-    replacedIds: [],
-    host: hostOptions({ config: { ...config, managed: true }, files: { ...realFiles, readFile }, signal: stop.signal }),
+    replacedIds: isReplaced ? [record.volumeId] : [],
+    host: hostOptions({ config: { ...config, managed: true }, files: { ...realFiles, readFile, list }, signal: stop.signal }),
     signal: stop.signal,
     onRestart: assert.fail,
     onMissedShutdownSignal: assert.fail,
@@ -58,6 +65,7 @@ async function startUnreadablePod() {
   const lifecycle = new LifecycleClient({ client, signing, timeoutMs: 30_000 })
   return {
     url,
+    dataDir: directory.path,
     lifecycle,
     status: () => eventually('the pod responds', () => lifecycle.status(url)),
     resume: async () => {
@@ -84,6 +92,12 @@ test('a pod with an unreadable log responds to the controller, and then resumes 
   assert.match(damage, /EIO/)
   await pod.resume()
   assert.equal((await pod.status()).phase, SlotPhase.RUNNING)
+})
+
+test('a replaced volume is set aside although its log cannot be listed', async () => {
+  await using pod = await startUnreadablePod({ isReplaced: true })
+  assert.equal((await pod.status()).phase, SlotPhase.AWAITING_ADMISSION)
+  assert.notDeepEqual(await realFiles.list(`${pod.dataDir}/kept-0.1/wal`), [])
 })
 
 test('only a peer that serves a linearizable read proves a quorum', async () => {

@@ -28,6 +28,7 @@ import { Termination, type TerminationOptions } from './termination.ts'
 import {
   type Admission,
   assertSafeWrite,
+  dependsOnLog,
   type FirstStart,
   type Outcome,
   planOpened,
@@ -124,8 +125,7 @@ export class ManagedPod {
       this.#volume = await this.#readVolumeRecord(directory)
       await this.#staged.refresh()
       for (let outcome = lastOutcome; ; ) {
-        // What an interrupted first start has left is no log, and may not be readable.
-        const hasLog = !this.#record.beginning && (await Wal.exists(files, directory.wal))
+        const hasLog = dependsOnLog(this.#record, this.#options.replacedIds, outcome) && (await Wal.exists(files, directory.wal))
         const facts = { record: this.#record, hasLog, hasData: hasLog || (await this.#formerMembers.hasMemberData()) }
         const { writes, next } = planVolume(facts, this.#options.replacedIds, outcome)
         for (const write of writes) await this.#write(write)

@@ -81,6 +81,11 @@ export interface VolumePlan {
     | { readonly kind: 'open'; readonly firstStart: FirstStart | undefined }
 }
 
+/** False if `planVolume` ignores `hasLog`. An unreadable log directory must not block such a plan. */
+export function dependsOnLog(record: VolumeRecord, replacedIds: readonly string[], outcome?: Outcome): boolean {
+  return !record.beginning && !isReplaced(replacedIds, record) && outcome === undefined
+}
+
 /** @param replacedIds see `isReplaced` */
 export function planVolume(facts: VolumeFacts, replacedIds: readonly string[], outcome?: Outcome): VolumePlan {
   const { record, hasLog } = facts
