@@ -11,8 +11,10 @@ import { errorCode } from '../io/files.ts'
 export interface StartStatus {
   /** For `systemctl status`. */
   readonly text: string
-  /** True if the start depends on others. I/O, such as for a metrics scrape, is no progress then. */
+  /** True if the start depends on others. Only bulk I/O is progress then, such as saving a snapshot without a quorum. */
   readonly isWaiting: boolean
+  /** True during a transfer that fails by itself if it stalls. It is progress at any speed. */
+  readonly isReceiving?: boolean
   /** The applied index, or 0 if there is none yet. */
   readonly position: number
 }
@@ -25,11 +27,15 @@ export interface StartSample extends StartStatus {
 export const sampleIntervalMs = 3000
 /** More than heartbeats, retries and their log lines cause in one interval. */
 const workBytesMin = 64 << 10
+/** More than metrics scrapes cause in one interval. */
+const bulkBytesMin = 1 << 20
 
 export function hasProgressed(before: StartSample, after: StartSample): boolean {
   if (before.position > 0 && after.position > before.position) return true
-  if (after.isWaiting) return false
-  return after.ioBytes === undefined || after.ioBytes - (before.ioBytes ?? 0) >= workBytesMin
+  if (after.isReceiving) return true
+  if (after.ioBytes === undefined) return !after.isWaiting
+  const bytes = after.ioBytes - (before.ioBytes ?? 0)
+  return after.isWaiting ? before.isWaiting && bytes >= bulkBytesMin : bytes >= workBytesMin
 }
 
 /** The bytes that this process and its finished children have read and written. See proc_pid_io(5). */
