@@ -116,7 +116,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // The member names the directory of the self-signed certificates.
   'server/tls-policy': [config, member, peer, rpc, io, tls, telemetry],
   // The member names the files that show whether a volume holds data.
-  'server/image': [config, member, io, podConventions, telemetry],
+  'server/image': [config, member, etcdFiles, io, podConventions, telemetry],
   // The server's composition root.
   'server/app': [
     // The initial authentication recognizes a restored cluster by its revision.

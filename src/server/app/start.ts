@@ -1,4 +1,7 @@
 import type { RequestListener } from 'node:http'
+import { join } from 'node:path'
+import { replaceFile } from '../../platform/io/replace-file.ts'
+import { memberDirectory, memberNames } from '../member/data-files.ts'
 import { hexId } from '../../base/bytes.ts'
 import { readSecret } from '../../platform/process/secret.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -94,6 +97,7 @@ export async function start(startOptions: StartOptions): Promise<void> {
   await rejectEtcdVolume(options.files, { ...config, advertisePeerUrls: urlStrings(config.advertisePeerUrls) })
   const host = await openHost(startOptions, context, options)
   startOptions.onOpened?.(host)
+  if (config.usesBitnamiAddress) await recordListenAddress(options)
   checkFollowFlag(host, config, logger)
   const { membership } = host.member.machine
   if (!membership.hasOnlyIds) warnOfOtherMembers(config, membership.members(), logger)
@@ -209,6 +213,12 @@ async function awaitAdmission(startOptions: StartOptions, options: HostOptions, 
   const host = await managed.openMember(quarantine)
   onAdmitted?.(managed)
   return host
+}
+
+/** Without this record, the image's next start would take the data for that of release 0.5, and listen only on localhost. */
+async function recordListenAddress({ files, config }: HostOptions): Promise<void> {
+  const path = join(memberDirectory(config.dataDir), memberNames.listenRecord)
+  if ((await files.stat(path)) === undefined) await replaceFile(files, path, 'See docs/reference/image.md\n')
 }
 
 /** The running member logs and repairs damage, so damage must not fail its start. */

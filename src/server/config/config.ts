@@ -128,6 +128,8 @@ export interface Config {
   readonly initialRootPasswordFile: string
   /** The image's `ETCD_ROOT_PASSWORD`. The file takes precedence. */
   readonly initialRootPassword?: string
+  /** True if the image has chosen Bitnami's default for `listenClientUrls`. */
+  readonly usesBitnamiAddress?: boolean
   readonly restoreFrom: string
   /** Where to search if `restoreFrom` is `latest`. If both are empty, `restoreFrom` is a name. */
   readonly restoreSnapshots: string

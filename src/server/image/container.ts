@@ -1,10 +1,11 @@
 /** What the image's conventions need to know about the container's files. */
-import { existsSync, readdirSync, statSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { isLockName } from '../../platform/io/directory-lock.ts'
 import { errorCode } from '../../platform/io/files.ts'
 import { mountTablePath, parseMounts } from '../../platform/io/mounts.ts'
 import { readIfExists } from '../../platform/io/text-file.ts'
+import { isEtcdLogHead, logHeadBytes } from '../../storage/etcd-files/etcd-wal.ts'
 import { dataNames, memberDirectory } from '../member/data-files.ts'
 
 /** `data` is etcd's or Keelson's. An `unreadable` directory may hold data too. */
@@ -17,12 +18,14 @@ export interface Container {
   /** Also true if a directory on the path denies access. */
   mayExist(path: string): boolean
   inspect(dataDir: string): DirectoryContent
+  /** True if the directory has a log of etcd's, which an import would have moved aside. */
+  awaitsImport(walDir: string): boolean
 }
 
 export function currentContainer(): Container {
   const mountPoints = parseMounts(readIfExists(mountTablePath) ?? '').map(({ mountPoint }) => mountPoint)
   const volumes = mountPoints.filter((path) => !/^\/($|(dev|proc|sys)(\/|$))/.test(path))
-  return { workingDirectory: process.cwd(), volumes, mayExist, inspect }
+  return { workingDirectory: process.cwd(), volumes, mayExist, inspect, awaitsImport }
 }
 
 function mayExist(path: string): boolean {
@@ -41,5 +44,24 @@ function inspect(dataDir: string): DirectoryContent {
   } catch (error) {
     // The member reports the error if it uses this directory.
     return errorCode(error) === 'ENOENT' || errorCode(error) === 'ENOTDIR' ? 'none' : 'unreadable'
+  }
+}
+
+function awaitsImport(walDir: string): boolean {
+  try {
+    return readdirSync(walDir).some((name) => name.endsWith('.wal') && isEtcdLogHead(readHead(join(walDir, name))))
+  } catch (error) {
+    if (errorCode(error) === undefined) throw error
+    // The member reports the error when it reads its log.
+    return false
+  }
+}
+
+function readHead(path: string): Buffer {
+  const [fd, head] = [openSync(path, 'r'), Buffer.alloc(logHeadBytes)]
+  try {
+    return head.subarray(0, readSync(fd, head))
+  } finally {
+    closeSync(fd)
   }
 }

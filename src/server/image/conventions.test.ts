@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, rmdirSync } from 'node:fs'
+import { mkdirSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
@@ -27,6 +27,7 @@ function parse({ args = [], env = {}, volumes = [], content = {}, files = {} }: 
     volumes: ['/var/lib/keelson', ...volumes],
     mayExist: (path) => path in files,
     inspect: (path) => content[path] ?? 'none',
+    awaitsImport: (path) => `${path}/etcd.wal` in files,
   })
   const result = parseCommandLine(args, env, (path) => files[path] ?? assert.fail('no such file'), conventions)
   return { config: result.kind === 'run' ? result.config : undefined, log: JSON.stringify(result.log) }
@@ -95,10 +96,33 @@ test("only a definition for Bitnami's image listens on every address by default"
   assert.equal(hostOf({ volumes: ['/bitnami'] }), 'localhost')
 })
 
+test('an upgrade does not expose a store that has listened only on localhost', () => {
+  const hostOf = (definition: Definition) => parse(definition).config?.listenClientUrls[0]?.host
+  for (const env of [open, { ETCD_ROOT_PASSWORD: 'example' }]) {
+    const upgraded = { env, content: { [own]: 'data' } } as const
+    assert.equal(hostOf(upgraded), 'localhost')
+    assert.equal(parse(upgraded).config?.usesBitnamiAddress, false)
+    assert.match(parse(upgraded).log, /set ETCD_LISTEN_CLIENT_URLS=/)
+    assert.equal(hostOf({ ...upgraded, env: { ...env, ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379' } }), '0.0.0.0')
+    for (const name of ['wal/etcd.wal', 'listens-on-all-addresses'])
+      assert.equal(hostOf({ ...upgraded, files: { [`${own}/member/${name}`]: '' } }), '0.0.0.0')
+    assert.equal(hostOf({ env, content: { [bitnami]: 'data' } }), '0.0.0.0')
+  }
+})
+
 test("Bitnami's variables are applied or explained, and the password is never shown", () => {
   const env = { ETCD_ROOT_PASSWORD_FILE: '/pw', ETCD_NAME: 'a', ETCD_CFG_NAME: 'b', ETCD_DISASTER_RECOVERY: 'yes' }
   const { config, log } = parse({ env, files: { '/pw': 'hunter2\r\n' } })
   assert.deepEqual([config?.initialRootPassword, config?.name], ['hunter2', 'b'])
   assert.match(log, /ETCD_DISASTER_RECOVERY has no effect/)
   assert.doesNotMatch(log + JSON.stringify(config?.effective), /hunter2|unrecognized/)
+})
+
+test("only etcd's log awaits an import", (t) => {
+  const wal = testDirectory(t)
+  const { awaitsImport } = currentContainer()
+  writeFileSync(join(wal, '0.wal'), 'the log of another program')
+  assert.deepEqual([awaitsImport(wal), awaitsImport(join(wal, 'missing'))], [false, false])
+  writeFileSync(join(wal, '0.wal'), Buffer.from('04000000000000840804100000000000', 'hex'))
+  assert.equal(awaitsImport(wal), true)
 })

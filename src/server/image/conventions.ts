@@ -2,7 +2,7 @@
  * Runs a container that was defined for etcd's image or Bitnami's. The definition either works, or the member exits and names
  * the edit. It never serves an empty or an open store instead.
  */
-import { isAbsolute, resolve } from 'node:path'
+import { isAbsolute, join, resolve } from 'node:path'
 import { quoteShellWord } from '../../base/shell-word.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import type { Conventions, Settings } from '../config/command-line.ts'
@@ -10,6 +10,7 @@ import { defaultInitialCluster, resolveDataDir } from '../config/config.ts'
 import { startupConfigError } from '../config/config-error.ts'
 import { type Environment, variableSuffix } from '../config/environment.ts'
 import { flags } from '../config/flags.ts'
+import { memberDirectory, memberNames, walDirectory } from '../member/data-files.ts'
 import { type BitnamiVariables, bitnamiConfigFile, readBitnamiVariables } from './bitnami.ts'
 import { type Container, currentContainer } from './container.ts'
 import { bitnamiDataDir, locateData } from './locate-data.ts'
@@ -27,11 +28,17 @@ export function imageConventions(container: Container = currentContainer()): Con
         // The chart states every setting, and its controller owns the users.
         if (settings.values().membership === 'managed') return {}
         requireAccessChoice(settings, bitnami)
-        applyBitnamiDefaults(settings, bitnami, configFile)
+        if (configFile === bitnamiConfigFile) completeConfigFile(settings, bitnami)
         const dataDir = chooseDataDir(settings, container, log)
-        rejectAbandonedData(dataDir, givenFlags, env, container)
+        const earlier = findEarlierDataDir(givenFlags, env, container)
+        rejectAbandonedData(dataDir, earlier, container)
         if (container.inspect(dataDir) === 'none') checkEmptyStart(dataDir, settings, bitnami, container)
-        return { initialRootPassword: bitnami.rootPassword }
+        const wasLocal = earlier === resolve(dataDir) && lacksListenRecord(dataDir, settings, container)
+        if (bitnami.isUsed && configFile === undefined) applyBitnamiUrls(settings, wasLocal, log)
+        return {
+          initialRootPassword: bitnami.rootPassword,
+          usesBitnamiAddress: settings.sourceName('listen-client-urls') === sourceName,
+        }
       },
     }
   }
@@ -46,18 +53,31 @@ function requireAccessChoice(settings: Settings, { isUsed, allowsAnonymous, root
   )
 }
 
-function applyBitnamiDefaults(settings: Settings, bitnami: BitnamiVariables, configFile: string | undefined): void {
-  if (configFile === undefined) {
-    if (!bitnami.isUsed) return
-    settings.setDefault('listen-client-urls', 'http://0.0.0.0:2379', sourceName)
-    settings.setDefault('advertise-client-urls', 'http://127.0.0.1:2379', sourceName)
-  } else if (configFile === bitnamiConfigFile) {
-    // Bitnami's scripts would write these variables into the file.
-    if (bitnami.overrides.length > 0)
-      throw startupConfigError(`${configFile} replaces all variables: move ${bitnami.overrides.join(', ')} into it`)
-    const members = bitnami.env['ETCD_INITIAL_CLUSTER']
-    if (members) settings.set('initial-cluster', members, 'ETCD_INITIAL_CLUSTER')
+/** Release 0.5 ignored Bitnami's variables, so its store may be open, and protected only by listening on localhost. */
+function applyBitnamiUrls(settings: Settings, wasLocal: boolean, log: DeferredLogLine[]): void {
+  const url = 'http://0.0.0.0:2379'
+  if (wasLocal && settings.sourceName('listen-client-urls') === undefined) {
+    const advice = `to accept remote clients, check 'keelsonctl auth status', and set ETCD_LISTEN_CLIENT_URLS=${url}`
+    log.push({ level: 'warn', msg: 'listening only on localhost, because this existing store may be open', fields: { advice } })
+    return
   }
+  settings.setDefault('listen-client-urls', url, sourceName)
+  settings.setDefault('advertise-client-urls', 'http://127.0.0.1:2379', sourceName)
+}
+
+/** True for Keelson's data that has never been served on Bitnami's address. */
+function lacksListenRecord(dataDir: string, settings: Settings, { inspect, awaitsImport, mayExist }: Container): boolean {
+  const member = memberDirectory(dataDir)
+  if (inspect(dataDir) === 'none' || awaitsImport(walDirectory(member, settings.values()['wal-dir']))) return false
+  return !mayExist(join(member, memberNames.listenRecord))
+}
+
+/** Bitnami's scripts would write these variables into the file. */
+function completeConfigFile(settings: Settings, { overrides, env }: BitnamiVariables): void {
+  if (overrides.length > 0)
+    throw startupConfigError(`${bitnamiConfigFile} replaces all variables: move ${overrides.join(', ')} into it`)
+  const members = env['ETCD_INITIAL_CLUSTER']
+  if (members) settings.set('initial-cluster', members, 'ETCD_INITIAL_CLUSTER')
 }
 
 function chooseDataDir(settings: Settings, container: Container, log: DeferredLogLine[]): string {
@@ -72,22 +92,18 @@ function chooseDataDir(settings: Settings, container: Container, log: DeferredLo
   return path
 }
 
-/**
- * Release 0.5 ignored Bitnami's config file and variables, so its data is where the flags and etcd's variables point.
- * @throws ConfigError if the member would leave that data behind
- */
-function rejectAbandonedData(
-  dataDir: string,
-  givenFlags: ReadonlyMap<string, string>,
-  env: Environment,
-  container: Container,
-): void {
+/** Release 0.5 ignored Bitnami's config file and variables, so its data is where the flags and etcd's variables point. */
+function findEarlierDataDir(givenFlags: ReadonlyMap<string, string>, env: Environment, container: Container): string | undefined {
   const read = (name: string): string =>
     givenFlags.get(name) || env[`ETCD_${variableSuffix(name)}`] || env[`KEELSON_${variableSuffix(name)}`] || ''
-  if (read('config-file') !== '') return
+  if (read('config-file') !== '') return undefined
   const values = { 'data-dir': read('data-dir'), name: read('name') || flags.name.default }
-  const earlier = resolve(container.workingDirectory, resolveDataDir(values))
-  if (earlier === resolve(dataDir) || container.inspect(earlier) === 'none') return
+  return resolve(container.workingDirectory, resolveDataDir(values))
+}
+
+/** @throws ConfigError if the member would leave the data of release 0.5 behind */
+function rejectAbandonedData(dataDir: string, earlier: string | undefined, container: Container): void {
+  if (earlier === undefined || earlier === resolve(dataDir) || container.inspect(earlier) === 'none') return
   throw startupConfigError(
     `${earlier} may hold this member's data, but Bitnami's settings select ${dataDir}. Nothing was changed. ` +
       `To keep that data, set ETCD_CFG_DATA_DIR, or data-dir in ${bitnamiConfigFile} if you mount that file, to ${earlier}. ` +

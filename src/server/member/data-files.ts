@@ -38,6 +38,8 @@ export const memberNames = {
   forcingMarkers: { keepRevisions: 'going-alone', skipRevisions: 'going-alone.skipping' },
   /** Exists if the previous start had `--force-new-cluster`. */
   forceRecord: 'force-new-cluster.done',
+  /** Exists if the image has started this member on Bitnami's default address. */
+  listenRecord: 'listens-on-all-addresses',
   /** A pod of release 0.4 wrote it in addition to the state's marker. This release only reads it. */
   legacyDivergenceMarker: 'DIVERGED',
 } as const

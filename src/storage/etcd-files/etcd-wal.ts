@@ -55,14 +55,20 @@ export async function moveEtcdLogAside(files: Files, directory: string): Promise
   await files.syncDirectory(directory)
 }
 
-/** True if the file starts like an etcd WAL file, with the previous file's checksum. */
+export const logHeadBytes = 64
+
+/** True if a file starts like an etcd WAL file, with the previous file's checksum. */
+export function isEtcdLogHead(head: Buffer): boolean {
+  const bytes = Number(head.length < 8 ? 0n : head.readBigInt64LE() & lengthMask)
+  // Expect a short record with only a type and a checksum.
+  return bytes > 0 && bytes <= logHeadBytes - 8 && head[8] === 8 && head[9] === recordTypes.crc
+}
+
 async function isEtcdLog(files: Files, path: string): Promise<boolean> {
   const file = await files.open(path, { mode: 'read' })
   try {
-    const head = Buffer.alloc(64)
-    const bytes = Number((await file.read(head, 0)) < 8 ? 0n : head.readBigInt64LE() & lengthMask)
-    // Expect a short record with only a type and a checksum.
-    return bytes > 0 && bytes <= head.length - 8 && head[8] === 8 && head[9] === recordTypes.crc
+    const head = Buffer.alloc(logHeadBytes)
+    return isEtcdLogHead(head.subarray(0, await file.read(head, 0)))
   } finally {
     await file.close()
   }

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { projectRoot } from '../../support/installation.ts'
 import { builtProgram, KeelsonProcess } from '../../support/keelson-process.ts'
 import { container, lacksPidNamespaces } from '../../support/pid-namespace.ts'
@@ -52,4 +53,22 @@ test('ETCD_ROOT_PASSWORD protects a new cluster, locks nobody out of an open one
 
   await assert.rejects(client.kv.put('b', '2'), /database space exceeded/)
   await eventually('the alarm fails the check', () => assert.rejects(check()).then(() => true))
+})
+
+test("a store keeps the listen address of its first start, with or without Bitnami's variables", {
+  skip: fullFormOnly || lacksPidNamespaces,
+}, async (t) => {
+  async function readAddress(dataDir: string, ...variables: string[]): Promise<unknown> {
+    // The default ports need a network namespace.
+    const isolated = ['unshare', '-rn', 'sh', '-ec', 'ip link set lo up; exec env "$@"', 'sh', ...variables]
+    await using member = KeelsonProcess.spawnCommand([...isolated, process.execPath, builtProgram, `--data-dir=${dataDir}`])
+    const line = await member.waitForLine(({ msg }) => msg === 'now serving client')
+    await member.stop()
+    return line['address']
+  }
+  const image = ['_KEELSON_IMAGE=1', 'ALLOW_NONE_AUTHENTICATION=yes']
+  for (const [first, expected] of [[[], 'http://localhost:2379'], [image, 'http://0.0.0.0:2379']] as const) {
+    const dataDir = testDirectory(t)
+    assert.deepEqual([await readAddress(dataDir, ...first), await readAddress(dataDir, ...image)], [expected, expected])
+  }
 })
