@@ -39,7 +39,7 @@ export const restoreMutants: readonly Mutant[] = [
     "another history's backups are deleted": ['findSuperseded({ ...origin, predecessors }, backups)', 'backups'],
     "a copy deletes its source's backups": ['timeMs === unbounded', 'true'],
     "a copy deletes its source's past": ['shared.includes(backup)', 'false'],
-    'a later backup disproves no stop': ['origin.timeMs + clockSkewMs', 'unbounded'],
+    'a later backup disproves no stop': ['dateStop(origin.timeMs)', 'unbounded'],
     'a neighbor passes for the source': ['=> isSource)', '=> true)'],
     'the last generations are deleted': ["!hasOwnBackup(facts, 'archive')", 'false'],
   }),

@@ -37,7 +37,10 @@ export async function findOwnBranch(
 ): Promise<ArchiveState> {
   const states: ArchiveState[] = []
   for (const branch of await readBranches(root)) states.push(await readArchiveState(branch))
-  const owners = states.flatMap((state) => (state.owner === undefined ? [] : [{ ...state.owner, state }]))
+  const owners = states.flatMap((state) => {
+    const { owner, newest } = state
+    return owner === undefined ? [] : [{ ...owner, toMs: Math.max(owner.timeMs, newest?.last.timeMs ?? 0), state }]
+  })
   const lastOwner = owners.at(-1)
   if (lastOwner === undefined) return defined(states[0], 'the root is a branch')
   owners.sort((a, b) => a.timeMs - b.timeMs)

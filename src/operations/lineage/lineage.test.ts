@@ -25,6 +25,8 @@ const origins: Readonly<Record<string, OriginInit>> = {
   E: { id: 'E', kind: 'empty', timeMs: minuteMs / 2 },
   // Restored from another cluster, while P had backups in the target.
   S: { id: 'S', kind: 'restored', predecessors: [{ id: 'P', revision: 5, timeMs: 1 }] },
+  // Promoted after P was fenced at revision 5.
+  F: { ...restored('F', 5, unbounded), kind: 'promoted' },
   // Upgraded.
   U: { id: 'U', kind: 'adopted' },
   V: { id: 'V', kind: 'adopted' },
@@ -64,7 +66,8 @@ for (const [behavior, words, expected] of [
   ['an empty target has no latest backup', '', undefined],
   ['a cluster that continues the last backup replaces its source', 'P5 D6', 'D6'],
   ['production wins over a drill that it has outlived', 'D6^ P8 P9', 'P9'],
-  ['a restore in place wins, whatever the clocks say', 'R6 P9', 'R6'],
+  ['a restore in place wins despite a small clock skew', 'R6 P9', 'R6'],
+  ['a promoted replica wins over the later backups of its fenced source', 'F6 P5 P5', 'F6'],
   ['the starts explain a newer backup with a lower revision', 'P9 P8', 'P9'],
   ['a cluster that never had keys is passed over', 'P5 E1', 'P5'],
   ['a backup without keys is restored if there is no other', 'E1', 'E1'],
@@ -131,6 +134,13 @@ test('an archiver continues a branch only if its owner is known to have stopped'
   ] as const)
     assert.equal(placeArchiver(cluster, [owner], options), expected, cluster.name)
   assert.equal(placeArchiver(owner, [writer('D6', '2')], chart), 'new branch', 'a copy that came first blocks nothing')
+})
+
+test('a later backup disproves that a restore in place has stopped its cluster', () => {
+  assert.throws(() => choose('P5 R6 P9'), /The choices are/)
+  const running = { ...writer('P9', '1'), toMs: minuteMs }
+  for (const owners of [[running], [running, writer('C5', '1')]])
+    assert.equal(placeArchiver(writer('R6', '2'), owners, { takeOverRestored: true }), 'new branch')
 })
 
 test("another history's generations expire only once their cluster is named", () => {

@@ -25,12 +25,12 @@ import {
   suggestsRestore,
   toPredecessor,
 } from './inference.ts'
-import type { Backup, Standing, UnreadableBackup, Writer } from './records.ts'
+import type { Backup, BranchOwner, Standing, UnreadableBackup, Writer } from './records.ts'
 
 type LogPosition = Pick<Writer, 'origin' | 'appliedIndex' | 'logEnd'>
 
 /** Members that are upgraded without hearing from each other adopt one history under two IDs for a while. */
-function compareOrigins({ origin: one }: LogPosition, { origin: other }: LogPosition): 'same' | 'other' | 'unknown' {
+export function compareOrigins({ origin: one }: LogPosition, { origin: other }: LogPosition): 'same' | 'other' | 'unknown' {
   if (one === undefined || other === undefined) return 'unknown'
   if (one.id === other.id) return 'same'
   return isKind(one, 'adopted') && isKind(other, 'adopted') ? 'unknown' : 'other'
@@ -66,6 +66,24 @@ export function findForkId(position: LogPosition): string | undefined {
 
 function findLastStart({ origin, logEnd }: LogPosition): MemberStart | undefined {
   return logEnd?.lastStart ?? origin?.starts.at(-1)
+}
+
+// Stopped predecessors
+
+const clockSkewMs = 60_000
+
+/** The latest time that a backup can have, if a history that began at `timeMs` has stopped the backup's cluster. */
+export function dateStop(timeMs: number): number {
+  return timeMs + clockSkewMs
+}
+
+/**
+ * True if the record accounts for a backup. A restore or a recovery in a copy of a namespace records the original's ID as stopped,
+ * so a backup after `stoppedMs` disproves a stop. A fenced source may still save backups, but only at the recorded revision.
+ */
+function covers(record: Predecessor, { revision, toMs }: Pick<Backup, 'revision' | 'toMs'>, stoppedMs: number): boolean {
+  if (record.timeMs === unbounded && revision < record.revision) return toMs <= stoppedMs
+  return revision <= record.revision && toMs <= record.timeMs
 }
 
 // Retention
@@ -112,6 +130,8 @@ interface Timeline<B extends Backup = Backup> {
   /** Every ID by which a record can name this history. */
   readonly ids: ReadonlySet<string | undefined>
   readonly predecessors: readonly Predecessor[]
+  /** See `covers`. */
+  readonly stoppedMs: number
 }
 
 export interface Choice<B> {
@@ -186,9 +206,9 @@ export function listPredecessors(backups: readonly Backup[]): HistoryEnd[] {
   return backups.toSorted((a, b) => b.toMs - a.toMs).flatMap(toPredecessor)
 }
 
-/** Returns the backups of every history whose place the cluster with this origin has taken. */
+/** Returns the backups of every history whose place the cluster with this origin claims. Limit its stops with `dateStop` before a deletion. */
 export function findSuperseded<B extends Backup>(origin: Origin, backups: readonly B[]): B[] {
-  const successor = { predecessors: resolvePredecessors(origin, unbounded) }
+  const successor = { predecessors: resolvePredecessors(origin, unbounded), stoppedMs: unbounded }
   const others = buildTimelines(backups).filter(({ ids }) => !ids.has(origin.id))
   return others.filter((each) => supersedes(successor, each)).flatMap((each) => each.backups)
 }
@@ -238,6 +258,7 @@ function buildTimelines<B extends Backup>(all: readonly B[]): Timeline<B>[] {
     const [record] = backups.flatMap(({ origin }) => origin ?? []).sort((a, b) => b.version - a.version)
     return {
       ...{ backups, first, toMs, ids: new Set(backups.flatMap(listIds)) },
+      stoppedMs: dateStop(Math.min(record?.timeMs ?? toMs, toMs)),
       furthest: backups.reduce((a, b) => ((a.revision - b.revision || a.toMs - b.toMs) >= 0 ? a : b)),
       predecessors: backups.every(hasUnknownBeginning)
         ? inferPredecessors(first, all)
@@ -261,12 +282,12 @@ function findRecords(successor: Pick<Timeline, 'predecessors'>, other: Timeline)
 }
 
 /** True if the successor's records cover every backup of the other history. */
-function supersedes(successor: Pick<Timeline, 'predecessors'>, other: Timeline): boolean {
+function supersedes(successor: Pick<Timeline, 'predecessors' | 'stoppedMs'>, other: Timeline): boolean {
   const records = findRecords(successor, other)
-  return other.backups.every(({ origin, revision, toMs }) =>
+  return other.backups.every((backup) =>
     records
-      .filter(({ start }) => start === '' || start === origin?.starts.at(-1)?.nonce)
-      .some((record) => revision <= record.revision && toMs <= record.timeMs),
+      .filter(({ start }) => start === '' || start === backup.origin?.starts.at(-1)?.nonce)
+      .some((record) => covers(record, backup, successor.stoppedMs)),
   )
 }
 
@@ -314,14 +335,14 @@ export function isSameWriter(one: Writer, other: Writer): boolean {
  * or in a new branch. How long an owner has been silent does not matter.
  * @param owners in the order of their bases
  */
-export function placeArchiver<W extends Writer>(
+export function placeArchiver<W extends BranchOwner>(
   cluster: Writer,
   owners: readonly W[],
   options: TakeOver,
 ): W | 'new branch' | 'rejected' {
   const own = owners.findLast((owner) => isSameWriter(cluster, owner) && !isForkOf(cluster, owner))
   const admitting = owners.filter((owner) => mayShareArchive(cluster, owner, options))
-  const replaced = admitting.findLast((owner) => owner.clusterId === options.takeOver || hasStopped(cluster, owner))
+  const replaced = admitting.findLast((owner) => owner.clusterId === options.takeOver || hasStopped(cluster, owner, owners))
   return own ?? replaced ?? (admitting.length > 0 ? 'new branch' : 'rejected')
 }
 
@@ -352,9 +373,16 @@ export function descendsFrom(successor: Writer, other: Writer): boolean {
   return findWriterRecords(successor, other).length > 0
 }
 
-/** True if the cluster began by stopping the owner: in a restore in place, a quorum recovery, or a promotion with a fence. */
-function hasStopped(cluster: Writer, owner: Writer): boolean {
-  return findWriterRecords(cluster, owner).some((each) => each.timeMs === unbounded && owner.revision <= each.revision)
+/**
+ * True if the cluster began by stopping the owner: in a restore in place, a quorum recovery, or a promotion with a fence. Any branch
+ * can disprove that. Clock skew gets no allowance, because an archiver starts within seconds, and a needless branch does no harm.
+ */
+function hasStopped(cluster: Writer, owner: Writer, owners: readonly BranchOwner[]): boolean {
+  const holds = (record: Predecessor): boolean =>
+    owners
+      .filter((each) => findWriterRecords(cluster, each).includes(record))
+      .every((each) => covers(record, each, cluster.origin?.timeMs ?? 0))
+  return findWriterRecords(cluster, owner).some((each) => each.timeMs === unbounded && holds(each))
 }
 
 function findWriterRecords({ origin }: Writer, other: Writer): Predecessor[] {

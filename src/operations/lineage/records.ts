@@ -43,3 +43,9 @@ export interface Writer {
   readonly appliedIndex?: number
   readonly logEnd?: LogEnd | undefined
 }
+
+/** The cluster that wrote the newest generation of a branch. */
+export interface BranchOwner extends Writer {
+  /** The time of the newest state in that generation. */
+  readonly toMs: number
+}

@@ -6,7 +6,7 @@
  */
 import { defined } from '../../../src/base/assert.ts'
 import { listPredecessors } from '../../../src/operations/lineage/lineage.ts'
-import type { Writer } from '../../../src/operations/lineage/records.ts'
+import type { BranchOwner, Writer } from '../../../src/operations/lineage/records.ts'
 import {
   adoptedOrigin,
   deriveOrigin,
@@ -35,7 +35,7 @@ export interface Logic {
   /** Returns undefined for a refusal. */
   chooseLatest(target: readonly Snapshot[]): string | undefined
   /** The archivers of all owners are silent. */
-  place<W extends Writer>(cluster: Writer, owners: readonly W[]): W | 'new branch' | 'rejected'
+  place<W extends BranchOwner>(cluster: Writer, owners: readonly W[]): W | 'new branch' | 'rejected'
 }
 
 export const rules = {
@@ -64,7 +64,7 @@ export class Story {
   readonly #logic: Logic
   readonly #keep: number
   readonly #hasWrongClocks: boolean
-  readonly #owners: (Writer & { readonly cluster: Cluster })[] = []
+  readonly #owners: (BranchOwner & { readonly cluster: Cluster })[] = []
   #isRecording: boolean
   #nowMs = 1000 * hourMs
   #serial = 0
@@ -135,8 +135,13 @@ export class Story {
         this.#isInDoubt = true
       },
       'restore in place': () => {
-        const { clusterId: id } = identify(this.#production.disk)
-        this.#production = this.#restore(this.#pickOwn(), [{ id, revision: unbounded, timeMs: unbounded }])
+        this.#production = this.#restoreInPlace()
+        this.#isInDoubt ||= this.#hasWrongClocks
+      },
+      'restore in place in a copied namespace': () => {
+        if (this.#hasWrongClocks) return
+        this.#copy = this.#restoreInPlace()
+        this.#isInDoubt = true
       },
       'offline restore': () => {
         if (this.#hasWrongClocks) return
@@ -150,7 +155,8 @@ export class Story {
         const id = origin.id || identify(disk).clusterId
         const predecessors = [{ id, revision: revision + bump - 1, timeMs: unbounded }]
         const record = deriveOrigin('forced', { origin, fallbackId: id, revision, predecessors })
-        this.#production.disk = { ...raise(disk, revision + bump), life: ++this.#serial, record }
+        this.#production = { ...this.#production, disk: { ...raise(disk, revision + bump), life: ++this.#serial, record } }
+        this.#isInDoubt ||= this.#hasWrongClocks
         this.#start(this.#production)
       },
       promotion: () => {
@@ -162,6 +168,7 @@ export class Story {
         })
         const record = promoteOrigin(replica.disk.record, { id, revision, timeMs: unbounded }, this.#nowMs)
         this.#production = { ...replica, disk: { ...replica.disk, record } }
+        this.#isInDoubt ||= this.#hasWrongClocks
       },
       'disk image or rollback': () => {
         if (this.#diskImage?.life !== this.#production.disk.life) this.#diskImage = this.#production.disk
@@ -196,6 +203,11 @@ export class Story {
   #restore({ disk, origin, memberIds, revision }: Snapshot, predecessors: readonly HistoryEnd[]): Cluster {
     const record = deriveOrigin('restored', { origin, fallbackId: memberIds[0], revision, predecessors })
     return this.#install({ ...raise(disk, revision + bump), record })
+  }
+
+  #restoreInPlace(): Cluster {
+    const { clusterId: id } = identify(this.#production.disk)
+    return this.#restore(this.#pickOwn(), [{ id, revision: unbounded, timeMs: unbounded }])
   }
 
   #install(data: Omit<Disk, 'life' | 'log' | 'memberId'>): Cluster {
@@ -234,7 +246,7 @@ export class Story {
   }
 
   #checkArchiver(cluster: Cluster): void {
-    const writer = { ...identify(cluster.disk), cluster }
+    const writer = { ...identify(cluster.disk), toMs: this.#nowMs + cluster.skewMs, cluster }
     const place = this.#owners.length === 0 ? 'new branch' : this.#logic.place(writer, this.#owners)
     if (place === 'rejected') this.#check(cluster.disk.revision < bump, rules.notArchived)
     else if (place === 'new branch') this.#owners.push(writer)

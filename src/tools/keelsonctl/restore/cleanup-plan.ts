@@ -13,7 +13,7 @@
  */
 import { assert } from '../../../base/assert.ts'
 import type { Origin } from '../../../generated/keelson/origin.ts'
-import { findSuperseded } from '../../../operations/lineage/lineage.ts'
+import { dateStop, findSuperseded } from '../../../operations/lineage/lineage.ts'
 import type { Backup } from '../../../operations/lineage/records.ts'
 import { dataNames } from '../../../server/member/data-files.ts'
 import { unbounded } from '../../../state/cluster/origin.ts'
@@ -48,8 +48,6 @@ export interface CleanupPlan {
 
 /** Each item with the reason why it stays, or with undefined if it is deleted. */
 type Verdicts<T> = (readonly [T, string | undefined])[]
-
-const clockSkewMs = 60_000
 
 export function planCleanup(facts: CleanupFacts): CleanupPlan {
   const [kept, backups] = [judgeKept(facts), judgeBackups(facts)]
@@ -90,8 +88,7 @@ function judgeBackups(facts: CleanupFacts): Verdicts<BackupItem> {
   // A source has one record for the restored point, and others for the later backups that the restore found.
   const sourceIds = origin.predecessors.filter(({ isSource }) => isSource).map(({ id }) => id)
   const predecessors = [...stopped, ...origin.predecessors.filter(({ id }) => sourceIds.includes(id))]
-  // A restore in a copy of the namespace records the original's ID as stopped. A later backup disproves that.
-  const silentSince = stopped.map((each) => ({ ...each, timeMs: origin.timeMs + clockSkewMs }))
+  const silentSince = stopped.map((each) => ({ ...each, timeMs: dateStop(origin.timeMs) }))
   const superseded = findSuperseded({ ...origin, predecessors }, backups)
   const ended = isSourceGone ? superseded : findSuperseded({ ...origin, predecessors: silentSince }, backups)
   const foreign = backups.filter((each) => each.origin?.id !== origin.id)
