@@ -1,6 +1,9 @@
 /** Implements `revert --from-snapshot`. */
 import { hexId, keyRange, prefixEnd } from '../../base/bytes.ts'
 import { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
+import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
+import { compareOrigins } from '../../operations/lineage/lineage.ts'
+import type { Standing } from '../../operations/lineage/records.ts'
 import { readSnapshotKeys } from '../../operations/archive/history.ts'
 import { type LocalCopy, writeTemporaryCopy } from '../../operations/backup/snapshot-store.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
@@ -19,7 +22,7 @@ export async function revertFromSnapshot(session: Session, prefix: string, flags
   const name = flags['from-snapshot']
   const isOfRelease = session.usesKubernetes && (await realFiles.stat(name)) === undefined
   await using copy = isOfRelease ? await fetchFromRelease(session, name, flags.identity) : undefined
-  const { keys, revision, memberIds } = await withSnapshotFile(copy?.path ?? name, flags, session, async (file) => {
+  const { keys, revision, ...identity } = await withSnapshotFile(copy?.path ?? name, flags, session, async (file) => {
     await file.verify()
     await using database = await openSnapshotDatabase(file)
     const memberIds = (await readBucket(database.bolt, 'members')).map(({ key }) => key.toString())
@@ -28,20 +31,24 @@ export async function revertFromSnapshot(session: Session, prefix: string, flags
     if (revision < first || revision > last)
       throw badArguments(`--to-revision is ${revision}, but ${name} holds the revisions ${first} to ${last}`)
     const range = keyRange(prefix || '\0', flags.exact ? '' : prefixEnd(prefix))
-    return { revision, memberIds, keys: await readSnapshotKeys(database, range, revision) }
+    return { revision, memberIds, origin: await database.origin(), keys: await readSnapshotKeys(database, range, revision) }
   })
-  if (!flags['other-cluster']) await rejectOtherCluster(session, name, memberIds)
+  if (!flags['other-cluster'] && !(await isOwnSnapshot(session, identity))) {
+    throw badArguments(
+      `${name} is not of this cluster. If it precedes a restore or a quorum recovery, or you mean to use another cluster's keys, add --other-cluster`,
+    )
+  }
   const source = { keys, description: `revision ${revision} in ${name}`, json: { to_revision: revision } }
   await revertKeys(session, prefix, source, flags)
 }
 
-/** etcd's snapshots have no cluster ID, so the members identify the cluster. */
-async function rejectOtherCluster(session: Session, name: string, memberIds: readonly string[]): Promise<void> {
+/** The members decide only if the origins cannot, because a reinstallation can repeat their IDs, and replacements change them all. */
+async function isOwnSnapshot(session: Session, { origin, memberIds }: Pick<Standing, 'origin' | 'memberIds'>): Promise<boolean> {
+  const status = origin && (await session.call(MaintenanceService.methods.status, { withOrigin: true }))
+  const origins = compareOrigins({ origin }, { origin: status?.origin })
+  if (origins !== 'unknown') return origins === 'same'
   const { members } = await session.call(ClusterService.methods.memberList, {})
-  if (memberIds.length === 0 || members.some(({ id }) => memberIds.includes(hexId(id)))) return
-  throw badArguments(
-    `${name} names none of this cluster's members. If it precedes a restore, or you mean to use another cluster's keys, add --other-cluster`,
-  )
+  return memberIds.length === 0 || members.some(({ id }) => memberIds.includes(hexId(id)))
 }
 
 /** Copies a snapshot or kept data that `backups` lists to a temporary file. */

@@ -9,10 +9,12 @@ import { TestServer } from '../../../src/testing/index.ts'
 import { program } from '../../../src/tools/keelsonctl/program.ts'
 import { runProgram } from '../../../src/tools/keelsonctl/shared/program.ts'
 import { flipBit } from '../../support/flip-bit.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
+import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
 /** Returns stdout and stderr. */
-async function run({ endpoints }: TestServer, ...words: string[]): Promise<string> {
+async function run({ endpoints }: { readonly endpoints: readonly string[] }, ...words: string[]): Promise<string> {
   const output = new PassThrough()
   const flags = [`--endpoints=${endpoints}`, '--dial-timeout=60s', '--command-timeout=60s']
   await runProgram(program, [...words, ...flags], {}, { stdin: new PassThrough(), stdout: output, stderr: output })
@@ -54,4 +56,16 @@ test('one prefix returns from an encrypted snapshot after a compaction', async (
   assert.match(await run(other, ...revert, '--other-cluster'), /2 changed/)
   await flipBit(file, 9000)
   assert.match(await run(server, ...revert), /^Error: cannot read .*damaged/)
+})
+
+test('the snapshot of another cluster with the same member IDs is rejected', { skip: fullFormOnly }, async (t) => {
+  await using first = await KeelsonProcess.start({ dataDir: testDirectory(t) })
+  await using second = await KeelsonProcess.start({ dataDir: testDirectory(t) })
+  const [own, twin] = [{ endpoints: [first.endpoint] }, { endpoints: [second.endpoint] }]
+  assert.equal(await run(own, 'member', 'list'), await run(twin, 'member', 'list'))
+  const file = join(testDirectory(t), 'a.db')
+  await run(own, 'put', '/app/a', 'old')
+  await run(own, 'snapshot', 'save', file)
+  assert.match(await run(own, 'revert', '/app/', `--from-snapshot=${file}`), /0 changed/)
+  assert.match(await run(twin, 'revert', '/app/', `--from-snapshot=${file}`), /add --other-cluster/)
 })
