@@ -30,7 +30,10 @@ import type { Backup, BranchOwner, Standing, UnreadableBackup, Writer } from './
 type LogPosition = Pick<Writer, 'origin' | 'appliedIndex' | 'logEnd'>
 
 /** Members that are upgraded without hearing from each other adopt one history under two IDs for a while. */
-export function compareOrigins({ origin: one }: LogPosition, { origin: other }: LogPosition): 'same' | 'other' | 'unknown' {
+export function compareOrigins(
+  { origin: one }: LogPosition,
+  { origin: other }: LogPosition,
+): 'same' | 'other' | 'unknown' {
   if (one === undefined || other === undefined) return 'unknown'
   if (one.id === other.id) return 'same'
   return isKind(one, 'adopted') && isKind(other, 'adopted') ? 'unknown' : 'other'
@@ -81,7 +84,11 @@ export function dateStop(timeMs: number): number {
  * True if the record accounts for a backup. A restore or a recovery in a copy of a namespace records the original's ID as stopped,
  * so a backup after `stoppedMs` disproves a stop. A fenced source may still save backups, but only at the recorded revision.
  */
-function covers(record: Predecessor, { revision, toMs }: Pick<Backup, 'revision' | 'toMs'>, stoppedMs: number): boolean {
+function covers(
+  record: Predecessor,
+  { revision, toMs }: Pick<Backup, 'revision' | 'toMs'>,
+  stoppedMs: number,
+): boolean {
   if (record.timeMs === unbounded && revision < record.revision) return toMs <= stoppedMs
   return revision <= record.revision && toMs <= record.timeMs
 }
@@ -342,7 +349,9 @@ export function placeArchiver<W extends BranchOwner>(
 ): W | 'new branch' | 'rejected' {
   const own = owners.findLast((owner) => isSameWriter(cluster, owner) && !isForkOf(cluster, owner))
   const admitting = owners.filter((owner) => mayShareArchive(cluster, owner, options))
-  const replaced = admitting.findLast((owner) => owner.clusterId === options.takeOver || hasStopped(cluster, owner, owners))
+  const replaced = admitting.findLast(
+    (owner) => owner.clusterId === options.takeOver || hasStopped(cluster, owner, owners),
+  )
   return own ?? replaced ?? (admitting.length > 0 ? 'new branch' : 'rejected')
 }
 

@@ -49,7 +49,10 @@ export type Conventions = (
   readonly env: Environment
   readonly defaultConfigFile?: string | undefined
   /** Changes the user's settings before they are validated, and returns the values that have no flag. */
-  readonly complete?: (settings: Settings, configFile: string | undefined) => Pick<Config, 'initialRootPassword' | 'usesBitnamiAddress'>
+  readonly complete?: (
+    settings: Settings,
+    configFile: string | undefined,
+  ) => Pick<Config, 'initialRootPassword' | 'usesBitnamiAddress'>
 }
 
 /**

@@ -58,7 +58,11 @@ function applyBitnamiUrls(settings: Settings, wasLocal: boolean, log: DeferredLo
   const url = 'http://0.0.0.0:2379'
   if (wasLocal && settings.sourceName('listen-client-urls') === undefined) {
     const advice = `to accept remote clients, check 'keelsonctl auth status', and set ETCD_LISTEN_CLIENT_URLS=${url}`
-    log.push({ level: 'warn', msg: 'listening only on localhost, because this existing store may be open', fields: { advice } })
+    log.push({
+      level: 'warn',
+      msg: 'listening only on localhost, because this existing store may be open',
+      fields: { advice },
+    })
     return
   }
   settings.setDefault('listen-client-urls', url, sourceName)
@@ -66,7 +70,11 @@ function applyBitnamiUrls(settings: Settings, wasLocal: boolean, log: DeferredLo
 }
 
 /** True for Keelson's data that has never been served on Bitnami's address. */
-function lacksListenRecord(dataDir: string, settings: Settings, { inspect, awaitsImport, mayExist }: Container): boolean {
+function lacksListenRecord(
+  dataDir: string,
+  settings: Settings,
+  { inspect, awaitsImport, mayExist }: Container,
+): boolean {
   const member = memberDirectory(dataDir)
   if (inspect(dataDir) === 'none' || awaitsImport(walDirectory(member, settings.values()['wal-dir']))) return false
   return !mayExist(join(member, memberNames.listenRecord))
@@ -93,7 +101,11 @@ function chooseDataDir(settings: Settings, container: Container, log: DeferredLo
 }
 
 /** Release 0.5 ignored Bitnami's config file and variables, so its data is where the flags and etcd's variables point. */
-function findEarlierDataDir(givenFlags: ReadonlyMap<string, string>, env: Environment, container: Container): string | undefined {
+function findEarlierDataDir(
+  givenFlags: ReadonlyMap<string, string>,
+  env: Environment,
+  container: Container,
+): string | undefined {
   const read = (name: string): string =>
     givenFlags.get(name) || env[`ETCD_${variableSuffix(name)}`] || env[`KEELSON_${variableSuffix(name)}`] || ''
   if (read('config-file') !== '') return undefined

@@ -54,7 +54,11 @@ async function startUnreadablePod({ isReplaced = false } = {}) {
     peers: [],
     restoreFrom: '',
     replacedIds: isReplaced ? [record.volumeId] : [],
-    host: hostOptions({ config: { ...config, managed: true }, files: { ...realFiles, readFile, list }, signal: stop.signal }),
+    host: hostOptions({
+      config: { ...config, managed: true },
+      files: { ...realFiles, readFile, list },
+      signal: stop.signal,
+    }),
     signal: stop.signal,
     onRestart: assert.fail,
     onMissedShutdownSignal: assert.fail,

@@ -125,7 +125,8 @@ export class ManagedPod {
       this.#volume = await this.#readVolumeRecord(directory)
       await this.#staged.refresh()
       for (let outcome = lastOutcome; ; ) {
-        const hasLog = dependsOnLog(this.#record, this.#options.replacedIds, outcome) && (await Wal.exists(files, directory.wal))
+        const hasLog =
+          dependsOnLog(this.#record, this.#options.replacedIds, outcome) && (await Wal.exists(files, directory.wal))
         const facts = { record: this.#record, hasLog, hasData: hasLog || (await this.#formerMembers.hasMemberData()) }
         const { writes, next } = planVolume(facts, this.#options.replacedIds, outcome)
         for (const write of writes) await this.#write(write)

@@ -2,10 +2,10 @@
 import { hexId, keyRange, prefixEnd } from '../../base/bytes.ts'
 import { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
 import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
-import { compareOrigins } from '../../operations/lineage/lineage.ts'
-import type { Standing } from '../../operations/lineage/records.ts'
 import { readSnapshotKeys } from '../../operations/archive/history.ts'
 import { type LocalCopy, writeTemporaryCopy } from '../../operations/backup/snapshot-store.ts'
+import { compareOrigins } from '../../operations/lineage/lineage.ts'
+import type { Standing } from '../../operations/lineage/records.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { readBucket } from '../../state/etcd-database/database.ts'
@@ -31,7 +31,12 @@ export async function revertFromSnapshot(session: Session, prefix: string, flags
     if (revision < first || revision > last)
       throw badArguments(`--to-revision is ${revision}, but ${name} holds the revisions ${first} to ${last}`)
     const range = keyRange(prefix || '\0', flags.exact ? '' : prefixEnd(prefix))
-    return { revision, memberIds, origin: await database.origin(), keys: await readSnapshotKeys(database, range, revision) }
+    return {
+      revision,
+      memberIds,
+      origin: await database.origin(),
+      keys: await readSnapshotKeys(database, range, revision),
+    }
   })
   if (!flags['other-cluster'] && !(await isOwnSnapshot(session, identity))) {
     throw badArguments(
@@ -43,7 +48,10 @@ export async function revertFromSnapshot(session: Session, prefix: string, flags
 }
 
 /** The members decide only if the origins cannot, because a reinstallation can repeat their IDs, and replacements change them all. */
-async function isOwnSnapshot(session: Session, { origin, memberIds }: Pick<Standing, 'origin' | 'memberIds'>): Promise<boolean> {
+async function isOwnSnapshot(
+  session: Session,
+  { origin, memberIds }: Pick<Standing, 'origin' | 'memberIds'>,
+): Promise<boolean> {
   const status = origin && (await session.call(MaintenanceService.methods.status, { withOrigin: true }))
   const origins = compareOrigins({ origin }, { origin: status?.origin })
   if (origins !== 'unknown') return origins === 'same'

@@ -61,13 +61,21 @@ test("a store keeps the listen address of its first start, with or without Bitna
   async function readAddress(dataDir: string, ...variables: string[]): Promise<unknown> {
     // The default ports need a network namespace.
     const isolated = ['unshare', '-rn', 'sh', '-ec', 'ip link set lo up; exec env "$@"', 'sh', ...variables]
-    await using member = KeelsonProcess.spawnCommand([...isolated, process.execPath, builtProgram, `--data-dir=${dataDir}`])
+    await using member = KeelsonProcess.spawnCommand([
+      ...isolated,
+      process.execPath,
+      builtProgram,
+      `--data-dir=${dataDir}`,
+    ])
     const line = await member.waitForLine(({ msg }) => msg === 'now serving client')
     await member.stop()
     return line['address']
   }
   const image = ['_KEELSON_IMAGE=1', 'ALLOW_NONE_AUTHENTICATION=yes']
-  for (const [first, expected] of [[[], 'http://localhost:2379'], [image, 'http://0.0.0.0:2379']] as const) {
+  for (const [first, expected] of [
+    [[], 'http://localhost:2379'],
+    [image, 'http://0.0.0.0:2379'],
+  ] as const) {
     const dataDir = testDirectory(t)
     assert.deepEqual([await readAddress(dataDir, ...first), await readAddress(dataDir, ...image)], [expected, expected])
   }

@@ -155,7 +155,10 @@ export class Story {
         const id = origin.id || identify(disk).clusterId
         const predecessors = [{ id, revision: revision + bump - 1, timeMs: unbounded }]
         const record = deriveOrigin('forced', { origin, fallbackId: id, revision, predecessors })
-        this.#production = { ...this.#production, disk: { ...raise(disk, revision + bump), life: ++this.#serial, record } }
+        this.#production = {
+          ...this.#production,
+          disk: { ...raise(disk, revision + bump), life: ++this.#serial, record },
+        }
         this.#isInDoubt ||= this.#hasWrongClocks
         this.#start(this.#production)
       },
