@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { clusterOf, type SeenMember } from '../../../test/support/fixtures/cluster-view.ts'
-import { RequestError } from '../../base/errors.ts'
+import { errorTable, RequestError } from '../../base/errors.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import { createReplicaStatus } from '../../generated/keelson/replica.ts'
 import { checks } from './checks.ts'
@@ -383,4 +383,10 @@ test('doctor: replacing members over their data is suggested only if a majority 
   assert.match(advise('hash', { hashes: [hash(1n, 7), hash(2n, 8)] }), /do not replace/)
   const view = clusterOf(three, { alarms: [{ memberId: 0n, alarm: AlarmType.CORRUPT }] })
   assert.match(advise('alarms', { view }), /do not replace/)
+})
+
+test('doctor: a stalled disk that has not changed the condition still rules out "no member is stalled"', () => {
+  const status = { errors: [errorTable.DiskStalled.text] }
+  const evidence = evidenceOf([{ ...a, status, metrics: sick('stalled', 'disk', 0) }, b, c])
+  assert.ok(checks.flatMap((check) => check(evidence)).every(({ check }) => check !== 'sick'))
 })

@@ -27,7 +27,7 @@ const diskFaults = [
   },
   {
     error: errorTable.DiskStalled.text,
-    finding: 'its disk does not respond, so it rejects writes and linearizable reads',
+    finding: 'has a disk that does not respond, so it rejects writes and linearizable reads',
     advice: 'check the volume and the kernel log; the member resumes when the disk responds',
   },
 ]

@@ -30,15 +30,19 @@ function findSickness({ metrics }: MemberView) {
   )
 }
 
+function reportsStalledDisk({ status }: MemberView): boolean {
+  return status?.errors.includes(errorTable.DiskStalled.text) === true
+}
+
 /** Reports nothing for etcd and for releases before 0.6. */
 export function sick({ view: { members } }: Evidence): readonly Finding[] {
   if (members.every(({ metrics }) => metrics?.sum(checkedMetrics.sick) === undefined)) return []
-  if (!members.some(findSickness))
+  if (!members.some(findSickness) && !members.some(reportsStalledDisk))
     return [clusterFinding(check, 'ok', 'no member reports that it is stalled, cut off or slow')]
   return members.flatMap((view) => {
     const sickness = findSickness(view)
     // The `disk` check reports that error.
-    if (sickness === undefined || view.status?.errors.includes(errorTable.DiskStalled.text)) return []
+    if (sickness === undefined || reportsStalledDisk(view)) return []
     const { condition, finding, advice } = sickness
     return memberFinding(check, condition === 'slow' ? 'warning' : 'critical', view.member, finding, advice)
   })
