@@ -55,7 +55,7 @@ export class BackgroundTasks {
     this.scrubber = scrubber
     this.#parts = parts
     this.#engineSizes = parts.machine.engine.sizes()
-    this.fullScans = new FullScanOperations(parts)
+    this.fullScans = new FullScanOperations({ ...parts, isDiskStalled: () => parts.consensus.disk.isStalled })
     this.memory = parts.memory
     this.space = createSpaceQuota(parts, isLeader, this.memory)
     this.#reclaimer = new SpaceReclaimer(parts)

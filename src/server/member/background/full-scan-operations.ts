@@ -15,6 +15,7 @@ import type { TimedWork } from '../observer.ts'
 type FullScanOptions = Pick<MemberParts, 'machine' | 'clock' | 'logger' | 'observe'> & {
   /** If undefined, or if it declines, the scan runs on this thread. */
   readonly bulkJobs?: Pick<BulkJobs, 'scan'>
+  readonly isDiskStalled?: () => boolean
 }
 
 /** As in etcd. */
@@ -30,6 +31,11 @@ export class FullScanOperations {
 
   constructor(options: FullScanOptions) {
     this.#options = options
+  }
+
+  /** A bulk job first writes and syncs a copy of the state, which would wait for a stalled disk. */
+  get #bulkJobs(): FullScanOptions['bulkJobs'] {
+    return this.#options.isDiskStalled?.() ? undefined : this.#options.bulkJobs
   }
 
   /** A CRC of the whole engine, for tests. Members flush at different times, so only `hashKv` is comparable. */
@@ -51,8 +57,8 @@ export class FullScanOperations {
   }
 
   async #hashCopy(createTask: () => Promise<BulkTask | undefined>): Promise<number | undefined> {
-    const { machine, bulkJobs } = this.#options
-    const output = await bulkJobs?.scan(machine.engine, createTask)
+    const { machine } = this.#options
+    const output = await this.#bulkJobs?.scan(machine.engine, createTask)
     await output?.close()
     return output?.first.readUInt32LE()
   }
@@ -99,7 +105,7 @@ export class FullScanOperations {
 
   /** @param version the storage version, or '' until the members have agreed on one */
   async snapshot(version: string): ReturnType<MaintenancePort['snapshot']> {
-    const { machine, bulkJobs } = this.#options
+    const { machine } = this.#options
     const { store } = machine
     store.requireKeys()
     const compacted = store.finishedCompactRevision
@@ -107,7 +113,7 @@ export class FullScanOperations {
     // `store.rowBytes` is an upper bound on the engine's revision rows, except during a compaction: the store stops
     // counting a row before the engine deletes it.
     const knownBytes = (): number | undefined => (store.compactRevision === compacted ? store.rowBytes : undefined)
-    const output = await bulkJobs?.scan(machine.engine, async () => ({
+    const output = await this.#bulkJobs?.scan(machine.engine, async () => ({
       kind: 'backup',
       storageVersion: version,
       knownBytes: knownBytes(),

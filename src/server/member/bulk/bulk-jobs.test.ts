@@ -31,6 +31,14 @@ async function download({ bytes, chunks }: Awaited<ReturnType<FullScanOperations
   return file
 }
 
+test('a backup and a hash make no copy on a stalled disk', async (t) => {
+  const { bulkJobs, copies } = withThread()
+  t.mock.method(copies, 'copy', () => assert.fail('a copy would wait for the disk'))
+  const scans = new FullScanOperations({ ...base, bulkJobs, isDiskStalled: () => true })
+  await download(await scans.snapshot(''))
+  assert.equal(await scans.hash(), await inline.hash())
+})
+
 test('a backup from the thread has the same bytes, whatever is written while it is read', async () => {
   const { scans, started, lines, assertReleased } = withThread()
   const expected = await download(await inline.snapshot('3.7.0'))
