@@ -9,6 +9,7 @@ import { generateSteps } from './generate-steps.ts'
 /** What the generators leave out, with the reason. */
 const excluded: readonly (readonly [feature: RegExp, reason: string])[] = [
   [/^Observe /, 'blocks until another client acts'],
+  [/^Status .*withOrigin/, 'etcd does not have this field'],
   [/^Downgrade .*ENABLE/, 'stops the server at its next restart'],
 ]
 
