@@ -184,6 +184,8 @@ backup:
     addressingStyle: auto # or path, virtual
     existingSecret: '' # with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
     caSecret: ''
+    proxy: '' # http://proxy.example:3128
+    noProxy: '' # hosts, domains and ranges that are reached directly
   archive: # records every revision on the same target, for recovery to any point in time
     enabled: false
     every: 10s

@@ -32,6 +32,9 @@ What a pod needs to reach S3, as a JSON object with `env`, `envFrom` and `volume
 {{- if ne .value .default }}{{ $_ := set $access.env .variable .value }}{{ end -}}
 {{- end -}}
 {{- end -}}
+{{- range $variable, $value := dict "HTTPS_PROXY" $s3.proxy "HTTP_PROXY" $s3.proxy "NO_PROXY" $s3.noProxy -}}
+{{- with $value }}{{ $_ := set $access.env $variable . }}{{ end -}}
+{{- end -}}
 {{- with $s3.caSecret -}}
 {{- $_ := set $access.env "NODE_EXTRA_CA_CERTS" "/tls/s3/ca.crt" -}}
 {{- $mount := dict "name" "s3-tls" "mountPath" "/tls/s3" "readOnly" true -}}

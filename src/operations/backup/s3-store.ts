@@ -18,6 +18,7 @@ import {
 import { Upload } from '@aws-sdk/lib-storage'
 import { completeUrl, localhost } from '../../base/address.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
+import { S3Connections } from './s3-connections.ts'
 import {
   addressingStyles,
   type SnapshotStore,
@@ -29,8 +30,6 @@ import {
 /** S3 allows 10,000 parts, so a snapshot can have about 320 GB. Each part in flight is buffered in memory. */
 const partBytes = 32 << 20
 const maxPartsInFlight = 2
-const connectTimeoutMs = 10_000
-const socketTimeoutMs = 60_000
 /** The maximum number of dropped connections during one read. */
 const maxFailedReads = 3
 
@@ -64,7 +63,7 @@ export class S3Store implements SnapshotStore {
       ...(region ? { region } : endpoint ? { region: 'us-east-1' } : {}),
       ...(endpoint ? { endpoint, ...compatibleChecksumOptions(environment) } : { followRegionRedirects: true }),
       forcePathStyle: style === 'path' || (style === 'auto' && endpoint !== ''),
-      requestHandler: { connectionTimeout: connectTimeoutMs, socketTimeout: socketTimeoutMs },
+      requestHandler: new S3Connections(environment),
     })
     client.middlewareStack.add(
       (next) => (args) => {
