@@ -19,7 +19,9 @@ export function peerTls(
   getCredentials: () => CertificateKeeper['peerCredentials'],
   log: Logger,
 ): PeerTls | undefined {
-  if (!peerUrl.startsWith('https:')) return undefined
+  const issuesCertificates = certificates?.hosts.peer !== undefined
+  // During a transition the URL is plain, but a pod may still require TLS.
+  if (!peerUrl.startsWith('https:') && !issuesCertificates && !caFile) return undefined
   let files: ClientPems | undefined
   const readFiles = () =>
     (files ??= watchClientFiles({
@@ -28,6 +30,6 @@ export function peerTls(
       key: { flag: '--peer-key-file', path: keyFile },
       log,
     }))
-  const load = certificates?.hosts.peer === undefined ? readFiles : getCredentials
+  const load = issuesCertificates ? getCredentials : readFiles
   return { server: () => ({}), client: () => dialTlsOptions(load()) }
 }

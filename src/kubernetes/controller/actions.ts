@@ -123,6 +123,7 @@ export const noticeReasons = [
   'LearnerStuck',
   'MemberAway',
   'PodUnreachable',
+  'PeerTlsMismatch',
   'MemberDiverged',
   'VolumeKept',
   'MemberDamaged',
@@ -235,6 +236,8 @@ export interface Summary {
   readonly learners: number
   /** Desired voters that are unreachable. */
   readonly away: number
+  /** Voters whose pod does not respond, lacks the member's data or knows no leader, whether desired or not. */
+  readonly absentVoters: number
   /** Active voters in excess of a quorum, or undefined if unknown. */
   readonly quorumMargin: number | undefined
   readonly splitBrain: boolean

@@ -19,6 +19,7 @@ export function computeConditions(
   const findMessage = (reason: string): string | undefined =>
     notices.find((notice) => notice.reason === reason)?.message
   const podProblem = notices.find(({ reason }) => ['PodFailing', 'PodMissing', 'MemberDamaged'].includes(reason))
+  const mismatch = findMessage('PeerTlsMismatch')
   const hibernated = set?.replicas === 0
   const conditions: Condition[] = []
   const add = (type: ConditionType, isTrue: boolean, reason: string, message = ''): void => {
@@ -26,6 +27,8 @@ export function computeConditions(
   }
   if (cluster !== undefined) add('Available', true, 'LeaderKnown')
   else if (hibernated) add('Available', false, 'Hibernated')
+  else if (mismatch !== undefined)
+    conditions.push({ type: 'Available', status: 'Unknown', reason: 'PeerTlsMismatch', message: '' })
   else if (bootstrapRecord?.phase === 'restore') add('Available', false, 'Restoring')
   else if (bootstrapRecord?.phase !== 'cluster') add('Available', false, 'NotBootstrapped', podProblem?.message)
   else {
@@ -37,7 +40,9 @@ export function computeConditions(
   const degraded = pods.filter(({ state }) => state === 'away' || state === 'dataLost' || state === 'corrupt')
   const degradedList = degraded.map(({ ordinal, state }) => `pod ${ordinal}: ${state}`).join(', ')
   const lost = findMessage('QuorumLost')
-  if (degraded.length === 0 && podProblem !== undefined) add('Degraded', true, podProblem.reason, podProblem.message)
+  if (mismatch !== undefined) add('Degraded', true, 'PeerTlsMismatch', mismatch)
+  else if (degraded.length === 0 && podProblem !== undefined)
+    add('Degraded', true, podProblem.reason, podProblem.message)
   else if (degraded.length === 0 && lost !== undefined) add('Degraded', true, 'QuorumLost', lost)
   else if (degraded.length === 0) add('Degraded', false, 'AllThere')
   else add('Degraded', true, away > 0 ? 'MemberAway' : 'DataLost', degradedList)

@@ -243,6 +243,7 @@ class World {
       memberId,
       phase: SlotPhase.RUNNING,
       commit: 10,
+      leader: memberId === 0n ? 0n : this.leader,
       standing: memberId === this.leader ? standing : [],
       members: this.members,
     })

@@ -1,7 +1,17 @@
 /** Converts API server objects to the reduced forms that the controller uses. */
 
-import type { V1PersistentVolumeClaim, V1Pod, V1PodStatus, V1StatefulSet } from '@kubernetes/client-node'
-import type { KubeBackupPod, KubeClaim, KubePod, KubeSet, PodProblem, StalledExpansion, VolumeSpec } from './kube.ts'
+import type { V1PersistentVolumeClaim, V1Pod, V1PodSpec, V1PodStatus, V1StatefulSet } from '@kubernetes/client-node'
+import { memberPod } from '../../platform/kubernetes/member-pod.ts'
+import type {
+  KubeBackupPod,
+  KubeClaim,
+  KubePod,
+  KubeSet,
+  PeerScheme,
+  PodProblem,
+  StalledExpansion,
+  VolumeSpec,
+} from './kube.ts'
 import { metadataKeys } from './membership-map.ts'
 
 /** Only the library's typed clients convert timestamps. In watch events and StatefulSets they are strings. */
@@ -20,6 +30,10 @@ export function toKubeSet({ metadata, spec, status }: V1StatefulSet): KubeSet {
     updateRevision: status?.observedGeneration === metadata?.generation ? (status?.updateRevision ?? '') : '',
     claimTemplate: spec?.volumeClaimTemplates?.[0]?.metadata?.name ?? '',
     volume: spec?.volumeClaimTemplates?.map(toVolume)[0],
+    keepsVolumes:
+      Boolean(spec?.volumeClaimTemplates?.length) &&
+      spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted !== 'Delete',
+    onlyPeerScheme: findOnlyPeerScheme(spec?.template?.spec),
     annotations: metadata?.annotations ?? {},
   }
 }
@@ -35,8 +49,16 @@ export function toPod({ metadata, spec, status }: V1Pod): KubePod {
     isContainerStopped: !spec?.nodeName || isContainerStopped(status ?? {}),
     deletionMs: toEpochMs(metadata?.deletionTimestamp),
     problem: findPodProblem(status ?? {}),
+    onlyPeerScheme: findOnlyPeerScheme(spec),
     labels: metadata?.labels ?? {},
   }
+}
+
+function findOnlyPeerScheme(spec: V1PodSpec | undefined): PeerScheme | undefined {
+  const member = spec?.containers?.find(({ name }) => name === memberPod.container)
+  const urls = member?.args?.findLast((word) => word.startsWith('--listen-peer-urls=')) ?? ''
+  const schemes = (['http', 'https'] as const).filter((scheme) => urls.includes(`${scheme}://`))
+  return schemes.length === 1 ? schemes[0] : undefined
 }
 
 function isContainerStopped({ phase, containerStatuses = [] }: V1PodStatus): boolean {

@@ -21,6 +21,8 @@ export interface PodProblem {
 /** The progress of `recreateSet`. `outdated`: the StatefulSet changed after it was copied, so it was not replaced. */
 export type RecreationStatus = 'underWay' | 'done' | 'outdated'
 
+export type PeerScheme = 'http' | 'https'
+
 export interface KubeSet {
   readonly uid: string
   readonly createdMs: number
@@ -35,6 +37,10 @@ export interface KubeSet {
   readonly claimTemplate: string
   /** The volume spec of the first claim template. */
   readonly volume?: VolumeSpec | undefined
+  /** True if the claims outlive the StatefulSet. */
+  readonly keepsVolumes?: boolean
+  /** Like `KubePod.onlyPeerScheme`, for new pods. */
+  readonly onlyPeerScheme?: PeerScheme | undefined
   readonly annotations: Readonly<Record<string, string>>
 }
 
@@ -51,6 +57,8 @@ export interface KubePod {
   /** The deletion timestamp in Unix milliseconds. Undefined unless the pod is terminating. */
   readonly deletionMs: number | undefined
   readonly problem?: PodProblem | undefined
+  /** Undefined if the peer port accepts both schemes, or the pod's arguments do not say. */
+  readonly onlyPeerScheme?: PeerScheme | undefined
   readonly labels: Readonly<Record<string, string>>
 }
 
@@ -166,7 +174,7 @@ export interface KubeSecrets {
     name: string,
     content: Pick<KubeSecret, 'data'> & {
       readonly annotations: Readonly<Record<string, string | null>>
-      /** For a new Secret. The default is `kubernetes.io/tls`. */
+      /** For a new Secret. The default is `kubernetes.io/tls`. Such a Secret stays as long as the volumes, because clients trust its CA. */
       readonly type?: 'Opaque'
       /** A login is opaque and has no owner: its user is in the volumes, which outlive an uninstall. */
       readonly isLogin?: boolean

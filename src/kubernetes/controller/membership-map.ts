@@ -140,12 +140,17 @@ function parseId(text: string): bigint {
   return BigInt(`0x${text}`)
 }
 
-/** Formats the one-line summary annotation: `3/3 voters, leader keelson-0, synced`. */
+/**
+ * Formats the one-line summary annotation: `3/3 voters, leader keelson-0, synced` or `2/3 voters, 1 away, leader keelson-0, degraded`.
+ * The chart of release 0.5 reads the desired count after the first slash.
+ */
 export function summaryLine(setName: string, { summary }: Plan): string {
-  const { voters, desired, learners, leaderOrdinal, synced } = summary
+  const { voters, absentVoters, desired, learners, leaderOrdinal, synced } = summary
   const leader = leaderOrdinal === undefined ? 'no leader' : `leader ${setName}-${leaderOrdinal}`
   const learning = learners === 0 ? '' : `, ${learners} learning`
-  return `${voters}/${desired} voters${learning}, ${leader}, ${synced ? 'synced' : 'not synced'}`
+  const away = absentVoters === 0 ? '' : `, ${absentVoters} away`
+  const state = !synced ? 'not synced' : absentVoters > 0 ? 'degraded' : 'synced'
+  return `${voters - absentVoters}/${desired} voters${away}${learning}, ${leader}, ${state}`
 }
 
 /** The cluster status, for operators and for `keelsonctl k8s status`. */

@@ -118,7 +118,9 @@ export class Observer {
     const requests = pods.map(async (pod): Promise<[number, PodResponse] | undefined> => {
       const ordinal = parsePodName(pod.name)?.ordinal
       if (ordinal === undefined || pod.ip === '' || !pod.running) return undefined
-      const url = peerUrl(ordinal, set)
+      // While peer TLS is switched off, the pods that have not restarted yet still require it.
+      const wanted = peerUrl(ordinal, set)
+      const url = pod.onlyPeerScheme === 'https' ? wanted.replace(/^http:/, 'https:') : wanted
       try {
         return [ordinal, { url, status: await lifecycle.status(url) }]
       } catch (error) {
@@ -287,6 +289,7 @@ export function toObservedSet(name: string, set: KubeSet): ObservedSet {
     recoverQuorum: getAnnotation(metadataKeys.recoverQuorum),
     recoverQuorumConfirm: getAnnotation(metadataKeys.recoverQuorumConfirm),
     updateRevision,
+    onlyPeerScheme: set.onlyPeerScheme,
     volumes: set.volume && { template: set.volume, wanted: wantedVolume(annotations, set.volume) },
   }
 }
@@ -300,8 +303,9 @@ function wantedVolume(annotations: KubeSet['annotations'], template: VolumeSpec)
 }
 
 /** A terminating pod's deletion timestamp is the time at which its grace period ends. */
-function toObservedPod({ uid, node, ready, labels, deletionMs, problem }: KubePod, wallMs: number): ObservedPod {
+function toObservedPod(pod: KubePod, wallMs: number): ObservedPod {
+  const { uid, node, ready, labels, deletionMs, problem, onlyPeerScheme } = pod
   const graceLeftMs = deletionMs === undefined ? undefined : Math.max(0, deletionMs - wallMs)
   const revision = labels['controller-revision-hash'] ?? ''
-  return { uid, node, ready, revision, terminating: deletionMs !== undefined, graceLeftMs, problem }
+  return { uid, node, ready, revision, terminating: deletionMs !== undefined, graceLeftMs, problem, onlyPeerScheme }
 }

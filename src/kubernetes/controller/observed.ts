@@ -7,7 +7,7 @@
  */
 import type { MemberProgress } from '../../consensus/raft/quorum-guard.ts'
 import type { Origin } from '../../generated/keelson/origin.ts'
-import type { KubeClaim, PodProblem, VolumeSpec } from './kube.ts'
+import type { KubeClaim, PeerScheme, PodProblem, VolumeSpec } from './kube.ts'
 
 export interface ObservedState {
   /** Undefined if the StatefulSet does not exist. */
@@ -69,6 +69,8 @@ export interface ObservedSet {
    * there is no claim template.
    */
   readonly volumes?: { readonly template: VolumeSpec; readonly wanted: VolumeSpec } | undefined
+  /** Like `ObservedPod.onlyPeerScheme`, for new pods. */
+  readonly onlyPeerScheme?: PeerScheme | undefined
 }
 
 /** Records which cluster was bootstrapped for this StatefulSet. It is stored in a ConfigMap, outside the volumes. */
@@ -137,6 +139,8 @@ export interface ObservedPod {
   /** The remaining termination grace period. Undefined unless the pod is terminating. */
   readonly graceLeftMs: number | undefined
   readonly problem?: PodProblem | undefined
+  /** Undefined if the peer port accepts both schemes, or that is not known. */
+  readonly onlyPeerScheme?: PeerScheme | undefined
 }
 
 export type Phase =

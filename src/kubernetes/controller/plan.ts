@@ -39,6 +39,7 @@ import { computeConditions } from './conditions.ts'
 import { checkIntactVoterRemains, countActiveVoters, damageNotices } from './damage.ts'
 import { keptDataNotices, planClaimMark } from './kept-volumes.ts'
 import type { ObservedSet, ObservedState } from './observed.ts'
+import { canUpdatePeerUrls, peerTlsNotice } from './peer-schemes.ts'
 import { podNotices } from './pod-notices.ts'
 import {
   awayAfterMs,
@@ -128,6 +129,9 @@ function chooseStep(
   if (broken !== undefined) return { step: broken }
   // A restore that waits may need a larger volume or a corrected pod, but no change of membership.
   if (restoring !== undefined) return restoring
+  // The controller cannot reach the members that have the quorum, so it must neither bootstrap nor recover a cluster.
+  const mismatch = peerTlsNotice(observed, set)
+  if (mismatch !== undefined) return { notices: [mismatch] }
   const bootstrapping = bootstrap(observed, set)
   if (cluster === undefined) return bootstrapping ?? recover(observed, set) ?? {}
   if (bootstrapping?.step !== undefined) return bootstrapping
@@ -223,6 +227,7 @@ function removeSurplus(context: PlanContext): Decision | undefined {
  * restart later.
  */
 function updatePeerUrl(context: PlanContext): Decision | undefined {
+  if (!canUpdatePeerUrls(context.observed)) return undefined
   for (const { ordinal, wanted, member, seen } of context.pods) {
     if (!wanted || member === undefined || member.peerUrls.join() === seen.peerUrl) continue
     const { digest } = context.cluster
@@ -316,6 +321,11 @@ function wantedVoters(pods: readonly PodView[]): number {
   return pods.filter(({ wanted, member }) => wanted && member?.isLearner === false).length
 }
 
+function isAbsentVoter({ state, member, seen: { status } }: PodView): boolean {
+  if (member?.isLearner !== false) return false
+  return (state !== 'voter' && state !== 'surplusLive') || status === undefined || status.hasLeader === false
+}
+
 const settledStates: ReadonlySet<PodState> = new Set(['voter', 'away', 'released', 'absent'])
 
 function summarize(
@@ -337,6 +347,7 @@ function summarize(
     voters: voters?.voters.length ?? 0,
     learners: cluster?.members.filter(({ isLearner }) => isLearner).length ?? 0,
     away: pods.filter(({ state }) => state === 'away').length,
+    absentVoters: pods.filter(isAbsentVoter).length,
     quorumMargin: voters === undefined ? undefined : quorumMargin(voters),
     splitBrain,
     synced,

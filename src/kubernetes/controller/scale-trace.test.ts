@@ -13,6 +13,7 @@ function made(about: { desired: number; step?: Step; held?: Plan['held'] }): Pla
     voters: 1,
     learners: 1,
     away: 0,
+    absentVoters: 0,
     quorumMargin: 0,
     splitBrain: false,
     synced: step === undefined && held === undefined,
