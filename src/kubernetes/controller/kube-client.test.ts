@@ -325,3 +325,32 @@ test('only the cause NamespaceTerminating of a dry run counts as a deleted names
   assert.equal(await check(409, ''), false)
   await assert.rejects(check(403, 'Other'), /403/)
 })
+
+for (const [whenDeleted, hasOwner] of [
+  ['Retain', false],
+  ['Delete', true],
+] as const) {
+  test(`with whenDeleted=${whenDeleted}, a new or existing CA has ${hasOwner ? 'an' : 'no'} owner`, async (t) => {
+    const { kube, answer } = await setUp(t)
+    const spec = { volumeClaimTemplates: [{}], persistentVolumeClaimRetentionPolicy: { whenDeleted } }
+    const set = { metadata: { name: 'k', uid: 'u' }, spec }
+    const owner = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'k', uid: 'u' }
+    const [wanted, wrong] = hasOwner ? [[owner], []] : [[], [owner]]
+    kube.start()
+    await answer('GET statefulsets', { items: [set] })
+    await eventually('the StatefulSet', () => kube.cached().set)
+    const [, , created] = await Promise.all([
+      kube.writeSecret('k-client-ca', { data: {}, annotations: {} }, undefined),
+      answer('GET statefulsets/k', set),
+      answer('POST secrets'),
+    ])
+    assert.deepEqual(created['metadata']?.['ownerReferences'], wanted)
+    const [, , , patched] = await Promise.all([
+      kube.readSecret('k-client-ca'),
+      answer('GET secrets/k-client-ca', { ...created, metadata: { ...created['metadata'], ownerReferences: wrong } }),
+      answer('GET statefulsets/k', set),
+      answer('PATCH secrets/k-client-ca'),
+    ])
+    assert.deepEqual(patched['metadata']?.['ownerReferences'], wanted)
+  })
+}

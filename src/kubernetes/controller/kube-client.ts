@@ -53,6 +53,7 @@ export interface KubeClientOptions extends ApiConnectionOptions {
 const failedTestStatus = 422
 /** The status codes for a deletion if the object is gone or has been replaced by another with the same name. */
 const alreadyDeletedStatuses = [404, 409]
+const tlsSecretType = 'kubernetes.io/tls'
 /** Kubernetes sets this label on every pod of a StatefulSet. */
 const podNameLabel = 'statefulset.kubernetes.io/pod-name'
 
@@ -144,7 +145,7 @@ export class KubeClient implements Kube, KubeBackups, KubeDeclarations, KubeSecr
     const found = await ignoreStatus([404], this.#api.call<V1ConfigMap>('readMembership', { name }))
     if (found === undefined) return undefined
     const map =
-      getSavedSet(found.data) === undefined ? await this.#restoreOwner('updateMembership', name, found) : found
+      getSavedSet(found.data) === undefined ? await this.#correctOwner('updateMembership', name, found) : found
     const seen = { data: map.data ?? {}, version: map.metadata?.resourceVersion ?? '' }
     this.#stored.set(seen, map)
     return seen
@@ -178,14 +179,14 @@ export class KubeClient implements Kube, KubeBackups, KubeDeclarations, KubeSecr
   async readSecret(name: string): Promise<KubeSecret | undefined> {
     const found = await ignoreStatus([404], this.#api.call<V1Secret>('readSecret', { name }))
     if (found === undefined) return undefined
-    const secret = await this.#restoreOwner('updateSecret', name, found)
+    const secret = await this.#correctOwner('updateSecret', name, found)
     const data = Object.entries(secret.data ?? {}).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()])
     const { annotations = {}, resourceVersion = '' } = secret.metadata ?? {}
     return { data: Object.fromEntries(data) as Record<string, string>, annotations, version: resourceVersion }
   }
 
   writeSecret: KubeSecrets['writeSecret'] = async (name, content, previous) => {
-    const { type = 'kubernetes.io/tls', isLogin, data: stringData, annotations } = content
+    const { type = tlsSecretType, isLogin, data: stringData, annotations } = content
     if (previous === undefined && isLogin) {
       const metadata = { name, labels: { [metadataKeys.loginOf]: this.#name } }
       return succeedsUnlessConflict(this.#api.call('createSecret', { body: { metadata, stringData } }))
@@ -246,40 +247,49 @@ export class KubeClient implements Kube, KubeBackups, KubeDeclarations, KubeSecr
     this.#events.post(event, this.#sets.all[0]?.uid ?? '')
   }
 
-  /** Creates an object owned by the StatefulSet. Returns false if it already exists or the StatefulSet does not. */
+  /** Creates an object with its owner. Returns false if it already exists or the StatefulSet does not. */
   async #create(call: 'createMembership' | 'createSecret', metadata: object, content: object): Promise<boolean> {
-    const ownerReferences = await this.#owners()
+    const ownerReferences = await this.#owners(content)
     if (ownerReferences === undefined) return false
     const body = { metadata: { ...metadata, labels: membershipLabels, ownerReferences }, ...content }
     return succeedsUnlessConflict(this.#api.call(call, { body }))
   }
 
   /**
-   * Restores a missing owner reference. Deleting the StatefulSet with `--cascade=orphan` removes the reference from the
-   * controller's objects, which would then outlive an uninstall.
+   * Adds or removes the reference to the StatefulSet. Deleting the StatefulSet with `--cascade=orphan` removes it from the
+   * controller's objects, which would then outlive an uninstall. Releases before 0.6 also set it on certificates that must stay.
    */
-  async #restoreOwner<T extends KubernetesObject>(
+  async #correctOwner<T extends KubernetesObject>(
     call: 'updateMembership' | 'updateSecret',
     name: string,
     object: T,
   ): Promise<T> {
     const { metadata = {} } = object
-    const hasOurLabels = Object.entries(membershipLabels).every(([key, value]) => metadata.labels?.[key] === value)
-    const ownerReferences = hasOurLabels && !metadata.ownerReferences?.length ? await this.#owners() : undefined
-    if (ownerReferences === undefined) return object
-    const body = { ...object, metadata: { ...metadata, ownerReferences } }
+    if (!Object.entries(membershipLabels).every(([key, value]) => metadata.labels?.[key] === value)) return object
+    const before = metadata.ownerReferences ?? []
+    const others = before.filter((owner) => owner.kind !== 'StatefulSet' || owner.name !== this.#name)
+    const isCorrect = outlivesSet(object, this.#sets.all[0]) ? others.length === before.length : before.length > 0
+    const owners = isCorrect ? undefined : await this.#owners(object)
+    if (owners === undefined) return object
+    const body = { ...object, metadata: { ...metadata, ownerReferences: [...others, ...owners] } }
     return (await ignoreStatus([409], this.#api.call<T>(call, { name, body }))) ?? object
   }
 
   /**
-   * Returns the owner reference to the StatefulSet. Bypasses the informer's cache, because an object whose owner no
-   * longer exists is garbage-collected immediately.
+   * Returns the object's owner references, or undefined without a StatefulSet. Bypasses the informer's cache, because an object
+   * whose owner no longer exists is garbage-collected immediately.
    */
-  async #owners(): Promise<V1OwnerReference[] | undefined> {
+  async #owners(object: object): Promise<V1OwnerReference[] | undefined> {
     const set = await this.readSet()
     if (set === undefined || set.deleting) return undefined
+    if (outlivesSet(object, set)) return []
     return [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: this.#name, uid: set.uid }]
   }
+}
+
+/** Clients trust the CA, so a reinstallation on the same volumes must find it again. */
+function outlivesSet(object: object, set: KubeSet | undefined): boolean {
+  return 'type' in object && object.type === tlsSecretType && set?.keepsVolumes === true
 }
 
 /** Selects the pods of this StatefulSet, or of any StatefulSet while its spec is unknown. */
