@@ -383,6 +383,8 @@ spec:
   minReadySeconds: 10
   updateStrategy:
     type: RollingUpdate
+    # Kubernetes fills in partition 0. Without a partition, it can recreate a pod from the previous template in a loop.
+    rollingUpdate: {}
   selector:
     matchLabels:
       app.kubernetes.io/name: keelson

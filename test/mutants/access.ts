@@ -25,7 +25,9 @@ export const accessMutants: readonly Mutant[] = [
     'a released object is deleted': ["leftovers === 'release'", 'false'],
   }, 'src/operations/access/plan.test.ts'),
   ...mutate(`${keeper}/plan-pass.ts`, {
-    "a promoted replica loses its source's users": ["record.ownsLedger ? 'remove' : 'release'", "'remove'"],
+    "a promoted replica loses its source's users": ["!record.ownsLedger ? 'release' : ", ''],
+    'a rollback of authentication deletes the users': ["isAuthUndeclared ? 'keepLogins' : ", ''],
+    'authentication that was never declared keeps removed users': ['record.declaredAuth === true && ', ''],
     "an outdated Secret replaces root's password": ['!record.managesRoot', 'false'],
   }, keeperTest),
   ...mutate(`${keeper}/access-keeper.ts`, {

@@ -20,6 +20,12 @@ The Secret with the login of this release's own clients, as JSON with `name`, `k
 {{ toJson $secret }}
 {{- end }}
 
+{{/*
+The Secret in which the controller copies root's login. A rollback of auth.enabled leaves authentication on, so the Jobs of a revision
+without a login use this Secret if it exists. `kubectl keelson` derives the same name.
+*/}}
+{{- define "keelson.rootCopy" -}}{{ include "keelson.fullname" . }}-root-copy{{- end }}
+
 {{/* Non-empty if the release turns authentication on. A replica takes that setting from its source. */}}
 {{- define "keelson.enablesAuth" -}}
 {{- if or .Values.auth.enabled (and (include "keelson.bitnamiEnablesAuth" .) (not (.Values.follow).endpoints)) }}true{{ end -}}
@@ -95,6 +101,7 @@ The Secret with the login of this release's own clients, as JSON with `name`, `k
 {{- $_ := set $connection "issuerSecret" (printf "%s-client-ca" (include "keelson.fullname" $)) -}}
 {{- end -}}
 {{- $_ := set $access "secrets" . -}}
+{{- if .root }}{{ $_ := set $access "rootCopy" (include "keelson.rootCopy" $) }}{{ end -}}
 {{- $_ := set $access "connection" $connection -}}
 {{- end -}}
 {{ toJson $access }}
@@ -181,7 +188,7 @@ object in its annotations, which may have 256 KiB in all.
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.fullname" .) | dig "metadata" "annotations" "keelson/access" "{}" | fromJson -}}
 {{- $root := dig "secrets" "root" dict $live -}}
 {{- if and $root.generate (eq $root.key "password") -}}
-{{- fail (printf "authentication stays on without auth.enabled, and backups would lose their login: set auth.existingSecret=%s until you have run `keelsonctl auth disable`" $root.name) -}}
+{{- fail (printf "authentication stays on without auth.enabled. %s. To turn it off, set auth.existingSecret=%s until you have run `keelsonctl auth disable`" (include "keelson.reuseHint" .) $root.name) -}}
 {{- end -}}
 {{- end -}}
 {{- $owners := dict -}}

@@ -26,6 +26,11 @@
   value: /login/password
 - name: KEELSONCTL_PASSWORD
   valueFrom: { secretKeyRef: { name: {{ quote .name }}, key: {{ quote .key }} } }
+{{- else }}
+{{- range $variable, $key := dict "KEELSONCTL_USER" "username" "KEELSONCTL_PASSWORD" "password" }}
+- name: {{ $variable }}
+  valueFrom: { secretKeyRef: { name: {{ include "keelson.rootCopy" $ }}, key: {{ $key }}, optional: true } }
+{{- end }}
 {{- end }}
 {{- end }}
 

@@ -39,6 +39,10 @@ spec:
   minReadySeconds: {{ .Values.minReadySeconds }}
   updateStrategy:
     type: {{ eq .Values.updateStrategy "managed" | ternary "OnDelete" .Values.updateStrategy }}
+    {{- if eq .Values.updateStrategy "RollingUpdate" }}
+    # Kubernetes fills in partition 0. Without a partition, it can recreate a pod from the previous template in a loop.
+    rollingUpdate: {}
+    {{- end }}
   selector:
     matchLabels:
       {{- include "keelson.selector" (dict "root" . "component" "member") | nindent 6 }}

@@ -107,6 +107,8 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
     : undefined
   const access = new AccessKeeper({
     kube,
+    namespace,
+    statefulSet,
     members: new AccessClient(client, signing),
     // A pass submits one job at a time.
     openPasswords: (cost) => new PasswordThreads({ cost, waitingMax: 4 }),

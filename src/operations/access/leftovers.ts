@@ -17,8 +17,11 @@ import type { AccessCommand, AccessState } from './state.ts'
 export interface LeftoverInput {
   readonly declaration: Declaration
   readonly state: AccessState
-  /** What happens to an object that the declaration no longer names. `release` makes it an undeclared one, and leaves it as it is. */
-  readonly leftovers: 'remove' | 'keep' | 'release'
+  /**
+   * What happens to an object that the declaration no longer names. `keepLogins` keeps users and roles, and removes quotas.
+   * `release` makes the object an undeclared one, and leaves it as it is.
+   */
+  readonly leftovers: 'remove' | 'keep' | 'keepLogins' | 'release'
 }
 
 interface Context extends LeftoverInput {
@@ -65,6 +68,10 @@ export function planLeftovers(
   }
 }
 
+function keepsLeftover(leftovers: LeftoverInput['leftovers'], kind: ObjectKind): boolean {
+  return leftovers === 'keep' || (leftovers === 'keepLogins' && kind !== 'quota')
+}
+
 const removals: Readonly<Record<ObjectKind, (name: string) => AccessCommand>> = {
   user: (name) => ({ case: 'authUserDelete', value: { name } }),
   role: (role) => ({ case: 'authRoleDelete', value: { role } }),
@@ -89,7 +96,7 @@ function planObject(kind: ObjectKind, name: string, context: Context, holder?: s
     if (kind === 'user') return planAdoptedUser(release, context)
     return { ...release, details: ['it stays as it is, because the declaration did not create it'] }
   }
-  if (leftovers === 'keep') return `${describeObject(release)} is no longer declared`
+  if (keepsLeftover(leftovers, kind)) return `${describeObject(release)} is no longer declared`
   if (holder !== undefined)
     return `${describeObject(release)} is no longer declared, but user ${formatName(holder)} holds it`
   return remove
@@ -104,7 +111,8 @@ function planAdoptedUser(release: Change, { state, leftovers, ledger, otherLedge
       ...release,
       details: [`it keeps its roles, because the owner ${formatName(other)} declares it too. ${remedy}`],
     }
-  if (leftovers === 'keep') return `${describeObject(release)} is no longer declared, but still has its declared access`
+  if (keepsLeftover(leftovers, 'user'))
+    return `${describeObject(release)} is no longer declared, but still has its declared access`
   const held = state.users.get(name)?.roles ?? []
   const revoked = held.filter((role) => ledger.grantsOf(name).includes(role))
   const remaining = held.filter((role) => !revoked.includes(role)).map((role) => `role ${formatName(role)}`)

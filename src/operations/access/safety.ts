@@ -18,7 +18,8 @@ export function assertSafeCommands(commands: readonly AccessCommand[], context: 
 function assertSafeCommand(command: AccessCommand, next: AccessCommand | undefined, context: Context): void {
   const { declaration, ledger, leftovers, blockedUsers } = context
   const mayChange = (user: string): boolean => declaration.users.has(user) && !blockedUsers.has(user)
-  const mayRemove: Ledger['has'] = (kind, name) => leftovers === 'remove' && ledger.has(kind, name)
+  const mayRemove: Ledger['has'] = (kind, name) =>
+    (leftovers === 'remove' || (leftovers === 'keepLogins' && kind === 'quota')) && ledger.has(kind, name)
   switch (command.case) {
     case 'authUserDelete': {
       const { name } = command.value

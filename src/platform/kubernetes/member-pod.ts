@@ -12,6 +12,9 @@ export const memberPod = {
   restoreIdentity: { volume: 'restore-identity', file: 'identity' },
 } as const
 
+/** Appended to the StatefulSet's name, for the Secret in which the controller copies root's login. No member mounts it. */
+export const rootCopySuffix = '-root-copy'
+
 /** An editor or `echo` may add a byte order mark and final line breaks to a file or a Secret. Neither is part of its value. */
 export function trimSecret(text: string): string {
   return text.replace(/^\ufeff|[\r\n]+$/g, '')

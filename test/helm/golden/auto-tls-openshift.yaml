@@ -444,6 +444,8 @@ spec:
   minReadySeconds: 10
   updateStrategy:
     type: RollingUpdate
+    # Kubernetes fills in partition 0. Without a partition, it can recreate a pod from the previous template in a loop.
+    rollingUpdate: {}
   selector:
     matchLabels:
       app.kubernetes.io/name: keelson
@@ -658,6 +660,10 @@ spec:
           value: 10s
         - name: KEELSONCTL_CACERT
           value: /tls/client/ca.crt
+        - name: KEELSONCTL_PASSWORD
+          valueFrom: { secretKeyRef: { name: store-root-copy, key: password, optional: true } }
+        - name: KEELSONCTL_USER
+          valueFrom: { secretKeyRef: { name: store-root-copy, key: username, optional: true } }
         - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
         - name: "KEELSON_PEERS_HOST"
@@ -726,6 +732,10 @@ spec:
           value: 10s
         - name: KEELSONCTL_CACERT
           value: /tls/client/ca.crt
+        - name: KEELSONCTL_PASSWORD
+          valueFrom: { secretKeyRef: { name: store-root-copy, key: password, optional: true } }
+        - name: KEELSONCTL_USER
+          valueFrom: { secretKeyRef: { name: store-root-copy, key: username, optional: true } }
         - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
       securityContext:

@@ -433,6 +433,8 @@ spec:
   minReadySeconds: 10
   updateStrategy:
     type: RollingUpdate
+    # Kubernetes fills in partition 0. Without a partition, it can recreate a pod from the previous template in a loop.
+    rollingUpdate: {}
   selector:
     matchLabels:
       app.kubernetes.io/name: keelson
@@ -613,6 +615,10 @@ spec:
           value: http://keelson.keelson.svc:2379
         - name: KEELSONCTL_DIAL_TIMEOUT
           value: 10s
+        - name: KEELSONCTL_PASSWORD
+          valueFrom: { secretKeyRef: { name: keelson-root-copy, key: password, optional: true } }
+        - name: KEELSONCTL_USER
+          valueFrom: { secretKeyRef: { name: keelson-root-copy, key: username, optional: true } }
         - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
         - name: "KEELSON_PEERS_HOST"
@@ -676,6 +682,10 @@ spec:
           value: http://keelson.keelson.svc:2379
         - name: KEELSONCTL_DIAL_TIMEOUT
           value: 10s
+        - name: KEELSONCTL_PASSWORD
+          valueFrom: { secretKeyRef: { name: keelson-root-copy, key: password, optional: true } }
+        - name: KEELSONCTL_USER
+          valueFrom: { secretKeyRef: { name: keelson-root-copy, key: username, optional: true } }
         - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
       securityContext:

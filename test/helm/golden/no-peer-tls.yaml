@@ -425,6 +425,8 @@ spec:
   minReadySeconds: 10
   updateStrategy:
     type: RollingUpdate
+    # Kubernetes fills in partition 0. Without a partition, it can recreate a pod from the previous template in a loop.
+    rollingUpdate: {}
   selector:
     matchLabels:
       app.kubernetes.io/name: keelson
@@ -601,6 +603,10 @@ spec:
           value: http://keelson.keelson.svc:2379
         - name: KEELSONCTL_DIAL_TIMEOUT
           value: 10s
+        - name: KEELSONCTL_PASSWORD
+          valueFrom: { secretKeyRef: { name: keelson-root-copy, key: password, optional: true } }
+        - name: KEELSONCTL_USER
+          valueFrom: { secretKeyRef: { name: keelson-root-copy, key: username, optional: true } }
         - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
         - name: "KEELSON_PEERS_HOST"
@@ -664,6 +670,10 @@ spec:
           value: http://keelson.keelson.svc:2379
         - name: KEELSONCTL_DIAL_TIMEOUT
           value: 10s
+        - name: KEELSONCTL_PASSWORD
+          valueFrom: { secretKeyRef: { name: keelson-root-copy, key: password, optional: true } }
+        - name: KEELSONCTL_USER
+          valueFrom: { secretKeyRef: { name: keelson-root-copy, key: username, optional: true } }
         - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
       securityContext:

@@ -516,6 +516,8 @@ spec:
   minReadySeconds: 10
   updateStrategy:
     type: RollingUpdate
+    # Kubernetes fills in partition 0. Without a partition, it can recreate a pod from the previous template in a loop.
+    rollingUpdate: {}
   selector:
     matchLabels:
       app.kubernetes.io/name: keelson
@@ -732,6 +734,10 @@ spec:
           value: 10s
         - name: KEELSONCTL_CACERT
           value: /tls/client/ca.crt
+        - name: KEELSONCTL_PASSWORD
+          valueFrom: { secretKeyRef: { name: keelson-root-copy, key: password, optional: true } }
+        - name: KEELSONCTL_USER
+          valueFrom: { secretKeyRef: { name: keelson-root-copy, key: username, optional: true } }
         - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
         - name: "KEELSON_PEERS_HOST"
@@ -804,6 +810,10 @@ spec:
           value: 10s
         - name: KEELSONCTL_CACERT
           value: /tls/client/ca.crt
+        - name: KEELSONCTL_PASSWORD
+          valueFrom: { secretKeyRef: { name: keelson-root-copy, key: password, optional: true } }
+        - name: KEELSONCTL_USER
+          valueFrom: { secretKeyRef: { name: keelson-root-copy, key: username, optional: true } }
         - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
       securityContext:

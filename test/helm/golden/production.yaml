@@ -222,6 +222,7 @@ rules:
   - apiGroups: ['']
     resources: [secrets]
     resourceNames:
+      - keelson-root-copy
       - keelson-user-shop
     verbs: [get, patch]
   - apiGroups: ['']
@@ -468,7 +469,7 @@ metadata:
     keelson/volume-size: "50Gi"
     keelson/volume-access-modes: "ReadWriteOncePod"
     keelson/volume-class: "fast"
-    keelson/access: "{\"connection\":{\"endpoints\":\"https://keelson.keelson.svc:2379\",\"tlsSecret\":\"keelson-client-tls\"},\"declaration\":{\"auth\":{\"enabled\":true,\"roles\":{\"readers\":{\"permissions\":[{\"access\":\"read\",\"prefix\":\"/catalog/\"}]}},\"users\":{\"reports\":{\"roles\":[\"readers\"]},\"shop\":{\"permissions\":[{\"access\":\"readwrite\",\"prefix\":\"/shop/\"}],\"roles\":[\"readers\"]}}},\"owner\":\"kubernetes\",\"quotas\":{\"/shop/\":{\"bytes\":\"1Gi\",\"keys\":1000000}}},\"secrets\":{\"reports\":{\"generate\":false,\"key\":\"etcd\",\"name\":\"reports\"},\"root\":{\"generate\":false,\"key\":\"password\",\"name\":\"keelson-root\"},\"shop\":{\"generate\":true,\"key\":\"password\",\"name\":\"keelson-user-shop\"}}}"
+    keelson/access: "{\"connection\":{\"endpoints\":\"https://keelson.keelson.svc:2379\",\"tlsSecret\":\"keelson-client-tls\"},\"declaration\":{\"auth\":{\"enabled\":true,\"roles\":{\"readers\":{\"permissions\":[{\"access\":\"read\",\"prefix\":\"/catalog/\"}]}},\"users\":{\"reports\":{\"roles\":[\"readers\"]},\"shop\":{\"permissions\":[{\"access\":\"readwrite\",\"prefix\":\"/shop/\"}],\"roles\":[\"readers\"]}}},\"owner\":\"kubernetes\",\"quotas\":{\"/shop/\":{\"bytes\":\"1Gi\",\"keys\":1000000}}},\"rootCopy\":\"keelson-root-copy\",\"secrets\":{\"reports\":{\"generate\":false,\"key\":\"etcd\",\"name\":\"reports\"},\"root\":{\"generate\":false,\"key\":\"password\",\"name\":\"keelson-root\"},\"shop\":{\"generate\":true,\"key\":\"password\",\"name\":\"keelson-user-shop\"}}}"
 spec:
   serviceName: keelson-peers
   replicas: 5

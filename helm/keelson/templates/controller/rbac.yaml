@@ -16,6 +16,7 @@ automountServiceAccountToken: false
 {{- end }}
 {{- if include "keelson.controllerCreatesSecret" . }}{{ $secrets = append $secrets (printf "%s-lifecycle" $name) }}{{ end }}
 {{- $access := include "keelson.access" . | fromJson }}
+{{- with $access.rootCopy }}{{ $secrets = append $secrets . }}{{ end }}
 {{- $readOnly := list }}
 {{- range $access.secrets }}
 {{- with .copyTo }}

@@ -65,6 +65,7 @@ class Release {
     }
     this.keeper = new AccessKeeper({
       ...{ kube, clock, entropy, logger: silentLogger, certificateMs: 90 * dayMs, onChange: () => undefined },
+      ...{ namespace: 'db', statefulSet: 'k' },
       isLeading: () => this.isLeading,
       members: { read, change: async (_url, command) => this.cluster.apply(command) },
       openPasswords: () => ({
@@ -89,6 +90,7 @@ class Release {
     const access = { declaration: { auth: { enabled: true, users } }, secrets: Object.fromEntries(secrets) }
     this.annotations['keelson/access'] = JSON.stringify({
       ...access,
+      rootCopy: 'k-root-copy',
       connection: { endpoints: 'http://k:2379', ...connection },
     })
   }
@@ -377,7 +379,8 @@ test('with many users, a quiet pass reads few Secrets and runs no bcrypt, and no
     names.filter((name) => release.cluster.hashOf(name) === hashOf(password)).length
   release.secretReads = 0
   await release.pass()
-  assert.deepEqual([release.secretReads, release.bcryptRuns], [secretsPerPass + 1, 0])
+  // Root's Secret and its copy are read in every pass.
+  assert.deepEqual([release.secretReads, release.bcryptRuns], [secretsPerPass + 2, 0])
   rotate('in turn')
   for (let pass = 0; pass < 3; pass++) await release.pass()
   assert.equal(countWith('in turn'), names.length)
@@ -427,3 +430,45 @@ for (const [key, text, problem] of [
     assert.deepEqual(release.cluster.auth.userNames(), ['root', 'shop'])
   })
 }
+
+test('after a rollback of authentication, the users stay until it is off, and the condition names the command', async () => {
+  const release = new Release()
+  release.setSecret('root', { password: 'first' })
+  release.declare({ shop }, ['root'])
+  await release.install()
+  release.setSecret('root', { password: 'second' })
+  await release.pass()
+  assert.deepEqual(release.secrets.get('k-root-copy')?.data, { username: 'root', password: 'second' })
+
+  release.annotations['keelson/access'] = JSON.stringify({ declaration: {} })
+  release.restart()
+  assert.match(await release.pass(), /^False AuthUndeclared .*: kubectl keelson -n db --release k auth disable$/)
+  assert.match(await release.pass(), /^False AuthUndeclared/)
+  assert.deepEqual(release.cluster.state.users.get('shop')?.roles.length, 1)
+
+  release.cluster.apply({ case: 'authDisable', value: {} } as never)
+  assert.equal(await release.pass(), 'True Synced')
+  assert.deepEqual(release.cluster.auth.userNames(), ['root'])
+})
+
+test('a user is removed under authentication that the release has never declared', async () => {
+  const release = new Release()
+  release.declare({ shop })
+  await release.install()
+  release.annotations['keelson/access-record'] = JSON.stringify({ ownsLedger: true })
+  release.annotations['keelson/access'] = JSON.stringify({ declaration: {} })
+  assert.equal(await release.pass(), 'True Synced')
+  assert.deepEqual(release.cluster.auth.userNames(), ['root'])
+})
+
+test("a Role without the copy of root's login causes only a warning", async (t) => {
+  const release = new Release()
+  const { readSecret } = release.kube
+  t.mock.method(release.kube, 'readSecret', (name: string) =>
+    name === 'k-root-copy' ? Promise.reject(new Error('forbidden')) : readSecret(name),
+  )
+  release.declare({ shop })
+  await release.install()
+  assert.equal(await release.pass(), 'True Synced backups would fail after a rollback of auth.enabled: forbidden')
+  assert.equal(release.cluster.auth.enabled, true)
+})

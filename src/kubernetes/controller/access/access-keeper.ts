@@ -14,7 +14,6 @@ import type { AccessClient } from '../../../consensus/peer/access-client.ts'
 import { type ApplyResult, applyPlan } from '../../../operations/access/apply.ts'
 import { type Change, describeChange, describeObject } from '../../../operations/access/change.ts'
 import { rootName } from '../../../operations/access/declaration.ts'
-import type { AccessPlan } from '../../../operations/access/plan.ts'
 import { type AccessCommand, needsPasswordOf } from '../../../operations/access/state.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Condition, Notice } from '../actions.ts'
@@ -35,6 +34,8 @@ export interface AccessKeeperOptions extends LoginsOptions {
   readonly kube: KubeSecrets & KubeDeclarations & Pick<Kube, 'cached' | 'readSet' | 'annotateSet' | 'postEvent'>
   readonly members: Pick<AccessClient, 'read' | 'change'>
   readonly logger: Logger
+  readonly namespace: string
+  readonly statefulSet: string
   /** False once this controller has lost the lease. Its pass must not undo what the next one applies. */
   readonly isLeading: () => boolean
   /** Called when `condition` changes. */
@@ -174,7 +175,8 @@ export class AccessKeeper {
     if (cluster.isReplica) return this.#report('Unknown', 'Replica', 'a replica takes its users from its source')
     const observed = await this.#observePasswords({ release, record, cluster }, polled)
     const planned = planPass(observed)
-    this.#reportResult(release, planned.plan, await this.#act(leaderUrl, observed, planned))
+    if (!planned.plan.problems.some(({ user }) => user === rootName)) await this.#logins.copyRoot(release)
+    this.#reportResult(release, planned, await this.#act(leaderUrl, observed, planned))
   }
 
   /** Needs no leader: the members of a new cluster start only once root's Secret exists. */
@@ -243,7 +245,8 @@ export class AccessKeeper {
     return next
   }
 
-  #reportResult({ declaration }: ReleaseAccess, plan: AccessPlan, { applied, failures }: ApplyResult): void {
+  #reportResult({ declaration }: ReleaseAccess, { plan, isAuthUndeclared }: PassPlan, result: ApplyResult): void {
+    const { applied, failures } = result
     const passwords = [...declaration.users.keys()].map((user) => this.#logins.passwordOf(user))
     const inputs = createHash('sha256')
       .update(JSON.stringify([this.#loaded?.version, passwords]))
@@ -259,6 +262,7 @@ export class AccessKeeper {
     const problems = [...failures, ...plan.problems.map(({ user, text }) => `user ${formatName(user)}: ${text}`)]
     this.#synced = problems.length === 0 ? inputs : undefined
     if (problems.length > 0) this.#report('False', 'NotApplied', summarize(problems))
+    else if (isAuthUndeclared) this.#report('False', 'AuthUndeclared', describeUndeclaredAuth(this.#options))
     else
       this.#report('True', 'Synced', summarize([...plan.kept, ...declaration.warnings, ...this.#logins.listWarnings()]))
   }
@@ -283,6 +287,11 @@ export class AccessKeeper {
     this.#options.logger[type === 'Warning' ? 'warn' : 'info'](message, { reason })
     this.#options.kube.postEvent({ type, reason, message })
   }
+}
+
+function describeUndeclaredAuth({ namespace, statefulSet }: AccessKeeperOptions): string {
+  return `authentication is on but undeclared, so the users that were declared with it stay. Set auth.enabled to keep it. \
+To turn it off, run: kubectl keelson -n ${namespace} --release ${statefulSet} auth disable`
 }
 
 /** A condition is part of the status, whose size must not grow with the number of users. */

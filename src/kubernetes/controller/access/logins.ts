@@ -45,6 +45,7 @@ export class Logins {
   >()
   #bcrypt: { readonly cost: number; readonly threads: Passwords } | undefined
   #trustedCas: string | undefined
+  #copyWarnings: readonly string[] = []
 
   constructor(options: LoginsOptions) {
     this.#options = options
@@ -117,6 +118,22 @@ export class Logins {
     }
   }
 
+  /**
+   * Copies root's login for the Jobs of a revision that declares none. A failure blocks nothing, because a Role that was written
+   * for an earlier release lacks this Secret.
+   */
+  async copyRoot({ rootCopy }: ReleaseAccess): Promise<void> {
+    const password = this.passwordOf(rootName)
+    this.#copyWarnings = []
+    if (rootCopy === undefined || password === undefined) return
+    try {
+      await this.#secrets.keepCopy(rootCopy, { username: rootName, password })
+    } catch (error) {
+      if (error instanceof BrokenInvariant) throw error
+      this.#copyWarnings = [`backups would fail after a rollback of auth.enabled: ${errorMessage(error)}`]
+    }
+  }
+
   /** Compares the passwords with the cluster's hashes, by user. */
   async compare(hashes: ReadonlyMap<string, string>, cost: number): Promise<Map<string, PasswordCheck>> {
     const checks = new Map<string, PasswordCheck>()
@@ -147,10 +164,11 @@ export class Logins {
   }
 
   listWarnings(): string[] {
-    return this.#describe(({ password }) => {
+    const ofPasswords = this.#describe(({ password }) => {
       const warning = password && findPasswordWarning(password)
       return warning && `the password in its Secret ${warning}`
     })
+    return [...this.#copyWarnings, ...ofPasswords]
   }
 
   async close(): Promise<void> {

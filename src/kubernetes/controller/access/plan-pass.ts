@@ -24,6 +24,8 @@ export interface PassPlan {
   readonly inherited: readonly Change[]
   readonly record: AccessRecord
   readonly plan: AccessPlan
+  /** True if the release has declared authentication and then stopped declaring it, as in a rollback, but it is still on. */
+  readonly isAuthUndeclared: boolean
 }
 
 export function planPass({
@@ -37,14 +39,18 @@ export function planPass({
   const record = password === undefined ? before : recordRootLogin(before, { ...root, password })
   const passwords = new Map(checks)
   if (password !== undefined && !record.managesRoot) passwords.set(rootName, { problem: describeMismatch(release) })
-  const leftovers = record.ownsLedger ? 'remove' : 'release'
+  const { enablesAuth } = release.declaration
+  // Authentication is never turned off, so an application that lost its user could not connect at all.
+  const isAuthUndeclared = record.declaredAuth === true && cluster.enabled && !enablesAuth
+  const leftovers = !record.ownsLedger ? 'release' : isAuthUndeclared ? 'keepLogins' : 'remove'
   const plan = planAccess({ declaration: release.declaration, state: toState(cluster), passwords, leftovers })
   const setsRootPassword = plan.changes.some(({ commands }) => commands.map(needsPasswordOf).includes(rootName))
   assert(!setsRootPassword || record.managesRoot === true, "root's password is set only once its Secret has taken over")
   const isInherited = ({ action }: Change): boolean => !record.ownsLedger && action === 'release'
   return {
     inherited: plan.changes.filter(isInherited),
-    record: { ...record, ownsLedger: true },
+    record: { ...record, ownsLedger: true, declaredAuth: enablesAuth || isAuthUndeclared || undefined },
+    isAuthUndeclared,
     plan: { ...plan, changes: plan.changes.filter((change) => !isInherited(change)) },
   }
 }

@@ -12,6 +12,8 @@ export interface ReleaseAccess {
   /** The Secret of each user that has one. */
   readonly secrets: ReadonlyMap<string, UserSecret>
   readonly connection: Connection
+  /** The Secret that keeps root's login for the Jobs of a revision without one. */
+  readonly rootCopy?: string | undefined
 }
 
 export interface UserSecret {
@@ -41,6 +43,8 @@ export interface AccessRecord {
   readonly rootMismatch?: string | undefined
   /** Set once the ledger is this release's own. Before that, it may be a copy from the source of a promoted replica. */
   readonly ownsLedger?: boolean | undefined
+  /** Set while authentication is declared, and afterwards until it is off. */
+  readonly declaredAuth?: boolean | undefined
   /** The Secrets in which the controller has generated a password. */
   readonly generated?: readonly string[] | undefined
 }
@@ -54,6 +58,7 @@ const accessShape = object({
   declaration: object({}),
   secrets: optional(dictionary(object({ ...secretKey, generate: boolean, copyTo: optional(object(secretKey)) }))),
   connection: optional(object({ endpoints: string, tlsSecret: optional(string), issuerSecret: optional(string) })),
+  rootCopy: optional(string),
 })
 /** If the text is too large for an annotation, the annotation names the ConfigMaps with its parts. */
 const referenceShape = object({ parts: optional(object({ configMaps: list(string), sha256: shape.hex })) })
@@ -61,6 +66,7 @@ const recordShape = object({
   managesRoot: optional(boolean),
   rootMismatch: optional(string),
   ownsLedger: optional(boolean),
+  declaredAuth: optional(boolean),
   generated: optional(list(string)),
 })
 const subject = `annotation ${metadataKeys.access}`
@@ -80,11 +86,13 @@ export async function readReleaseAccess(annotation: string, kube: KubeDeclaratio
 }
 
 function parseReleaseAccess(text: string): ReleaseAccess {
-  const { declaration, secrets = {}, connection = { endpoints: '' } } = parseShaped(text, accessShape, subject, remedy)
+  const access = parseShaped(text, accessShape, subject, remedy)
+  const { declaration, secrets = {}, connection = { endpoints: '' }, rootCopy } = access
   return {
     declaration: parseDeclaration(JSON.stringify(declaration), 'json'),
     secrets: new Map(Object.entries(secrets)),
     connection,
+    rootCopy,
   }
 }
 

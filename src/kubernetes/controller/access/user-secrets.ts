@@ -78,13 +78,21 @@ export class UserSecrets {
 
   /** Leaves a password that an operator has put there. The controller's own Secrets are those with `endpoints`. */
   async #copy(password: string, to: { name: string; key: string }, { endpoints }: SharedFiles): Promise<void> {
-    const { kube } = this.#options
-    const found = await kube.readSecret(to.name)
+    const found = await this.#options.kube.readSecret(to.name)
     const stored = found?.data[to.key]
     if (stored === password || (stored !== undefined && found?.data['endpoints'] === undefined)) return
-    const data = { endpoints, [to.key]: password }
-    if (!(await kube.writeSecret(to.name, { isLogin: true, data, annotations: {} }, found))) {
-      throw new Error(`the Secret ${to.name} changed while the controller wrote it`)
+    await this.#update(to.name, { endpoints, [to.key]: password }, found)
+  }
+
+  /** Writes only if the copy differs. */
+  async keepCopy(name: string, data: Readonly<Record<string, string>>): Promise<void> {
+    await this.#update(name, data, await this.#options.kube.readSecret(name))
+  }
+
+  async #update(name: string, data: Readonly<Record<string, string>>, found: KubeSecret | undefined): Promise<void> {
+    if (Object.entries(data).every(([file, value]) => found?.data[file] === value)) return
+    if (!(await this.#options.kube.writeSecret(name, { isLogin: true, data, annotations: {} }, found))) {
+      throw new Error(`the Secret ${name} changed while the controller wrote it`)
     }
   }
 
@@ -108,10 +116,7 @@ export class UserSecrets {
       ...(ca && { 'ca.crt': ca }),
       ...(pair && { 'tls.crt': pair.cert, 'tls.key': pair.key }),
     }
-    const isComplete = Object.entries(data).every(([file, value]) => found?.data[file] === value)
-    if (!isComplete && !(await kube.writeSecret(name, { isLogin: true, data, annotations: {} }, found))) {
-      throw new Error(`the Secret ${name} changed while the controller wrote it`)
-    }
+    await this.#update(name, data, found)
     if (stored === undefined) return undefined
     this.#lastPasswords.set(name, stored)
     return trimSecret(stored)

@@ -9,7 +9,7 @@ import { parseEndpoint } from '../../../client/endpoint.ts'
 import { ApiError } from '../../../kubernetes/api/api-error.ts'
 import { PortForwarder } from '../../../kubernetes/api/port-forward.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
-import { parseLogin } from '../../../platform/kubernetes/member-pod.ts'
+import { parseLogin, rootCopySuffix } from '../../../platform/kubernetes/member-pod.ts'
 import { type Deployment, followLogin } from '../shared/deployment.ts'
 import { type MemberPod, memberSelector, parsePodHost, selectCluster, toMemberPods } from './member-pods.ts'
 import { type KubeNamespace, unlessMissing } from './namespace.ts'
@@ -58,7 +58,7 @@ export async function findRelease(namespace: KubeNamespace, selection: ReleaseSe
       return { ca: secret.get('ca.crt'), cert: secret.get('tls.crt'), key: secret.get('tls.key') }
     },
     async login() {
-      if (login?.secretName === undefined) return undefined
+      if (login?.secretName === undefined) return readRootCopy(namespace, first.statefulSet)
       const { secretName, items } = login
       const keyOf = (file: string) => (items ? items.find(({ path }) => path === file)?.key : file)
       return followLogin(async () => {
@@ -67,6 +67,17 @@ export async function findRelease(namespace: KubeNamespace, selection: ReleaseSe
       })
     },
     [Symbol.dispose]: () => forwarder[Symbol.dispose](),
+  }
+}
+
+/** Authentication stays on after a rollback to a revision without a login. A user who may not read the copy connects without it. */
+async function readRootCopy(namespace: KubeNamespace, statefulSet: string): ReturnType<Deployment['login']> {
+  try {
+    const secret = await readSecret(namespace, `${statefulSet}${rootCopySuffix}`, 'pass --user')
+    return parseLogin((key) => secret?.get(key)?.toString())
+  } catch (error) {
+    if (error instanceof Failure && error.cause instanceof ApiError && error.cause.code === 403) return undefined
+    throw error
   }
 }
 
