@@ -7,7 +7,7 @@ import { at, chartFolder } from '../support/kubernetes/chart.ts'
 import { ControlPlane, type Images, programsFolder } from '../support/kubernetes/control-plane.ts'
 
 const ofMembers = '--selector=app.kubernetes.io/component=member'
-const asFlags = (settings: readonly string[]): string[] =>
+export const asFlags = (settings: readonly string[]): string[] =>
   settings.map((setting) => (setting.startsWith('--') ? setting : `--set=${setting}`))
 
 export interface MemberPod {
@@ -85,6 +85,18 @@ export class ChartRelease {
     return eventually(name, async () =>
       Buffer.from(at<string>(await this.plane.json('secret', 'keelson-client-tls'), 'data', name), 'base64'),
     )
+  }
+
+  /** Deletes all that a release leaves, however it was installed. */
+  async emptyNamespace(): Promise<void> {
+    const ofRelease = '--selector=app.kubernetes.io/instance=keelson'
+    const workloads = 'statefulsets,deployments,cronjobs,jobs'
+    const others = 'services,roles,rolebindings,serviceaccounts,poddisruptionbudgets,networkpolicies'
+    await this.plane.kubectl('delete', `${workloads},${others}`, ofRelease)
+    await this.plane.kubectl('delete', 'jobs,pods', '--all', '--grace-period=1')
+    await this.plane.kubectl('delete', 'persistentvolumeclaims,secrets,leases', '--all', '--wait')
+    await this.plane.kubectl('delete', 'configmaps', '--field-selector=metadata.name!=kube-root-ca.crt')
+    await this.plane.kubectl('delete', '--raw', '/api/v1/namespaces/default/events')
   }
 
   /** Uninstalls the release and deletes its volumes. */

@@ -13,12 +13,13 @@ export function waitForControllerEvent(plane: ControlPlane, reason: string, word
   )
 }
 
-/** @param words matched against `Reason: message` */
-export async function waitForControllerCondition(plane: ControlPlane, type: string, words: RegExp): Promise<void> {
-  await eventually(type, async () => {
+/** Resolves with `Reason: message` once it matches `words`. */
+export function waitForControllerCondition(plane: ControlPlane, type: string, words: RegExp): Promise<string> {
+  return eventually(type, async () => {
     const status = parseStatus(at(await plane.json('configmap', 'keelson-membership'), 'data'))
     const condition = status?.conditions.find((each) => each.type === type)
-    assert.match(`${condition?.reason}: ${condition?.message}`, words)
-    return true
+    const text = `${condition?.reason}: ${condition?.message}`
+    assert.match(text, words)
+    return text
   })
 }

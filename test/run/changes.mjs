@@ -155,7 +155,7 @@ export const rows = [
   },
   {
     paths: [
-      ...controller('recreate-set', 'rolling-update', 'volume'),
+      ...controller('peer-schemes', 'recreate-set', 'rolling-update', 'volume'),
       ...templates('_check-upgrade', '_live', '_volumes', 'tls/', 'statefulset'),
     ],
     kubernetes: ['upgrade/'],
@@ -178,6 +178,7 @@ export const rows = [
     paths: guides('kubernetes-backup.md', 'kubernetes-restore.md', 'kubernetes-staging.md'),
     kubernetes: ['backup/guides'],
   },
+  { paths: guides('access.md', 'kubernetes-security.md'), kubernetes: ['security/access-guide'] },
   { paths: guides('kube-apiserver.md'), kubernetes: ['api/kubeadm'] },
   { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: ['docs/reference/access-control.md'], tests: ['test/e2e/security/security-table'] },

@@ -166,9 +166,13 @@ export class ControlPlane implements AsyncDisposable {
       .map(({ reason, message }) => ({ reason, message }))
   }
 
+  statefulSet(): Promise<RawSet> {
+    return this.#read('apis/apps/v1', 'statefulsets/keelson')
+  }
+
   /** The controller's status annotation on the StatefulSet: `3/3 voters, leader keelson-0, synced`. */
   async membershipSummary(): Promise<string> {
-    const { metadata } = await this.#read<RawSet>('apis/apps/v1', 'statefulsets/keelson')
+    const { metadata } = await this.statefulSet()
     return metadata.annotations?.['keelson/membership'] ?? ''
   }
 
@@ -215,7 +219,10 @@ export class ControlPlane implements AsyncDisposable {
 }
 
 interface RawSet {
-  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> }
+  readonly metadata: { readonly generation: number; readonly annotations?: Readonly<Record<string, string>> }
+  readonly status: Readonly<
+    Partial<Record<'observedGeneration' | 'replicas' | 'updatedReplicas' | 'readyReplicas', number>>
+  >
 }
 
 interface RawPod {

@@ -37,13 +37,17 @@ export function kubernetesGuideCommands(): string[] {
 
 type GuideStep = { readonly command: string } | { readonly yaml: string }
 
-/** The commands and the files of values in the backup, restore and staging guides, by heading. */
 export function backupGuideSections(): Map<string, GuideStep[]> {
+  return guideSections('kubernetes-backup.md', 'kubernetes-restore.md', 'kubernetes-staging.md')
+}
+
+/** The commands and the files of values in these guides, by heading. */
+export function guideSections(...names: readonly string[]): Map<string, GuideStep[]> {
   const toSteps = ([, language, block = '']: RegExpMatchArray): GuideStep[] => {
     if (language === 'yaml') return [{ yaml: block }]
     return (block.match(language === 'sh' ? /.+/g : /(?<=^\$ ).+/gm) ?? []).map((command) => ({ command }))
   }
-  const sections = ['kubernetes-backup.md', 'kubernetes-restore.md', 'kubernetes-staging.md']
+  const sections = names
     .flatMap((name) => readFileSync(new URL(name, guides), 'utf8').split(/^## /m))
     .map(
       (text) =>
