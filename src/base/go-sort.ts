@@ -1,53 +1,33 @@
 /**
- * A port of Go's `sort.Sort`. It performs the same comparisons and swaps, so items that compare equal end up in the
- * same order.
+ * An unstable sort that leaves equal items in the same order as Go's `sort.Sort`.
  *
- * etcd uses it to sort ranges and permissions, and then applies the limit, so a server that orders ties differently
- * would return different keys. The algorithm is pdqsort (https://arxiv.org/abs/2106.05123): a quicksort that detects
- * sorted input, swaps a few items after a bad pivot, and falls back to heapsort after too many bad pivots. Up to 12
- * items it uses insertion sort, which is stable.
+ * etcd sorts ranges and permissions with Go's sort, and then applies the limit, so a server that orders ties differently
+ * would return different keys.
+ *
+ * The algorithm is Orson Peters's pattern-defeating quicksort (https://arxiv.org/abs/2106.05123), in the variant that
+ * the Go Authors wrote for the package `sort`. The thresholds, the sampled positions and the pseudo-random sequence are
+ * Go's, because each of them affects the order of ties. The tests pin that order.
+ *
+ * The unsorted part of the list is a set of disjoint spans. No item before a span is greater than an item in it, and no
+ * item after it is less, so each span can be refined on its own.
  */
 
-/** Sorts in place. `less` returns true if `a` must come before `b`. */
-export function goSort<T>(items: T[], less: (a: T, b: T) => boolean): void {
+/** Returns true if `a` must come before `b`. Must be a strict weak order. */
+type Less<T> = (a: T, b: T) => boolean
+
+/** Sorts in place. */
+export function goSort<T>(items: T[], less: Less<T>): void {
   new GoSort(items, less).advance(Number.POSITIVE_INFINITY)
-}
-
-/** Parts up to this length use insertion sort. */
-const shortPart = 12
-/** Minimum length of a part for the median-of-nine pivot, and for shifting misplaced items into place. */
-const longPart = 50
-/** Maximum number of swaps needed to find the median of nine. */
-const medianSwapsMax = 12
-/** Maximum number of misplaced items to shift before a part counts as unsorted. */
-const shiftsMax = 5
-
-type Pivot = { readonly at: number; readonly order: 'sorted' | 'reversed' | 'mixed' }
-
-/** The range from `start` to `end` (exclusive) that still has to be sorted. */
-interface Part {
-  start: number
-  end: number
-  /** Bad pivots allowed before falling back to heapsort. */
-  badPivotsLeft: number
-  /** Outcome of the last partitioning. */
-  wasBalanced: boolean
-  wasPartitioned: boolean
 }
 
 /** An incremental `goSort` for large lists, so that the caller can yield to the event loop between steps. */
 export class GoSort<T> {
-  readonly #items: T[]
-  readonly #less: (a: T, b: T) => boolean
-  /** A stack of the parts that are still unsorted. */
-  readonly #parts: Part[] = []
-  /** Number of swaps during the current pivot selection. */
-  #medianSwaps = 0
+  readonly #list: List<T>
+  readonly #unsorted: Span[]
 
-  constructor(items: T[], less: (a: T, b: T) => boolean) {
-    this.#items = items
-    this.#less = less
-    this.#add(0, items.length, bitLength(items.length))
+  constructor(items: T[], less: Less<T>) {
+    this.#list = { items, less }
+    this.#unsorted = [{ start: 0, end: items.length, lastSplit: 'clean', scramblesLeft: bitLength(items.length) }]
   }
 
   /**
@@ -56,207 +36,229 @@ export class GoSort<T> {
    * @returns true once the list is sorted
    */
   advance(itemsMax: number): boolean {
-    let processed = 0
-    for (let part = this.#parts.at(-1); part !== undefined; part = this.#parts.at(-1)) {
-      if (processed >= itemsMax) return false
-      processed += part.end - part.start
-      if (this.#sortOrPartition(part)) this.#parts.pop()
+    for (let budget = itemsMax; budget > 0; ) {
+      const span = this.#unsorted.pop()
+      if (span === undefined) break
+      budget -= span.end - span.start
+      this.#unsorted.push(...refine(this.#list, span))
     }
-    return true
+    return this.#unsorted.length === 0
   }
+}
 
-  #add(start: number, end: number, badPivotsLeft: number): void {
-    this.#parts.push({ start, end, badPivotsLeft, wasBalanced: true, wasPartitioned: true })
-  }
+interface List<T> {
+  readonly items: T[]
+  readonly less: Less<T>
+}
 
-  /** Sorts a part and returns true, or partitions it and pushes the shorter half as a new part. */
-  #sortOrPartition(part: Part): boolean {
-    const { start, end } = part
-    if (end - start <= shortPart) {
-      this.#insertionSort(start, end)
-      return true
-    }
-    if (part.badPivotsLeft === 0) {
-      this.#heapSort(start, end)
-      return true
-    }
-    if (!part.wasBalanced) {
-      this.#breakPatterns(start, end)
-      part.badPivotsLeft--
-    }
-    let { at: pivot, order } = this.#choosePivot(start, end)
-    if (order === 'reversed') {
-      this.#reverse(start, end)
-      pivot = end - 1 - (pivot - start)
-      order = 'sorted'
-    }
-    if (part.wasBalanced && part.wasPartitioned && order === 'sorted' && this.#partialInsertionSort(start, end))
-      return true
-    // Every item in this part is at least as large as the item just before the part. So if the pivot is not greater
-    // than that item, the pivot is the part's minimum.
-    if (start > 0 && !this.#isLess(start - 1, pivot)) part.start = this.#partitionEqual(start, end, pivot)
-    else this.#divide(part, pivot)
-    return false
-  }
+/** The positions from `start` to `end` (exclusive). */
+interface Bounds {
+  readonly start: number
+  readonly end: number
+}
 
-  #divide(part: Part, pivot: number): void {
-    const { start, end, badPivotsLeft } = part
-    const { at: middle, wasPartitioned } = this.#partition(start, end, pivot)
-    const [left, right] = [middle - start, end - middle]
-    part.wasPartitioned = wasPartitioned
-    part.wasBalanced = Math.min(left, right) >= Math.floor((end - start) / 8)
-    if (left < right) {
-      part.start = middle + 1
-      this.#add(start, middle, badPivotsLeft)
-    } else {
-      part.end = middle
-      this.#add(middle + 1, end, badPivotsLeft)
-    }
-  }
-
-  #isLess(i: number, j: number): boolean {
-    return this.#less(this.#items[i] as T, this.#items[j] as T)
-  }
-
-  #swap(i: number, j: number): void {
-    const items = this.#items
-    const item = items[i] as T
-    items[i] = items[j] as T
-    items[j] = item
-  }
-
-  #insertionSort(start: number, end: number): void {
-    for (let i = start + 1; i < end; i++) this.#shiftDown(i, start)
-  }
-
-  /** Moves an item down while it is less than its predecessor, but not below `lowest`. */
-  #shiftDown(at: number, lowest: number): void {
-    for (let i = at; i > lowest && this.#isLess(i, i - 1); i--) this.#swap(i, i - 1)
-  }
-
-  #heapSort(start: number, end: number): void {
-    const length = end - start
-    for (let i = Math.floor((length - 1) / 2); i >= 0; i--) this.#sift(start, i, length)
-    for (let i = length - 1; i >= 0; i--) {
-      this.#swap(start, start + i)
-      this.#sift(start, 0, i)
-    }
-  }
-
-  #sift(start: number, top: number, length: number): void {
-    let parent = top
-    for (;;) {
-      let child = 2 * parent + 1
-      if (child >= length) return
-      if (child + 1 < length && this.#isLess(start + child, start + child + 1)) child++
-      if (!this.#isLess(start + parent, start + child)) return
-      this.#swap(start + parent, start + child)
-      parent = child
-    }
-  }
-
+interface Span extends Bounds {
   /**
-   * Moves the items less than the pivot in front of it.
-   * @returns the pivot's new index, and whether the part was already partitioned
+   * How the split that left this span went. `lopsided`: the other side got less than an eighth. Otherwise `clean` if no
+   * item had to change sides, and `mixed` if any did. The whole list and the shorter side of a split count as `clean`.
    */
-  #partition(start: number, end: number, pivot: number): { readonly at: number; readonly wasPartitioned: boolean } {
-    this.#swap(start, pivot)
-    let i = start + 1
-    let j = end - 1
-    let wasPartitioned = true
-    for (;;) {
-      while (i <= j && this.#isLess(i, start)) i++
-      while (i <= j && !this.#isLess(j, start)) j--
-      if (i > j) break
-      wasPartitioned = false
-      this.#swap(i++, j--)
+  readonly lastSplit: 'clean' | 'mixed' | 'lopsided'
+  /** At 0 the span is sorted as a heap, which bounds the total time by O(n log n). */
+  readonly scramblesLeft: number
+}
+
+/** Spans up to this length are sorted stably. */
+const stableLengthMax = 12
+/** Spans from this length get a sample of nine items instead of three, and have their inversions fixed. */
+const longLength = 50
+const inversionFixesMax = 5
+
+/** Does one pass over a span, and returns what remains unsorted, the shortest span last. */
+function refine<T>(list: List<T>, span: Span): Span[] {
+  if (span.end - span.start <= stableLengthMax) {
+    for (let at = span.start + 1; at < span.end; at++) settleLeft(list, at, span.start)
+    return []
+  }
+  if (span.scramblesLeft === 0) {
+    sortAsHeap(list, span)
+    return []
+  }
+  const isLopsided = span.lastSplit === 'lopsided'
+  if (isLopsided) scramble(list.items, span)
+  const { position, trend } = sample(list, span)
+  if (trend === 'falling') mirror(list.items, span)
+  if (trend !== 'none' && span.lastSplit === 'clean' && fixInversions(list, span)) return []
+  const pivotAt = trend === 'falling' ? span.start + span.end - 1 - position : position
+  return split(list, isLopsided ? { ...span, scramblesLeft: span.scramblesLeft - 1 } : span, pivotAt)
+}
+
+/** Splits a span around the item at `pivotAt`, and returns the sides that remain unsorted. */
+function split<T>({ items, less }: List<T>, span: Span, pivotAt: number): Span[] {
+  const { start, end, lastSplit, scramblesLeft } = span
+  const pivot = items[pivotAt] as T
+  exchange(items, start, pivotAt)
+  const others = { start: start + 1, end }
+
+  // A pivot that equals the item before the span is the span's minimum, so its copies are done once they are in front.
+  if (start > 0 && !less(items[start - 1] as T, pivot)) {
+    const { boundary } = separate(items, others, (item) => !less(pivot, item))
+    return [{ start: boundary, end, lastSplit, scramblesLeft }]
+  }
+
+  const { boundary, exchanges } = separate(items, others, (item) => less(item, pivot))
+  exchange(items, start, boundary - 1)
+  const below = { start, end: boundary - 1 }
+  const above = { start: boundary, end }
+  // The pivot counts towards the upper side.
+  const [belowCount, aboveCount] = [below.end - start, end - below.end]
+  const [shorter, longer] = belowCount < aboveCount ? [below, above] : [above, below]
+  const isLopsided = Math.min(belowCount, aboveCount) < (end - start) >>> 3
+  const outcome = isLopsided ? 'lopsided' : exchanges === 0 ? 'clean' : 'mixed'
+  return [
+    { start: longer.start, end: longer.end, lastSplit: outcome, scramblesLeft },
+    { start: shorter.start, end: shorter.end, lastSplit: 'clean', scramblesLeft },
+  ]
+}
+
+/**
+ * Moves the items that belong in front before all others. The first item on the wrong side changes places with the last
+ * one, the second with the last but one, and so on. `boundary` is the position after the front.
+ */
+function separate<T>(
+  items: T[],
+  { start, end }: Bounds,
+  belongsInFront: (item: T) => boolean,
+): { readonly boundary: number; readonly exchanges: number } {
+  let exchanges = 0
+  let back = end
+  for (let at = start; at < back; at++) {
+    if (belongsInFront(items[at] as T)) continue
+    do back--
+    while (back > at && !belongsInFront(items[back] as T))
+    if (back === at) break
+    exchange(items, at, back)
+    exchanges++
+  }
+  return { boundary: back, exchanges }
+}
+
+interface Sample {
+  /** Where the median is. */
+  readonly position: number
+  /** `rising` allows ties, and `falling` does not. */
+  readonly trend: 'rising' | 'falling' | 'none'
+}
+
+/** Estimates a span's median and direction from the items at its quartiles, and in a long span from their neighbors too. */
+function sample<T>(list: List<T>, { start, end }: Bounds): Sample {
+  const step = (end - start) >>> 2
+  if (end - start < longLength) {
+    const few = sampleThree(list, start + step, start + 2 * step, start + 3 * step)
+    // Three items are too few to justify mirroring the span.
+    return few.trend === 'falling' ? { position: few.position, trend: 'none' } : few
+  }
+  const around = (at: number): Sample => sampleThree(list, at - 1, at, at + 1)
+  const groups = [around(start + step), around(start + 2 * step), around(start + 3 * step)] as const
+  const { position, trend } = sampleThree(list, groups[0].position, groups[1].position, groups[2].position)
+  return { position, trend: groups.every((group) => group.trend === trend) ? trend : 'none' }
+}
+
+/** The median is the item that a stable sort of the three would put in the middle. */
+function sampleThree<T>({ items, less }: List<T>, first: number, second: number, third: number): Sample {
+  const dropsEarly = less(items[second] as T, items[first] as T)
+  const [lower, higher] = dropsEarly ? [second, first] : [first, second]
+  if (!less(items[third] as T, items[higher] as T)) return { position: higher, trend: dropsEarly ? 'none' : 'rising' }
+  if (less(items[third] as T, items[lower] as T)) return { position: lower, trend: dropsEarly ? 'falling' : 'none' }
+  return { position: third, trend: 'none' }
+}
+
+/**
+ * Looks for neighbors that are out of order. In a long span, moves both items of the first few such pairs outwards.
+ * @returns true if the search reached the end of the span, which is then sorted
+ */
+function fixInversions<T>(list: List<T>, { start, end }: Bounds): boolean {
+  const { items, less } = list
+  let fixes = 0
+  for (let at = start + 1; at < end; ) {
+    if (!less(items[at] as T, items[at - 1] as T)) {
+      at++
+      continue
     }
-    this.#swap(j, start)
-    return { at: j, wasPartitioned }
+    if (end - start < longLength) return false
+    // The first step of the lesser item to the left puts the greater one at `at`.
+    settleLeft(list, at, start)
+    settleRight(list, at, end)
+    if (++fixes === inversionFixesMax) return false
   }
+  return true
+}
 
-  /**
-   * Moves the items equal to the pivot, which is the part's minimum, to the front.
-   * @returns the index of the first greater item
-   */
-  #partitionEqual(start: number, end: number, pivot: number): number {
-    this.#swap(start, pivot)
-    let i = start + 1
-    let j = end - 1
-    for (;;) {
-      while (i <= j && !this.#isLess(start, i)) i++
-      while (i <= j && this.#isLess(start, j)) j--
-      if (i > j) return i
-      this.#swap(i++, j--)
+/** Moves an item left past all adjacent greater items, but not before `start`. */
+function settleLeft<T>({ items, less }: List<T>, from: number, start: number): void {
+  const item = items[from] as T
+  let gap = from
+  for (; gap > start && less(item, items[gap - 1] as T); gap--) items[gap] = items[gap - 1] as T
+  items[gap] = item
+}
+
+/** Moves an item right past all adjacent lesser items, but not to `end`. */
+function settleRight<T>({ items, less }: List<T>, from: number, end: number): void {
+  const item = items[from] as T
+  let gap = from
+  for (; gap + 1 < end && less(items[gap + 1] as T, item); gap++) items[gap] = items[gap + 1] as T
+  items[gap] = item
+}
+
+/** Heapsort with a binary max-heap. Of two equal children, the left one rises. */
+function sortAsHeap<T>({ items, less }: List<T>, { start, end }: Bounds): void {
+  /** Fills the vacant node `top` with `item`, or with a greater child, whose node is then filled in turn. */
+  const fill = (top: number, item: T, heapEnd: number): void => {
+    let gap = top
+    for (let left = 2 * gap - start + 1; left < heapEnd; left = 2 * gap - start + 1) {
+      const greater = left + 1 < heapEnd && less(items[left] as T, items[left + 1] as T) ? left + 1 : left
+      if (!less(item, items[greater] as T)) break
+      items[gap] = items[greater] as T
+      gap = greater
     }
+    items[gap] = item
   }
+  for (let node = start + ((end - start) >>> 1) - 1; node >= start; node--) fill(node, items[node] as T, end)
+  for (let last = end - 1; last > start; last--) {
+    const displaced = items[last] as T
+    items[last] = items[start] as T
+    fill(start, displaced, last)
+  }
+}
 
-  /** Shifts a few misplaced items into place. Returns true if the part is now sorted. */
-  #partialInsertionSort(start: number, end: number): boolean {
-    let i = start + 1
-    for (let shifts = 0; shifts < shiftsMax; shifts++) {
-      while (i < end && !this.#isLess(i, i - 1)) i++
-      if (i === end) return true
-      if (end - start < longPart) return false
-      this.#swap(i, i - 1)
-      // The lower bound is the start of the list, not of the part: the items before the part are smaller anyway.
-      if (i - start >= 2) this.#shiftDown(i - 1, 0)
-      if (end - i >= 2) for (let j = i + 1; j < end && this.#isLess(j, j - 1); j++) this.#swap(j, j - 1)
-    }
-    return false
+/** Replaces the three items around the middle quartile, so that a pattern in the input does not yield another bad pivot. */
+function scramble<T>(items: T[], { start, end }: Bounds): void {
+  const length = end - start
+  const middle = start + 2 * (length >>> 2)
+  const random = xorshift64(BigInt(length))
+  for (const at of [middle - 1, middle, middle + 1]) {
+    const offset = Number(BigInt.asUintN(bitLength(length), random.next().value)) % length
+    exchange(items, at, start + offset)
   }
+}
 
-  /** Swaps three items in the middle with pseudo-randomly chosen ones. */
-  #breakPatterns(start: number, end: number): void {
-    const length = end - start
-    let random = BigInt(length)
-    const mask = 2n ** BigInt(bitLength(length)) - 1n
-    const middle = start + Math.floor(length / 4) * 2
-    for (let at = middle - 1; at <= middle + 1; at++) {
-      random = nextRandom(random)
-      const other = Number(random & mask)
-      this.#swap(at, start + (other >= length ? other - length : other))
-    }
+/** Marsaglia's xorshift generator, with the shifts 13, 7 and 17. */
+function* xorshift64(seed: bigint): Generator<bigint, never> {
+  for (let state = seed; ; yield state) {
+    // A negative count shifts to the right.
+    for (const count of [13n, -7n, 17n]) state = BigInt.asUintN(64, state ^ (state << count))
   }
+}
 
-  #choosePivot(start: number, end: number): Pivot {
-    const quarter = Math.floor((end - start) / 4)
-    this.#medianSwaps = 0
-    let [i, j, k] = [start + quarter, start + 2 * quarter, start + 3 * quarter]
-    if (end - start >= longPart) {
-      i = this.#median(i - 1, i, i + 1)
-      j = this.#median(j - 1, j, j + 1)
-      k = this.#median(k - 1, k, k + 1)
-    }
-    const at = this.#median(i, j, k)
-    const swaps = this.#medianSwaps
-    return { at, order: swaps === 0 ? 'sorted' : swaps === medianSwapsMax ? 'reversed' : 'mixed' }
-  }
+function mirror<T>(items: T[], { start, end }: Bounds): void {
+  for (let offset = 0; offset < (end - start) >>> 1; offset++) exchange(items, start + offset, end - 1 - offset)
+}
 
-  #median(i: number, j: number, k: number): number {
-    const [low, high] = this.#inOrder(i, j)
-    const [middle] = this.#inOrder(high, k)
-    return this.#inOrder(low, middle)[1]
-  }
-
-  #inOrder(i: number, j: number): readonly [number, number] {
-    if (!this.#isLess(j, i)) return [i, j]
-    this.#medianSwaps++
-    return [j, i]
-  }
-
-  #reverse(start: number, end: number): void {
-    for (let i = start, j = end - 1; i < j; i++, j--) this.#swap(i, j)
-  }
+function exchange<T>(items: T[], i: number, j: number): void {
+  const item = items[i] as T
+  items[i] = items[j] as T
+  items[j] = item
 }
 
 function bitLength(n: number): number {
   return 32 - Math.clz32(n)
-}
-
-/** 64-bit xorshift. */
-function nextRandom(before: bigint): bigint {
-  let random = BigInt.asUintN(64, before ^ (before << 13n))
-  random ^= random >> 7n
-  return BigInt.asUintN(64, random ^ (random << 17n))
 }
