@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { programsPage } from '../scripts/programs-page.ts'
+import { dataNames, memberNames, stateNames } from '../src/server/member/data-files.ts'
 import { startupExitCodes } from '../src/server/member/start/startup-error.ts'
 import { ProtocolLevel } from '../src/state/cluster/protocol-level.ts'
 import { kubernetesGuideCommands } from './support/kubernetes/guide-commands.ts'
@@ -162,6 +163,17 @@ test('the systemd unit does not restart a member after a permanent failure', () 
   const [, unit = ''] = /^RestartPreventExitStatus=(.*)$/m.exec(read('docs/guides/install.md')) ?? []
   assert.deepEqual(unit.split(' ').map(Number), Object.values(startupExitCodes))
   for (const code of Object.values(startupExitCodes)) assert.match(page, new RegExp(`^\\| ${code} \\| `, 'm'))
+})
+
+test('the reference lists every file of a data directory', () => {
+  const [, section = ''] = read('docs/reference/member.md').split(/^#+ /m).slice(1)
+  const names = [dataNames, memberNames, stateNames]
+    .flatMap((table) => Object.values(table))
+    .flatMap((name) => (typeof name === 'string' ? name : Object.values(name)))
+  assert.deepEqual(
+    names.filter((name) => !section.includes(name)),
+    [],
+  )
 })
 
 test('the reference lists every protocol level', () => {
