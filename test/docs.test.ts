@@ -24,7 +24,7 @@ function listFiles(directory: string, pattern: RegExp): string[] {
 
 const pages = [
   ...readdirSync(root).filter((name) => name.endsWith('.md')),
-  ...['docs', 'helm', 'src', 'test/k8s'].flatMap((directory) => listFiles(directory, /\.md$/)),
+  ...['docs', 'helm', 'src', 'test'].flatMap((directory) => listFiles(directory, /\.md$/)),
 ].map((name) => ({ name, text: read(name) }))
 
 const codeBlock = /^ *```\w*\n([\s\S]*?)^ *```/gm
