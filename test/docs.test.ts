@@ -166,7 +166,7 @@ test('the systemd unit does not restart a member after a permanent failure', () 
 })
 
 test('the reference lists every file of a data directory', () => {
-  const [, section = ''] = read('docs/reference/member.md').split(/^#+ /m).slice(1)
+  const [, section = ''] = /^## Data directory$(.*?)^#/ms.exec(read('docs/reference/member.md')) ?? []
   const names = [dataNames, memberNames, stateNames]
     .flatMap((table) => Object.values(table))
     .flatMap((name) => (typeof name === 'string' ? name : Object.values(name)))
