@@ -1,4 +1,4 @@
-/** `npm run chaos -- rehearsal`: see "The production rehearsal" in docs/internals/testing.md. */
+/** `npm run chaos -- rehearsal`: see README.md. */
 import { inspect } from 'node:util'
 import { operationNames } from './operations.ts'
 import { checkPrerequisites, type Skips } from './prerequisites.ts'

@@ -1,4 +1,4 @@
-/** `npm run sim -- --whole` and `npm run sim -- mutants`. The flags are described in docs/internals/testing.md. */
+/** `npm run sim -- --whole` and `npm run sim -- mutants`. The flags are described in test/sim/cluster/README.md. */
 import { availableParallelism, constants } from 'node:os'
 import { parseArgs } from 'node:util'
 import { optionsOrExit, wholeNumber } from '../../support/command-line.ts'
@@ -15,7 +15,7 @@ npm run sim -- --whole --seed SEED [--only 3,6|none] [--trace] [--shrink]       
 npm run sim -- mutants [--mutant A,B] [--from SEED] [--jobs N]                  a failing seed for each mutant
 
 --fast-path limits a search to the seeds in which every member has the fast path on.
---mutant NAME also breaks a rule in a search or a single run. See docs/internals/testing.md.`
+--mutant NAME also breaks a rule in a search or a single run. See test/sim/cluster/README.md.`
 
 /** A mutant that survives this many seeds counts as undetected. */
 const seedsPerMutant = 500

@@ -11,7 +11,7 @@ const usage = `npm run sim -- [--seconds 60] [--from SEED]   Raft groups, until 
 npm run sim -- --seed SEED                    one run, with its trace
 npm run sim -- --whole --help                 the simulation of whole members
 
---steps N sets the length of a run; --break RULE breaks a rule on purpose. See docs/internals/testing.md.`
+--steps N sets the length of a run; --break RULE breaks a rule on purpose. See test/sim/raft/README.md.`
 
 /** Number of trace lines printed with a failure. */
 const traceLines = 60

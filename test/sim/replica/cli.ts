@@ -1,4 +1,4 @@
-/** `npm run sim -- replica`. See docs/internals/testing.md. */
+/** `npm run sim -- replica`. See test/sim/replica/README.md. */
 import { constants } from 'node:os'
 import { parseArgs } from 'node:util'
 import { optionsOrExit, wholeNumber } from '../../support/command-line.ts'
@@ -21,7 +21,7 @@ npm run sim -- replica --seed SEED [--faults STEP:NAME:MS,...|none] [--trace]   
 npm run sim -- replica --mutants                                       a failing run for each mutant
 
 --scenario NAME selects one of ${scenarioNames.join(', ')}.
---mutant NAME removes a safety rule. See docs/internals/testing.md.`
+--mutant NAME removes a safety rule. See test/sim/replica/README.md.`
 
 type Options = ReturnType<typeof parseOptions>
 
