@@ -37,6 +37,7 @@ function unpackDebianPackages(): boolean {
 
 function installNpmPackages(): boolean {
   const specs = readFileSync(npmList, 'utf8').trim().split('\n')
+  mkdirSync(npmPackages, { recursive: true })
   return step('npm', ['install', `--prefix=${npmPackages}`, '--ignore-scripts', '--no-audit', '--no-fund', ...specs])
 }
 
