@@ -29,7 +29,7 @@ export class Link {
   readonly address: Endpoint
   readonly grpc: grpc.Client
   /** Undefined if the endpoint's own address is dialed. */
-  readonly resolveAddress: (() => Promise<HostPort>) | undefined
+  readonly resolveAddress: (() => Promise<Endpoint['socketAddress']>) | undefined
   readonly calls = new Set<InFlight>()
   readonly usedAddresses: UsedAddresses
   /** The address of the latest TCP connection. */

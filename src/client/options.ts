@@ -21,10 +21,10 @@ export interface ClientOptions {
   readonly endpoints: readonly string[] | string
   readonly tls?: TlsOptions | undefined
   /**
-   * Returns the address to dial for an endpoint's host and port, such as a forwarded port. The server's certificate is still
-   * verified against the endpoint's host.
+   * Returns the address to dial for an endpoint's host and port, such as a forwarded port or a Unix socket. The server's
+   * certificate is still verified against the endpoint's host.
    */
-  readonly resolveAddress?: ((address: HostPort) => Promise<HostPort>) | undefined
+  readonly resolveAddress?: ((address: HostPort) => Promise<HostPort | { readonly path: string }>) | undefined
   /** A user and password, exchanged for a token that is renewed when it expires. */
   readonly credentials?: { readonly user: string; readonly password: string } | undefined
   /** A pre-issued token to send with each call, such as a signed JWT. */

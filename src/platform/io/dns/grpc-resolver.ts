@@ -14,7 +14,7 @@ const resolutionIntervalMs = 1_000
 /** The default of gRPC's own resolver. */
 const defaultPort = 443
 
-/** A channel option whose value, an async function, returns the host and port to dial instead of the target's. */
+/** A channel option whose value, an async function, returns the host and port, or the Unix socket, to dial instead of the target's. */
 export const resolveAddressOption = 'keelson.resolve_address'
 /** A channel option whose value, a function, returns a name's addresses in the order in which to dial them. */
 export const sortAddressesOption = 'keelson.sort_addresses'
@@ -39,8 +39,10 @@ function hostNameOf(target: string): string | undefined {
   return host === undefined || host === 'unix' || isIP(host) !== 0 ? undefined : host
 }
 
+type DialAddress = HostPort | { readonly path: string }
+
 class ChannelResolver implements experimental.Resolver {
-  readonly #resolveAddress: () => Promise<HostPort>
+  readonly #resolveAddress: () => Promise<DialAddress>
   readonly #sortAddresses: (addresses: HostPort[]) => HostPort[]
   readonly #listener: experimental.ResolverListener
   /** Defined while a resolution runs or its minimum interval has not passed. `again` records a request in that time. */
@@ -67,8 +69,10 @@ class ChannelResolver implements experimental.Resolver {
     this.#current = undefined
   }
 
-  async #findAddresses(): Promise<HostPort[]> {
-    const { host, port } = await this.#resolveAddress()
+  async #findAddresses(): Promise<DialAddress[]> {
+    const address = await this.#resolveAddress()
+    if ('path' in address) return [address]
+    const { host, port } = address
     const hosts = isIP(host) === 0 ? await resolver.addressesToDial(host) : [host]
     return this.#sortAddresses(hosts.map((each) => ({ host: each, port })))
   }

@@ -60,9 +60,11 @@ export async function requestMember(
 async function resolveTarget(endpoint: string, { tls, resolveAddress }: MemberAccess) {
   const { secure, socketAddress } = parseEndpoint(endpoint, tls)
   if ('path' in socketAddress) return { secure, target: { socketPath: socketAddress.path }, authority: 'localhost' }
-  const target = resolveAddress
-    ? { ...(await resolveAddress(socketAddress)), servername: socketAddress.host }
-    : socketAddress
+  const address = (await resolveAddress?.(socketAddress)) ?? socketAddress
+  const target = {
+    ...('path' in address ? { socketPath: address.path } : address),
+    ...(resolveAddress && { servername: socketAddress.host }),
+  }
   return { secure, target, authority: formatHostPort(socketAddress) }
 }
 
@@ -83,7 +85,7 @@ export async function fetchCertificate(
 ): Promise<PresentedCertificate | undefined> {
   const { secure, target } = await resolveTarget(endpoint, access)
   if (!secure) return undefined
-  const address = 'socketPath' in target ? { path: target.socketPath } : target
+  const address = 'socketPath' in target ? { ...target, path: target.socketPath } : target
   return new Promise((resolve, reject) => {
     const socket = connectTls({
       ...address,
