@@ -128,7 +128,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     tls,
     ...[commandLine, io, podConventions, telemetry, processSetup],
   ],
-  'kubernetes/api': [io],
+  // The API server's certificate is verified by Go's rules.
+  'kubernetes/api': [io, tls],
   // The controller calls members on their peer port, renews their certificates, and reads the retention reports of backup Jobs.
   'kubernetes/controller': ['kubernetes/api', access, retention, raft, peer, io, tls, podConventions, telemetry],
   'kubernetes/app': ['kubernetes/controller', config, peer, io, tls, telemetry, processSetup],

@@ -127,7 +127,10 @@ export const rows = [
     tests: below('test/e2e/api', 'encodings', 'explorer'),
   },
   { paths: commands('console', 'k8s-status', 'kubernetes/', 'shared/deployment'), kubernetes: ['cli/'] },
-  { paths: commands('restore/'), tests: ['test/k8s/backup/restore.test.ts'] },
+  {
+    paths: commands('kubernetes/', 'restore/'),
+    tests: ['test/k8s/backup/restore.test.ts', 'test/k8s/cli/connection.test.ts'],
+  },
 
   // Kubernetes
   { paths: ['helm/', 'deploy/manifests/'], tests: ['test/helm/'], kubernetes: ['packaging/chart.test.ts'] },

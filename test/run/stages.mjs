@@ -23,6 +23,7 @@ export const stages = {
       'src/kubernetes/api/kubeconfig.test.ts',
       'src/kubernetes/api/library-limits.test.ts',
       'src/kubernetes/controller/access/access-keeper.test.ts',
+      'src/kubernetes/controller/api-connection.test.ts',
       'src/kubernetes/controller/certificate-keeper.test.ts',
       'src/kubernetes/controller/controller.test.ts',
       'src/kubernetes/controller/kube-client.test.ts',

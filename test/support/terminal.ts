@@ -1,6 +1,6 @@
 /** Runs a program on a pseudo-terminal, using `script` from util-linux. */
 import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from 'node:child_process'
-import { minimalEnv } from '../../support/minimal-env.ts'
+import { minimalEnv } from './minimal-env.ts'
 
 /** Returns why no terminal is available, or undefined if one is. */
 export function terminalMissing(): string | undefined {

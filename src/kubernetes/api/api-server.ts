@@ -1,60 +1,71 @@
-/** The library's generated clients, with a middleware that adds keep-alive connections, cancellation and one error type. */
-import type { IncomingMessage } from 'node:http'
-import { Agent, type RequestOptions, request as secureRequest } from 'node:https'
-import { text } from 'node:stream/consumers'
+/** The library's generated clients, on a transport that adds keep-alive connections, cancellation and one error type. */
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
+import { request as secureRequest } from 'node:https'
+import { buffer, text } from 'node:stream/consumers'
 import {
   type ApiConstructor,
   type ApiType,
   createConfiguration,
-  type Middleware,
+  type RequestContext,
+  ResponseContext,
   ServerConfiguration,
+  wrapHttpLibrary,
 } from '@kubernetes/client-node'
 import type { Clock } from '../../platform/io/clock.ts'
-import { request as plainRequest } from '../../platform/io/node-http.ts'
-import { type ApiError, type ErrorResponse, toApiError } from './api-error.ts'
-import type { KubeCredentials } from './credentials.ts'
+import { type Agent, request as plainRequest } from '../../platform/io/node-http.ts'
+import { toApiError } from './api-error.ts'
 
-/** Shorter than the idle timeout of common load balancers. */
-const idleMs = 30_000
+/** The connections and the credentials of one request. */
+export interface ApiAccess {
+  readonly agent: Agent
+  readonly headers: OutgoingHttpHeaders
+}
+
+/** A way to the API server. */
+export interface ApiRoute {
+  /** Precedes the path of each request, and has no trailing slash. */
+  readonly baseUrl: string
+  access(): Promise<ApiAccess>
+  /** Sees each error response. Returns an error if the route itself has sent the response, and not the API server. */
+  inspectFailure(response: IncomingMessage, body: string): Error | undefined
+  close(): void
+}
+
+export interface RawRequest {
+  readonly method?: string | undefined
+  readonly headers?: OutgoingHttpHeaders
+  readonly body?: string | undefined
+  readonly signal?: AbortSignal
+}
 
 export class ApiServer {
-  readonly credentials: KubeCredentials
+  readonly #route: ApiRoute
   readonly #clock: Clock
   readonly #userAgent: string
-  #kept: { readonly name: string; readonly agent: Agent } | undefined
 
-  constructor(credentials: KubeCredentials, clock: Clock, userAgent: string) {
-    this.credentials = credentials
+  constructor(route: ApiRoute, clock: Clock, userAgent: string) {
+    this.#route = route
     this.#clock = clock
     this.#userAgent = userAgent
   }
 
   /** Returns a client whose calls throw `ApiError`. In its patches, an array is a JSON patch and an object is a merge patch. */
   client<T extends ApiType>(Client: ApiConstructor<T>, signal: AbortSignal): T {
-    const middleware: Middleware = {
-      pre: async (request) => {
-        request.setSignal(signal)
-        request.setHeaderParam('User-Agent', this.#userAgent)
-        // Decompression is too expensive under a small CPU limit.
-        request.setHeaderParam('Accept-Encoding', 'identity')
-        if (request.getHttpMethod() === 'PATCH') {
-          const patch = String(request.getBody()).startsWith('[') ? 'json-patch' : 'merge-patch'
-          request.setHeaderParam('Content-Type', `application/${patch}+json`)
-        }
-        const agent = request.getAgent()
-        if (agent instanceof Agent) request.setAgent(this.#keepAlive(agent))
-        return request
-      },
-      post: async (response) => {
-        const { httpStatusCode: code, body, headers } = response
-        if (code < 300) return response
-        throw this.#failure({ code, body: await body.text(), retryAfter: headers['retry-after'] })
-      },
+    const { baseUrl } = this.#route
+    const send = async (request: RequestContext): Promise<ResponseContext> => {
+      const [method, headers, body] = [request.getHttpMethod(), request.getHeaders(), request.getBody()?.toString()]
+      if (method === 'PATCH')
+        headers['Content-Type'] = `application/${body?.startsWith('[') ? 'json-patch' : 'merge-patch'}+json`
+      const response = await this.#accept(await this.#send(request.getUrl(), { method, headers, body, signal }))
+      const bytes = await buffer(response)
+      return new ResponseContext(
+        response.statusCode ?? 0,
+        { 'content-type': response.headers['content-type'] ?? '' },
+        { text: async () => bytes.toString(), binary: async () => bytes },
+      )
     }
-    const { server, config } = this.credentials
-    const baseServer = new ServerConfiguration(server, {})
     return new Client(
-      createConfiguration({ baseServer, authMethods: { default: config }, promiseMiddleware: [middleware] }),
+      createConfiguration({ baseServer: new ServerConfiguration(baseUrl, {}), httpApi: wrapHttpLibrary({ send }) }),
     )
   }
 
@@ -63,44 +74,52 @@ export class ApiServer {
    * response's socket belongs to the caller.
    * @throws ApiError
    */
-  async stream(path: string, given: RequestOptions): Promise<IncomingMessage> {
-    const url = new URL(`${this.credentials.server}${path}`)
-    const options = { ...given, headers: { ...given.headers, 'user-agent': this.#userAgent } }
-    await this.credentials.config.applyToHTTPSOptions(options)
-    const agent = options.agent instanceof Agent ? this.#keepAlive(options.agent) : options.agent
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const send = url.protocol === 'https:' ? secureRequest : plainRequest
-      send(url, { ...options, agent }, resolve)
+  async stream(path: string, request: RawRequest): Promise<IncomingMessage> {
+    return this.#accept(await this.#send(this.url(path), request))
+  }
+
+  url(path: string): string {
+    return `${this.#route.baseUrl}${path}`
+  }
+
+  /** For a caller that sends the request itself. */
+  async access(): Promise<ApiAccess> {
+    const { agent, headers } = await this.#route.access()
+    return { agent, headers: { ...headers, 'user-agent': this.#userAgent } }
+  }
+
+  close(): void {
+    this.#route.close()
+  }
+
+  async #send(url: string, { method, headers: given, body, signal }: RawRequest): Promise<IncomingMessage> {
+    const { agent, headers: own } = await this.access()
+    // Node.js does not add the length to a DELETE.
+    const headers = { ...given, ...own, ...(body !== undefined && { 'content-length': Buffer.byteLength(body) }) }
+    signal?.throwIfAborted()
+    return new Promise((resolve, reject) => {
+      // A request that still waits for its connection would report the cancellation only once it has one.
+      const onAbort = (): void => reject(signal?.reason)
+      signal?.addEventListener('abort', onAbort)
+      const send = url.startsWith('https:') ? secureRequest : plainRequest
+      send(url, { method, headers, agent, signal }, resolve)
         .on('upgrade', (upgraded, socket, head) => {
           socket.unshift(head)
           resolve(upgraded)
         })
         .on('error', reject)
-        .end()
+        .on('close', () => signal?.removeEventListener('abort', onAbort))
+        .end(body)
     })
+  }
+
+  async #accept(response: IncomingMessage): Promise<IncomingMessage> {
     const { statusCode: code = 0, headers } = response
     if (code < 300) return response
-    throw this.#failure({ code, body: await text(response), retryAfter: headers['retry-after'] })
-  }
-
-  close(): void {
-    this.credentials.close()
-    this.#kept?.agent.destroy()
-  }
-
-  #failure(response: ErrorResponse): ApiError {
-    if (response.code === 401) this.credentials.discard()
-    return toApiError(response, this.#clock.wallMs())
-  }
-
-  /** The library creates an agent, and so a TLS connection, for each call. One agent serves until the certificates change. */
-  #keepAlive(fresh: Agent): Agent {
-    if (this.credentials.usesProxy) return fresh
-    const { ca, cert } = fresh.options
-    const name = `${ca} ${cert}`
-    if (this.#kept?.name !== name) {
-      this.#kept = { name, agent: new Agent({ ...fresh.options, keepAlive: true, timeout: idleMs }) }
-    }
-    return this.#kept.agent
+    const body = await text(response)
+    throw (
+      this.#route.inspectFailure(response, body) ??
+      toApiError({ code, body, retryAfter: headers['retry-after'] }, this.#clock.wallMs())
+    )
   }
 }

@@ -1,17 +1,20 @@
 /**
- * Configures `@kubernetes/client-node` for a context. The library supplies CAs, static credentials, auth providers and proxies.
- * It ignores `tokenFile`, and runs an exec plugin for every request unless its token has an expiry, so a custom authenticator
- * supplies the credentials that rotate, by client-go's rules:
+ * The credentials of a context. `@kubernetes/client-node` supplies CAs, static credentials and auth providers. It ignores
+ * `tokenFile`, and runs an exec plugin for every request unless its token has an expiry, so this module supplies the credentials
+ * that rotate, by client-go's rules:
  *
  *  - A token file is read again after a minute.
  *  - An exec plugin's credential is cached until it expires. Concurrent requests share one run of the plugin.
  *  - A 401 response discards the cached credential.
  */
 import { readFileSync } from 'node:fs'
-import { type Cluster, KubeConfig } from '@kubernetes/client-node'
+import type { OutgoingHttpHeaders } from 'node:http'
+import type { RequestOptions } from 'node:https'
+import { KubeConfig } from '@kubernetes/client-node'
 import type { Clock } from '../../platform/io/clock.ts'
 import { readText } from '../../platform/io/text-file.ts'
-import { type ExecConfig, type ExecOptions, runExecPlugin } from './exec-plugin.ts'
+import type { ClientCredentials } from '../../platform/tls/connect.ts'
+import { type ExecConfig, type Person, runExecPlugin } from './exec-plugin.ts'
 import type { KubeContext } from './kubeconfig.ts'
 
 interface Credential {
@@ -21,14 +24,17 @@ interface Credential {
   readonly expiresMs: number
 }
 
-const tokenFileTtlMs = 60_000
+export interface CredentialOptions {
+  readonly person?: Person
+  /** Replaces the library's auth provider. The token is cached like that of a token file. */
+  readonly loadProviderToken?: (() => Promise<string>) | undefined
+}
+
+const tokenTtlMs = 60_000
 
 export class KubeCredentials {
-  /** For the library's clients. */
-  readonly config = new KubeConfig()
-  /** Without a trailing slash. */
-  readonly server: string
-  readonly usesProxy: boolean
+  readonly #config = new KubeConfig()
+  readonly #context: KubeContext
   readonly #clock: Clock
   readonly #closed = new AbortController()
   /** Undefined if the credentials do not rotate, or the library rotates them. */
@@ -36,31 +42,39 @@ export class KubeCredentials {
   #cached: Credential | undefined
   #loading: Promise<Credential> | undefined
 
-  /** @param stderr receives what a plugin prints for the user, such as the URL of a login page */
-  constructor(context: KubeContext, clock: Clock, stderr?: ExecOptions['stderr']) {
-    const { cluster, tokenFile, directory } = context
-    const { exec, ...user } = context.user
+  constructor(context: KubeContext, clock: Clock, { person, loadProviderToken }: CredentialOptions = {}) {
+    const { cluster, tokenFile } = context
+    const { exec, authProvider, ...user } = context.user
+    this.#context = context
     this.#clock = clock
-    this.server = cluster.server.replace(/\/+$/, '')
-    this.usesProxy = Boolean(cluster.proxyUrl)
     if (tokenFile !== undefined) this.#load = async () => this.#readTokenFile(tokenFile)
-    else if (exec && !user.token) this.#load = () => this.#runPlugin(exec, cluster, { directory, stderr })
-
-    // The library rejects http:// URLs unless TLS verification is off, and prefers a static token to an authenticator's.
-    const skipTLSVerify = cluster.skipTLSVerify || this.server.startsWith('http:')
-    const { token: _, ...withoutToken } = user
-    this.config.loadFromClusterAndUser(
-      { ...cluster, server: this.server, skipTLSVerify },
-      tokenFile ? withoutToken : user,
+    else if (exec && !user.token) this.#load = () => this.#runPlugin(exec, person)
+    else if (loadProviderToken !== undefined)
+      this.#load = async () => ({ token: await loadProviderToken(), expiresMs: clock.monotonicMs() + tokenTtlMs })
+    // The library also builds an agent, which is not used. It rejects an http:// URL unless TLS verification is off.
+    const { proxyUrl: _, ...withoutProxy } = cluster
+    this.#config.loadFromClusterAndUser(
+      { ...withoutProxy, skipTLSVerify: true },
+      this.#load === undefined ? { ...user, authProvider } : user,
     )
-    this.config.addAuthenticator({
-      isAuthProvider: () => this.#load !== undefined,
-      applyAuthentication: async (_user, options) => {
-        const credential = await this.#current()
-        Object.assign(options, credential?.certificate)
-        if (credential?.token) Object.assign(options.headers ?? {}, { Authorization: `Bearer ${credential.token}` })
+  }
+
+  /** Returns what the next request needs. Files are read again, because their certificates may have been renewed. */
+  async current(): Promise<{ readonly tls: ClientCredentials; readonly headers: OutgoingHttpHeaders }> {
+    const rotating = await this.#rotating()
+    const options: RequestOptions = {}
+    await this.#config.applyToHTTPSOptions(options)
+    const { ca, cert, key } = options as ClientCredentials
+    const { cluster, impersonation } = this.#context
+    return {
+      tls: { ca, cert, key, ...rotating?.certificate, insecureSkipVerify: cluster.skipTLSVerify },
+      headers: {
+        ...(options.auth && { Authorization: `Basic ${Buffer.from(options.auth).toString('base64')}` }),
+        ...(options.headers as OutgoingHttpHeaders),
+        ...(rotating?.token && { Authorization: `Bearer ${rotating.token}` }),
+        ...impersonation,
       },
-    })
+    }
   }
 
   /** Call this when the API server responds with 401. */
@@ -73,7 +87,7 @@ export class KubeCredentials {
     this.#closed.abort()
   }
 
-  async #current(): Promise<Credential | undefined> {
+  async #rotating(): Promise<Credential | undefined> {
     if (this.#load === undefined) return undefined
     if (this.#cached !== undefined && this.#clock.monotonicMs() < this.#cached.expiresMs) return this.#cached
     this.#loading ??= this.#load().finally(() => {
@@ -87,7 +101,7 @@ export class KubeCredentials {
     try {
       const token = readText(path).trim()
       if (token === '') throw new Error('the file is empty')
-      return { token, expiresMs: this.#clock.monotonicMs() + tokenFileTtlMs }
+      return { token, expiresMs: this.#clock.monotonicMs() + tokenTtlMs }
     } catch (cause) {
       // The file may be in the middle of a rotation. Keep using the previous token until the API server rejects it.
       if (this.#cached !== undefined) return this.#cached
@@ -95,14 +109,11 @@ export class KubeCredentials {
     }
   }
 
-  async #runPlugin(
-    config: ExecConfig,
-    cluster: Cluster,
-    options: Pick<ExecOptions, 'directory' | 'stderr'>,
-  ): Promise<Credential> {
+  async #runPlugin(config: ExecConfig, person: Person | undefined): Promise<Credential> {
     const status = await runExecPlugin(config, {
-      ...options,
-      cluster: clusterInfo(cluster),
+      directory: this.#context.directory,
+      person,
+      cluster: clusterInfo(this.#context),
       signal: this.#closed.signal,
     })
     const { token, clientCertificateData: cert, clientKeyData: key, expirationTimestamp } = status
@@ -114,12 +125,14 @@ export class KubeCredentials {
 }
 
 /** The `spec.cluster` of an ExecCredential. */
-function clusterInfo({ server, tlsServerName, skipTLSVerify, caData, caFile, proxyUrl }: Cluster): object {
+function clusterInfo({ cluster, execExtension }: KubeContext): object {
+  const { server, tlsServerName, skipTLSVerify, caData, caFile, proxyUrl } = cluster
   return {
     server,
     'tls-server-name': tlsServerName,
     'insecure-skip-tls-verify': skipTLSVerify,
     'certificate-authority-data': caFile ? readFileSync(caFile, 'base64') : caData,
     'proxy-url': proxyUrl,
+    config: execExtension,
   }
 }

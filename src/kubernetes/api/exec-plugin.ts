@@ -1,8 +1,11 @@
 /** Runs the credential plugin that a kubeconfig names in `users[].user.exec` (client.authentication.k8s.io). */
-import { execFile } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { resolve, sep } from 'node:path'
 import type { Writable } from 'node:stream'
-import { promisify } from 'node:util'
+import { text } from 'node:stream/consumers'
+import { errorMessage } from '../../base/error-message.ts'
+import { errorCode } from '../../platform/io/files.ts'
 
 export interface ExecConfig {
   readonly apiVersion?: string
@@ -10,6 +13,18 @@ export interface ExecConfig {
   readonly args?: readonly string[] | null
   readonly env?: readonly { readonly name: string; readonly value: string }[] | null
   readonly provideClusterInfo?: boolean
+  readonly interactiveMode?: 'Never' | 'IfAvailable' | 'Always'
+  readonly installHint?: string
+}
+
+/** The user of a command, who may take any time to log in. */
+export interface Person {
+  /** Receives what a plugin prints for the user, such as a prompt or the URL of a login page. */
+  readonly stderr: Writable
+  /** True if this process's stdin is a terminal. */
+  readonly hasTerminal: boolean
+  /** Makes sure that the plugin does not outlive the command. */
+  adopt(child: ChildProcess): void
 }
 
 export interface ExecOptions {
@@ -18,8 +33,8 @@ export interface ExecOptions {
   /** Passed to a plugin that sets `provideClusterInfo`. */
   readonly cluster: object
   readonly signal: AbortSignal
-  /** Set if a person is present, who may take any time to log in. Otherwise the plugin has a minute. */
-  readonly stderr?: Writable | undefined
+  /** Without a person, the plugin has a minute. */
+  readonly person: Person | undefined
 }
 
 /** The `status` of an ExecCredential. */
@@ -34,8 +49,10 @@ const timeoutMs = 60_000
 
 /** @throws Error that names the command, if it fails, hangs or prints no credential */
 export async function runExecPlugin(config: ExecConfig, options: ExecOptions): Promise<ExecStatus> {
-  const { apiVersion, command = '', args, env, provideClusterInfo } = config
-  const spec = { interactive: false, ...(provideClusterInfo && { cluster: options.cluster }) }
+  const { apiVersion, command = '', args, env, provideClusterInfo, interactiveMode, installHint } = config
+  const { person, signal } = options
+  const interactive = person?.hasTerminal === true && interactiveMode !== 'Never'
+  const spec = { interactive, ...(provideClusterInfo && { cluster: options.cluster }) }
   const variables = {
     ...process.env,
     ...Object.fromEntries(env?.map(({ name, value }) => [name, value]) ?? []),
@@ -43,20 +60,26 @@ export async function runExecPlugin(config: ExecConfig, options: ExecOptions): P
   }
   const program = command.includes(sep) ? resolve(options.directory, command) : command
   const failure = `the kubeconfig's credential plugin ${JSON.stringify(command)}`
-  let output: string
-  try {
-    const running = promisify(execFile)(program, args ?? [], {
-      env: variables,
-      signal: options.signal,
-      timeout: options.stderr === undefined ? timeoutMs : 0,
-      killSignal: 'SIGKILL',
-    })
-    running.child.stdin?.end()
-    if (options.stderr !== undefined) running.child.stderr?.pipe(options.stderr, { end: false })
-    output = (await running).stdout
-  } catch (cause) {
-    throw new Error(`${failure} failed`, { cause })
-  }
+  const child = spawn(program, args ?? [], {
+    env: variables,
+    stdio: [interactive ? 'inherit' : 'ignore', 'pipe', 'pipe'],
+    signal,
+    timeout: person === undefined ? timeoutMs : 0,
+    killSignal: 'SIGKILL',
+  })
+  person?.adopt(child)
+  if (person !== undefined) child.stderr.pipe(person.stderr, { end: false })
+  const [output, messages] = await Promise.all([
+    text(child.stdout),
+    person === undefined ? text(child.stderr) : '',
+    // A descendant of a killed plugin may keep the pipes open.
+    once(child, 'exit').then(() => child.killed && Promise.reject(new Error(`it ran for ${timeoutMs} ms`))),
+  ]).catch((cause: unknown) => {
+    const hint = errorCode(cause) === 'ENOENT' && installHint ? `\n${installHint}` : ''
+    throw new Error(`${failure} failed: ${errorMessage(cause)}${hint}`, { cause })
+  })
+  if (child.exitCode !== 0)
+    throw new Error(`${failure} failed with ${child.signalCode ?? `exit code ${child.exitCode}`}`, { cause: messages })
   const status = parseStatus(output)
   if (status?.token || (status?.clientCertificateData && status.clientKeyData)) return status
   throw new Error(`${failure} must print an ExecCredential in JSON, with a token or with a certificate and its key`)

@@ -10,6 +10,9 @@ import { errorMessage } from '../../base/error-message.ts'
 import { readText } from '../../platform/io/text-file.ts'
 
 export interface KubeContext {
+  /** '' for the pod's service account. */
+  readonly name: string
+  /** Its `server` has no trailing slash. */
   readonly cluster: Cluster
   readonly user: User
   readonly namespace: string
@@ -17,6 +20,26 @@ export interface KubeContext {
   readonly tokenFile: string | undefined
   /** The directory of the file that defines the user. */
   readonly directory: string
+  /** The headers for `as-uid`, `as-groups` and `as-user-extra`. */
+  readonly impersonation: Readonly<Record<string, string[]>>
+  /** The cluster's settings for a credential plugin. */
+  readonly execExtension: unknown
+}
+
+/** The fields of a kubeconfig that the library drops. */
+interface RawKubeconfig {
+  readonly users?: readonly { readonly name: string; readonly user?: RawUser }[]
+  readonly clusters?: readonly {
+    readonly name: string
+    readonly cluster?: { readonly extensions?: readonly { readonly name: string; readonly extension: unknown }[] }
+  }[]
+}
+
+interface RawUser {
+  readonly tokenFile?: string
+  readonly 'as-uid'?: string
+  readonly 'as-groups'?: string[]
+  readonly 'as-user-extra'?: Readonly<Record<string, string[]>>
 }
 
 /** The files that kubectl reads without `--kubeconfig`. */
@@ -34,36 +57,42 @@ export function loadContext(files: readonly string[], name = ''): KubeContext {
   if (files.length === 0) return serviceAccountContext()
   const loaded = files.flatMap(readKubeconfig)
   const findFirst = <T>(get: (config: KubeConfig) => T | null) =>
-    loaded.flatMap(({ file, config }) => {
+    loaded.flatMap(({ file, config, raw }) => {
       const value = get(config)
-      return value ? [{ file, value }] : []
+      return value ? [{ file, raw, value }] : []
     })[0]
   const where = files.join(delimiter)
   const selected = name || findFirst((config) => config.getCurrentContext())?.value
   if (selected === undefined) throw new Error(`${where} names no cluster: set its current-context`)
   const context = findFirst((config) => config.getContextObject(selected))?.value
   if (context === undefined) throw new Error(`there is no context ${selected} in ${where}`)
-  const cluster = findFirst((config) => config.getCluster(context.cluster))?.value
+  const cluster = findFirst((config) => config.getCluster(context.cluster))
   if (cluster === undefined) throw new Error(`there is no cluster ${context.cluster} in ${where}`)
   const user = findFirst((config) => config.getUser(context.user))
+  const directory = dirname(user?.file ?? '')
+  const rawUser = user?.raw.users?.find(({ name }) => name === context.user)?.user ?? {}
+  const extensions = cluster.raw.clusters?.find(({ name }) => name === context.cluster)?.cluster?.extensions
   return {
-    cluster,
+    name: selected,
+    cluster: { ...cluster.value, server: cluster.value.server.replace(/\/+$/, '') },
     user: user?.value ?? { name: 'anonymous' },
     namespace: context.namespace || 'default',
-    tokenFile: user && findTokenFile(user.file, user.value.name),
-    directory: dirname(user?.file ?? ''),
+    tokenFile: rawUser.tokenFile ? resolve(directory, rawUser.tokenFile) : undefined,
+    directory,
+    impersonation: toImpersonationHeaders(rawUser),
+    execExtension: extensions?.find(({ name }) => name === 'client.authentication.k8s.io/exec')?.extension,
   }
 }
 
 /** kubectl accepts an empty file, and invalid entries that the selected context does not use. */
-function readKubeconfig(file: string): { file: string; config: KubeConfig }[] {
+function readKubeconfig(file: string): { file: string; config: KubeConfig; raw: RawKubeconfig }[] {
   try {
     const text = readText(file)
     if (!/^\s*[^\s#]/m.test(text)) return []
     const config = new KubeConfig()
     config.loadFromString(text, { onInvalidEntry: 'filter' })
     config.makePathsAbsolute(dirname(file))
-    return [{ file, config }]
+    return [{ file, config, raw: loadYaml<RawKubeconfig>(text) }]
   } catch (error) {
     // The parser's further lines quote the file, which holds credentials.
     throw new Error(`cannot read ${file}: ${errorMessage(error).split('\n', 1)[0]}`)
@@ -79,18 +108,23 @@ function serviceAccountContext(): KubeContext {
   const [[cluster], [user], [context]] = [config.getClusters(), config.getUsers(), config.getContexts()]
   if (cluster === undefined || user === undefined) throw new Error('the pod has no service account')
   return {
+    name: '',
     cluster,
     user: { name: user.name },
     namespace: context?.namespace || 'default',
     tokenFile: user.authProvider?.config?.tokenFile,
     directory: '',
+    impersonation: {},
+    execExtension: undefined,
   }
 }
 
-/** The library ignores `tokenFile`. A relative path is resolved against the kubeconfig's directory. */
-function findTokenFile(file: string, userName: string): string | undefined {
-  type Users = { users?: readonly { name: string; user?: { tokenFile?: string } }[] }
-  const { users } = loadYaml<Users>(readText(file))
-  const path = users?.find(({ name }) => name === userName)?.user?.tokenFile
-  return path ? resolve(dirname(file), path) : undefined
+function toImpersonationHeaders(user: RawUser): Record<string, string[]> {
+  const { 'as-uid': uid, 'as-groups': groups, 'as-user-extra': extra } = user
+  const extras = Object.entries(extra ?? {}).map(([key, all]) => [`Impersonate-Extra-${encodeURIComponent(key)}`, all])
+  return {
+    ...(uid && { 'Impersonate-Uid': [uid] }),
+    ...(groups && { 'Impersonate-Group': groups }),
+    ...Object.fromEntries(extras),
+  }
 }

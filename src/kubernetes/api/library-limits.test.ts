@@ -28,7 +28,7 @@ const json = { 'content-type': 'application/json' }
 const readSet = (config: KubeConfig) =>
   config.makeApiClient(AppsV1Api).readNamespacedStatefulSet({ namespace: 'db', name: 'k' })
 
-test('each call opens a connection, so api-server.ts supplies a keep-alive agent', async (t) => {
+test('each call opens a connection, so direct-route.ts supplies a keep-alive agent', async (t) => {
   const ports = new Set()
   const config = await serve(t, ({ socket }, response) => {
     ports.add(socket.remotePort)

@@ -1,15 +1,14 @@
 /**
- * Forwards local ports to pods through the API server. A port listens on loopback, and each connection gets its own tunnel.
+ * Forwards Unix sockets to the ports of pods, through the API server. Each connection gets its own tunnel. A port on loopback
+ * would lend the user's access to every other user of this machine.
  *
  * Like kubectl, the forwarder tries a WebSocket first and SPDY second. A WebSocket needs the verb `get` on `pods/portforward`, but
  * many Roles grant only `create`.
  */
 import { once } from 'node:events'
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
-import { Duplex, PassThrough, Writable } from 'node:stream'
-import { PortForward } from '@kubernetes/client-node'
-import type { WebSocket } from 'ws'
-import type { HostPort } from '../../base/address.ts'
+import { createServer, type Server, type Socket } from 'node:net'
+import { Duplex } from 'node:stream'
+import { WebSocket } from 'ws'
 import { errorMessage } from '../../base/error-message.ts'
 import type { ApiServer } from './api-server.ts'
 import { spdyTunnel, spdyUpgradeHeaders } from './spdy-tunnel.ts'
@@ -20,28 +19,37 @@ export interface PodPort {
   readonly port: number
 }
 
-const loopback = '127.0.0.1'
+export interface SocketPath {
+  readonly path: string
+}
+
+/** The first byte of a WebSocket message. The first message of each channel holds only the port. */
+const channels = { data: 0, error: 1 } as const
+const portBytes = 2
 const openTimeoutMs = 20_000
 /** Longer than a client's delay between connection attempts, so that the client can still ask why its attempts failed. */
 const failureMemoryMs = 3_000
 
 export class PortForwarder implements Disposable {
   readonly #server: ApiServer
-  readonly #forwards = new Map<string, Promise<HostPort>>()
+  readonly #newSocketPath: () => string
+  readonly #forwards = new Map<string, Promise<SocketPath>>()
   readonly #failures = new Map<string, { readonly error: Error; readonly atMs: number }>()
   readonly #listeners = new Set<Server>()
   readonly #tunnels = new Set<Duplex>()
   #needsSpdy = false
 
-  constructor(server: ApiServer) {
+  /** @param newSocketPath returns an unused path that only this user can reach */
+  constructor(server: ApiServer, newSocketPath: () => string) {
     this.#server = server
+    this.#newSocketPath = newSocketPath
   }
 
   /**
-   * Returns the local address that leads to the pod's port.
+   * Returns the socket that leads to the pod's port.
    * @throws Error if no tunnel can be opened, or the latest one has just failed. An API server's error is its cause
    */
-  async forward(target: PodPort): Promise<HostPort> {
+  async forward(target: PodPort): Promise<SocketPath> {
     const key = keyOf(target)
     const failure = this.#failures.get(key)
     if (failure !== undefined && performance.now() - failure.atMs < failureMemoryMs) throw failure.error
@@ -59,16 +67,17 @@ export class PortForwarder implements Disposable {
   }
 
   /** Opens the first tunnel ahead of its connection, so that the caller learns of a missing pod or permission. */
-  async #listen(target: PodPort): Promise<HostPort> {
+  async #listen(target: PodPort): Promise<SocketPath> {
     let first: Duplex | undefined = await this.#open(target)
-    const listener = createServer({ noDelay: true }, (socket) => {
+    const listener = createServer((socket) => {
       const tunnel = first?.destroyed === false ? Promise.resolve(first) : this.#open(target)
       first = undefined
       this.#relay(socket, tunnel, target)
     })
     this.#listeners.add(listener)
-    await once(listener.listen(0, loopback), 'listening')
-    return { host: loopback, port: (listener.address() as AddressInfo).port }
+    const path = this.#newSocketPath()
+    await once(listener.listen(path), 'listening')
+    return { path }
   }
 
   #relay(socket: Socket, opening: Promise<Duplex>, target: PodPort): void {
@@ -92,60 +101,49 @@ export class PortForwarder implements Disposable {
     )
   }
 
-  async #open(target: PodPort): Promise<Duplex> {
+  #open(target: PodPort): Promise<Duplex> {
     const signal = AbortSignal.timeout(openTimeoutMs)
     // If both protocols fail, SPDY's error is reported, because only it has the API server's explanation.
-    const tunnel = this.#needsSpdy
-      ? await this.#openSpdy(target, signal)
-      : await this.#openWebSocket(target, signal).catch(() => this.#openSpdy(target, signal))
+    return this.#needsSpdy
+      ? this.#openSpdy(target, signal)
+      : this.#openWebSocket(target, signal).catch(() => this.#openSpdy(target, signal))
+  }
+
+  #track(tunnel: Duplex, target: PodPort): Duplex {
     this.#tunnels.add(tunnel)
     // The kubelet also reports how an established connection ended, which says nothing about the next one.
     tunnel.on('error', (cause) => tunnel.readableDidRead || this.#recordFailure(target, cause))
     return tunnel.once('close', () => this.#tunnels.delete(tunnel))
   }
 
-  async #openWebSocket({ namespace, pod, port }: PodPort, signal: AbortSignal): Promise<Duplex> {
-    let socket: WebSocket | undefined
-    const input = new PassThrough()
-    const tunnel = new Duplex({
-      read: () => socket?.resume(),
-      write: (chunk: Buffer, _encoding, done) => void input.write(chunk, done),
-      destroy: (error, done) => {
-        socket?.terminate()
-        done(error)
-      },
-    })
-    const output = receive((chunk) => tunnel.push(chunk) || socket?.pause())
-    const errors = receive((chunk) => tunnel.destroy(new Error(chunk.toString())))
-    const opening = new PortForward(this.#server.credentials.config).portForward(
-      namespace,
-      pod,
-      [port],
-      output,
-      errors,
-      input,
-    )
-    const timeout = once(signal, 'abort').then(() => Promise.reject(signal.reason))
-    socket = (await Promise.race([opening, timeout])) as WebSocket
-    socket.once('close', () => tunnel.push(null))
-    return tunnel
+  async #openWebSocket(target: PodPort, signal: AbortSignal): Promise<Duplex> {
+    const url = this.#server.url(`${pathOf(target)}?ports=${target.port}`).replace(/^http/, 'ws')
+    const { agent, headers } = await this.#server.access()
+    const socket = new WebSocket(url, 'v4.channel.k8s.io', { agent, headers, perMessageDeflate: false })
+    const tunnel = this.#track(webSocketTunnel(socket), target)
+    try {
+      await once(socket, 'open', { signal })
+      return tunnel
+    } catch (error) {
+      tunnel.destroy()
+      throw error
+    }
   }
 
-  async #openSpdy({ namespace, pod, port }: PodPort, signal: AbortSignal): Promise<Duplex> {
-    const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/portforward`
+  async #openSpdy(target: PodPort, signal: AbortSignal): Promise<Duplex> {
     // The request's signal would also close the upgraded socket.
     const request = new AbortController()
     const abort = (): void => request.abort(signal.reason)
     signal.throwIfAborted()
     signal.addEventListener('abort', abort)
     try {
-      const { socket } = await this.#server.stream(path, {
+      const { socket } = await this.#server.stream(pathOf(target), {
         method: 'POST',
         headers: spdyUpgradeHeaders,
         signal: request.signal,
       })
       this.#needsSpdy = true
-      return spdyTunnel(socket, port)
+      return this.#track(spdyTunnel(socket, target.port), target)
     } finally {
       signal.removeEventListener('abort', abort)
     }
@@ -164,12 +162,30 @@ function keyOf({ namespace, pod, port }: PodPort): string {
   return `${namespace}/${pod}:${port}`
 }
 
-/** The first message of a channel holds only the port, which the library removes. */
-function receive(onData: (chunk: Buffer) => unknown): Writable {
-  return new Writable({
-    write: (chunk: Buffer, _encoding, done) => {
-      if (chunk.length > 0) onData(chunk)
-      done()
+function pathOf({ namespace, pod }: PodPort): string {
+  return `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/portforward`
+}
+
+/** The result fails with the kubelet's message if the port cannot be reached. The caller handles a failed handshake. */
+function webSocketTunnel(socket: WebSocket): Duplex {
+  const tunnel = new Duplex({
+    read: () => socket.resume(),
+    write: (chunk: Buffer, _encoding, done) => socket.send(Buffer.concat([Buffer.of(channels.data), chunk]), done),
+    destroy: (error, done) => {
+      socket.terminate()
+      done(error)
     },
   })
+  const started = new Set<number | undefined>()
+  socket.on('message', (message: Buffer) => {
+    const [channel] = message
+    const payload = message.subarray(started.has(channel) ? 1 : 1 + portBytes)
+    started.add(channel)
+    if (payload.length === 0) return
+    if (channel === channels.error) tunnel.destroy(new Error(payload.toString()))
+    else if (!tunnel.push(payload)) socket.pause()
+  })
+  socket.on('error', (error) => tunnel.destroy(started.size > 0 ? error : undefined))
+  socket.on('close', () => tunnel.push(null))
+  return tunnel
 }

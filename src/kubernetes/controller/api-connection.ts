@@ -9,6 +9,7 @@ import { type Clock, sleep } from '../../platform/io/clock.ts'
 import { ApiError } from '../api/api-error.ts'
 import { ApiServer } from '../api/api-server.ts'
 import { KubeCredentials } from '../api/credentials.ts'
+import { DirectRoute } from '../api/direct-route.ts'
 import { loadContext } from '../api/kubeconfig.ts'
 import { type Parameters, type RequestName, type Selectors, sendRequest, type WatchName } from './api-requests.ts'
 import { type KubeCall, type KubeCallName, kubeCalls } from './kube-calls.ts'
@@ -49,8 +50,9 @@ export class ApiConnection {
   constructor(options: ApiConnectionOptions) {
     const { kubeconfig, clock } = options
     this.#options = options
-    const credentials = new KubeCredentials(loadContext(kubeconfig === '' ? [] : [kubeconfig]), clock)
-    this.#server = new ApiServer(credentials, clock, 'keelson-controller')
+    const context = loadContext(kubeconfig === '' ? [] : [kubeconfig])
+    const route = new DirectRoute(context, new KubeCredentials(context, clock))
+    this.#server = new ApiServer(route, clock, 'keelson-controller')
   }
 
   /** @throws ApiError, or another Error if no response arrives in time */

@@ -72,7 +72,8 @@ the damage that a scrub finds.`,
 })
 
 /** @throws Failure with the exit code of the worst finding, unless that code is 0 */
-async function report(session: Session, findings: readonly Finding[]): Promise<void> {
+async function report(session: Session, found: readonly Finding[]): Promise<void> {
+  const findings = found.map((each) => (each.advice ? { ...each, advice: session.qualify(each.advice) } : each))
   const worst = findWorstSeverity(findings)
   await session.print({
     simple: () => findings.map(formatFinding),

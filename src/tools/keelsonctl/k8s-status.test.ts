@@ -117,3 +117,16 @@ test('k8s status: shows the last snapshot, and why it cannot show the archive', 
     /\nsnapshots: ok, last success 2026-01-31T12:00:00Z .*\narchive: not known: .*permission to get/,
   )
 })
+
+test('k8s status: a command that the controller advises selects the same cluster', async () => {
+  const message = 'To confirm: kubectl annotate statefulset k a=b, or run kubectl keelson restore'
+  const conditions = [{ type: 'Degraded', status: 'True', reason: 'A', message, lastTransitionTime: '2026-01-31' }]
+  const data = { 'status.yaml': JSON.stringify({ summary: '', members: [], conditions }) }
+  answers.set(maps, { code: 200, body: { items: [{ metadata: { name: 'k-membership' }, data }] } })
+  const flags = `-n stores --kubeconfig ${kubeconfig} --context x`
+  const { out, err } = await run()
+  assert.ok(
+    out.includes(`kubectl ${flags} annotate statefulset k a=b, or run keelsonctl ${flags} --release k restore`),
+    out + err,
+  )
+})

@@ -5,10 +5,12 @@ import { badArguments, ExitCode, Failure } from '../../platform/command-line/fai
 import { describeFlags } from '../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { formatSeconds } from '../../platform/command-line/progress.ts'
+import { qualifyCommands } from './kubernetes/advice.ts'
 import type { KubeNamespace } from './kubernetes/namespace.ts'
 import { type BackupHealth, describeHealth } from './restore/health.ts'
 import { command } from './shared/command.ts'
 import { kubernetesFlags } from './shared/global-flags.ts'
+import type { Session } from './shared/session.ts'
 import { formatColumns } from './shared/table.ts'
 
 interface StatefulSetReport extends MembershipStatus {
@@ -37,7 +39,8 @@ ${describeFlags(selectionFlags).trimEnd()}`,
     const { release } = session.globals
     const [name] =
       args.length > 0 || release === '' ? args : [await findStatefulSet(await session.namespace(), release)]
-    const found = await fetchStatuses(await session.namespace(), name)
+    const namespace = await session.namespace()
+    const found = (await fetchStatuses(namespace, name)).map((report) => qualifyReport(session, namespace, report))
     await session.print({
       simple: () => [found.map(formatStatus).join('\n')],
       json: () =>
@@ -53,6 +56,16 @@ ${describeFlags(selectionFlags).trimEnd()}`,
     })
   },
 })
+
+/** The controller's messages advise commands, but the controller does not know this user's context. */
+function qualifyReport(session: Session, namespace: KubeNamespace, report: StatefulSetReport): StatefulSetReport {
+  const prefixes = session.commandPrefixes(namespace, report.name)
+  return {
+    ...report,
+    summary: qualifyCommands(report.summary, prefixes),
+    conditions: report.conditions.map((each) => ({ ...each, message: qualifyCommands(each.message, prefixes) })),
+  }
+}
 
 async function findStatefulSet(namespace: KubeNamespace, release: string): Promise<string | undefined> {
   const { findPods } = await import('./kubernetes/release.ts')

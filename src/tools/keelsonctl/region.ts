@@ -123,7 +123,7 @@ async function awaitRegions(response: Promise<RegionsResponse>): Promise<readonl
 
 function printChange(session: Session, regions: readonly Region[], lines: readonly string[]): Promise<void> {
   return session.print({
-    simple: () => lines.map((line) => `${escapeForTerminal(line)}\n`),
+    simple: () => lines.map((line) => `${escapeForTerminal(session.qualify(line))}\n`),
     json: () => regionsJson(regions),
   })
 }

@@ -64,6 +64,8 @@ async function fetchFromRelease(session: Session, name: string, identityFiles: r
   // Imported lazily, because the Kubernetes client takes long to load.
   const { findSite, inspectVolumes } = await import('./restore/site.ts')
   const { SourceOpener } = await import('./restore/source.ts')
+  // At a login prompt, the first Ctrl-C must stop the command.
+  await session.namespace()
   using interrupt = new Interrupt({ once: true })
   const site = await findSite(session, interrupt.signal)
   await using opener = await SourceOpener.create(site, identityFiles)

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
-import { Terminal, terminalMissing } from './terminal.ts'
+import { Terminal, terminalMissing } from '../../support/terminal.ts'
 
 const program = fileURLToPath(new URL('../../../dist/cli/keelsonctl.js', import.meta.url))
 const longTimeoutFlags = ['--dial-timeout=60s', '--command-timeout=60s']

@@ -1,13 +1,12 @@
 /**
  * Reaches a release from outside Kubernetes. Members keep their names inside the cluster, in the output and for TLS, and each name
- * leads to a forwarded port. Credentials stay in memory.
+ * leads to a forwarded socket. Credentials stay in memory.
  */
 import { CoreV1Api } from '@kubernetes/client-node'
 import type { HostPort } from '../../../base/address.ts'
 import { defined } from '../../../base/assert.ts'
 import { parseEndpoint } from '../../../client/endpoint.ts'
 import { ApiError } from '../../../kubernetes/api/api-error.ts'
-import { PortForwarder } from '../../../kubernetes/api/port-forward.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { parseLogin } from '../../../platform/kubernetes/member-pod.ts'
 import { type Deployment, followLogin } from '../shared/deployment.ts'
@@ -27,9 +26,9 @@ export async function findRelease(namespace: KubeNamespace, selection: ReleaseSe
   const pods = selection.endpoints?.map((endpoint) => findPodOf(endpoint, all)) ?? all
   const first = defined(pods[0], 'a release has a pod')
   const ready = pods.filter(({ isReady }) => isReady)
-  const forwarder = new PortForwarder(namespace.server)
+  const forwarder = namespace.createForwarder()
   // Members in other releases, as in other regions, are forwarded too. A name outside Kubernetes is dialed directly.
-  const resolveAddress = async (address: HostPort): Promise<HostPort> => {
+  const resolveAddress: Deployment['resolveAddress'] = async (address) => {
     const pod = parsePodHost(address.host)
     return pod === undefined ? address : forwarder.forward({ ...pod, port: address.port })
   }

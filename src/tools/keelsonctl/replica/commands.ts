@@ -207,7 +207,7 @@ async function requestChange<M extends (typeof methods)['promote' | 'feed' | 'de
 
 function print(session: Session, response: ReplicaStatus, lines: readonly string[]): Promise<void> {
   return session.print({
-    simple: () => lines.map((line) => `${escapeForTerminal(line)}\n`),
+    simple: () => lines.map((line) => `${escapeForTerminal(session.qualify(line))}\n`),
     json: () => statusJson(response),
   })
 }

@@ -6,6 +6,7 @@ import { badArguments, ExitCode, Failure } from '../../../platform/command-line/
 import { escapeLines } from '../../../platform/command-line/go-text.ts'
 import { realClock, sleep } from '../../../platform/io/clock.ts'
 import { isTransient } from '../kubernetes/namespace.ts'
+import { describeRelease } from './confirmation.ts'
 import { backupContainer, findJobError, jobNameLabel } from './health.ts'
 import { findNewest } from './pod-problems.ts'
 import { listPods, type Site } from './site.ts'
@@ -17,7 +18,7 @@ const pollMs = 1_000
 export async function runBackupJob(site: Site): Promise<void> {
   const { session, signal, namespace, kubectl } = site
   const name = (await createJob(site)).metadata?.name ?? ''
-  session.printStderr(`Waiting for the Job ${name}`)
+  session.printStderr(`Waiting for the Job ${name} of ${describeRelease(site)}`)
   for (const startMs = realClock.monotonicMs(); !signal.aborted; await sleep(realClock, pollMs, signal)) {
     try {
       const job = await namespace.call(BatchV1Api, { verb: 'get', resource: 'jobs' }, (batch, namespace) =>

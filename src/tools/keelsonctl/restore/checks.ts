@@ -4,8 +4,8 @@ import type { BootstrapRecord } from '../../../kubernetes/controller/observed.ts
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { replacedIdsVariable } from '../../../platform/kubernetes/replaced-ids.ts'
 import { defaultRevisionBump } from '../../../state/mvcc/revision-bump.ts'
-import { deriveCode } from './confirmation.ts'
-import { type MemberVolume, readFlag, type SiteMember } from './site.ts'
+import { deriveCode, describeContext } from './confirmation.ts'
+import { type MemberVolume, readFlag, type Site, type SiteMember } from './site.ts'
 import type { Source } from './source.ts'
 
 /** RocksDB holds some rows twice while it compacts. */
@@ -76,7 +76,11 @@ export function confirmationCode(
   return deriveCode([record?.nonce, record?.clusterId, revision, keys, bytes])
 }
 
-export function describeRestore(release: string, source: Source, volumes: readonly MemberVolume[]): string {
+export function describeRestore(
+  { namespace, statefulSet }: Site,
+  source: Source,
+  volumes: readonly MemberVolume[],
+): string {
   const current = Math.max(0, ...volumes.map(({ revision = 0 }) => revision))
   const later = current - source.revision
   const count =
@@ -84,7 +88,8 @@ export function describeRestore(release: string, source: Source, volumes: readon
       ? `: revisions ${source.revision + 1} to ${current}, and later writes`
       : ''
   return `Backup:   ${source.description}: revision ${source.revision}, ${source.keys} keys, ${formatByteSize(source.bytes)}, verified
-Replaces: ${release}, ${current === 0 ? 'whose revision is not known' : `at revision ${current}`}
+Context:  ${describeContext(namespace)}
+Replaces: ${namespace.name}/${statefulSet}, ${current === 0 ? 'whose revision is not known' : `at revision ${current}`}
 Lost:     every change that the backup lacks${count}
           Leases, and the users and quotas that the release does not declare, also return to the backup's state.
 All members stop until the backup is loaded. Their old data stays on the volumes.

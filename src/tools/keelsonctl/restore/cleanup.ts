@@ -32,7 +32,11 @@ export async function cleanUp(site: Site, flags: CleanupFlags): Promise<void> {
   await session.out(describePlan(plan))
   if (names.length === 0) return session.out('Nothing was changed: there is nothing to delete.\n')
   await session.out('This may be the only copy of the writes that the cluster lacks. A deletion cannot be undone.\n')
-  const question = { verb: 'delete', code: deriveCode([observed.clusterId, ...names]), otherSubject: 'another list' }
+  const question = {
+    verb: 'delete this data of',
+    code: deriveCode([observed.clusterId, ...names]),
+    otherSubject: 'another list',
+  }
   if (!(await beforeAnyChange(signal, confirm(site, flags, question)))) return
 
   if (observed.targets.snapshots !== undefined && !hasOwnBackup(observed, 'snapshots')) {

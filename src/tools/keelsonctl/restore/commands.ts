@@ -24,6 +24,8 @@ function checkConfirmationFlags(flags: ConfirmationFlags): void {
 }
 
 async function withSite(session: Session, run: (site: Site) => Promise<void>): Promise<void> {
+  // At a login prompt, the first Ctrl-C must stop the command.
+  await session.namespace()
   using interrupt = new Interrupt({ once: true })
   await run(await (await import('./site.ts')).findSite(session, interrupt.signal))
 }

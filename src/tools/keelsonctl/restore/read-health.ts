@@ -1,9 +1,7 @@
 /** Reads the state of a release's backups from the API server and the archiver. It needs neither the controller nor a quorum. */
 import { BatchV1Api, type V1Pod } from '@kubernetes/client-node'
-import { formatHostPort } from '../../../base/address.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { parseShaped } from '../../../base/shape.ts'
-import { PortForwarder } from '../../../kubernetes/api/port-forward.ts'
 import { metadataKeys } from '../../../kubernetes/controller/membership-map.ts'
 import { archiverStatus, archiverStatusPath } from '../../../operations/archive/status.ts'
 import type { KubeNamespace } from '../kubernetes/namespace.ts'
@@ -57,11 +55,9 @@ async function readArchive(release: ReleaseName): Promise<Health> {
 async function queryArchiver(namespace: KubeNamespace, pod: V1Pod): Promise<Health> {
   const { ports } = pod.spec?.containers.find(({ name }) => name === archiverContainer) ?? {}
   const port = ports?.find(({ name }) => name === 'metrics')?.containerPort ?? 0
-  using forwarder = new PortForwarder(namespace.server)
-  const address = await forwarder.forward({ namespace: namespace.name, pod: pod.metadata?.name ?? '', port })
-  const [response] = await Promise.allSettled([
-    httpGet(formatHostPort(address), archiverStatusPath, {}, statusTimeoutMs),
-  ])
+  using forwarder = namespace.createForwarder()
+  const { path } = await forwarder.forward({ namespace: namespace.name, pod: pod.metadata?.name ?? '', port })
+  const [response] = await Promise.allSettled([httpGet(`unix://${path}`, archiverStatusPath, {}, statusTimeoutMs)])
   if (response.status === 'rejected') return judgeSilentArchiver(pod, Date.now())
   const { status, body } = response.value
   if (status === 404) throw new Error('an archiver before 0.6 reports its lag only as a metric')

@@ -37,7 +37,7 @@ export async function startReaderPod(
   const pod = await namespace.call(CoreV1Api, { verb: 'create', resource: 'pods' }, (core, namespace) =>
     core.createNamespacedPod({ namespace, body }),
   )
-  const place = { namespace: namespace.name, pod: pod.metadata?.name ?? '', container }
+  const place = { pod: pod.metadata?.name ?? '', container }
   await waitUntilRunning(site, place.pod).catch(async (error: unknown) => {
     await deletePod(site, pod)
     throw error

@@ -68,7 +68,7 @@ async function prepare(
   flags: RestoreFlags,
   record: BootstrapRecord | undefined,
 ): Promise<RestoreRequest | undefined> {
-  const { session, namespace, statefulSet } = site
+  const { session, statefulSet } = site
   await using opener = await SourceOpener.create(site, flags.identity)
   session.printStderr('Verifying the backup')
   const volumes = await inspectVolumes(site)
@@ -80,7 +80,7 @@ async function prepare(
   const source = await opener.open(selection, volumes).finally(() => progress[Symbol.dispose]())
   const volume = chooseVolume(volumes, source.bytes)
   const code = confirmationCode(source, record)
-  await session.out(describeRestore(`${namespace.name}/${statefulSet}`, source, volumes))
+  await session.out(describeRestore(site, source, volumes))
   // A relative time would select another revision in the next run.
   const pointMs = 'point' in selection ? selection.point.timeMs : undefined
   const exactTime = pointMs === undefined ? [] : [`--to-time=${formatTime(pointMs)}`]

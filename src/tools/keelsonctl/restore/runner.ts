@@ -8,9 +8,7 @@ import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { errorMessage } from '../../../base/error-message.ts'
 import { parseShaped, type Shape } from '../../../base/shape.ts'
-import { defaultKubeconfigs } from '../../../kubernetes/api/kubeconfig.ts'
-import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
-import { isSharedFile } from '../../../platform/io/input-file.ts'
+import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import type { Session } from '../shared/session.ts'
 
 export interface RunOptions {
@@ -20,46 +18,33 @@ export interface RunOptions {
   readonly acceptsPartial?: boolean
 }
 
+type CommandLine = (hasInput: boolean) => Promise<readonly string[]>
+
 export class Runner {
   readonly #session: Session
   readonly #signal: AbortSignal
-  readonly #commandLine: (hasInput: boolean) => readonly string[]
+  readonly #commandLine: CommandLine
 
-  private constructor(session: Session, signal: AbortSignal, commandLine: (hasInput: boolean) => readonly string[]) {
+  private constructor(session: Session, signal: AbortSignal, commandLine: CommandLine) {
     this.#session = session
     this.#signal = signal
     this.#commandLine = commandLine
   }
 
   static local(session: Session, signal: AbortSignal): Runner {
-    return new Runner(session, signal, () => [process.execPath, ...process.execArgv, ...process.argv.slice(1, 2)])
+    return new Runner(session, signal, async () => [process.execPath, ...process.execArgv, ...process.argv.slice(1, 2)])
   }
 
   static inPod(
     session: Session,
     signal: AbortSignal,
-    {
-      namespace,
-      pod,
-      container,
-      program = 'keelsonctl',
-    }: Record<'namespace' | 'pod' | 'container', string> & { program?: string },
+    { pod, container, program = 'keelsonctl' }: Record<'pod' | 'container', string> & { program?: string },
   ): Runner {
-    const { kubeconfig, context } = session.globals
-    const pipe = (kubeconfig === '' ? defaultKubeconfigs(session.environment) : [kubeconfig]).find(
-      (path) => !isSharedFile(path),
-    )
-    if (pipe !== undefined)
-      throw badArguments(
-        `the kubeconfig ${pipe} must be a regular file, because this command also runs kubectl: save it to a file first`,
-      )
-    const flags = Object.entries({ kubeconfig, context, namespace, container }).flatMap(([flag, value]) =>
-      value === '' ? [] : [`--${flag}=${value}`],
-    )
-    return new Runner(session, signal, (hasInput) => [
+    return new Runner(session, signal, async (hasInput) => [
       'kubectl',
       'exec',
-      ...flags,
+      ...(await (await session.namespace()).kubectlFlags()),
+      `--container=${container}`,
       `--stdin=${hasInput}`,
       pod,
       '--',
@@ -75,12 +60,14 @@ export class Runner {
     args: readonly string[],
     { input, timeoutMs, acceptsPartial }: RunOptions = {},
   ): AsyncGenerator<Buffer> {
-    const [program = '', ...words] = this.#commandLine(input !== undefined)
+    const namespace = await this.#session.namespace()
+    const [program = '', ...words] = await this.#commandLine(input !== undefined)
     const child = spawn(program, [...words, ...args], {
       env: this.#session.environment,
       signal: this.#signal,
       timeout: timeoutMs,
     })
+    namespace.adopt(child)
     // A command that fails also breaks the pipe, so the three outcomes are judged together.
     const outcomes = Promise.allSettled([
       once(child, 'close'),

@@ -4,7 +4,7 @@ import { defined } from '../../../base/assert.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { memberPod } from '../../../platform/kubernetes/member-pod.ts'
-import { type CommandPrefixes, formatCommandPrefixes } from '../kubernetes/advice.ts'
+import type { CommandPrefixes } from '../kubernetes/advice.ts'
 import { memberSelector, selectCluster, toMemberPods } from '../kubernetes/member-pods.ts'
 import type { KubeNamespace } from '../kubernetes/namespace.ts'
 import type { Session } from '../shared/session.ts'
@@ -50,12 +50,12 @@ export async function findSite(session: Session, signal: AbortSignal): Promise<S
       container,
       dataDir: readFlag(container.args, 'data-dir') ?? '',
       isRunning: state?.running !== undefined && pod.metadata?.deletionTimestamp === undefined,
-      runner: Runner.inPod(session, signal, { namespace: namespace.name, pod: name, container: container.name }),
+      runner: Runner.inPod(session, signal, { pod: name, container: container.name }),
     }
   })
   members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
   const { statefulSet } = defined(selected[0], 'a release has a pod')
-  return { session, signal, namespace, statefulSet, members, ...formatCommandPrefixes(session.globals, namespace.name) }
+  return { session, signal, namespace, statefulSet, members, ...session.commandPrefixes(namespace) }
 }
 
 export async function listPods(namespace: KubeNamespace, labelSelector = ''): Promise<V1Pod[]> {

@@ -50,6 +50,7 @@ export async function runProgram(
 ): Promise<number> {
   let found: Command | undefined
   let debug = false
+  let qualify = (message: string): string => message
   try {
     const resolved = findCommand(program, words)
     if (resolved.kind === 'help') {
@@ -73,13 +74,21 @@ export async function runProgram(
     const globals = parsed.values as unknown as GlobalValues
     debug = globals.debug
     checkTlsFlags(globals, parsed.given)
-    await using session = new Session({ globals, given: parsed.given, usesKubernetes }, environment, streams)
+    const flags = { globals, given: parsed.given, usesKubernetes, programName: program.name }
+    await using session = new Session(flags, environment, streams)
+    qualify = (message) => session.qualify(message)
     const { values, args, dashAt, given } = parsed
     await found.run({ program, session, flags: values as never, args, dashAt, given })
     return 0
   } catch (error) {
-    return reportFailure(program, found, error, { debug, stderr: streams.stderr })
+    return reportFailure(program, found, error, { debug, stderr: streams.stderr, qualify })
   }
+}
+
+interface FailureOutput {
+  readonly debug: boolean
+  readonly stderr: Streams['stderr']
+  readonly qualify: Session['qualify']
 }
 
 /** Prints the error and returns the exit code. */
@@ -87,12 +96,13 @@ function reportFailure(
   program: Program,
   found: Command | undefined,
   error: unknown,
-  { debug, stderr }: { readonly debug: boolean; readonly stderr: Streams['stderr'] },
+  { debug, stderr, qualify }: FailureOutput,
 ): number {
   const failure =
     error instanceof Failure ? error : new Failure(getExitCode(error), formatErrorMessage(error), { cause: error })
-  if (failure.message !== '') stderr.write(`Error: ${escapeLines(failure.message)}\n`)
-  if (error instanceof RequestError && unknownMemberReasons.includes(error.reason)) stderr.write(`${memberIdRemedy}\n`)
+  if (failure.message !== '') stderr.write(`Error: ${escapeLines(qualify(failure.message))}\n`)
+  if (error instanceof RequestError && unknownMemberReasons.includes(error.reason))
+    stderr.write(`${qualify(memberIdRemedy)}\n`)
   const reason = findConnectionError(error)
   if (reason !== undefined) stderr.write(`  ${escapeLines(reason)}\n`)
   if (failure instanceof UsageFailure && found !== undefined) stderr.write(commandUsage(program, found))

@@ -12,6 +12,7 @@ import { escapeLines } from '../../../platform/command-line/go-text.ts'
 import { findDescriptor, readInputFile, readInputStream } from '../../../platform/io/input-file.ts'
 import { findPasswordProblem, passwordFileBytesMax } from '../../../platform/io/password-text.ts'
 import { textLines } from '../../../platform/io/text-file.ts'
+import { type CommandPrefixes, formatCommandPrefixes, qualifyCommands } from '../kubernetes/advice.ts'
 import type { KubeNamespace } from '../kubernetes/namespace.ts'
 import { type Deployment, findOwnMember } from './deployment.ts'
 import { type GlobalValues, readGlobalTls } from './global-flags.ts'
@@ -50,6 +51,8 @@ export interface SessionFlags {
   readonly given: ReadonlySet<string>
   /** True if the command addresses a release on Kubernetes. */
   readonly usesKubernetes: boolean
+  /** As the user types it, such as `kubectl keelson`. */
+  readonly programName: string
 }
 
 /** A connection through the API server takes several more round trips than a direct one. */
@@ -65,6 +68,7 @@ export class Session implements AsyncDisposable {
   readonly #flags: SessionFlags
   readonly #opened: Disposable[] = []
   #namespace: Promise<KubeNamespace> | undefined
+  #openNamespace: KubeNamespace | undefined
   #deployment: Promise<Deployment | undefined> | undefined
   #access: Promise<MemberAccess> | undefined
   #clientOptions: Promise<ClientOptions> | undefined
@@ -91,10 +95,22 @@ export class Session implements AsyncDisposable {
 
   /** The namespace that the flags for Kubernetes select. */
   namespace(): Promise<KubeNamespace> {
-    this.#namespace ??= import('../kubernetes/namespace.ts').then(async ({ KubeNamespace }) =>
-      this.#keep(await KubeNamespace.open(this.globals, this.environment, this.#streams.stderr)),
-    )
+    this.#namespace ??= import('../kubernetes/namespace.ts').then(async ({ KubeNamespace }) => {
+      this.#openNamespace = await KubeNamespace.open(this.globals, this.environment, this.#streams)
+      return this.#openNamespace
+    })
     return this.#namespace
+  }
+
+  /** The start of a command that addresses the same release as this one. */
+  commandPrefixes({ name: namespace, context }: KubeNamespace, release = this.globals.release): CommandPrefixes {
+    return formatCommandPrefixes({ ...this.globals, namespace, context, release }, this.#flags.programName)
+  }
+
+  /** On Kubernetes, makes the commands that a message advises address the same release as this one. */
+  qualify(message: string): string {
+    const namespace = this.#openNamespace
+    return namespace === undefined ? message : qualifyCommands(message, this.commandPrefixes(namespace))
   }
 
   /** Undefined if the flags alone describe the cluster. */
@@ -261,7 +277,7 @@ export class Session implements AsyncDisposable {
   }
 
   printStderr(line: string): void {
-    this.#streams.stderr.write(`${escapeLines(line)}\n`)
+    this.#streams.stderr.write(`${escapeLines(this.qualify(line))}\n`)
   }
 
   /** @throws Failure if a flag also reads stdin, because one of the two readers would get nothing */
@@ -314,6 +330,7 @@ export class Session implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#client?.close()
     for (const resource of this.#opened.toReversed()) resource[Symbol.dispose]()
+    await this.#openNamespace?.[Symbol.asyncDispose]()
   }
 }
 
