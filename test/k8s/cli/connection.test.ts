@@ -120,16 +120,12 @@ for (const route of ['kubectl', 'http', 'no kubectl'] as const) {
 }
 
 for (const route of ['socks5', 'https'] as const) {
-  test(
-    `a proxy in the kubeconfig carries calls and tunnels (${route})`,
-    route === 'https' ? variant : { skip },
-    async (t) => {
-      const { env, configure, output } = await setUp(t, route)
-      configure(undefined, { 'proxy-url': env['HTTPS_PROXY'] })
-      env['HTTPS_PROXY'] = ''
-      assert.equal(await output('put', 'a', 'b'), 'OK\n')
-    },
-  )
+  test(`a proxy in the kubeconfig carries calls and tunnels (${route})`, variant, async (t) => {
+    const { env, configure, output } = await setUp(t, route)
+    configure(undefined, { 'proxy-url': env['HTTPS_PROXY'] })
+    env['HTTPS_PROXY'] = ''
+    assert.equal(await output('put', 'a', 'b'), 'OK\n')
+  })
 }
 
 for (const route of ['http', 'socks5'] as const) {
