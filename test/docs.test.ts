@@ -169,7 +169,7 @@ test('the reference lists every file of a data directory', () => {
   const [, section = ''] = /^## Data directory$(.*?)^#/ms.exec(read('docs/reference/member.md')) ?? []
   const names = [dataNames, memberNames, stateNames]
     .flatMap((table) => Object.values(table))
-    .flatMap((name) => (typeof name === 'string' ? name : Object.values(name)))
+    .flatMap((name) => (typeof name === 'string' ? name : Object.values<string>(name)))
   assert.deepEqual(
     names.filter((name) => !section.includes(name)),
     [],

@@ -78,7 +78,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   [keyFiles]: [],
   // A declaration is validated by the rules that the members apply.
   [access]: [keyFiles, 'state/auth', 'state/quota', commandLine],
-  [backup]: [commandLine, io],
+  // TLS is for the tunnel through a proxy.
+  [backup]: [commandLine, io, tls],
   [lineage]: [cluster, mvcc],
   [retention]: ['client', backup, lineage, etcdDatabase, mvcc, engine, commandLine],
   [follower]: ['client', backup, scraping, etcdDatabase, mvcc, io],

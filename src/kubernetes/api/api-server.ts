@@ -38,6 +38,9 @@ export interface RawRequest {
   readonly signal?: AbortSignal
 }
 
+const redirectCodes = [301, 302, 307, 308]
+const redirectsMax = 5
+
 export class ApiServer {
   readonly #route: ApiRoute
   readonly #clock: Clock
@@ -92,7 +95,21 @@ export class ApiServer {
     this.#route.close()
   }
 
-  async #send(url: string, { method, headers: given, body, signal }: RawRequest): Promise<IncomingMessage> {
+  /** Follows a gateway's redirects, but never to another server, which would get the credentials. */
+  async #send(url: string, request: RawRequest, redirectsLeft = redirectsMax): Promise<IncomingMessage> {
+    const response = await this.#sendOnce(url, request)
+    const {
+      statusCode = 0,
+      headers: { location },
+    } = response
+    if (!redirectCodes.includes(statusCode) || location === undefined || redirectsLeft === 0) return response
+    const next = URL.canParse(location, url) ? new URL(location, url) : undefined
+    if (next?.origin !== new URL(url).origin) return response
+    response.resume()
+    return this.#send(next.href, request, redirectsLeft - 1)
+  }
+
+  async #sendOnce(url: string, { method, headers: given, body, signal }: RawRequest): Promise<IncomingMessage> {
     const { agent, headers: own } = await this.access()
     // Node.js does not add the length to a DELETE.
     const headers = { ...given, ...own, ...(body !== undefined && { 'content-length': Buffer.byteLength(body) }) }

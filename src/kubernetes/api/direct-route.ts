@@ -1,13 +1,13 @@
 /** Connects to the API server from this process. The server's certificate is verified by Go's rules, as in client-go. */
 import type { IncomingMessage } from 'node:http'
 import type { AgentOptions } from 'node:https'
-import type { Socket } from 'node:net'
 import { Agent } from '../../platform/io/node-http.ts'
-import { type ClientCredentials, connectTls, dialTlsOptions, TlsAgent } from '../../platform/tls/connect.ts'
+import { parseProxyUrl } from '../../platform/io/proxy-variables.ts'
+import { type ClientCredentials, dialTlsOptions, TlsAgent } from '../../platform/tls/connect.ts'
+import { withTunnel } from '../../platform/tls/proxy-tunnel.ts'
 import type { ApiAccess, ApiRoute } from './api-server.ts'
 import type { KubeCredentials } from './credentials.ts'
 import type { KubeContext } from './kubeconfig.ts'
-import { dialThroughProxy, parseProxyUrl } from './proxy.ts'
 
 /** The timeout is shorter than the idle timeout of common load balancers. */
 export const keepAliveOptions = { keepAlive: true, timeout: 30_000 } as const
@@ -54,20 +54,6 @@ export class DirectRoute implements ApiRoute {
           ...(servername && { servername }),
         })
       : new Agent(keepAliveOptions)
-    const proxy = this.#proxy
-    if (proxy === undefined) return agent
-    return withDialer(agent, async (options) => {
-      const socket = await dialThroughProxy(proxy, { host: options.host ?? '', port: Number(options.port) })
-      return isSecure ? connectTls({ ...options, socket }) : socket
-    })
+    return this.#proxy === undefined ? agent : withTunnel(agent, this.#proxy, isSecure)
   }
-}
-
-/** Replaces the way in which an agent opens its connections. */
-export function withDialer(agent: Agent, dial: (options: AgentOptions) => Promise<Socket>): Agent {
-  return Object.assign(agent, {
-    createConnection(options: AgentOptions, done: (error: unknown, socket?: Socket) => void): void {
-      dial(options).then((socket) => done(null, socket), done)
-    },
-  })
 }

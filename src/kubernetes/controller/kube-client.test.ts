@@ -354,3 +354,16 @@ for (const [whenDeleted, hasOwner] of [
     assert.deepEqual(patched['metadata']?.['ownerReferences'], wanted)
   })
 }
+
+test('a redirect is followed only within the API server', async (t) => {
+  const { kube, next, answer } = await setUp(t)
+  const redirect = async (location: string) =>
+    (await next('GET statefulsets/k')).response.writeHead(307, { location }).end()
+  const [set] = await Promise.all([
+    kube.readSet(),
+    redirect('moved'),
+    answer('GET statefulsets/moved', { metadata: { uid: 'u' } }),
+  ])
+  assert.equal(set?.uid, 'u')
+  await Promise.all([assert.rejects(kube.readSet(), { code: 307 }), redirect('http://localhost:1/')])
+})

@@ -1,41 +1,47 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { findProxy } from './proxy-variables.ts'
+import { findProxyVariable, parseProxyUrl } from './proxy-variables.ts'
 
-const proxyOf = (url: string, environment: NodeJS.ProcessEnv) => findProxy(new URL(url), environment)?.href
-
-test('each scheme has its own variable, in either case, and a bare address means http', () => {
-  const environment = { HTTPS_PROXY: 'secure:1', https_proxy: 'other:2', http_proxy: 'socks5://plain:3' }
-  assert.equal(proxyOf('https://s3.example', environment), 'http://secure:1/')
-  assert.equal(proxyOf('http://s3.example', environment), 'socks5://plain:3')
-  assert.equal(proxyOf('http://s3.example', { HTTPS_PROXY: 'secure:1' }), undefined)
+test("the server's scheme selects the variable, and upper case wins", () => {
+  const variables = { HTTPS_PROXY: 'upper', https_proxy: 'lower', http_proxy: 'plain', ALL_PROXY: 'all' }
+  assert.equal(findProxyVariable('https://a.example', variables), 'upper')
+  assert.equal(findProxyVariable('https://a.example', { ...variables, HTTPS_PROXY: '' }), 'lower')
+  assert.equal(findProxyVariable('http://a.example', variables), 'plain')
+  assert.equal(findProxyVariable('https://a.example', { HTTP_PROXY: 'plain', ALL_PROXY: 'all' }), undefined)
 })
 
-test('an unusable value is named without its password', () => {
-  assert.throws(() => proxyOf('https://s3.example', { HTTPS_PROXY: 'ftp://a:secret@proxy:21' }), {
-    message: 'HTTPS_PROXY is proxy:21: want an http://, https:// or socks5:// URL',
-  })
+test('loopback and NO_PROXY are exempt, as in Go', () => {
+  const cases: readonly (readonly [host: string, noProxy: string, isExempt: boolean])[] = [
+    ['localhost:6443', '', true],
+    ['127.0.0.9', '', true],
+    ['[::1]', '', true],
+    ['a.example', '', false],
+    ['a.example', 'b.example, *', true],
+    ['a.example', 'A.example', true],
+    ['api.a.example', 'a.example', true],
+    ['data.example', 'a.example', false],
+    ['a.example', '.a.example', false],
+    ['api.a.example', '*.a.example', true],
+    ['a.example', 'a.example:443', true],
+    ['a.example:6443', 'a.example:443', false],
+    ['10.1.2.3', '10.0.0.0/8', true],
+    ['11.1.2.3', '10.0.0.0/8,10.0.0.0/99,::/0,2.3', false],
+    ['10.1.2.3:6443', '10.1.2.3:6443', true],
+    ['[fd00::1]', 'fd00:0::1', true],
+    ['[fd00::1]:6443', '[fd00::1]:6443', true],
+    ['[fd00::1]', 'fd00::/8', true],
+  ]
+  for (const [host, NO_PROXY, isExempt] of cases) {
+    const proxy = findProxyVariable(`https://${host}`, { HTTPS_PROXY: 'proxy', NO_PROXY })
+    assert.equal(proxy === undefined, isExempt, `${host} with ${NO_PROXY}`)
+  }
 })
 
-const rows = [
-  ['', 'localhost', true],
-  ['', '[::1]', true],
-  ['*', 's3.example', true],
-  ['other, Example', 's3.example', true],
-  ['s3.example', 's3.example.', true],
-  ['3.example', 's3.example', false],
-  ['.s3.example', 's3.example', false],
-  ['*.s3.example', 'bucket.s3.example', true],
-  ['s3.example:443', 's3.example', true],
-  ['s3.example:9000', 's3.example', false],
-  ['192.0.2.0/24', '192.0.2.7', true],
-  ['192.0.2.0/30,192.0.2.0/99,2.7', '192.0.2.7', false],
-  ['192.0.2.0/24', 's3.example', false],
-  ['2001:db8:0::1', '[2001:db8::1]', true],
-  ['[2001:db8::1]:9000', '[2001:db8::1]:9000', true],
-] as const
-for (const [NO_PROXY, host, isDirect] of rows) {
-  test(`with NO_PROXY="${NO_PROXY}", ${host} is reached ${isDirect ? 'directly' : 'through the proxy'}`, () => {
-    assert.equal(proxyOf(`https://${host}`, { HTTPS_PROXY: 'proxy:1', NO_PROXY }) === undefined, isDirect)
-  })
-}
+test('a proxy without a scheme is an HTTP proxy, and an invalid one is not quoted', () => {
+  assert.equal(parseProxyUrl('proxy:3128').href, 'http://proxy:3128/')
+  for (const url of ['ftp://me:sesame@proxy', 'http://me:sesame@'])
+    assert.throws(
+      () => parseProxyUrl(url),
+      ({ message }: Error) => message.includes('socks5://') && !message.includes('sesame'),
+    )
+})

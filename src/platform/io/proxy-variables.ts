@@ -1,48 +1,53 @@
-/** Chooses a request's proxy from HTTPS_PROXY, HTTP_PROXY and NO_PROXY, by the rules of Go's HTTP client. */
+/** Which proxy applies to a server, by the rules of Go's HTTP client. */
 import { BlockList, isIP } from 'node:net'
-import { isLoopback, stripBrackets } from '../../base/address.ts'
+import { type HostPort, isLoopback, stripBrackets } from '../../base/address.ts'
 
-const proxySchemes = ['http:', 'https:', 'socks5:', 'socks5h:']
-
-/**
- * Returns undefined for a direct connection. The local machine is always reached directly.
- * @throws Error if the variable that applies is not the URL of a proxy
- */
-export function findProxy(target: URL, environment: NodeJS.ProcessEnv): URL | undefined {
-  const read = (name: string): string => (environment[name] || environment[name.toLowerCase()] || '').trim()
-  const isSecure = target.protocol === 'https:'
-  const variable = isSecure ? 'HTTPS_PROXY' : 'HTTP_PROXY'
-  const [given, host] = [read(variable), stripBrackets(target.hostname).replace(/\.$/, '')]
-  const port = target.port || (isSecure ? '443' : '80')
-  const exemptions =
-    read('NO_PROXY')
-      .toLowerCase()
-      .match(/[^\s,]+/g) ?? []
-  if (given === '' || isLoopback(host) || exemptions.some((entry) => isExempt(entry, host, port))) return undefined
-  const text = given.includes('://') ? given : `http://${given}`
-  const proxy = URL.canParse(text) ? new URL(text) : undefined
-  if (proxy !== undefined && proxySchemes.includes(proxy.protocol)) return proxy
-  // The text before `@` may be a password.
-  throw new Error(`${variable} is ${given.replace(/.*@/s, '')}: want an http://, https:// or socks5:// URL`)
+const defaultPorts: Readonly<Record<string, number>> = {
+  'http:': 80,
+  'https:': 443,
+  ...Object.fromEntries(['', '4', '4a', '5', '5h'].map((version) => [`socks${version}:`, 1080])),
 }
 
-/** An entry is `*`, a range such as 10.0.0.0/8, or an address or a domain with an optional port. `.a.example` excludes `a.example` itself. */
-function isExempt(entry: string, host: string, port: string): boolean {
+/** Returns the value of `HTTPS_PROXY` or `HTTP_PROXY`, unless the server is on loopback or in `NO_PROXY`. */
+export function findProxyVariable(server: string, environment: NodeJS.ProcessEnv): string | undefined {
+  const read = (name: string): string => environment[name] || environment[name.toLowerCase()] || ''
+  const url = new URL(server)
+  const proxy = read(url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY')
+  const target = addressOf(url)
+  const exemptions = read('NO_PROXY').toLowerCase().split(',')
+  const isExempt = isLoopback(target.host) || exemptions.some((entry) => exempts(entry.trim(), target))
+  return proxy === '' || isExempt ? undefined : proxy
+}
+
+/** An entry is `*`, a network, or an address or domain with an optional port. `.a.example` excludes `a.example` itself. */
+function exempts(entry: string, { host, port }: HostPort): boolean {
   if (entry === '*') return true
-  const [, network, bits] = /^(.+)\/(\d+)$/.exec(entry) ?? []
-  if (network !== undefined) return isInRange(host, network, Number(bits))
-  const [, written = entry, onlyPort = port] = (isIP(entry) === 0 && /^(.+):(\d+)$/.exec(entry)) || []
-  if (onlyPort !== port) return false
-  const name = stripBrackets(written).replace(/^\*(?=\.)|\.$/g, '')
-  if (isIP(name) !== 0 || isIP(host) !== 0) return isInRange(host, name)
-  return name.startsWith('.') ? host.endsWith(name) : host === name || host.endsWith(`.${name}`)
+  const [, network = '', bits] = /^(.+)\/(\d+)$/.exec(entry) ?? []
+  if (bits !== undefined) return isInNetwork(host, network, Number(bits))
+  const [, name = entry, onlyPort] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? []
+  if (name === '' || (onlyPort !== undefined && Number(onlyPort) !== port)) return false
+  if (isIP(host) !== 0) return isInNetwork(host, stripBrackets(name))
+  const domain = name.replace(/^\*\./, '.')
+  return host === domain || host.endsWith(domain.startsWith('.') ? domain : `.${domain}`)
 }
 
-function isInRange(host: string, network: string, bits?: number): boolean {
-  const version = isIP(host)
+function isInNetwork(host: string, network: string, bits?: number): boolean {
+  const version = isIP(network)
   const [family, bitsMax] = version === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const)
-  if (version === 0 || version !== isIP(network) || (bits ?? 0) > bitsMax) return false
-  const range = new BlockList()
-  range.addSubnet(network, bits ?? bitsMax, family)
-  return range.check(host, family)
+  if (version === 0 || version !== isIP(host) || (bits ?? 0) > bitsMax) return false
+  const list = new BlockList()
+  list.addSubnet(network, bits ?? bitsMax, family)
+  return list.check(host, family)
+}
+
+/** A missing scheme means `http`. @throws Error that does not quote the URL, which may hold a password */
+export function parseProxyUrl(text: string): URL {
+  const complete = text.includes('://') ? text : `http://${text}`
+  const url = URL.canParse(complete) ? new URL(complete) : undefined
+  if (url !== undefined && url.protocol in defaultPorts) return url
+  throw new Error("the proxy's URL must be http://, https:// or socks5://, followed by [USER:PASSWORD@]HOST[:PORT]")
+}
+
+export function addressOf({ hostname, port, protocol }: URL): HostPort {
+  return { host: stripBrackets(hostname), port: Number(port || defaultPorts[protocol]) }
 }

@@ -2,9 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { readdir, readFile } from 'node:fs/promises'
+import { once } from 'node:events'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { createServer, request as forward, type RequestListener, type Server } from 'node:http'
+import { createServer as createSecureServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { after, before, test } from 'node:test'
+import { after, before, type TestContext, test } from 'node:test'
 import {
   CreateBucketCommand,
   GetObjectCommand,
@@ -17,6 +21,13 @@ import { TestClient } from '../../support/client.ts'
 import type { CommandResult } from '../../support/etcdctl.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
+import {
+  issueCertificate,
+  privateHost,
+  proxyLogin,
+  rootCaPem,
+  startProxy,
+} from '../../support/kubernetes/fake-api-server.ts'
 import { TcpProxy } from '../../support/peer/proxy.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { noS3, S3Server } from '../../support/s3-server.ts'
@@ -195,4 +206,50 @@ test('S3: failures report their cause', { skip: fullFormOnly || noS3 }, async ()
       assert.equal(ran.status, status)
     }),
   )
+})
+
+/** Returns the port of a server that passes each request to the S3 service, as a plain proxy or a TLS gateway does. */
+async function startRelay(t: TestContext, create: (listener: RequestListener) => Server): Promise<number> {
+  const relay = create((request, response) => {
+    const { pathname, search } = new URL(request.url ?? '', 'http://relay')
+    const options = { method: request.method, headers: { ...request.headers, host: new URL(service?.url ?? '').host } }
+    const upstream = forward(`${service?.url}${pathname}${search}`, options, (reply) => {
+      reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers))
+    })
+    request.pipe(upstream)
+  })
+  await once(relay.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => relay.close().closeAllConnections())
+  return (relay.address() as AddressInfo).port
+}
+
+for (const scheme of ['http', 'https', 'socks5'] as const) {
+  const skip = noS3 || (scheme !== 'http' && fullFormOnly)
+  test(`a snapshot is saved through the ${scheme} proxy in HTTPS_PROXY, whose rejection is named`, {
+    skip,
+  }, async (t) => {
+    const port = await startProxy(
+      t,
+      scheme,
+      await startRelay(t, (serve) => createSecureServer(issueCertificate(), serve)),
+    )
+    const ca = join(folder.path, 'ca.crt')
+    await writeFile(ca, rootCaPem)
+    const env = {
+      AWS_ENDPOINT_URL_S3: `https://${privateHost}`,
+      NODE_EXTRA_CA_CERTS: ca,
+      SSL_CERT_FILE: ca,
+      AWS_MAX_ATTEMPTS: '1',
+    }
+    const through = (login: string) => ({ ...env, HTTPS_PROXY: `${scheme}://${login}@127.0.0.1:${port}` })
+    await succeed(['save', `s3://backups/${scheme}-proxy.db`], through(proxyLogin))
+    const { stderr } = await run(['status', `s3://backups/${scheme}-proxy.db`], through(`me:${secret}`))
+    assert.match(stderr, /through the proxy 127.0.0.1:\d+: (it responded with 407|Socks5 Authentication failed)/)
+  })
+}
+
+test('a plain endpoint uses HTTP_PROXY, and a local one no proxy', { skip: noS3 || fullFormOnly }, async (t) => {
+  const HTTP_PROXY = `127.0.0.1:${await startRelay(t, createServer)}`
+  await succeed(['save', 's3://backups/plain-proxy.db'], { HTTP_PROXY, AWS_ENDPOINT_URL_S3: `http://${privateHost}` })
+  await succeed(['status', 's3://backups/plain-proxy.db'], { HTTP_PROXY: 'ftp://unusable' })
 })

@@ -133,7 +133,10 @@ for (const route of ['http', 'socks5'] as const) {
     const { env, run } = await setUp(t, route)
     env['HTTPS_PROXY'] = env['HTTPS_PROXY']?.replace(proxyLogin, 'me:wrong') ?? ''
     const { stderr } = await run('get', 'a')
-    assert.match(stderr, /cannot connect through the proxy 127.0.0.1:\d+: it (responded with 407|rejected the user)/)
+    assert.match(
+      stderr,
+      /cannot connect through the proxy 127.0.0.1:\d+: (it responded with 407|Socks5 Authentication failed)/,
+    )
     assert.doesNotMatch(stderr, /wrong/)
   })
 }
@@ -205,7 +208,10 @@ test("kubectl verifies a tunnel's certificate also if the kubeconfig names no CA
     return false
   }
   assert.match((await run('get', 'a', '--dial-timeout=1s')).stderr, /certificate signed by unknown authority/)
-  assert.equal(api.requests.length, 1)
+  assert.deepEqual(
+    api.requests.filter(({ url }) => url?.includes('portforward')),
+    [],
+  )
 })
 
 test('without kubectl the proxy variables do not apply, and a broken kubectl is only a warning', variant, async (t) => {
@@ -311,7 +317,7 @@ for (const route of ['kubectl', 'no kubectl'] as const) {
 test('kubectl survives Ctrl-C, and after SIGTERM it restarts on the same context', variant, async (t) => {
   const { api, env, home, kubeconfig, logInWith, countLogins } = await setUp(t)
   logInWith(':')
-  await using watch = new LoggedProcess([...plugin, 'watch', 'a', '--pod=keelson-0'], { env })
+  await using watch = new LoggedProcess([...plugin, 'watch', 'a', '--pod=keelson-0', '--user='], { env })
   const tunnels = () => api.requests.filter(({ headers }) => headers.upgrade)
   await eventually('a tunnel', () => tunnels()[0])
   writeFileSync(kubeconfig, readFileSync(kubeconfig, 'utf8').replace('"production"', '"staging"'))

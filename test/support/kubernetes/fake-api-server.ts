@@ -9,7 +9,10 @@ import { type WebSocket, WebSocketServer } from 'ws'
 import * as x509 from '../issue-certificate.ts'
 
 /** The cluster's CA is an intermediate. */
-const clusterCa = x509.ca(x509.ca())
+const rootCa = x509.ca()
+const clusterCa = x509.ca(rootCa)
+/** For a client that needs the whole chain. */
+export const rootCaPem = x509.toPem([rootCa, clusterCa])
 export const clusterCaPem = x509.toPem([clusterCa])
 /** No resolver knows this name (RFC 6761), so only a proxy leads there. */
 export const privateHost = 'api.invalid'

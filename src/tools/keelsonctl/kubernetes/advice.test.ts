@@ -14,6 +14,7 @@ test('each advised command gets the selection once', () => {
   const expected = `run ${own} alarm disarm or '${own} cleanup'. To confirm: kubectl ${flags} annotate statefulset k`
   assert.equal(qualifyCommands(text, prefixes), expected)
   assert.equal(qualifyCommands(expected, prefixes), expected)
+  assert.equal(qualifyCommands('kubectl keelson -n shop --release k auth disable', prefixes), `${own} auth disable`)
 })
 
 test("a command for a member's files, and a mere mention of a program, stay as they are", () => {

@@ -15,7 +15,8 @@ export interface CommandPrefixes {
 }
 
 /** `kept` and `--data-dir` need a member's files, so those commands run in its pod. */
-const ownCommand = /(?<![\w/-])(?:kubectl keelson|keelsonctl)(?= (?!kept |snapshot save --data-dir)[a-z])/g
+const ownCommand =
+  /(?<![\w/-])(?:kubectl keelson|keelsonctl)(?: -n \S+ --release \S+)?(?= (?!kept |snapshot save --data-dir)[a-z])/g
 const kubectlCommand =
   /(?<![\w/-])kubectl(?= (?:annotate|cp|delete|describe|edit|events|get|label|logs|patch|rollout|scale)\b)/g
 
@@ -31,7 +32,7 @@ export function formatCommandPrefixes(selection: Selection, program: string): Co
 
 /**
  * Adds the flags to the commands in a text whose author cannot know them, such as the controller or a check of `doctor`.
- * A command that already starts with a flag is unchanged.
+ * The namespace and release that the controller has named are replaced. A command that starts with other flags is unchanged.
  */
 export function qualifyCommands(text: string, { kubectl, plugin }: CommandPrefixes): string {
   return text.replace(ownCommand, () => plugin).replace(kubectlCommand, () => kubectl)
