@@ -14,12 +14,24 @@ import { connectTls, dialTlsOptions } from './connect.ts'
 
 const handshakeTimeoutMs = 30_000
 
-/** Makes the agent open its connections through the proxy. */
+/** Makes the agent open its connections through the proxy, which resolves the target's name. */
 export function withTunnel(agent: Agent, proxy: URL, isSecure: boolean): Agent {
   return withDialer(agent, async (options) => {
-    const socket = await dialThroughProxy(proxy, { host: options.host ?? '', port: Number(options.port) })
+    const target = { host: options.host ?? '', port: Number(options.port) }
+    const openTunnel = isSocks(proxy) ? openSocksTunnel : openHttpTunnel
+    const socket = await dialProxy(proxy, (connected) => openTunnel(connected, proxy, target))
     return isSecure ? connectTls({ ...options, socket }) : socket
   })
+}
+
+export function isSocks({ protocol }: URL): boolean {
+  return protocol.startsWith('socks')
+}
+
+/** The login for an HTTP proxy, if its URL has one. */
+export function proxyHeaders(proxy: URL): Record<string, string> {
+  const login = Buffer.from(loginOf(proxy).join(':')).toString('base64')
+  return proxy.username === '' ? {} : { 'proxy-authorization': `Basic ${login}` }
 }
 
 /** Replaces the way in which an agent opens its connections. */
@@ -31,8 +43,8 @@ export function withDialer(agent: Agent, dial: (options: AgentOptions) => Promis
   })
 }
 
-/** The proxy resolves the target's name. @throws Error that names the proxy */
-async function dialThroughProxy(proxy: URL, target: HostPort): Promise<Socket> {
+/** @throws Error that names the proxy */
+export async function dialProxy(proxy: URL, handshake?: (socket: Socket) => Promise<void>): Promise<Socket> {
   const address = addressOf(proxy)
   const plain = connect({ ...address, noDelay: true })
   const timer = setTimeout(
@@ -46,7 +58,7 @@ async function dialThroughProxy(proxy: URL, target: HostPort): Promise<Socket> {
       proxy.protocol === 'https:'
         ? await connectTls({ ...dialTlsOptions(), socket: plain, host, servername: host })
         : plain
-    await (proxy.protocol.startsWith('socks') ? openSocksTunnel : openHttpTunnel)(socket, proxy, target)
+    await handshake?.(socket)
     return socket
   } catch (cause) {
     plain.destroy()
@@ -59,9 +71,8 @@ async function dialThroughProxy(proxy: URL, target: HostPort): Promise<Socket> {
 }
 
 async function openHttpTunnel(socket: Socket, proxy: URL, target: HostPort): Promise<void> {
-  const [path, login] = [formatHostPort(target), loginOf(proxy)]
-  const authorization = `Basic ${Buffer.from(login.join(':')).toString('base64')}`
-  const headers = { host: path, connection: 'keep-alive', ...(login[0] && { 'proxy-authorization': authorization }) }
+  const path = formatHostPort(target)
+  const headers = { host: path, connection: 'keep-alive', ...proxyHeaders(proxy) }
   const connecting = request({ method: 'CONNECT', path, headers, createConnection: () => socket }).end()
   const [{ statusCode, statusMessage }] = (await once(connecting, 'connect')) as [IncomingMessage]
   if (statusCode !== 200) throw new Error(`it responded with ${statusCode} ${statusMessage}`)
