@@ -66,3 +66,8 @@ test("a pod's scheme comes from its member's arguments", () => {
     ['https', 'http', undefined, undefined],
   )
 })
+
+test('pods that never started under the previous scheme are no mismatch', () => {
+  const more = { 0: { pod: podOf(0, { onlyPeerScheme: 'http', ready: false }), stoppedForMs: 60_000 } }
+  assert.equal(degradedBy({ slots: '.', replicas: 1, set, more })?.reason, 'AllThere')
+})

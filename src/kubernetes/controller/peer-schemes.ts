@@ -25,7 +25,9 @@ export function peerTlsNotice({ byOrdinal, cluster }: ObservedState, set: Observ
   const wanted = set.onlyPeerScheme
   if (cluster !== undefined || wanted === undefined) return undefined
   const previous = wanted === 'http' ? 'https' : 'http'
-  const hasOldPod = [...byOrdinal.values()].some(({ pod }) => pod?.onlyPeerScheme === previous)
+  const hasOldPod = [...byOrdinal.values()].some(
+    ({ pod, stoppedForMs }) => pod?.onlyPeerScheme === previous && stoppedForMs === undefined,
+  )
   // Once all pods have been replaced, only the member list shows the previous scheme.
   const hasOldUrl = [...byOrdinal.values()].some((replica) =>
     replica.status?.members

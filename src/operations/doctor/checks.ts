@@ -139,7 +139,7 @@ function learners({ view: { members, regions } }: Evidence): readonly Finding[] 
 }
 
 const noMajorityAdvice =
-  'do not replace any member yet: run keelsonctl snapshot save on each, and see docs/runbooks.md#members-have-different-data'
+  'do not replace any member yet: run keelsonctl snapshot save on each (with --endpoints or --pod), and see docs/runbooks.md#members-have-different-data'
 
 function alarms({ view: { members, alarms: raised } }: Evidence): readonly Finding[] {
   if (raised === undefined) {
@@ -428,7 +428,7 @@ function hashes({ view: { members }, hashes: found }: Evidence): readonly Findin
   const advice =
     majority === undefined
       ? noMajorityAdvice
-      : `a majority agrees (${majority.join(', ')}): run keelsonctl snapshot save on each member, then replace the others one at a time`
+      : `a majority agrees (${majority.join(', ')}): run keelsonctl snapshot save on each member (with --endpoints or --pod), then replace the others one at a time`
   return [clusterFinding(check, 'critical', finding, advice)]
 }
 

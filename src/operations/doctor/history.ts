@@ -17,7 +17,7 @@ export function history({ view: { members } }: Evidence): readonly Finding[] {
   const advice =
     'start all members on 0.4 or later, so that a majority can decide; an outvoted member exits with code 7, keeps its data and is never repaired automatically; ' +
     'if you know which member is wrong, stop it and restart the others; ' +
-    'otherwise run keelsonctl snapshot save on each member, ' +
+    'otherwise run keelsonctl snapshot save on each member (with --endpoints or --pod), ' +
     'and restore all members from the one file that you want to keep'
   return [
     clusterFinding('history', 'critical', `the members have different histories: ${revisions.join(', ')}`, advice),

@@ -443,7 +443,7 @@ test('after a rollback of authentication, the users stay until it is off, and th
   release.annotations['keelson/access'] = JSON.stringify({ declaration: {} })
   release.restart()
   assert.match(await release.pass(), /^False AuthUndeclared .*: kubectl keelson -n db --release k auth disable$/)
-  assert.match(await release.pass(), /^False AuthUndeclared/)
+  assert.match(await release.pass(), /^False AuthUndeclared .* these stay: user shop is no longer declared/)
   assert.deepEqual(release.cluster.state.users.get('shop')?.roles.length, 1)
 
   release.cluster.apply({ case: 'authDisable', value: {} } as never)

@@ -262,7 +262,7 @@ export class AccessKeeper {
     const problems = [...failures, ...plan.problems.map(({ user, text }) => `user ${formatName(user)}: ${text}`)]
     this.#synced = problems.length === 0 ? inputs : undefined
     if (problems.length > 0) this.#report('False', 'NotApplied', summarize(problems))
-    else if (isAuthUndeclared) this.#report('False', 'AuthUndeclared', describeUndeclaredAuth(this.#options))
+    else if (isAuthUndeclared) this.#report('False', 'AuthUndeclared', describeUndeclaredAuth(this.#options, plan.kept))
     else
       this.#report('True', 'Synced', summarize([...plan.kept, ...declaration.warnings, ...this.#logins.listWarnings()]))
   }
@@ -289,9 +289,11 @@ export class AccessKeeper {
   }
 }
 
-function describeUndeclaredAuth({ namespace, statefulSet }: AccessKeeperOptions): string {
-  return `authentication is on but undeclared, so the users that were declared with it stay. Set auth.enabled to keep it. \
-To turn it off, run: kubectl keelson -n ${namespace} --release ${statefulSet} auth disable`
+function describeUndeclaredAuth({ namespace, statefulSet }: AccessKeeperOptions, kept: readonly string[]): string {
+  const staying =
+    kept.length === 0 ? '' : ` Meanwhile, only absent: true deletes a user, and these stay: ${summarize(kept)}.`
+  return `authentication is on but undeclared.${staying} To keep authentication, declare the users and roles again together with \
+auth.enabled, which deletes the undeclared ones. To turn it off, run: kubectl keelson -n ${namespace} --release ${statefulSet} auth disable`
 }
 
 /** A condition is part of the status, whose size must not grow with the number of users. */
