@@ -3,6 +3,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { eventually } from '../../support/eventually.ts'
 import { at } from '../../support/kubernetes/chart.ts'
 import { skipLong as skip } from '../../support/kubernetes/control-plane.ts'
 import { ChartRelease } from '../chart-release.ts'
@@ -52,7 +53,8 @@ test('the controller scales up while a node is down and all events are rejected'
   await plane.fault('lose', node)
   await waitForControllerCondition(plane, 'QuorumHealthy', /beyond a quorum: 0/)
   await plane.scale(5)
-  await plane.settled(5, 240_000)
+  const hasScaled = async () => /^4\/5 voters, 1 away, leader \S+, degraded$/.exec(await plane.membershipSummary())?.[0]
+  await eventually('five voters, of which one is away', hasScaled, 240_000)
   assert.equal((await plane.events()).filter(({ reason }) => reason === 'MemberPromoted').length, 2)
   await plane.fault('find', node)
 })
