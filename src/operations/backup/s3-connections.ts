@@ -32,7 +32,12 @@ export class S3Connections extends NodeHttpHandler {
     if (protocol === 'https:' || isSocks(proxy)) return handler.handle(request, options)
     // An HTTP proxy often permits tunnels only to port 443, and takes a plain request with its whole URL.
     const headers = { ...request.headers, ...proxyHeaders(proxy) }
-    return handler.handle({ ...request, path: `${origin}${request.path}`, headers } as typeof request, options)
+    const result = await handler.handle(
+      { ...request, path: `${origin}${request.path}`, headers } as typeof request,
+      options,
+    )
+    rejectProxyPage(proxy, result.response)
+    return result
   }
 }
 
@@ -43,4 +48,18 @@ function createHandler(proxy: URL): NodeHttpHandler {
     httpsAgent: withTunnel(new SecureAgent(agentOptions), proxy, true),
     httpAgent: isSocks(proxy) ? withTunnel(plain, proxy, false) : withDialer(plain, () => dialProxy(proxy)),
   })
+}
+
+/** The SDK would report only that it cannot parse the page. A response of S3 itself has a request ID. */
+function rejectProxyPage(
+  { host }: URL,
+  { statusCode, reason, headers, body }: Awaited<ReturnType<Handle>>['response'],
+): void {
+  const isPage = statusCode >= 400 && statusCode !== 404 && headers['content-type']?.includes('html') === true
+  const isFromS3 = Object.keys(headers).some((name) => /^x-amzn?-request-?id$/.test(name))
+  if (statusCode !== 407 && (!isPage || isFromS3)) return
+  body.destroy()
+  const error = new Error(`cannot connect through the proxy ${host}: it responded with ${statusCode} ${reason}`)
+  // The SDK retries a server error by this field.
+  throw Object.assign(error, { $metadata: { httpStatusCode: statusCode } })
 }

@@ -253,3 +253,16 @@ test('a plain endpoint uses HTTP_PROXY, and a local one no proxy', { skip: noS3 
   await succeed(['save', 's3://backups/plain-proxy.db'], { HTTP_PROXY, AWS_ENDPOINT_URL_S3: `http://${privateHost}` })
   await succeed(['status', 's3://backups/plain-proxy.db'], { HTTP_PROXY: 'ftp://unusable' })
 })
+
+for (const status of [403, 407, 502]) {
+  test(`a proxy's own page with the status ${status} is reported as such`, { skip: fullFormOnly }, async (t) => {
+    const page: RequestListener = (_, response) =>
+      response.writeHead(status, { 'content-type': 'text/html' }).end('<p><br></p>')
+    const HTTP_PROXY = `127.0.0.1:${await startRelay(t, () => createServer(page))}`
+    const { stderr } = await run(['status', 's3://backups/a.db'], {
+      HTTP_PROXY,
+      AWS_ENDPOINT_URL_S3: `http://${privateHost}`,
+    })
+    assert.match(stderr, RegExp(`through the proxy ${HTTP_PROXY}: it responded with ${status}`))
+  })
+}
