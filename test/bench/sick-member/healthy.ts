@@ -28,7 +28,8 @@ const secondsOf = ({ scale }: Run): number => 600 * scale
 export const healthySituations: Readonly<Record<string, (run: Run) => Promise<Reactions>>> = {
   saturation: (run) =>
     underOverload(run, async (flags) => {
-      const { renewals } = await kubeload({ ...flags, nodes: 5000, workers: 512 }, run.signal)
+      // A watcher that falls ten seconds behind would meet the compaction and end the run. `neighbors` has watchers.
+      const { renewals } = await kubeload({ ...flags, nodes: 5000, workers: 512, watchers: 0 }, run.signal)
       return renewals.failed
     }),
   neighbors: (run) =>
