@@ -1,5 +1,5 @@
 /**
- * The password worker thread. It sends one result for each job (see `passwords.ts`).
+ * The password worker thread. It sends one result for each job (see `bcrypt.ts`).
  *
  * This file is plain JavaScript because, when the program runs from source, worker threads start without the TypeScript
  * loader.
@@ -8,8 +8,8 @@ import { parentPort } from 'node:worker_threads'
 import { compareSync, hashSync } from 'bcryptjs'
 
 /**
- * @param {import('./passwords.ts').PasswordJob} job
- * @returns {import('./passwords.ts').PasswordResult}
+ * @param {import('./bcrypt.ts').BcryptJob} job
+ * @returns {import('./bcrypt.ts').BcryptResult}
  */
 function runJob(job) {
   try {

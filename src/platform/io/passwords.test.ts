@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { PasswordThreads } from './passwords.ts'
+import { countPasswordThreads, PasswordThreads } from './passwords.ts'
 
 const requester = (id: string, isWanted = () => true) => ({ client: { id, connection: {} }, isWanted })
 const wanted = requester('a')
@@ -107,4 +107,17 @@ test('jobs whose clients have gone give up their place in a full queue', async (
   assert.ok((await passwords.hash('x', wanted)).length > 0)
   assert.equal((await settled).filter(({ status }) => status === 'rejected').length, 10)
   await passwords.close()
+})
+
+test('jobs leave a processor and four threads of the pool to other work, where there are that many', () => {
+  for (const [processors, poolSize, threads] of [
+    [16, '8', 4],
+    [16, '64', 4],
+    [3, '8', 2],
+    [1, '8', 1],
+    [16, '6', 2],
+    [16, undefined, 1],
+    [16, 'many', 1],
+  ])
+    assert.equal(countPasswordThreads(processors, poolSize), threads, `${processors} processors, pool of ${poolSize}`)
 })

@@ -1,8 +1,8 @@
 /**
  * Hashes passwords with bcrypt off the event loop.
  *
- * A hash deliberately takes about 100 ms. It runs on dedicated worker threads, started on first use, because Node's
- * shared thread pool writes the WAL and reads the store and must not be delayed by password guessing.
+ * A hash deliberately takes about 100 ms. Node's thread pool also writes the WAL and reads the store, which password
+ * guessing must not delay, so only a few jobs run at a time.
  *
  * Clients take turns for the threads, so one client's burst of logins delays another client by one job at most.
  *
@@ -11,10 +11,11 @@
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { availableParallelism } from 'node:os'
-import { Worker } from 'node:worker_threads'
+import { errorMessage } from '../../base/error-message.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { Client } from '../../resources/clients.ts'
 import { FairQueue } from '../../resources/fair-queue.ts'
+import { type Bcrypt, type BcryptJob, loadBcrypt } from './bcrypt.ts'
 
 /** The request that a job serves. */
 export interface PasswordRequester {
@@ -44,13 +45,8 @@ export interface PasswordsOptions {
   readonly cost: number
   /** The maximum number of queued jobs. The second half is reserved for clients that have no job queued. */
   readonly waitingMax: number
+  readonly logger?: { info(message: string, fields: { readonly error: string }): void }
 }
-
-/** A job for a worker thread. The result is a hash, or whether the password matches. */
-export type PasswordJob =
-  | { readonly kind: 'hash'; readonly password: string; readonly cost: number }
-  | { readonly kind: 'matches'; readonly password: string; readonly hash: string }
-export type PasswordResult = { readonly result: string | boolean } | { readonly error: string }
 
 /** bcrypt ignores further bytes, so a longer password would seem stronger than it is. */
 export const passwordBytesMax = 72
@@ -58,9 +54,11 @@ export const passwordBytesMax = 72
 const maxCachedPasswords = 1_000
 /** Leaves cores free for other work. */
 const threadsMax = 4
+/** The size of Node's thread pool by default. This many threads remain for the disk, unless the pool has no more. */
+const diskThreads = 4
 
 interface QueuedJob {
-  readonly job: PasswordJob
+  readonly job: BcryptJob
   readonly isWanted: () => boolean
   readonly resolve: (result: string | boolean) => void
   readonly reject: (error: Error) => void
@@ -72,15 +70,22 @@ interface Comparison {
   readonly matches: Promise<boolean>
 }
 
+/** The number of jobs that may run at a time. */
+export function countPasswordThreads(processors: number, poolSize: string | undefined): number {
+  const spareThreads = (Number.parseInt(poolSize ?? '', 10) || diskThreads) - diskThreads
+  return Math.max(1, Math.min(threadsMax, processors - 1, spareThreads))
+}
+
 export class PasswordThreads implements Passwords {
   readonly #options: PasswordsOptions
-  readonly #threadsMax = Math.max(1, Math.min(threadsMax, availableParallelism() - 1))
+  readonly #threadsMax = countPasswordThreads(availableParallelism(), process.env['UV_THREADPOOL_SIZE'])
   /** Every job costs one turn. */
   readonly #waiting = new FairQueue<QueuedJob>(1)
   /** False from a search for canceled jobs until the next job starts, so that rejecting a request stays cheap. */
   #mayHoldCanceled = true
-  readonly #idle: Worker[] = []
-  readonly #threads = new Set<Worker>()
+  /** Loaded for the first job. */
+  #bcrypt: Bcrypt | undefined
+  #running = 0
   readonly #key = randomBytes(32)
   /** Maps a bcrypt hash to the HMAC of its verified password. */
   readonly #verified = new Map<string, Buffer>()
@@ -134,10 +139,10 @@ export class PasswordThreads implements Passwords {
 
   async close(): Promise<void> {
     for (const { reject } of this.#waiting.removeWhere(() => true)) reject(new RequestError('Stopped'))
-    await Promise.all([...this.#threads].map((thread) => thread.terminate()))
+    await this.#bcrypt?.close()
   }
 
-  #enqueue(job: PasswordJob, { client, isWanted }: PasswordRequester): Promise<string | boolean> {
+  #enqueue(job: BcryptJob, { client, isWanted }: PasswordRequester): Promise<string | boolean> {
     return new Promise((resolve, reject) => {
       if (this.#isFullFor(client)) this.#dropCanceled()
       if (this.#isFullFor(client)) throw new RequestError('Overloaded')
@@ -158,58 +163,28 @@ export class PasswordThreads implements Passwords {
   }
 
   #dispatch(): void {
-    while (this.#waiting.length > 0) {
-      const thread = this.#idle.pop() ?? (this.#threads.size < this.#threadsMax ? this.#startThread() : undefined)
-      if (thread === undefined) return
+    while (this.#running < this.#threadsMax) {
       const waiting = this.#waiting.shift()
       if (waiting === undefined) return
-      if (waiting.isWanted()) this.#runJob(thread, waiting)
-      else {
-        waiting.reject(new RequestError('Canceled'))
-        this.#idle.push(thread)
-      }
+      if (waiting.isWanted()) this.#runJob(waiting.job).then(waiting.resolve, waiting.reject)
+      else waiting.reject(new RequestError('Canceled'))
     }
   }
 
-  #runJob(thread: Worker, { job, resolve, reject }: QueuedJob): void {
+  async #runJob(job: BcryptJob): Promise<string | boolean> {
     this.#waiting.charge(1)
     this.#mayHoldCanceled = true
-    // An idle thread must not keep the process alive, but a busy one must.
-    thread.ref()
-    const detach = (): void => {
-      thread.unref()
-      thread.off('message', onMessage)
-      thread.off('exit', onExit)
-    }
-    const onMessage = (response: PasswordResult): void => {
-      detach()
-      if ('result' in response) resolve(response.result)
-      else reject(new Error(response.error))
-      this.#idle.push(thread)
+    this.#bcrypt ??= loadBcrypt((error) =>
+      this.#options.logger?.info('native bcrypt is not available; logins will use more CPU time', {
+        error: errorMessage(error),
+      }),
+    )
+    this.#running++
+    try {
+      return await this.#bcrypt.run(job)
+    } finally {
+      this.#running--
       this.#dispatch()
     }
-    const onExit = (): void => {
-      detach()
-      reject(new RequestError('Stopped'))
-    }
-    thread.on('message', onMessage)
-    thread.on('exit', onExit)
-    thread.postMessage(job)
-  }
-
-  #startThread(): Worker {
-    const thread = new Worker(new URL('./password-thread.mjs', import.meta.url), { execArgv: [] })
-    thread.unref()
-    this.#threads.add(thread)
-    thread.once('error', (cause) => {
-      for (const { reject } of this.#waiting.removeWhere(() => true))
-        reject(new Error('a password hashing thread failed', { cause }))
-    })
-    thread.once('exit', () => {
-      this.#threads.delete(thread)
-      const at = this.#idle.indexOf(thread)
-      if (at >= 0) this.#idle.splice(at, 1)
-    })
-    return thread
   }
 }

@@ -19,7 +19,7 @@ import { limits } from '../member/limits.ts'
 export async function loadAccessConfig(config: Config, entropy: Entropy, logger: Logger): Promise<AccessConfig> {
   return {
     tokens: openTokens(config.authToken, entropy, logger),
-    passwords: new PasswordThreads({ cost: config.bcryptCost, waitingMax: limits.passwords.bound }),
+    passwords: new PasswordThreads({ cost: config.bcryptCost, waitingMax: limits.passwords.bound, logger }),
     clientCertAuth: config.clientTls.clientCertAuth,
   }
 }
