@@ -3,8 +3,7 @@
  * that holds one series.
  *
  * prom-client's counters cost 325 ns per increment once they have labels, which it hashes every time, and its
- * histograms cost at least 130 ns. A field update costs 3 ns and a bucket search 13 ns. So these classes do the
- * counting, and the registry only renders.
+ * histograms cost at least 130 ns. A field update costs 3 ns and a bucket search 13 ns.
  */
 import { assert } from '../../base/assert.ts'
 import type { SpanParent } from './tracing.ts'

@@ -193,3 +193,44 @@ test('descriptor and virtual memory metrics are exported', {
 test('docs/reference/metrics.md is up to date (npm run generate -- docs)', () => {
   assert.equal(readFileSync(metricsPagePath, 'utf8'), metricsPage())
 })
+
+test('a long page lets other work run, and shows the values from the start of the scrape', async (t) => {
+  const metrics = createMetrics({ process: false })
+  const fill = (value) => {
+    metrics.quotaUsedBytes.clear()
+    for (let i = 0; i < 100; i++) metrics.quotaUsedBytes.with(`/${i}`).value = value
+    metrics.walFsync.observe(0.001)
+  }
+  let nowMs = 0
+  t.mock.method(performance, 'now', () => nowMs++)
+  fill(1)
+  let turns = 0
+  let timer = setImmediate(function refill() {
+    turns++
+    fill(2)
+    timer = setImmediate(refill)
+  })
+  const page = await metrics.render().finally(() => clearImmediate(timer))
+  assert.ok(turns >= 100, `${turns} turns`)
+  assert.deepEqual(page.match(/(?<=^keelson_quota_used_bytes\{.*\} ).*/gm), Array(100).fill('1'))
+  assert.equal(samples(page).get('etcd_disk_wal_fsync_duration_seconds_count'), '1')
+})
+
+test("line breaks, backslashes and special values follow the format's rules", async () => {
+  const metrics = createMetrics({ process: false })
+  const values = { 'a\nb': Number.POSITIVE_INFINITY, 'a\\nb': Number.NEGATIVE_INFINITY, '': Number.NaN }
+  for (const [label, value] of Object.entries(values)) metrics.quotaUsedBytes.with(label).value = value
+  assert.deepEqual((await metrics.render()).match(/(?<=^keelson_quota_used_bytes).*/gm), [
+    String.raw`{prefix="a\nb"} +Inf`,
+    String.raw`{prefix="a\\nb"} -Inf`,
+    '{prefix=""} NaN',
+  ])
+})
+
+test('OpenMetrics names a counter without its suffix, and has no empty line', async () => {
+  const page = await createMetrics().render('openMetrics')
+  assert.match(page, /^# TYPE etcd_mvcc_put counter\netcd_mvcc_put_total 0$/m)
+  assert.match(page, /^# TYPE process_cpu_seconds counter\nprocess_cpu_seconds_total \d/m)
+  assert.match(page, /^# TYPE etcd_server_health_success unknown$/m)
+  assert.ok(!page.includes('\n\n'))
+})
