@@ -1,5 +1,5 @@
 /**
- * Bundles the compiled modules of `keelson` and `keelsonctl` into a few files, because Node.js spends a third of the
+ * Bundles the compiled modules of `keelson`, its bulk thread and `keelsonctl` into a few files, because Node.js spends a third of the
  * startup time resolving and linking hundreds of separate modules. Packages stay external, and dynamic imports stay
  * separate files.
  */
@@ -51,15 +51,16 @@ function findPrerequisites(inputs, program) {
 export async function bundlePrograms(root) {
   // Bundle each program separately. A joint build produces more chunks, and each program loads code that only the other
   // uses.
-  for (const program of ['cli/keelson.js', 'cli/keelsonctl.js']) await bundle(root, program)
+  for (const program of ['cli/keelson.js', 'cli/keelsonctl.js']) await bundle(root, program, program)
+  await bundle(root, 'server/member/bulk/thread.js', 'chunks/bulk-thread.js')
 }
 
-async function bundle(root, program) {
+async function bundle(root, program, output) {
   const dist = realpathSync(join(root, 'dist'))
   const esbuild = createRequire(join(root, 'package.json'))('esbuild')
   const options = {
     absWorkingDir: dist,
-    entryPoints: [program],
+    entryPoints: [{ in: program, out: output.replace(/\.js$/, '') }],
     outbase: '.',
     outdir: '.',
     chunkNames: 'chunks/[name]-[hash]',
