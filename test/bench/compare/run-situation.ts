@@ -24,10 +24,9 @@ export async function runSituation(run: Run, situation: Situation): Promise<Outc
     }
     // The slow disk comes first, so that its helper process stays outside the cgroup.
     const disk = syncMs === 0 ? [] : [goProgram('slowsync'), `${syncMs}ms`]
-    await using cluster = await startTlsCluster(run, 'compare', members, (i) => [
-      ...disk,
-      ...(cgroups[i]?.wrapper ?? []),
-    ])
+    await using cluster = await startTlsCluster(run, 'compare', members, {
+      wrapper: (i) => [...disk, ...(cgroups[i]?.wrapper ?? [])],
+    })
     const first = (await cluster.leaderIndex()) + (firstMember === 'leader' ? 0 : 1)
     const flags = {
       endpoints: cluster.endpoints.map((_, i, all) => all[(first + i) % members]).join(','),

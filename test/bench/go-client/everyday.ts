@@ -34,7 +34,7 @@ export async function everydayInCgroups(run: Run, limitMiB: number, { hasBurst =
   await using second = MemoryCgroup.require(limitMiB * MiB)
   await using third = MemoryCgroup.require(limitMiB * MiB)
   const cgroups = [first, second, third]
-  await using cluster = await startTlsCluster(run, 'everyday', members, (i) => cgroups[i]?.wrapper ?? [])
+  await using cluster = await startTlsCluster(run, 'everyday', members, { wrapper: (i) => cgroups[i]?.wrapper ?? [] })
   let peakBytes = 0
   const sampler = setInterval(() => {
     peakBytes = Math.max(peakBytes, ...cgroups.map(({ anonymousBytes }) => anonymousBytes))

@@ -14,6 +14,7 @@ import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from '
 import { repair } from './repair.ts'
 import { type CostPlan, featureCosts, requestCost, tracingCost } from './request-cost.ts'
 import { type Figures, type Run, runIsolated, type Server, scaled } from './run.ts'
+import { acrossZones, onLoopback, type SteadyPlan, steady } from './steady.ts'
 import { wholeStore } from './whole-store.ts'
 import { growthRows, keys, leases, objectBytes, objects } from './workloads.ts'
 
@@ -21,6 +22,10 @@ const help = `npm run bench -- go-client [flags]
 
 Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
 
+  steady     the everyday load's 100 requests a second on warm clusters whose members are 2 ms apart and are scraped every
+             15 s: with --enable-fast-path and without, next to the other server's default. Each pair is a round of 32 s
+  steady-loopback
+             the same without the distance, and only with the default
   everyday   three members with mutual TLS, 12 MB of objects and 60 watchers: 100 requests a second for 40 s (cold),
              1,500 for 30 s (burst), 100 for 40 s (warm) and none for 15 s (idle); then new connections, and a follower
              that catches up on 50,000 puts
@@ -93,6 +98,8 @@ interface Workload {
 }
 
 const workloads: Readonly<Record<string, Workload>> = {
+  steady: { run: (name, plan) => compareSteady(name, plan, acrossZones) },
+  'steady-loopback': { run: (name, plan) => compareSteady(name, plan, onLoopback) },
   everyday: { run: (name, plan) => compare(name, plan, everyday) },
   'everyday-128': { huge: true, run: (name, plan) => compare(name, plan, (run) => everydayInCgroups(run, 128)) },
   'everyday-384': {
@@ -206,6 +213,14 @@ async function compareRequestCost(name: string, { servers, pairs }: Plan, costs:
     results.push(figures)
     printTable(`${name}: pair ${pair} of ${pairs}`, servers, [figures])
   }
+  if (pairs > 1) printTable(`${name}: medians of ${pairs} pairs`, servers, results)
+}
+
+async function compareSteady(name: string, { servers, pairs }: Plan, plan: SteadyPlan): Promise<void> {
+  const server = defined(servers[0], 'Keelson is measured')
+  const measure = (run: Run) => steady(run, servers[1], plan, pairs)
+  const results = await runIsolated(measure, { server, scale, signal: interruption.signal })
+  for (const [i, figures] of results.entries()) printTable(`${name}: pair ${i + 1} of ${pairs}`, servers, [figures])
   if (pairs > 1) printTable(`${name}: medians of ${pairs} pairs`, servers, results)
 }
 

@@ -70,7 +70,7 @@ export async function overloadInCgroup(
   overloads: readonly Overload[],
 ): Promise<MemoryResult> {
   await writeCertificates(run.directory)
-  await using cluster = await startTlsCluster(run, overloads.join('-'), 1, () => cgroup.wrapper)
+  await using cluster = await startTlsCluster(run, overloads.join('-'), 1, { wrapper: () => cgroup.wrapper })
   const member = defined(cluster.members[0], 'the cluster has a member')
   const flags = { endpoints: cluster.endpoints.join(','), certs: run.directory, objects: 300, sizes: mixedSizes }
   await neighbor('fill', flags, run.signal)

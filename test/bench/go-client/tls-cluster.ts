@@ -8,6 +8,7 @@ import { TestCluster } from '../../support/cluster.ts'
 import { EtcdCluster } from '../../support/etcd-cluster.ts'
 import { eventually, eventuallyWhileRunning } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { Generator } from '../../support/load-generators.ts'
 import { type LoggedProcess, shortLogLines } from '../../support/logged-process.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { serverEnvironment } from '../subjects.ts'
@@ -21,6 +22,14 @@ export interface TlsCluster extends AsyncDisposable {
   readonly members: readonly LoggedProcess[]
   /** Waits until exactly one running member is the leader. */
   leaderIndex(): Promise<number>
+}
+
+interface TlsClusterOptions {
+  /** Returns a command and arguments that wrap a member's command. */
+  readonly wrapper?: (memberIndex: number) => readonly string[]
+  readonly args?: readonly string[]
+  /** The latency in each direction between members. */
+  readonly delayMs?: number
 }
 
 /** Writes `ca.crt`, and `NAME.crt` and `NAME.key` for `member` and for each client. */
@@ -40,13 +49,12 @@ export async function writeCertificates(
 /**
  * Starts the members, and waits until they serve clients and have agreed on the cluster version. They log only errors,
  * so that logging each slow request is not part of a measurement.
- * @param wrapper returns a command and arguments that wrap a member's command
  */
 export async function startTlsCluster(
   { directory, server: { build }, signal, pauses }: Run,
   name: string,
   count: number,
-  wrapper: (memberIndex: number) => readonly string[] = () => [],
+  { wrapper = () => [], args = [], delayMs = 0 }: TlsClusterOptions = {},
 ): Promise<TlsCluster> {
   const tls = { ca: join(directory, 'ca.crt'), cert: join(directory, 'member.crt'), key: join(directory, 'member.key') }
   const options = {
@@ -59,17 +67,31 @@ export async function startTlsCluster(
       '--client-cert-auth',
       '--log-level=error',
       '--quota-backend-bytes=32000000000',
+      ...args,
     ],
   }
   const metricsEndpoints = (await freePorts(count)).map((port) => `127.0.0.1:${port}`)
   const cluster = await (build === undefined
     ? EtcdCluster.create(options)
     : TestCluster.create({ ...options, ...build, sizesV8Pool: true, logLinesMax: shortLogLines }))
+  let links: Generator | undefined
+  const dispose = async (): Promise<void> => {
+    await cluster[Symbol.asyncDispose]()
+    await links?.[Symbol.asyncDispose]()
+  }
   try {
     signal.throwIfAborted()
+    // With a delay, a relay takes each member's advertised port.
+    const peerPorts = delayMs > 0 ? await freePorts(count) : undefined
+    if (peerPorts !== undefined) {
+      const ports = cluster.members.map(({ peerUrl }, i) => `${new URL(peerUrl).port}:${peerPorts[i]}`)
+      links = new Generator('zonelink', { delay: `${delayMs}ms` }, ports, signal)
+      await links.nextResult()
+    }
     const members = cluster.members.map((member, i) => {
       member.wrapper = wrapper(i)
-      return member.spawn([`--listen-metrics-urls=http://${metricsEndpoints[i]}`])
+      const listenFlags = peerPorts === undefined ? [] : [`--listen-peer-urls=https://127.0.0.1:${peerPorts[i]}`]
+      return member.spawn([`--listen-metrics-urls=http://${metricsEndpoints[i]}`, ...listenFlags])
     })
     for (const endpoint of metricsEndpoints) {
       await eventuallyWhileRunning(members, `${endpoint} is ready`, async () => (await isReady(endpoint)) || undefined)
@@ -82,11 +104,11 @@ export async function startTlsCluster(
       leaderIndex: () => findLeaderIndex(members, metricsEndpoints),
       [Symbol.asyncDispose]: async () => {
         await pauses.collect()
-        await cluster[Symbol.asyncDispose]()
+        await dispose()
       },
     }
   } catch (error) {
-    await cluster[Symbol.asyncDispose]()
+    await dispose()
     throw error
   }
 }
