@@ -3,6 +3,9 @@ import type { ClusterMember, TestCluster } from './cluster.ts'
 import { eventually } from './eventually.ts'
 import { parseMetricSamples, scrape } from './metrics-session.ts'
 
+/** What the production guide recommends. The second flag keeps the fast path open on loopback. */
+export const earlyCommitFlags = ['--enable-fast-path', '--fast-path-min-round-trip=0s']
+
 /** Returns the number of entries that this process has committed early as a follower, or by fast votes as leader. */
 export async function fastCommits({ endpoint }: ClusterMember): Promise<number> {
   return parseMetricSamples(await scrape(endpoint)).get('keelson_fast_commits_total') ?? 0

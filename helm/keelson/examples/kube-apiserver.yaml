@@ -11,3 +11,5 @@ topologySpread:
 tls:
   peer: { mode: certManager }
   client: { mode: certManager, requireCertificate: true }
+extraFlags:
+  enable-fast-path: true # three voters commit in one round trip; see docs/guides/kubernetes-production.md#early-commit

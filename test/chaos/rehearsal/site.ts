@@ -1,8 +1,9 @@
-/** The cluster under test: three members with mutual TLS and authentication, whose addresses never change. */
+/** The cluster under test: three members with mutual TLS, authentication and early commit, whose addresses never change. */
 import { join } from 'node:path'
 import type { Client } from '../../../src/client/index.ts'
 import { replaceFile } from '../../support/certificates.ts'
 import { type ClusterMember, type ClusterOptions, TestCluster } from '../../support/cluster.ts'
+import { earlyCommitFlags } from '../../support/fast-path.ts'
 import { LongLink } from '../../support/long-link.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { Credentials, enableAuthentication, renewalMs } from './credentials.ts'
@@ -46,9 +47,11 @@ export async function startSite(scope: Scope, processes: Processes): Promise<Sit
   const directory = scope.use(await temporaryDirectory()).path
   const credentials = await Credentials.create(directory)
   scope.repeat(renewalMs, () => credentials.renew())
+  const { tls, args } = memberOptions(credentials)
   const cluster = scope.use(
     await TestCluster.create({
-      ...memberOptions(credentials),
+      tls,
+      args: [...args, ...earlyCommitFlags],
       proxied: true,
       env: { NODE_OPTIONS: `--import=${preload}`, KEELSON_TEST_HARDSHIP: directory },
       supervisor: processes.supervisor(),
