@@ -31,12 +31,9 @@ export function describeUncopiedQuotas(updates: readonly Pick<Quota, 'prefix'>[]
   return `the quotas of ${named.join(', ')}${others} are not copied, because ${reason}`
 }
 
-/** The warning for a new primary that may lack the allowance. Only byte limits have one. */
-export function describeUncopiedAllowance(quotas: readonly Quota[]): string[] {
-  if (!quotas.some(({ limits }) => limits?.bytes)) return []
-  return [
-    "the quotas' allowance for small updates is not copied, and Kubernetes needs it to delete pods at a byte limit: repeat one 'keelsonctl quota set --bytes' at the new primary while all its members are up and run 0.4 or later",
-  ]
+/** Only a byte limit has an allowance for small updates. */
+export function hasByteLimit({ limits }: Quota): boolean {
+  return (limits?.bytes ?? 0) > 0
 }
 
 function isSameLimits(a: QuotaLimits | undefined, b: QuotaLimits | undefined): boolean {

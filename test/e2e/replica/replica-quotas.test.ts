@@ -1,4 +1,4 @@
-/** Replicas and feeds copy quotas, but never enable their allowance, which release 0.3 lacks. */
+/** Replicas and feeds copy quotas, and a new primary enables their allowance. */
 import assert from 'node:assert/strict'
 import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
@@ -15,7 +15,6 @@ import { testDirectory } from '../../support/temporary-directory.ts'
 import { enableTestAuth, rootLogin } from '../security/auth-setup.ts'
 
 const timeouts = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 }
-const noAllowance = /To allow small updates/
 const fast = ['--unsafe-no-fsync', '--bcrypt-cost=4']
 
 const save = (client: Client, path: string) =>
@@ -45,21 +44,21 @@ test('quotas pass from a source to its replica, and on to the target of a feed',
     for (const each of [atSource, client]) await each.quotas.set('b/', { bytes: 1 })
   })
 
-  await t.test('a promotion includes the latest changes, and reports the missing allowance', async () => {
+  await t.test('a promotion includes the latest changes, and enables the allowance', async () => {
     await atSource.quotas.set('a/', { bytes: 6 })
     await atSource.quotas.remove('b/')
     const { warnings } = await eventually('the promotion', () => calls.promote({ ignoreClients: true }))
     assert.deepEqual(await limitsAt(client), { 'a/': { bytes: 6 } })
     await client.put('a/2', '')
-    await assert.rejects(client.put('a/2', 'larger'), noAllowance)
-    assert.match(warnings.join(), /allowance for small updates is not copied/)
+    await client.put('a/2', 'larger')
+    assert.doesNotMatch(warnings.join(), /allowance/)
     await assert.rejects(client.put('a/3', ''), { reason: 'QuotaExceeded' })
   })
 
   await t.test("no quota at a feed's target blocks a revision, and the target ends with the same quotas", async () => {
     const [snapshot, dataDir] = [join(directory, 'snapshot'), join(directory, 'target')]
     await client.quotas.set('removed/', { keys: 1 })
-    // A byte limit in the snapshot would enable the target's allowance.
+    // Without a byte limit in the snapshot, the restore does not enable the target's allowance.
     await client.quotas.set('a/', { keys: 1 })
     await save(client, snapshot)
     await client.quotas.remove('a/')
@@ -75,7 +74,7 @@ test('quotas pass from a source to its replica, and on to the target of a feed',
     await client.quotas.remove('removed/')
     const { warnings } = await eventually('the demotion', () => calls.demote())
     assert.deepEqual(await limitsAt(atTarget), { 'a/': { bytes: 1 } })
-    await assert.rejects(atTarget.put('a/2', 'larger still'), noAllowance)
-    assert.match(warnings.join(), /^the quotas' allowance for small updates is not copied/)
+    await atTarget.put('a/2', 'larger still')
+    assert.deepEqual(warnings, [])
   })
 })

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
+import { ReplicaPhase } from '../../../generated/keelson/replica.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { type Member, Membership } from '../../../state/cluster/membership.ts'
+import { adoptedOrigin } from '../../../state/cluster/origin.ts'
 import { encodeVersion } from '../../../state/cluster/protocol-level.ts'
 import { standaloneState } from '../../../state/cluster/replica-state.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
@@ -149,3 +151,24 @@ test("a restore enables the quotas' allowance if every member supports it, and a
     assert.equal(membership.protocolLevel, peerLevel)
   }
 })
+
+for (const { kind, phase, level } of [
+  { kind: 'promoted', phase: 'PRIMARY', level: 5 },
+  { kind: 'restored', phase: 'PRIMARY', level: 5 },
+  { kind: 'promoted', phase: 'FOLLOWING', level: 4 },
+  { kind: 'adopted', phase: 'PRIMARY', level: 4 },
+] as const) {
+  test(`a cluster with byte limits (${kind}, ${phase}) reaches level ${level} once its last member is up`, async () => {
+    const { monitor, membership, others, clock } = setUp([undefined], { level: 5, hasQuotas: true })
+    membership.setVersion(encodeVersion('3.7.0', 4))
+    membership.setOrigin({ ...adoptedOrigin, kind })
+    membership.setReplica({ ...standaloneState, phase: ReplicaPhase[phase] })
+    monitor.check()
+    await settled()
+    assert.equal(membership.protocolLevel, 4)
+    others[0] = encodeVersion('3.7.1', 5)
+    clock.advance(1_000)
+    await settled()
+    assert.equal(membership.protocolLevel, level)
+  })
+}

@@ -8,8 +8,9 @@ import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { type CommandRequest, toPromise } from '../../../protocols/api/member-port.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
+import { isKind } from '../../../state/cluster/origin.ts'
 import { decodeLevel, defaultLevel, ProtocolLevel, stripLevel } from '../../../state/cluster/protocol-level.ts'
-import { standaloneState } from '../../../state/cluster/replica-state.ts'
+import { acceptsWrites, standaloneState } from '../../../state/cluster/replica-state.ts'
 import {
   checkDowngrade,
   decideClusterVersion,
@@ -137,14 +138,24 @@ export class VersionMonitor {
 
   #neededLevel(): number {
     const { usesEarlyCommit, hasQuotas, hasByteLimits, membership } = this.#options
-    // Only a restore gives a primary quotas below their level. Such a cluster is new, so it has no earlier release to return to.
-    if (membership.protocolLevel < ProtocolLevel.Quotas && membership.replica === standaloneState && hasByteLimits())
+    if (membership.protocolLevel < ProtocolLevel.QuotaAllowance && this.#isPrimaryOfCopy() && hasByteLimits())
       return ProtocolLevel.QuotaAllowance
     return Math.max(
       usesEarlyCommit ? ProtocolLevel.EarlyCommit : defaultLevel,
       membership.replica === standaloneState ? defaultLevel : ProtocolLevel.Replica,
       hasQuotas() ? ProtocolLevel.Quotas : defaultLevel,
     )
+  }
+
+  /**
+   * True after a restore, which also creates the target of a feed, or a promotion. Neither copies the protocol level.
+   * Releases up to 0.5 record no origin, so an upgrade alone never makes this true.
+   */
+  #isPrimaryOfCopy(): boolean {
+    const { origin, replica, protocolLevel } = this.#options.membership
+    if (isKind(origin, 'restored') || isKind(origin, 'promoted')) return acceptsWrites(replica)
+    // After a restore by an earlier release, the only sign is that the quotas came before their level.
+    return protocolLevel < ProtocolLevel.Quotas && replica === standaloneState
   }
 
   #versionCommand(ver: string): CommandRequest {

@@ -98,8 +98,8 @@ export class MemberQuotas implements QuotasPort {
   }
 
   /**
-   * Raises the protocol level if all members support the allowance. Only an operator's request does so: if the leader
-   * or a tenant's write did, an upgrade alone would prevent the return to release 0.3.
+   * Raises the protocol level if all members support the allowance. This takes an operator's action: if every leader
+   * or a tenant's write raised it, an upgrade alone would prevent the return to release 0.3.
    */
   async #tryEnableAllowance(): Promise<void> {
     // A replica enforces no quota, and cannot downgrade, so it could never return to release 0.3.

@@ -138,6 +138,7 @@ export class Feeder {
     if (hashes.hash !== hashes.remoteHash) throw new ReplicaError(local.state.stopReason)
     const sender = await this.#getSender(signal)
     await waitForCopy(local, () => local.state.holdRevision === 0, { signal, timeoutMs: connectMs })
+    await sender.quotas.enableAllowance(signal)
     const { revision } = local
     await waitForCopy(local, () => sender.revision >= revision, { signal, timeoutMs: pauseLagMs })
     const from = local.state
@@ -145,7 +146,7 @@ export class Feeder {
     const prepare = (_: ReplicaState, scope: AbortSignal) => this.#drain(scope)
     const begin = { phase: ReplicaPhase.DEMOTING }
     const pauseMs = await pauses.run(from, { begin, prepare, timeoutMs }, signal)
-    return { hashes, pauseMs, warnings: sender.quotas.listDemotionWarnings() }
+    return { hashes, pauseMs, warnings: this.#context.progress.warnings }
   }
 
   async #drain(signal: AbortSignal): Promise<Partial<ReplicaState>> {
