@@ -59,6 +59,10 @@ export interface RegionsPort {
   /** The progress of a member that this member has sent a snapshot to. Any member can send one, not only a leader. */
   progressOf(id: bigint): ReceiverProgress | undefined
   readonly isRegionLeader: boolean
+  /** Returns `leader`, or this member's region leader if this member does not reach the region of `leader`. */
+  routeTo(leader: bigint): bigint
+  /** True if this member leads the region of member `id`. */
+  isRegionLeaderOf(id: bigint): boolean
   /** On a region leader, the members that can take over that role, the best first. */
   successors(): bigint[]
   /** Transfers region leadership to the best successor. Resolves even if that fails. */

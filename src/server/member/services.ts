@@ -51,6 +51,7 @@ export function createServices(parts: MemberParts) {
     membership: machine.membership,
     confState: () => machine.confState,
     peers,
+    regions,
     heartbeatIntervalMs: config.heartbeatIntervalMs,
     electionTimeoutMs: config.electionTimeoutMs,
     requestTimeoutMs,

@@ -136,6 +136,23 @@ export class RegionMember implements RegionsPort {
     return this.tiers?.regionLeader !== undefined
   }
 
+  routeTo(leader: bigint): bigint {
+    const { tiers } = this
+    if (tiers === undefined || this.isRegionLeader) return leader
+    const region = this.#regionOf(leader)
+    if (region === undefined || tiers.peers.reachableRegions().includes(region.id)) return leader
+    const regionLeader = tiers.local.node.basicStatus().leader
+    return regionLeader === 0n || regionLeader === this.#parts.core.id ? leader : regionLeader
+  }
+
+  isRegionLeaderOf(id: bigint): boolean {
+    return this.isRegionLeader && this.#regionOf(id) === this.#regionOf(this.#parts.core.id)
+  }
+
+  #regionOf(id: bigint): Region | undefined {
+    return this.regions().find(({ members }) => members.some((member) => member.id === id))
+  }
+
   successors(): bigint[] {
     return this.tiers?.failover.successors() ?? []
   }

@@ -6,7 +6,8 @@ import { Client } from '../../../src/client/index.ts'
 import { methods } from '../../support/client.ts'
 import { type ClusterMember, TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
-import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
+import { enableCRaft, findRegionLeader, splitIntoRegions } from '../../support/regions.ts'
 
 const electionTimeoutMs = 3000
 let cluster: TestCluster
@@ -50,4 +51,33 @@ test('a partitioned leading region promises no more lease time than its successo
   const coveredUntilMs = performance.now() + electionTimeoutMs
   await eventually('the last confirmation has expired', () => performance.now() > coveredUntilMs || undefined)
   await assert.rejects(client.leases.keepAliveOnce(id, { timeoutMs: 1000 }), /deadline|no leader/i)
+})
+
+test('a member that cannot reach the leader serves leases through its region leader', {
+  skip: fullFormOnly,
+}, async () => {
+  await using own = await TestCluster.create({ members: 4, proxied: true })
+  const [east, west] = [own.members.slice(0, 1), own.members.slice(1)]
+  enableCRaft([east, west])
+  await own.startAll()
+  const leader = own.member(0)
+  await eventually('the leadership moves', async () =>
+    (await own.leader()).client.call(methods.moveLeader, { targetId: leader.id }),
+  )
+  const regionLeader = await findRegionLeader(west)
+  const member = defined(
+    west.find((each) => each !== regionLeader),
+    'the region has a follower',
+  )
+  await using client = new Client({ endpoints: [member.endpoint] })
+  const id = await renewedLease(leader, client)
+  own.cut(member, leader)
+  own.cut(leader, member)
+  // The first renewal is sent on the broken link, before the member has noticed the failure.
+  await client.leases.keepAliveOnce(id, { timeoutMs: 14_000 })
+  await member.client.call(methods.put, { key: 'leased', lease: id })
+  const { keys } = await member.client.call(methods.leaseTimeToLive, { id, keys: true })
+  assert.deepEqual(keys.map(String), ['leased'])
+  await member.client.call(methods.leaseRevoke, { id })
+  await assert.rejects(client.leases.keepAliveOnce(id), /lease not found/)
 })

@@ -10,7 +10,8 @@ import { podFromPeerUrl } from '../../../platform/kubernetes/stateful-set-pod.ts
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import type { Consensus } from '../loop/consensus.ts'
-import type { PeerCall, PeerLink } from '../peers/peer-link.ts'
+import { type PeerCall, type PeerLink, relayedCalls } from '../peers/peer-link.ts'
+import type { RegionsPort } from '../regions-port.ts'
 
 export interface LeadershipOptions {
   readonly memberId: bigint
@@ -20,6 +21,7 @@ export interface LeadershipOptions {
   readonly membership: Membership
   readonly confState: () => ConfState
   readonly peers: PeerLink
+  readonly regions?: Pick<RegionsPort, 'routeTo' | 'isRegionLeaderOf'> | undefined
   readonly heartbeatIntervalMs: number
   readonly electionTimeoutMs: number
   readonly requestTimeoutMs: number
@@ -31,7 +33,7 @@ export interface LeadershipOptions {
 
 export class Leadership {
   readonly #options: LeadershipOptions
-  /** Callbacks to run on the next leader change. */
+  /** Callbacks to run on the next leader change. With C-Raft, they also run every round. */
   readonly #waiters = new Set<() => void>()
   /** The commit index at the last two calls of `onRound`. */
   #commits = { earlier: 0, last: 0 }
@@ -51,7 +53,7 @@ export class Leadership {
     for (const wake of waiters) wake()
   }
 
-  /** Resolves on the next leader or role change, or after `waitMs`. */
+  /** Resolves at the latest on the next leader or role change, or after `waitMs`. */
   waitForChange(waitMs: number): Promise<void> {
     return new Promise((resolve) => {
       const waiter = (): void => {
@@ -73,6 +75,8 @@ export class Leadership {
   /** Called about once a second. */
   onRound(): void {
     this.#commits = { earlier: this.#commits.last, last: this.#options.consensus.status().commit }
+    // No event reports that the route to the leader has changed, and a call on a broken link would wait for its timeout.
+    if (this.#options.regions !== undefined) this.onChange()
   }
 
   /** True if the member lacks entries that were committed a second ago. Writes would pause until it has caught up. */
@@ -150,29 +154,42 @@ export class Leadership {
   }
 
   /**
-   * Calls the current leader, and fails if the leader changes meanwhile. An unreachable leader is treated as no leader.
+   * Calls the current leader, and fails if the leader or the route to it changes meanwhile. An unreachable leader is
+   * treated as no leader.
    * @throws RequestError NoLeader, LeaderChanged, or the leader's error
    */
   async callLeader(name: PeerCall, body: Buffer, timeoutMs = this.#options.requestTimeoutMs): Promise<Buffer> {
     const { consensus, memberId, peers } = this.#options
     const { leader } = consensus
     if (leader === 0n || leader === memberId) throw new RequestError('NoLeader')
+    const to = this.#routeTo(leader, name)
     let onLeaderChange: () => void = () => undefined
     const deposed = new Promise<never>((_, reject) => {
       onLeaderChange = () => {
-        if (consensus.leader === leader) this.#waiters.add(onLeaderChange)
+        if (consensus.leader === leader && this.#routeTo(leader, name) === to) this.#waiters.add(onLeaderChange)
         else reject(new RequestError('LeaderChanged'))
       }
       this.#waiters.add(onLeaderChange)
     })
     try {
-      return await Promise.race([peers.call(leader, name, body, timeoutMs), deposed])
+      return await Promise.race([peers.call(to, name, body, timeoutMs), deposed])
     } catch (error) {
       if (error instanceof RequestError) throw error
       throw new RequestError('NoLeader', { cause: error })
     } finally {
       this.#waiters.delete(onLeaderChange)
     }
+  }
+
+  /** True if this member passes the `relayedCalls` of member `from` on to the leader. The leader never passes them further. */
+  relaysFor(from: bigint): boolean {
+    return !this.isLeader && this.#options.regions?.isRegionLeaderOf(from) === true
+  }
+
+  /** The direct route has priority, because a region leader of release 0.5 or earlier responds with `NoLeader`. */
+  #routeTo(leader: bigint, name: PeerCall): bigint {
+    const { regions } = this.#options
+    return regions !== undefined && relayedCalls.some((each) => each === name) ? regions.routeTo(leader) : leader
   }
 
   /**

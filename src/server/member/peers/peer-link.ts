@@ -62,6 +62,13 @@ export type PeerCall =
   /** ReplicaLeaderRequest -> ReplicaLeaderResponse; to the leader. */
   | 'replica'
 
+/**
+ * The calls to the leader that a C-Raft member sends through its region leader if it cannot reach the leader. A change of
+ * route abandons the call in flight, so each must be safe to repeat.
+ */
+export const relayedCalls = ['leaseRenew', 'leaseRenewMany', 'leaseTimeToLive'] as const satisfies readonly PeerCall[]
+export type RelayedCall = (typeof relayedCalls)[number]
+
 /** Message types that can be large. They use a separate queue, so that they never delay heartbeats and votes. */
 const bulky: ReadonlySet<MessageType> = new Set<MessageType>(['MsgApp', 'MsgProp', 'MsgFastProp', 'MsgSnap'])
 

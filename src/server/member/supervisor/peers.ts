@@ -25,7 +25,7 @@ import { historyHandlers } from '../history/handlers.ts'
 import { peerLimits } from '../limits.ts'
 import type { Member } from '../member.ts'
 import { peerCodec } from '../peers/peer-codec.ts'
-import { isUrgent, type PeerCall, type PeerLink } from '../peers/peer-link.ts'
+import { isUrgent, type PeerCall, type PeerLink, type RelayedCall } from '../peers/peer-link.ts'
 import { type PeerStreamMessage, peerStreamCodec } from '../peers/peer-stream-codec.ts'
 import { RoundTrips } from '../peers/round-trips.ts'
 import { isRepairSnapshot } from '../repair/calls.ts'
@@ -311,27 +311,25 @@ export class Peers implements PeerLink {
       if (running === undefined) throw new RequestError('Stopped')
       return running
     }
+    const serveOrRelay = (name: RelayedCall, serve: (body: Buffer) => Promise<Buffer>): PeerRpc => ({
+      from: 'members',
+      handle: async (from, body) => {
+        const { leadership } = member()
+        return leadership.relaysFor(from) ? leadership.callLeader(name, body) : serve(body)
+      },
+    })
     return {
-      leaseRenew: {
-        from: 'members',
-        handle: async (_from, body) => {
-          const { id } = LeaseKeepAliveRequest.decode(body)
-          return LeaseKeepAliveResponse.encode({ id, ttl: await member().leases.lessor.renew(id) })
-        },
-      },
-      leaseRenewMany: {
-        from: 'members',
-        handle: async (_from, body) => member().leases.calls.localRenewBatch(body),
-      },
-      leaseTimeToLive: {
-        from: 'members',
-        handle: async (_from, body) => {
-          const { id, keys: withKeys } = LeaseTimeToLiveRequest.decode(body)
-          const found = await member().leases.calls.localTimeToLive(id, withKeys)
-          const { remainingSeconds = -1, grantedSeconds = 0, keys = [] } = found ?? {}
-          return LeaseTimeToLiveResponse.encode({ id, ttl: remainingSeconds, grantedTtl: grantedSeconds, keys })
-        },
-      },
+      leaseRenew: serveOrRelay('leaseRenew', async (body) => {
+        const { id } = LeaseKeepAliveRequest.decode(body)
+        return LeaseKeepAliveResponse.encode({ id, ttl: await member().leases.lessor.renew(id) })
+      }),
+      leaseRenewMany: serveOrRelay('leaseRenewMany', (body) => member().leases.calls.localRenewBatch(body)),
+      leaseTimeToLive: serveOrRelay('leaseTimeToLive', async (body) => {
+        const { id, keys: withKeys } = LeaseTimeToLiveRequest.decode(body)
+        const found = await member().leases.calls.localTimeToLive(id, withKeys)
+        const { remainingSeconds = -1, grantedSeconds = 0, keys = [] } = found ?? {}
+        return LeaseTimeToLiveResponse.encode({ id, ttl: remainingSeconds, grantedTtl: grantedSeconds, keys })
+      }),
       ...memberChangeHandlers(member),
       ...historyHandlers(member),
       ...repairHandlers({
