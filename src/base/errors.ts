@@ -207,6 +207,7 @@ export const errorTable = {
     code: Code.FailedPrecondition,
     text: 'keelson: the membership change is blocked: it would currently put the quorum at risk',
   },
+  /** Only releases up to 0.5 return this error. */
   DowngradeWithRegions: {
     code: Code.FailedPrecondition,
     text: 'keelson: earlier versions do not support multi-region clusters: restore a snapshot into a plain cluster, and downgrade that',

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import { Code } from '../../src/base/errors.ts'
 import { AlarmAction, AlarmType, DowngradeAction } from '../../src/generated/etcdserverpb/maintenance.ts'
 import type { TestClient } from '../support/client.ts'
-import { assertRpcError, isLeaderEndpoint, methods, regionSize, revisionOf, section } from './harness.ts'
+import { assertRpcError, isLeaderEndpoint, methods, revisionOf, section } from './harness.ts'
 
 async function memberId(client: TestClient): Promise<bigint> {
   const { header } = await client.call(methods.status, {})
@@ -253,8 +253,7 @@ section('1.6 Defragment, MoveLeader, Snapshot', {}, (behaviour) => {
 
 section('1.6 Downgrade', {}, (behaviour) => {
   const validate = DowngradeAction.VALIDATE
-  behaviour('only a downgrade by one minor version is valid', async ({ client }, t) => {
-    if (regionSize > 0) return t.skip('a cluster of regions refuses all downgrades')
+  behaviour('only a downgrade by one minor version is valid', async ({ client }) => {
     const { version, header } = await client.call(methods.downgrade, { action: validate, version: '3.6' })
     assert.equal(version, '3.7')
     assert.ok(header !== undefined)

@@ -117,7 +117,6 @@ export class Maintenance implements MaintenancePort {
   }
 
   async downgrade(action: 'validate' | 'enable' | 'cancel', version: string): Promise<string> {
-    if (action !== 'cancel' && this.#parts.regions !== undefined) throw new RequestError('DowngradeWithRegions')
     if (action !== 'cancel' && this.#parts.machine.quotas.size > 0) throw new RequestError('DowngradeWithQuotas')
     return this.#versions.downgrade(action, version)
   }

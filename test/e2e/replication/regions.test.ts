@@ -89,12 +89,12 @@ test('leadership moves to another region, and keelsonctl and the metrics show th
   assert.match(page, /^keelson_craft_region_up_count\{peer_region="east"\} 1$/m)
 })
 
-test('doctor counts regions, and a downgrade is rejected', async () => {
+test('doctor counts regions, and a downgrade is valid', async () => {
   await eventually(
     'doctor sees all regions',
     async () => /3 of 3 voting regions are up/.exec(await ctl(east, 'doctor')) ?? undefined,
   )
-  assert.match(await ctl(east, 'downgrade', 'enable', '3.6'), /earlier versions do not support multi-region clusters/)
+  assert.match(await ctl(east, 'downgrade', 'validate', '3.6'), /Downgrade validate success/)
 })
 
 test('flags that contradict the data fail startup, and a region that was down catches up from a snapshot', async () => {

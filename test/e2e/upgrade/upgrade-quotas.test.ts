@@ -6,10 +6,11 @@ import { test } from 'node:test'
 import { DowngradeAction } from '../../../src/generated/etcdserverpb/maintenance.ts'
 import { QuotasService } from '../../../src/generated/keelson/quota.ts'
 import { methods } from '../../support/client.ts'
-import { type ClusterMember, startCluster } from '../../support/cluster.ts'
+import { type ClusterMember, startCluster, TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { addLearner, assertCaughtUp } from '../../support/large-store.ts'
+import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
 
 const release = builtRelease('0.3.0')
@@ -82,4 +83,37 @@ test('the allowance of quotas and release 0.3', { skip: fullFormOnly || skip }, 
     await learner.start()
     await assertCaughtUp(learner, leader)
   })
+})
+
+test('a C-Raft cluster that had quotas returns to 0.3 through a downgrade', {
+  skip: fullFormOnly || skip,
+}, async () => {
+  await using cluster = await TestCluster.create()
+  enableCRaft(splitIntoRegions(cluster))
+  await cluster.startAll()
+  const first = cluster.member(0)
+  const downgrade = (action: DowngradeAction) => first.client.call(methods.downgrade, { action, version: '3.6' })
+  const writeEverywhere = async (): Promise<void> => {
+    for (const member of cluster.members) await eventually('a put', () => member.client.put(member.name, ''))
+  }
+  await first.client.put('t/pod', 'running')
+  await eventually('a small update passes', async () => {
+    await first.client.call(quotaSet, { prefix: 't/', limits: { bytes: 1 } })
+    return first.client.put('t/pod', 'terminating')
+  })
+  await assert.rejects(downgrade(DowngradeAction.ENABLE), /do not support quotas/)
+  await first.client.call(quotaRemove, { prefix: 't/' })
+  await downgrade(DowngradeAction.ENABLE)
+  for (const { running } of cluster.members)
+    await running.waitForLine(({ msg }) => msg === 'The server is ready to downgrade')
+  for (const member of cluster.members) {
+    await writeEverywhere()
+    await member.stop()
+    member.program = release
+    await member.start()
+  }
+  await eventually('the downgrade ends', () => downgrade(DowngradeAction.CANCEL))
+  await cluster.waitForClusterVersion()
+  await writeEverywhere()
+  await cluster.assertConsistent()
 })
