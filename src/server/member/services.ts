@@ -109,6 +109,7 @@ export function createServices(parts: MemberParts) {
     appliedIndex: () => machine.appliedIndex,
     propose: (request, finish, caller, parent, call) => router.submit(request, finish, caller, parent, call),
     linearize: (finish) => consensus.linearize(finish),
+    isHaltedAlone: () => condition.is('haltedAlone'),
     isTooLarge: (request, caller) => consensus.proposer.isTooLarge(request, caller),
   })
   const writes = new ClientWrites({

@@ -1,6 +1,7 @@
 /** The volume fails reads for a while, and no byte changes. No member is restarted after the fault. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Client } from '../../../src/client/index.ts'
 import { methods } from '../../support/client.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -8,6 +9,7 @@ import { fullFormOnly } from '../../support/full-form.ts'
 import { fillStore } from '../../support/large-store.ts'
 import { PreloadLibrary } from '../../support/preload/preload-library.ts'
 import { SmallDisk } from '../../support/small-disk.ts'
+import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from '../security/auth-setup.ts'
 
 const args = ['--value-cache-bytes=1048576', '--unsafe-no-fsync']
 const largeKeys = { key: 'large/', rangeEnd: 'large0' }
@@ -56,6 +58,28 @@ test('the only member resumes after a read error in a write, in a flush, in its 
   await logged(member, 'this member cannot repair')
   volume.setInstructions('')
   await assertResumes(member)
+})
+
+test('the only member logs users in while it is halted', { skip: fullFormOnly }, async (t) => {
+  const volume = PreloadLibrary.compile('failing-read.c')
+  if (typeof volume === 'string') return t.skip(volume)
+  t.after(() => volume[Symbol.dispose]())
+  await using cluster = await startCluster({ members: 1, args: [...args, '--bcrypt-cost=4'], env: volume.env })
+  const member = cluster.member(0)
+  await fillStore(member)
+  await enableTestAuth(member.endpoint)
+  await using root = new Client({ endpoints: [member.endpoint], credentials: rootLogin })
+  await root.put('ann/key', 'value')
+  volume.setInstructions('*.sst')
+  await assert.rejects(root.call(methods.txn, compareAll), /state of this member is damaged/)
+
+  await using ann = new Client({ endpoints: [member.endpoint], credentials: annLogin })
+  assert.match((await ann.call(methods.status, {})).errors.join(), /damaged/)
+  assert.equal((await ann.call(methods.range, { key: 'ann/key', serializable: true })).count, 1)
+  await assert.rejects(ann.call(methods.range, { key: 'other', serializable: true }), /permission denied/)
+  await assert.rejects(fetchAuthToken(member.client, annLogin.user, 'wrong'), /authentication failed/)
+  volume.setInstructions('')
+  await eventually('the member has resumed', () => ann.put('ann/key', 'after'))
 })
 
 test('a halted member waits for free space before it reopens its state', async (t) => {

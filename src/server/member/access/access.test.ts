@@ -64,6 +64,7 @@ function scene(options: { clientCertAuth?: boolean; during?: (auth: AuthStore) =
     clock: realClock,
     logger: silentLogger,
     appliedIndex: () => index,
+    isHaltedAlone: () => false,
     propose: (request, finish, who) => {
       proposed.push({ request, who })
       index++

@@ -66,6 +66,8 @@ export interface AccessOptions extends AccessConfig {
     call?: Call,
   ) => void
   readonly linearize: (finish: Finish) => void
+  /** True if the only voter cannot apply its log. It cannot commit a login, and its clients have no other member to ask. */
+  readonly isHaltedAlone: () => boolean
   /** True if the command exceeds the request size limit. */
   readonly isTooLarge: (request: CommandRequest, caller: Caller | undefined) => boolean
 }
@@ -74,7 +76,7 @@ export class Access implements AuthPort {
   readonly #options: AccessOptions
   readonly #auth: AuthStore
   /**
-   * Logins without a quorum. This member may not know of a changed password, so other members must not accept the tokens,
+   * Logins that cannot be committed. This member may not know of a changed password, so other members must not accept the tokens,
    * as they would a JWT. The tokens become invalid with any change to the users or roles.
    */
   #local: { readonly tokens: SimpleTokens; readonly revision: number } | undefined
@@ -411,7 +413,7 @@ export class Access implements AuthPort {
   }
 
   async authenticate(user: string, password: string, call: Call, scope?: 'cluster' | 'member'): Promise<string> {
-    if (scope === 'member') return this.#authenticateLocally(user, password, call)
+    if (scope === 'member' || this.#options.isHaltedAlone()) return this.#authenticateLocally(user, password, call)
     const { tokens, logger } = this.#options
     await this.#catchUp()
     for (;;) {
