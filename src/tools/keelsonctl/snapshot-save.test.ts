@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
+import { FakeServer } from '../../../test/support/fakes/server.ts'
+import { testDirectory } from '../../../test/support/temporary-directory.ts'
+import { Code } from '../../base/errors.ts'
+import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { program } from './program.ts'
 import { runProgram } from './shared/program.ts'
 
@@ -26,5 +32,32 @@ for (const { words, why } of refusals) {
     const told = String(streams.stderr.read())
     assert.ok(told.includes(why), told)
     assert.ok(!told.includes('hidden'))
+  })
+}
+
+for (const { code, details, advice } of [
+  { code: Code.Unavailable, details: 'Connection dropped', advice: /the command again.*another member/ },
+  { code: Code.DeadlineExceeded, details: 'context deadline exceeded', advice: /longer --command-timeout/ },
+]) {
+  test(`snapshot save explains a transfer that fails with "${details}", and keeps the earlier file`, async (t) => {
+    const directory = testDirectory(t)
+    const file = join(directory, 'x.db')
+    await writeFile(file, 'earlier')
+    await using server = await FakeServer.start({
+      method: MaintenanceService.methods.snapshot,
+      stream: (call) =>
+        call.write({ blob: Buffer.alloc(64), remainingBytes: 64 }, () => call.emit('error', { code, details })),
+    })
+    const streams = { stdin: new PassThrough(), stdout: new PassThrough(), stderr: new PassThrough() }
+    const words = ['snapshot', 'save', file, `--endpoints=${server.endpoint}`, '--command-timeout=60s']
+    assert.notEqual(await runProgram(program, words, {}, streams), 0)
+    const told = String(streams.stderr.read())
+    assert.ok(
+      told.includes(`save ${file}: the transfer from ${server.endpoint} failed: ${details}. No file was kept`),
+      told,
+    )
+    assert.match(told, advice)
+    assert.deepEqual(await readdir(directory), ['x.db'])
+    assert.equal(await readFile(file, 'utf8'), 'earlier')
   })
 }

@@ -1,4 +1,6 @@
 import { writeFile } from 'node:fs/promises'
+import { errorMessage, toError } from '../../base/error-message.ts'
+import { DialError, hasReason, isTransient, SnapshotDamaged } from '../../client/errors.ts'
 import {
   isS3,
   openSnapshotStore,
@@ -94,7 +96,8 @@ the snapshots from before a reinstallation or a restore:
     else {
       const snapshot = (await session.client()).maintenance.snapshot({ endpoint, timeoutMs, signal })
       using progress = showProgress({ label: `saving ${name}` })
-      saved = await write(snapshotFileChunks(snapshot, progress))
+      const source = endpoint ?? (await session.endpoints()).join()
+      saved = await write(explainTransferFailure(snapshotFileChunks(snapshot, progress), source))
       version = snapshot.version
     }
     await session.out(`Snapshot saved at ${name}\n`)
@@ -131,6 +134,22 @@ async function selectEndpoint(session: Session): Promise<string | undefined> {
   if (endpoints.length > 1)
     throw saveFailure(`snapshot must be requested to one selected node, not multiple [${endpoints.join(' ')}]`)
   return undefined
+}
+
+/** Adds the outcome and a remedy to a failure that another attempt may avoid. A store discards a write whose chunks fail. */
+async function* explainTransferFailure(chunks: AsyncIterable<Buffer>, endpoint: string): AsyncGenerator<Buffer> {
+  try {
+    yield* chunks
+  } catch (cause) {
+    if (!(isTransient(cause) || cause instanceof SnapshotDamaged)) throw cause
+    const isTooSlow = hasReason(cause, 'DeadlineExceeded') && !(toError(cause).cause instanceof DialError)
+    const remedy = isTooSlow
+      ? 'Run the command again with a longer --command-timeout'
+      : 'Check the member and run the command again, or select another member with --endpoints'
+    throw new Error(`the transfer from ${endpoint} failed: ${errorMessage(cause)}. No file was kept. ${remedy}`, {
+      cause,
+    })
+  }
 }
 
 function saveFailure(message: string, options?: ErrorOptions): Failure {
