@@ -183,6 +183,7 @@ export const rows = [
   },
   { paths: guides('access.md', 'kubernetes-security.md'), kubernetes: ['security/access-guide'] },
   { paths: guides('kube-apiserver.md'), kubernetes: ['api/kubeadm'] },
+  { paths: guides('migration-kubernetes.md'), kubernetes: ['replica/chart-replica'] },
   { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: ['docs/reference/access-control.md'], tests: ['test/e2e/security/security-table'] },
   { paths: ['docs/reference/configuration.md'], tests: ['src/server/config/flags'] },

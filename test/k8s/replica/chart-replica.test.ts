@@ -1,14 +1,22 @@
-/** A release that follows a real etcd with mutual TLS and authentication, is scaled, and is promoted. */
+/**
+ * Runs every command of the Kubernetes migration guide against a real etcd with mutual TLS and authentication, and scales the release
+ * while it follows. The test replaces only etcd's URLs, and adds the two values that the guide prescribes for authentication.
+ */
 import assert from 'node:assert/strict'
+import { symlinkSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'node:test'
+import { setTimeout as pause } from 'node:timers/promises'
 import { Client } from '../../../src/client/index.ts'
 import { replaceFile, TestCa, writePair } from '../../support/certificates.ts'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
-import { at } from '../../support/kubernetes/chart.ts'
-import { skipLong } from '../../support/kubernetes/control-plane.ts'
-import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { at, root } from '../../support/kubernetes/chart.ts'
+import { apiPollMs, skipLong } from '../../support/kubernetes/control-plane.ts'
+import { guideSections } from '../../support/kubernetes/guide-commands.ts'
+import { pluginEnvironment } from '../../support/kubernetes/kubectl-plugin.ts'
+import { commandOutput } from '../../support/run-command.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { ChartRelease } from '../chart-release.ts'
 
@@ -16,12 +24,18 @@ const skip = skipLong || (etcdMissing() ?? false)
 const release = new ChartRelease(skip)
 const credentials = { user: 'root', password: 'password-of-the-source' }
 const options = { credentials, dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 }
+const limitMs = 240_000
 
 /** The address at which pods reach this machine, which follows the API server's address (see plane/README.md). */
 async function findHostAddress(): Promise<string> {
   const serviceIp = at<string>(await release.plane.json('service', 'kubernetes'), 'spec', 'clusterIP')
   const [a, b, c] = serviceIp.split('.').map(Number)
   return `${a}.${b}.${(c ?? 0) - 32}.2`
+}
+
+function commandsUnder(heading: string): string[] {
+  const steps = guideSections('migration-kubernetes.md').get(heading) ?? assert.fail(`no commands under ${heading}`)
+  return steps.flatMap((step) => ('command' in step ? [step.command] : []))
 }
 
 test('a release follows etcd while it is scaled, and is then promoted', { skip }, async () => {
@@ -33,7 +47,7 @@ test('a release follows etcd while it is scaled, and is then promoted', { skip }
   const caFile = await replaceFile(`${data.path}/ca.crt`, ca.cert)
   const server = await writePair(data.path, 'server', ca.issue({ cn: 'etcd', hosts: [host] }))
   const { cert, key } = ca.issue({ cn: 'replica' })
-  await using _source = await EtcdProcess.start(data.path, [
+  await using etcd = await EtcdProcess.start(data.path, [
     ...[`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`, '--bcrypt-cost=4'],
     ...[`--cert-file=${server.cert}`, `--key-file=${server.key}`, `--trusted-ca-file=${caFile}`],
   ])
@@ -44,51 +58,65 @@ test('a release follows etcd while it is scaled, and is then promoted', { skip }
   await source.auth.enable()
   await source.kv.put('base', 'yes')
 
-  const secret = {
-    'ca.crt': ca.cert,
-    'tls.crt': cert,
-    'tls.key': key,
-    username: 'root',
-    password: credentials.password,
-  }
-  const literals = Object.entries(secret).map(([name, value]) => `--from-literal=${name}=${value}`)
-  await plane.kubectl('create', 'secret', 'generic', 'etcd', ...literals)
-  const notes = await release.install(
-    'replicaCount=1',
-    `follow.endpoints={${url}}`,
-    'follow.tlsSecret=etcd',
-    'follow.authSecret=etcd',
+  await replaceFile(`${data.path}/tls.crt`, cert)
+  await replaceFile(`${data.path}/tls.key`, key)
+  await replaceFile(`${data.path}/password`, credentials.password)
+  symlinkSync(join(root, 'helm'), join(data.path, 'helm'))
+  const env = pluginEnvironment(data.path, plane.kubeconfig)
+  const shell = (command: string) => commandOutput('bash', ['-c', command], { cwd: data.path, env, limitMs })
+  const settled = (voters: number) =>
+    eventually(
+      `${voters} voters, synced`,
+      async () => {
+        await pause(apiPollMs)
+        const set = await plane.json('--namespace=keelson', 'statefulset', 'keelson')
+        const summary = at<string>(set, 'metadata', 'annotations', 'keelson/membership')
+        assert.match(summary, RegExp(`^${voters}/${voters} voters, leader .*, synced$`))
+        return true
+      },
+      limitMs,
+    )
+
+  const [namespace = '', secret = '', install = '', verify = '', ...rest] = commandsUnder('Following another cluster')
+  await shell(namespace)
+  await shell(secret)
+  await shell('kubectl -n keelson create secret generic login --from-literal=username=root --from-file=password')
+  const notes = await shell(
+    `${install.replace('https://etcd-1:2379,https://etcd-2:2379', url)} --set follow.authSecret=login,auth.existingSecret=login`,
   )
   assert.match(notes, /kubectl keelson .* replica promote/)
-  await plane.settled(1)
-  const endpoint = await release.endpoint()
-  await using replica = new Client({ ...options, endpoints: endpoint })
+  assert.match(await shell(verify), /^Phase: +following$.*^Hashes: +equal/ms)
+  const service = await plane.json('--namespace=keelson', 'service', 'keelson')
+  await using replica = new Client({ ...options, endpoints: `${at(service, 'spec', 'clusterIP')}:2379` })
   assert.equal(await eventually('the base is served', () => replica.get('base')), 'yes')
-  assert.ok(!(await plane.kubectl('logs', 'keelson-0')).includes(credentials.password), 'the password is logged')
+  assert.ok(
+    !(await shell('kubectl -n keelson logs keelson-0')).includes(credentials.password),
+    'the password is logged',
+  )
 
-  for (const replicas of [3, 5, 3]) {
-    await plane.scale(replicas)
+  for (const replicas of [5, 3]) {
+    await shell(`kubectl -n keelson scale statefulset keelson --replicas=${replicas}`)
     await source.kv.put('at-source', `${replicas}`)
-    await plane.settled(replicas, 240_000)
+    await settled(replicas)
     await eventually('a write through the replica', () => replica.kv.put('at-replica', `${replicas}`))
     assert.deepEqual([await replica.get('at-source'), await source.get('at-replica')], [`${replicas}`, `${replicas}`])
   }
 
-  await eventually(
-    'the promotion',
-    async () => {
-      const login = `--user=root:${credentials.password}`
-      const { status, stderr } = await runKeelsonctl([`--endpoints=${endpoint}`, login, 'replica', 'promote'])
-      assert.equal(status, 0, stderr)
-      return true
-    },
-    60_000,
-  )
+  const [promote = '', forget = '', upgrade = '', rollout = '', ...more] = commandsUnder('Promote the release')
+  assert.deepEqual([...rest, ...more], [])
+  // On a busy machine, the replica can lag too far for the first attempt.
+  await eventually('the promotion', () => shell(promote), 60_000)
   await assert.rejects(source.kv.put('late', 'no'), /corrupt/)
   await replica.kv.put('promoted', 'yes')
 
-  await release.upgrade('--set-json=follow.endpoints=[]', 'minReadySeconds=0')
-  await release.rolledOut()
+  await etcd.kill()
+  assert.match(await shell(forget), /does not contact any other cluster/)
+  await shell(upgrade)
+  await shell(rollout)
+  assert.doesNotMatch(await shell('kubectl -n keelson get pods -o jsonpath={..args}'), /--follow=/)
   assert.equal(await eventually('a read after the rollout', () => replica.get('promoted')), 'yes')
-  await assert.rejects(release.upgrade(`follow.endpoints={${url}}`), /only a new cluster can start to follow/)
+  await assert.rejects(
+    release.upgrade('--namespace=keelson', `follow.endpoints={${url}}`),
+    /only a new cluster can start to follow/,
+  )
 })

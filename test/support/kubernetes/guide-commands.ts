@@ -45,7 +45,7 @@ export function backupGuideSections(): Map<string, GuideStep[]> {
 export function guideSections(...names: readonly string[]): Map<string, GuideStep[]> {
   const toSteps = ([, language, block = '']: RegExpMatchArray): GuideStep[] => {
     if (language === 'yaml') return [{ yaml: block }]
-    return (block.match(language === 'sh' ? /.+/g : /(?<=^\$ ).+/gm) ?? []).map((command) => ({ command }))
+    return (block.match(language === 'sh' ? /.+/g : /(?<=^\$ )(?:.*\\\n)*.+/gm) ?? []).map((command) => ({ command }))
   }
   const sections = names
     .flatMap((name) => readFileSync(new URL(name, guides), 'utf8').split(/^## /m))
