@@ -131,6 +131,7 @@ export const rows = [
     paths: commands('kubernetes/', 'restore/'),
     tests: ['test/k8s/backup/restore.test.ts', 'test/k8s/cli/connection.test.ts'],
   },
+  { paths: commands('restore/reader-pod', 'restore/source'), kubernetes: ['backup/restore-unshared'] },
 
   // Kubernetes
   { paths: ['helm/', 'deploy/manifests/'], tests: ['test/helm/'], kubernetes: ['packaging/chart.test.ts'] },

@@ -3,17 +3,18 @@
  *
  * While it runs, it ties a ReadWriteOnce volume to its node. It therefore exits by itself once the command stops sending heartbeats.
  */
-import { CoreV1Api, type V1Pod, type V1PodSpec, type V1PodTemplateSpec } from '@kubernetes/client-node'
+import { CoreV1Api, type V1Pod, type V1PodSpec, type V1PodTemplateSpec, type V1Volume } from '@kubernetes/client-node'
 import { defined } from '../../../base/assert.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { realClock, sleep } from '../../../platform/io/clock.ts'
-import { unlessMissing } from '../kubernetes/namespace.ts'
+import { statusCodeOf, unlessMissing } from '../kubernetes/namespace.ts'
 import { findStartProblem, podStartTimeoutMs } from './pod-problems.ts'
 import { Runner } from './runner.ts'
 import { listPods, type Site, type SiteMember } from './site.ts'
 
 export interface ReaderPod extends AsyncDisposable {
+  readonly name: string
   readonly runner: Runner
 }
 
@@ -51,6 +52,7 @@ export async function startReaderPod(
     })
   })
   return {
+    name: place.pod,
     runner: Runner.inPod(session, signal, place),
     async [Symbol.asyncDispose]() {
       heartbeat.cancel()
@@ -60,27 +62,62 @@ export async function startReaderPod(
   }
 }
 
-/** A template for reading a member's volume. Reading it in the member's own container could exceed the member's memory limit. */
-export function volumeTemplate({ name, pod, container, dataDir }: SiteMember): V1PodTemplateSpec {
+/**
+ * A template for reading a member's files, with the member's volume if a second pod can mount it. Opening the files in the member's own
+ * container could exceed the member's memory limit.
+ */
+export async function volumeTemplate(
+  site: Site,
+  { pod, container, dataDir }: SiteMember,
+): Promise<{ readonly template: V1PodTemplateSpec; readonly hasVolume: boolean }> {
+  const podSpec = defined(pod.spec, 'a member pod has a spec')
   const mount = container.volumeMounts?.find(({ mountPath }) => `${dataDir}/`.startsWith(`${mountPath}/`))
-  const volume = pod.spec?.volumes?.find((each) => each.name === mount?.name)
-  if (pod.spec === undefined || mount === undefined || volume?.persistentVolumeClaim === undefined) {
-    throw new Failure(
-      ExitCode.Error,
-      `${name} has no persistent volume: save its kept data with 'keelsonctl snapshot save --data-dir' in the pod, and restore a copy of that file`,
-    )
-  }
+  const volume = podSpec.volumes?.find((each) => each.name === mount?.name)
+  const hasVolume = mount !== undefined && volume !== undefined && (await isShareable(site, volume))
   const resources = { limits: { ...container.resources?.limits }, requests: { cpu: '10m', memory: '64Mi' } }
-  const volumeMounts = [mount, { name: 'tmp', mountPath: '/tmp' }]
-  return {
-    spec: {
-      ...pick(pod.spec, 'securityContext', 'serviceAccountName', 'imagePullSecrets', 'tolerations'),
-      containers: [
-        { ...pick(container, 'name', 'image', 'imagePullPolicy', 'securityContext'), resources, volumeMounts },
-      ],
-      volumes: [volume, { name: 'tmp', emptyDir: {} }],
-    },
+  const volumeMounts = [...(hasVolume ? [mount] : []), { name: 'tmp', mountPath: '/tmp' }]
+  const spec = {
+    ...pick(podSpec, 'securityContext', 'serviceAccountName', 'imagePullSecrets', 'tolerations'),
+    containers: [
+      { ...pick(container, 'name', 'image', 'imagePullPolicy', 'securityContext'), resources, volumeMounts },
+    ],
+    volumes: [...(hasVolume ? [volume] : []), { name: 'tmp', emptyDir: {} }],
   }
+  return { template: { spec }, hasVolume }
+}
+
+/** False also if the user may not read the claim, because a pod that cannot mount its volume stays pending. */
+async function isShareable({ namespace }: Site, { persistentVolumeClaim }: V1Volume): Promise<boolean> {
+  if (persistentVolumeClaim === undefined) return false
+  try {
+    const { spec } = await namespace.call(
+      CoreV1Api,
+      { verb: 'get', resource: 'persistentvolumeclaims' },
+      (core, namespace) =>
+        core.readNamespacedPersistentVolumeClaim({ namespace, name: persistentVolumeClaim.claimName }),
+    )
+    return !spec?.accessModes?.includes('ReadWriteOncePod')
+  } catch (error) {
+    if (statusCodeOf(error) === 403) return false
+    throw error
+  }
+}
+
+/**
+ * Copies a directory of a member's data directory to a reader pod, through this machine, and returns the path of the copy. The checksum
+ * of gzip detects a stream that was cut off between two files, which tar alone accepts.
+ */
+export async function copyToReader(
+  { session, signal }: Site,
+  member: SiteMember,
+  name: string,
+  reader: ReaderPod,
+): Promise<string> {
+  const from = Runner.inPod(session, signal, { pod: member.name, container: member.container.name, program: 'tar' })
+  const to = Runner.inPod(session, signal, { pod: reader.name, container, program: 'tar' })
+  const input = from.stream(['--create', '--gzip', '--file=-', `--directory=${member.dataDir}`, name])
+  await to.run(['--extract', '--gzip', '--file=-', '--directory=/tmp'], { input })
+  return `/tmp/${name}`
 }
 
 function describeReaderPod(

@@ -11,7 +11,7 @@ import { isSharedFile } from '../../../platform/io/input-file.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { memberPod } from '../../../platform/kubernetes/member-pod.ts'
 import { readSecret } from '../kubernetes/release.ts'
-import { type ReaderPod, startReaderPod, volumeTemplate } from './reader-pod.ts'
+import { copyToReader, type ReaderPod, startReaderPod, volumeTemplate } from './reader-pod.ts'
 import { readControllerState } from './request.ts'
 import { type ReachedPoint, reachedPoint, type VerifiedSnapshot, verifiedSnapshot } from './results.ts'
 import { Runner } from './runner.ts'
@@ -80,7 +80,7 @@ export class SourceOpener implements AsyncDisposable {
       throw badArguments(
         `${given} is not a local file, and the release has no backup target: set backup.enabled, with the bucket or volume that holds the snapshot`,
       )
-    const runner = await this.#startReader(target.template)
+    const { runner } = await this.#startReader(target.template)
     const listed = await listTargetSnapshots(runner, target)
     const isFullName = isS3(given) || given.startsWith(`${posix.dirname(target.location)}/`)
     const name = isFullName ? given : listed.find((each) => posix.basename(each.name) === given)?.name
@@ -98,7 +98,7 @@ export class SourceOpener implements AsyncDisposable {
       throw badArguments(
         `the release has no archive, because backup.archive.enabled is not set: name a snapshot from '${this.#site.plugin} backups'`,
       )
-    const runner = await this.#startReader(target.template)
+    const { runner } = await this.#startReader(target.template)
     const flags = [
       '--write-out=json',
       `--allow-stale-users=${allowsStaleUsers}`,
@@ -127,9 +127,11 @@ export class SourceOpener implements AsyncDisposable {
     const sources: Source[] = []
     for (const member of keepers) {
       try {
-        const runner = await this.#startReader(volumeTemplate(member))
-        await runner.run(['snapshot', 'save', `--data-dir=${posix.join(member.dataDir, name)}`, scratchFile])
-        sources.push(await this.#verify(runner, [scratchFile], `${name} of ${member.name}`))
+        const { template, hasVolume } = await volumeTemplate(this.#site, member)
+        const reader = await this.#startReader(template)
+        const path = hasVolume ? posix.join(member.dataDir, name) : await copyToReader(this.#site, member, name, reader)
+        await reader.runner.run(['snapshot', 'save', `--data-dir=${path}`, scratchFile])
+        sources.push(await this.#verify(reader.runner, [scratchFile], `${name} of ${member.name}`))
       } catch (error) {
         signal.throwIfAborted()
         session.printStderr(`Warning: cannot read ${name} of ${member.name}: ${errorMessage(error)}`)
@@ -161,10 +163,10 @@ export class SourceOpener implements AsyncDisposable {
     return this.#identities === undefined ? [] : ['--identity=-']
   }
 
-  async #startReader(template: Parameters<typeof startReaderPod>[1]): Promise<Runner> {
+  async #startReader(template: Parameters<typeof startReaderPod>[1]): Promise<ReaderPod> {
     const reader = await startReaderPod(this.#site, template)
     this.#readers.push(reader)
-    return reader.runner
+    return reader
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
