@@ -183,6 +183,7 @@ export const rows = [
     kubernetes: ['backup/guides'],
   },
   { paths: guides('access.md', 'kubernetes-security.md'), kubernetes: ['security/access-guide'] },
+  { paths: guides('kubernetes-gitops.md'), kubernetes: ['packaging/chart-gitops'] },
   { paths: guides('kube-apiserver.md'), kubernetes: ['api/kubeadm'] },
   { paths: guides('migration-kubernetes.md'), kubernetes: ['replica/chart-replica'] },
   { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },

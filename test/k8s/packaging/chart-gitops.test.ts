@@ -7,6 +7,9 @@ import { after, test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
 import { at, chartFolder } from '../../support/kubernetes/chart.ts'
 import { skipLong as skip } from '../../support/kubernetes/control-plane.ts'
+import { guideSections } from '../../support/kubernetes/guide-commands.ts'
+import { pluginEnvironment } from '../../support/kubernetes/kubectl-plugin.ts'
+import { commandOutput } from '../../support/run-command.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 import { ChartRelease } from '../chart-release.ts'
 
@@ -128,4 +131,23 @@ test('manifests rendered without a cluster survive a second sync, a deleted secr
   await updated(3)
   await sync('tls.peer.transition=false')
   await updated(6)
+})
+
+test("the guide's commands keep the replica count through a switch to external", { skip }, async () => {
+  const env = pluginEnvironment(folder, release.plane.kubeconfig)
+  const shell = (command: string) => commandOutput('bash', ['-o', 'pipefail', '-c', command], { cwd: chartFolder, env })
+  const steps = guideSections('kubernetes-gitops.md').get('Switch an installed release to `external`') ?? []
+  // No pod starts, because the StatefulSet is applied without its service account.
+  const sync = (policy: string, flags: string) =>
+    shell(`helm template keelson . -n keelson --show-only templates/statefulset.yaml --set replicaPolicy=${policy} |
+      kubectl apply ${flags} -f - -o jsonpath={.spec.replicas}`)
+  await shell('kubectl create namespace keelson')
+  for (const mode of ['--server-side=false', '--server-side', '--server-side --field-manager=argocd-controller']) {
+    assert.equal(await sync('followLive', mode), '3')
+    assert.equal(await sync('external', `${mode} --dry-run=server`), '1', `${mode} without the commands`)
+    for (const step of steps) if ('command' in step) await shell(step.command)
+    assert.equal(await sync('external', mode), '3', mode)
+    assert.equal(await sync('external', mode), '3', `${mode} again`)
+    await shell('kubectl -n keelson delete statefulset keelson')
+  }
 })
