@@ -64,7 +64,7 @@ function findOnlyPeerScheme(spec: V1PodSpec | undefined): PeerScheme | undefined
 function isContainerStopped({ phase, containerStatuses = [] }: V1PodStatus): boolean {
   // A kubelet can start a container before it posts its first status.
   if (containerStatuses.length === 0) return phase === 'Failed' || phase === 'Succeeded'
-  const member = containerStatuses.find(({ name }) => name === 'keelson')
+  const member = containerStatuses.find(({ name }) => name === memberPod.container)
   return (member === undefined ? containerStatuses : [member]).every(({ state }) => state?.running === undefined)
 }
 

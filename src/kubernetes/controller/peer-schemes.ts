@@ -15,6 +15,17 @@ function accepts({ pod }: ObservedReplica, url: string): boolean {
   return pod?.onlyPeerScheme === undefined || url.startsWith(`${pod.onlyPeerScheme}:`)
 }
 
+function runsWithOnly({ pod, stoppedForMs }: ObservedReplica, scheme: PeerScheme): boolean {
+  return pod?.onlyPeerScheme === scheme && stoppedForMs === undefined
+}
+
+/** Once all pods have been replaced, only the member list shows the previous scheme. */
+function rejectsOwnUrl(replica: ObservedReplica): boolean {
+  const { status } = replica
+  const member = status?.members.find(({ id }) => id === status.memberId)
+  return member?.peerUrls.some((url) => !accepts(replica, url)) ?? false
+}
+
 /** False while a pod accepts only the previous scheme. It could neither be reached at a new URL, nor log in at another member's. */
 export function canUpdatePeerUrls({ byOrdinal }: ObservedState): boolean {
   return [...byOrdinal.values()].every((replica) => accepts(replica, replica.peerUrl))
@@ -25,18 +36,10 @@ export function peerTlsNotice({ byOrdinal, cluster }: ObservedState, set: Observ
   const wanted = set.onlyPeerScheme
   if (cluster !== undefined || wanted === undefined) return undefined
   const previous = wanted === 'http' ? 'https' : 'http'
-  const hasOldPod = [...byOrdinal.values()].some(
-    ({ pod, stoppedForMs }) => pod?.onlyPeerScheme === previous && stoppedForMs === undefined,
-  )
-  // Once all pods have been replaced, only the member list shows the previous scheme.
-  const hasOldUrl = [...byOrdinal.values()].some((replica) =>
-    replica.status?.members
-      .find(({ id }) => id === replica.status?.memberId)
-      ?.peerUrls.some((url) => !accepts(replica, url)),
-  )
+  const replicas = [...byOrdinal.values()]
+  if (!replicas.some((replica) => runsWithOnly(replica, previous) || rejectsOwnUrl(replica))) return undefined
   // The only member needs no peer, and Kubernetes is about to replace its pod.
-  const isReplacing = set.replicas === 1 && [...byOrdinal.values()].some(({ pod }) => pod?.terminating)
-  if (!(hasOldPod || hasOldUrl) || isReplacing) return undefined
+  if (set.replicas === 1 && replicas.some(({ pod }) => pod?.terminating)) return undefined
   const values =
     wanted === 'http' ? 'tls.peer.transition=true and the previous tls.peer.mode' : 'tls.peer.transition=true'
   const message = `the members use ${traffic[previous]} on the peer port, but the pod template accepts only ${traffic[wanted]}, so an updated pod \
