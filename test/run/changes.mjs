@@ -131,6 +131,7 @@ export const rows = [
     paths: commands('kubernetes/', 'restore/'),
     tests: ['test/k8s/backup/restore.test.ts', 'test/k8s/cli/connection.test.ts'],
   },
+  { paths: commands('restore/reader-pod', 'restore/source'), kubernetes: ['backup/restore-unshared'] },
 
   // Kubernetes
   { paths: ['helm/', 'deploy/manifests/'], tests: ['test/helm/'], kubernetes: ['packaging/chart.test.ts'] },
@@ -182,7 +183,9 @@ export const rows = [
     kubernetes: ['backup/guides'],
   },
   { paths: guides('access.md', 'kubernetes-security.md'), kubernetes: ['security/access-guide'] },
+  { paths: guides('kubernetes-gitops.md'), kubernetes: ['packaging/chart-gitops'] },
   { paths: guides('kube-apiserver.md'), kubernetes: ['api/kubeadm'] },
+  { paths: guides('migration-kubernetes.md'), kubernetes: ['replica/chart-replica'] },
   { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: ['docs/reference/access-control.md'], tests: ['test/e2e/security/security-table'] },
   { paths: ['docs/reference/configuration.md'], tests: ['src/server/config/flags'] },
