@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { crc32c } from './crc32c.ts'
+import { combineCrc32c, crc32c } from './crc32c.ts'
 
 const rows = [
   { name: 'nothing', bytes: Buffer.alloc(0), want: 0 },
@@ -48,3 +48,13 @@ function bitByBit(bytes: Uint8Array): number {
   }
   return ~crc >>> 0
 }
+
+test('the checksums of two parts combine to the checksum of the whole', () => {
+  const part = fc.uint8Array({ maxLength: 3000, size: 'max' })
+  fc.assert(fc.property(part, part, (a, b) => combineCrc32c(crc32c(a), crc32c(b), b.length) === crc32c(b, crc32c(a))))
+})
+
+test('a combination is right for lengths beyond 32 bits', () => {
+  const inSteps = [1, 2, 3, 4, 5].reduce((crc) => combineCrc32c(crc, 0, 1e9), 0x1234_5678)
+  assert.equal(combineCrc32c(0x1234_5678, 0, 5e9), inSteps)
+})

@@ -97,3 +97,29 @@ export function findCrc32cSeed(bytes: Uint8Array, crc: number): number {
 
 /** The checksum of any bytes that end with their own checksum. */
 export const crcResidue = 0x4867_4bc7
+
+/**
+ * Returns the checksum of two byte strings in a row, given the checksum of each and the length of the second.
+ *
+ * A CRC is linear: appending `n` bytes multiplies the earlier remainder by x^(8n), and adds the remainder of those bytes.
+ */
+export function combineCrc32c(first: number, second: number, secondBytes: number): number {
+  let shifted = first
+  for (let n = secondBytes, factor = xToThe8; n > 0; n = Math.floor(n / 2), factor = multiply(factor, factor)) {
+    if (n % 2 === 1) shifted = multiply(shifted, factor)
+  }
+  return (shifted ^ second) >>> 0
+}
+
+/** The highest bit is the coefficient of x^0. */
+const xToThe8 = 1 << (31 - 8)
+
+/** Multiplies two polynomials modulo the CRC's. */
+function multiply(a: number, b: number): number {
+  let product = 0
+  for (let bits = a | 0, multiple = b; bits !== 0; bits <<= 1) {
+    if (bits < 0) product ^= multiple
+    multiple = multiple & 1 ? (multiple >>> 1) ^ polynomial : multiple >>> 1
+  }
+  return product
+}

@@ -11,13 +11,14 @@
  */
 
 import { keyRange } from '../../base/bytes.ts'
-import { crc32c } from '../../base/crc32c.ts'
+import { combineCrc32c, crc32c } from '../../base/crc32c.ts'
 import { RequestError } from '../../base/errors.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
-import type { Engine } from '../../storage/engine/engine.ts'
+import type { Engine, ScanOptions } from '../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange } from '../../storage/engine/keyspace.ts'
 import { numbersPerRecord } from './key-history.ts'
 import { KeyIndex, newestRecord, notFound } from './key-index.ts'
+import { splitRange } from './read-ahead.ts'
 import { restoreIndex } from './restore.ts'
 import { RowReader } from './row.ts'
 import type { StoreState } from './state.ts'
@@ -81,7 +82,7 @@ export async function hashRows(
   if (revision < 0) return crc32c(bucketName)
   const referencesAny = await isAnyRowReferenced(state, revision, compacting)
   const reader = new RowReader()
-  return hashUnlessSkipped(state, { revision, compactRevision }, (main, sub, value) => {
+  const part = await hashPart(state, revisionRange(0, revision + 1), compactRevision, (main, sub, value) => {
     reader.read(value)
     if (!referencesAny) return !index.survivesCompaction(reader.key, main, sub, compactRevision)
     const slot = index.find(reader.key)
@@ -90,6 +91,7 @@ export async function hashRows(
       record === notFound || index.mainRevisionOf(slot, record) !== main || index.subRevisionOf(slot, record) !== sub
     )
   })
+  return joinParts([part])
 }
 
 interface HashBounds {
@@ -138,36 +140,67 @@ export async function planHash(
   return { revision, compactRevision, skipped: Float64Array.from(skipped) }
 }
 
+/** A single scan leaves its thread waiting for RocksDB half of the time. */
+const concurrentScans = 2
+/** No request waits for this thread, so it takes fewer and larger chunks than the main thread. */
+const plannedChunkBytes = 256 << 10
+/** Rows are not spread evenly over revisions, so the scans share many small parts. */
+const plannedParts = 32
+
 /** Returns what `hashRows` would have returned when the plan was made. */
-export function hashPlannedRows(engine: HashSource['engine'], plan: HashPlan): Promise<number> {
-  const { skipped } = plan
+export async function hashPlannedRows(engine: HashSource['engine'], plan: HashPlan): Promise<number> {
+  const { skipped, revision, compactRevision } = plan
   const compare = (at: number, main: number, sub: number): number =>
     (skipped[at] as number) - main || (skipped[at + 1] as number) - sub
   const order = Uint32Array.from({ length: skipped.length / 2 }, (_, i) => 2 * i)
   order.sort((a, b) => compare(a, skipped[b] as number, skipped[b + 1] as number))
-  let next = 0
-  return hashUnlessSkipped({ engine, yieldToLoop: async () => undefined }, plan, (main, sub) => {
-    while (next < order.length && compare(order[next] as number, main, sub) < 0) next++
-    return next < order.length && compare(order[next] as number, main, sub) === 0
-  })
+  const ranges = (await splitRange(engine, revisionRange(0, revision + 1), plannedParts)).entries()
+  const source = { engine, yieldToLoop: async () => undefined }
+  const parts: PartHash[] = []
+  // Each scan takes the next range, so its rows ascend.
+  const scan = async (): Promise<void> => {
+    let next = 0
+    for (const [i, range] of ranges) {
+      parts[i] = await hashPart(source, { ...range, chunkBytes: plannedChunkBytes }, compactRevision, (main, sub) => {
+        while (next < order.length && compare(order[next] as number, main, sub) < 0) next++
+        return next < order.length && compare(order[next] as number, main, sub) === 0
+      })
+    }
+  }
+  await Promise.all(Array.from({ length: concurrentScans }, scan))
+  return joinParts(parts)
+}
+
+/** The checksum and the length of the bytes that some consecutive rows add to the hash. */
+interface PartHash {
+  readonly crc: number
+  readonly bytes: number
+}
+
+function joinParts(parts: readonly PartHash[]): number {
+  return parts.reduce((hash, { crc, bytes }) => combineCrc32c(hash, crc, bytes), crc32c(bucketName))
 }
 
 /** @param isSkipped called in order for the rows at or below the compact revision */
-async function hashUnlessSkipped(
+async function hashPart(
   { engine, yieldToLoop }: Omit<HashSource, 'index'>,
-  { revision, compactRevision }: HashBounds,
+  range: ScanOptions,
+  compactRevision: number,
   isSkipped: (main: number, sub: number, value: Buffer) => boolean,
-): Promise<number> {
-  let hash = crc32c(bucketName)
-  for await (const rows of engine.scan(revisionRange(0, revision + 1))) {
+): Promise<PartHash> {
+  let crc = 0
+  let bytes = 0
+  for await (const rows of engine.scan(range)) {
     for (const { key, value } of rows) {
       const { main, sub, tombstone } = parseRevisionKey(key)
       if (main <= compactRevision && ((tombstone && main === compactRevision) || isSkipped(main, sub, value))) continue
-      hash = crc32c(value, crc32c(key, hash, 1)) // skip the key space prefix byte
+      // The first byte of a key names its key space.
+      crc = crc32c(value, crc32c(key, crc, 1))
+      bytes += key.length - 1 + value.length
     }
     await yieldToLoop()
   }
-  return hash
+  return { crc, bytes }
 }
 
 async function isAnyRowReferenced(

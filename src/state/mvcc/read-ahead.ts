@@ -46,7 +46,11 @@ export async function countRevisionRows(engine: Engine): Promise<number> {
 }
 
 /** Splits `whole` into ranges with equal numbers of revisions. */
-export async function splitRange(engine: Engine, whole: KeyRange, count: number): Promise<readonly KeyRange[]> {
+export async function splitRange(
+  engine: Pick<Engine, 'scan'>,
+  whole: KeyRange,
+  count: number,
+): Promise<readonly KeyRange[]> {
   if (count < 2) return [whole]
   const [first, last] = [
     await findBoundaryRevision(engine, whole, false),
@@ -55,11 +59,15 @@ export async function splitRange(engine: Engine, whole: KeyRange, count: number)
   if (first === undefined || last === undefined) return [whole]
   const step = Math.max(1, Math.ceil((last - first + 1) / count))
   const parts: KeyRange[] = []
-  for (let from = first; from <= last; from += step) parts.push(revisionRange(from, from + step))
+  for (let from = first; from <= last; from += step) parts.push(revisionRange(from, Math.min(from + step, last + 1)))
   return parts
 }
 
-async function findBoundaryRevision(engine: Engine, range: KeyRange, reverse: boolean): Promise<number | undefined> {
+async function findBoundaryRevision(
+  engine: Pick<Engine, 'scan'>,
+  range: KeyRange,
+  reverse: boolean,
+): Promise<number | undefined> {
   for await (const rows of engine.scan({ ...range, reverse, chunkEntries: 1 })) {
     const [row] = rows
     if (row !== undefined) return parseRevisionKey(row.key).main
