@@ -5,7 +5,8 @@
  * and once the storage engine has received the deletes, so heartbeats and puts wait for at most one slice. A slice grows
  * with the number of rows written since the previous one, because a busy member would otherwise create rows faster than
  * it deletes them. An optional pause follows each batch (etcd's `--compaction-batch-limit` and
- * `--compaction-sleep-interval`).
+ * `--compaction-sleep-interval`). Unless a client or another compaction waits for it, it also rests between slices
+ * (`compaction-rests.ts`).
  *
  * Every compaction walks the whole index, and does the work of all earlier ones. Compactions that wait for a running one
  * therefore collapse into the newest.
@@ -14,6 +15,7 @@
  * revisions of the last scheduled and the last finished compaction. If a restart finds the scheduled marker ahead, the
  * compaction runs again.
  */
+import { CompactionRests, restMs } from './compaction-rests.ts'
 import { type CompactionCursor, type DroppedRows, initialCompactionCursor } from './key-index.ts'
 import { finishedCompactionKey } from './row-log.ts'
 import type { StoreState } from './state.ts'
@@ -40,6 +42,8 @@ export interface CompactionPace {
   readonly batchRows: number
   /** Sleeps after a batch. Returns early if aborted. */
   readonly pause: (signal: AbortSignal) => Promise<void>
+  /** Sleeps between two slices. Returns early if aborted. Without it, a compaction never rests. */
+  readonly rest?: (ms: number, signal: AbortSignal) => Promise<void>
   readonly observer?: CompactionObserver | undefined
 }
 
@@ -50,14 +54,15 @@ export interface CompactorOptions {
   readonly onCompacted: () => void
   /**
    * Called before any row is deleted, to inspect the rows up to `revision`. `previous` is the previous compact
-   * revision.
+   * revision. It awaits `waitForSlice` between its slices.
    */
-  readonly onBegin: (revision: number, previous: number) => Promise<void>
+  readonly onBegin: (revision: number, previous: number, waitForSlice: () => Promise<void>) => Promise<void>
 }
 
 interface WaitingCompaction {
   revision: number
   previous: number | undefined
+  isAwaited: boolean
   readonly finished: Promise<void>
 }
 
@@ -86,15 +91,19 @@ export class Compactor {
   /**
    * Deletes the rows made obsolete by a compaction at `revision`. The compaction marker must already be set.
    * @param previous the previous compact revision, or undefined if some rows may already have been deleted
+   * @param isAwaited true if a client waits for the result
    * @returns a promise that resolves once the rows are gone from this member's storage engine, and rejects on failure
    */
-  schedule(revision: number, previous: number | undefined): Promise<void> {
-    if (this.#waiting !== undefined) return Object.assign(this.#waiting, { revision, previous }).finished
+  schedule(revision: number, previous: number | undefined, isAwaited: boolean): Promise<void> {
+    if (this.#waiting !== undefined) {
+      this.#waiting.isAwaited ||= isAwaited
+      return Object.assign(this.#waiting, { revision, previous }).finished
+    }
     const finished = this.#last.then(() => {
       this.#waiting = undefined
-      return this.#run(waiting.revision, waiting.previous)
+      return this.#run(waiting)
     })
-    const waiting: WaitingCompaction = { revision, previous, finished }
+    const waiting: WaitingCompaction = { revision, previous, isAwaited, finished }
     this.#waiting = waiting
     this.#last = finished.then(
       () => undefined,
@@ -108,18 +117,24 @@ export class Compactor {
     await this.#last
   }
 
-  async #run(revision: number, previous: number | undefined): Promise<void> {
+  async #run({ revision, previous, isAwaited }: WaitingCompaction): Promise<void> {
     const { index, log, pins, stats, waitForTurn } = this.#state
     const { pace, flush, signal, onCompacted, onBegin } = this.#options
     const { observer } = pace
     const nowMs = (): number => observer?.nowMs() ?? 0
     const startMs = nowMs()
-    if (previous !== undefined) await onBegin(revision, previous)
+    const rests = new CompactionRests(log.rowsAdded)
+    const waitForSlice = async (): Promise<void> => {
+      if (!isAwaited && this.#waiting === undefined && rests.shouldRest(log.rowsAdded))
+        await pace.rest?.(restMs, signal)
+      await waitForTurn()
+    }
+    if (previous !== undefined) await onBegin(revision, previous, waitForSlice)
     let next: CompactionCursor | undefined = initialCompactionCursor
     let batch = 0
     let rowsAddedBefore = log.rowsAdded
     while (next !== undefined) {
-      await waitForTurn()
+      await waitForSlice()
       await pins.waitUntilUnpinned(revision)
       if (signal.aborted) throw storeClosedBefore('a compaction was finished')
       const growth = Math.min(

@@ -135,7 +135,7 @@ export class Store {
         options.onCompacted()
         this.#checkpointer.checkpointIfDue()
       },
-      onBegin: (revision, previous) => this.#hashCompaction(revision, previous),
+      onBegin: (revision, previous, waitForSlice) => this.#hashCompaction(revision, previous, waitForSlice),
     })
     this.#compactor.setFinishedRevision(finished)
     this.#checkpointer = new IndexCheckpointer(this.#state, {
@@ -331,15 +331,18 @@ export class Store {
     this.applyCompaction(this.#state.revision)
   }
 
-  /** The new compact revision takes effect before this method returns. */
-  applyCompaction(revision: number): Outcome<Compacted> {
+  /**
+   * The new compact revision takes effect before this method returns.
+   * @param isPhysical true if a client waits until the rows are deleted
+   */
+  applyCompaction(revision: number, isPhysical = false): Outcome<Compacted> {
     const state = this.#state
     if (revision <= state.compactRevision) return { failed: 'Compacted' }
     if (revision > state.revision) return { failed: 'FutureRevision' }
     const previous = state.compactRevision
     state.compactRevision = revision
     state.log.writeCompactionMarker(scheduledCompactionKey, revision)
-    return { ok: { revision: state.revision, finished: this.#schedule(revision, previous) } }
+    return { ok: { revision: state.revision, finished: this.#schedule(revision, previous, isPhysical) } }
   }
 
   /**
@@ -429,14 +432,14 @@ export class Store {
     return this.#compactionHashes
   }
 
-  async #hashCompaction(revision: number, compactRevision: number): Promise<void> {
-    const { index, waitForTurn, revision: current, log } = this.#state
+  async #hashCompaction(revision: number, compactRevision: number, waitForSlice: () => Promise<void>): Promise<void> {
+    const { index, revision: current, log } = this.#state
     const { engine, flush, counts, hashedCompactionRows } = this.#options
     if (counts.of('revisions') > hashedCompactionRows) return
     if (log.flushedRevision < revision) await flush()
     const untilClosed = async (): Promise<void> => {
       if (this.#closing.signal.aborted) throw storeClosedBefore('a compaction was hashed')
-      await waitForTurn()
+      await waitForSlice()
     }
     const hash = await hashRows({ index, engine, yieldToLoop: untilClosed }, revision, compactRevision, true).catch(
       (error: unknown) => {
@@ -478,8 +481,8 @@ export class Store {
     return { failed: reason }
   }
 
-  #schedule(revision: number, previous: number | undefined): Promise<void> {
-    const finished = this.#compactor.schedule(revision, previous)
+  #schedule(revision: number, previous: number | undefined, isAwaited = false): Promise<void> {
+    const finished = this.#compactor.schedule(revision, previous, isAwaited)
     finished.catch((error: unknown) => {
       if (!this.#closing.signal.aborted) this.#options.onFailure(error as Error)
     })

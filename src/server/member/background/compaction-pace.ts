@@ -16,7 +16,8 @@ export function compactionPace(clock: Clock, options: PaceOptions): CompactionPa
   const { pauseMs, observe } = options
   const batchRows = pauseMs > 0 ? options.batchRows : Number.POSITIVE_INFINITY
   const pause = (signal: AbortSignal): Promise<void> => sleep(clock, pauseMs, signal)
-  if (observe === undefined) return { batchRows, pause }
+  const rest = (ms: number, signal: AbortSignal): Promise<void> => sleep(clock, ms, signal)
+  if (observe === undefined) return { batchRows, pause, rest }
   const observer: CompactionPace['observer'] = {
     nowMs: () => clock.monotonicMs(),
     onSlice: (indexMs, rowsMs) => {
@@ -25,5 +26,5 @@ export function compactionPace(clock: Clock, options: PaceOptions): CompactionPa
     },
     onFinished: (ms) => observe.onWork('compaction', ms / 1000),
   }
-  return { batchRows, pause, observer }
+  return { batchRows, pause, rest, observer }
 }

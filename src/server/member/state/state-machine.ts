@@ -518,7 +518,7 @@ export class StateMachine {
       case 'txn':
         return this.store.applyTxn(request.value)
       case 'compaction':
-        return this.store.applyCompaction(request.value.revision)
+        return this.store.applyCompaction(request.value.revision, request.value.physical)
       case 'leaseGrant': {
         const granted = this.leases.grant({ id: request.value.id, ttlSeconds: request.value.ttl })
         if ('failed' in granted) return granted
