@@ -7,6 +7,7 @@ import { totalmem } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { runtimeEnvironment } from '../../src/server/app/runtime-environment.ts'
 import { chooseProfile } from '../../src/server/app/runtime-profile.ts'
+import type { StartupSettings } from '../../src/server/app/startup-settings.ts'
 import { LoggedProcess, type ProcessOptions } from './logged-process.ts'
 
 export const builtProgram = fileURLToPath(new URL('../../dist/cli/keelson.js', import.meta.url))
@@ -37,12 +38,22 @@ export interface StartOptions extends Pick<ProcessOptions, 'env' | 'logLinesMax'
  * A server restarts itself to apply missing options, which takes a third of the CPU time of its start. It therefore gets them in
  * advance, unless the test may have changed its memory limit, on which they depend.
  */
-function presetNodeOptions({ sizesV8Pool, wrapper = [], nodeArgs = [], args = [], env = {} }: StartOptions): string[] {
-  if (sizesV8Pool === true) return []
+function presetSettings({
+  sizesV8Pool,
+  program,
+  wrapper = [],
+  nodeArgs = [],
+  args = [],
+  env = {},
+}: StartOptions): StartupSettings {
+  if (sizesV8Pool === true) return { nodeOptions: [], env: {} }
   const settings = [...nodeArgs, ...args, ...Object.entries(env).map(String)]
   const mayBeLimited = wrapper.length > 0 || settings.some((word) => /memory.limit|space.size|config.file/i.test(word))
-  const { semiSpaceMiB } = chooseProfile(totalmem(), totalmem())
-  return ['--v8-pool-size=1', ...(mayBeLimited ? [] : [`--max-semi-space-size=${semiSpaceMiB}`])]
+  if (mayBeLimited) return { nodeOptions: ['--v8-pool-size=1'], env: {} }
+  const { semiSpaceMiB, malloc } = chooseProfile(totalmem())
+  // Another build has its own settings for malloc.
+  const isThisBuild = (program ?? builtProgram) === builtProgram
+  return { nodeOptions: ['--v8-pool-size=1', `--max-semi-space-size=${semiSpaceMiB}`], env: isThisBuild ? malloc : {} }
 }
 
 export class KeelsonProcess extends LoggedProcess {
@@ -54,10 +65,11 @@ export class KeelsonProcess extends LoggedProcess {
     const path = options.program ?? builtProgram
     if (!existsSync(path)) throw new Error(`${path} is missing: run \`npm run build\` first`)
     const url = `http://127.0.0.1:${options.port ?? 0}`
+    const preset = presetSettings(options)
     const words = [
       ...(options.wrapper ?? []),
       ...(options.node ?? [process.execPath]),
-      ...presetNodeOptions(options),
+      ...preset.nodeOptions,
       ...(options.nodeArgs ?? []),
       path,
       `--data-dir=${options.dataDir}`,
@@ -67,7 +79,7 @@ export class KeelsonProcess extends LoggedProcess {
       '--listen-peer-urls=http://127.0.0.1:0',
       ...(options.args ?? []),
     ]
-    const env = { ...runtimeEnvironment, ...options.env }
+    const env = { ...runtimeEnvironment, ...preset.env, ...options.env }
     return new KeelsonProcess(words, { env, ipc: options.told, logLinesMax: options.logLinesMax })
   }
 

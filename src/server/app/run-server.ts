@@ -1,5 +1,4 @@
 import type { RequestListener } from 'node:http'
-import { totalmem } from 'node:os'
 import { errorMessage } from '../../base/error-message.ts'
 import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { realClock } from '../../platform/io/clock.ts'
@@ -31,7 +30,7 @@ export async function runServer(config: Config, logger: Logger): Promise<number>
   const limits = memoryLimits(config.memoryLimitBytes)
   warnOfLowMemory(config, limits, logger)
   enableHardwareCrc(logger)
-  applyProfile(chooseProfile(limits.processBytes, totalmem()))
+  applyProfile(chooseProfile(limits.processBytes))
   exposeYoungCollector()
   const shutdownSignals = new ShutdownSignals()
   let health: RequestListener | undefined

@@ -8,7 +8,7 @@ import { chooseProfile } from './runtime-profile.ts'
 function growthFactor(limitMiB: number, ...nodeFlags: string[]): number {
   const program = `
     import { applyProfile, chooseProfile } from './src/server/app/runtime-profile.ts'
-    applyProfile(chooseProfile(${limitMiB} * 2 ** 20, 2 ** 34))
+    applyProfile(chooseProfile(${limitMiB} * 2 ** 20))
     gc()`
   const flags = ['--import=tsx', '--input-type=module', '--expose-gc', '--trace-gc-verbose', ...nodeFlags]
   const { stdout: trace, stderr } = spawnSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })
@@ -23,13 +23,13 @@ function growthFactor(limitMiB: number, ...nodeFlags: string[]): number {
 test("V8 accepts the flags, and grows the heap as the memory limit or the user's flag says", () => {
   assert.deepEqual(
     [growthFactor(384), growthFactor(512), growthFactor(1024), growthFactor(2048, '--heap_growing_percent=50')],
-    [2, 2.5, 3.5, 1.5],
+    [2, 2.5, 2.5, 1.5],
   )
 })
 
 test("under the chart's limits, malloc maps no fresh pages for a double-sized chunk of a list", () => {
   for (const limitMiB of [384, 2048]) {
-    const { malloc } = chooseProfile(limitMiB * 2 ** 20, 2 ** 34)
+    const { malloc } = chooseProfile(limitMiB * 2 ** 20)
     assert.ok(Number(malloc['MALLOC_MMAP_THRESHOLD_']) > 2 * responseChunkBytes, `${limitMiB} MiB`)
   }
 })

@@ -5,8 +5,6 @@
 import { setFlagsFromString } from 'node:v8'
 
 const MiB = 2 ** 20
-/** Below this, the roomy profile's garbage and free blocks could take an overloaded member to its limit. */
-const mediumLimitBytes = 1024 * MiB
 const smallLimitBytes = 512 * MiB
 /** Below this, a few minutes' garbage of a light load would exceed the limit. */
 const tinyLimitBytes = 192 * MiB
@@ -48,13 +46,10 @@ const small: RuntimeProfile = {
   malloc: { ...fixedThresholds(384, 8), MALLOC_ARENA_MAX: '2' },
 }
 const medium: RuntimeProfile = { semiSpaceMiB: 8, heapGrowingPercent: 150, malloc: small.malloc }
-const roomy: RuntimeProfile = { semiSpaceMiB: 8, heapGrowingPercent: 250, malloc: fixedThresholds(640, 32) }
 
-export function chooseProfile(limitBytes: number, machineBytes: number): RuntimeProfile {
+export function chooseProfile(limitBytes: number): RuntimeProfile {
   if (limitBytes < tinyLimitBytes) return tiny
-  if (limitBytes < smallLimitBytes) return small
-  if (limitBytes < mediumLimitBytes) return medium
-  return limitBytes < machineBytes ? roomy : { ...roomy, malloc: {} }
+  return limitBytes < smallLimitBytes ? small : medium
 }
 
 /**

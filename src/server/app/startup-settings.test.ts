@@ -1,23 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { runtimeEnvironment } from './runtime-environment.ts'
 import { missingSettings } from './startup-settings.ts'
 
 const GiB = 2 ** 30
-const machine = { machineBytes: 16 * GiB, processors: 8, quotaBytes: 2 * GiB, nodeOptions: [], env: {} }
+const machine = { processors: 8, quotaBytes: 2 * GiB, nodeOptions: [], env: {} }
 const container = { ...machine, limits: { heapBytes: GiB, processBytes: 2 * GiB } }
 
-test('a member without a memory limit leaves malloc as it is', () => {
-  const limits = { heapBytes: 4 * GiB, processBytes: 16 * GiB }
-  const { nodeOptions, env } = missingSettings({ ...machine, limits })
-  assert.deepEqual([nodeOptions, env], [['--max-semi-space-size=8'], runtimeEnvironment])
-})
-
-test('a member gets two arenas below 1 GiB, and also a smaller young generation below 512 MiB', () => {
+test('a member gets two arenas under any limit, and a smaller young generation below 512 MiB', () => {
   for (const [processBytes, options, arenas] of [
     [GiB / 2 - 1, ['--max-semi-space-size=4'], '2'],
     [GiB / 2, ['--max-semi-space-size=8'], '2'],
-    [GiB, ['--max-semi-space-size=8'], undefined],
+    [GiB, ['--max-semi-space-size=8'], '2'],
   ] as const) {
     const { nodeOptions, env } = missingSettings({ ...machine, limits: { heapBytes: GiB, processBytes } })
     assert.deepEqual([nodeOptions, env['MALLOC_ARENA_MAX']], [options, arenas])
@@ -31,6 +24,7 @@ test("a member under a limit sets its heap sizes and malloc's thresholds, and ne
     'UV_THREADPOOL_SIZE',
     'MALLOC_MMAP_THRESHOLD_',
     'MALLOC_TRIM_THRESHOLD_',
+    'MALLOC_ARENA_MAX',
   ])
   assert.deepEqual(missingSettings({ ...container, ...settings }), { nodeOptions: [], env: {} })
 })
@@ -41,7 +35,7 @@ test("the user's settings are kept", () => {
     env: { MALLOC_MMAP_THRESHOLD_: '1', UV_THREADPOOL_SIZE: '4' },
   }
   const { nodeOptions, env } = missingSettings({ ...container, ...chosen })
-  assert.deepEqual([nodeOptions, Object.keys(env)], [[], ['MALLOC_TRIM_THRESHOLD_']])
+  assert.deepEqual([nodeOptions, Object.keys(env)], [[], ['MALLOC_TRIM_THRESHOLD_', 'MALLOC_ARENA_MAX']])
 })
 
 test("V8's background threads leave one processor to the main thread", () => {

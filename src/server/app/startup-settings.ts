@@ -3,7 +3,7 @@
  * itself with `execve`, which keeps its process ID. Node.js 20 has no `execve`. Process 1 of a container
  * would lose signals meanwhile, so it starts a child instead.
  */
-import { availableParallelism, totalmem } from 'node:os'
+import { availableParallelism } from 'node:os'
 import { execve } from '../../platform/io/kill-process.ts'
 import { restartArgv0 } from '../../platform/process/process-name.ts'
 import { continueInChild, isProcessOne } from '../../platform/process/stop-signals.ts'
@@ -29,7 +29,6 @@ export interface StartupSettings {
 
 interface Situation {
   readonly limits: MemoryLimits
-  readonly machineBytes: number
   readonly processors: number
   readonly quotaBytes: number
   /** The settings of the running process. */
@@ -39,13 +38,13 @@ interface Situation {
 
 /** Returns the settings that would help and that the user has not chosen. */
 export function missingSettings(situation: Situation): StartupSettings {
-  const { limits, machineBytes, processors, quotaBytes, nodeOptions, env } = situation
+  const { limits, processors, quotaBytes, nodeOptions, env } = situation
   const has = (pattern: RegExp): boolean => nodeOptions.some((option) => pattern.test(option))
   const heapMiB = has(/^--max[-_](old[-_]space|heap)[-_]size/) ? undefined : largerHeapMiB(limits, quotaBytes)
   const heap = heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`]
   const threads = Math.max(1, processors - 1)
   const pool = threads >= v8ThreadsDefault || has(/^--v8[-_]pool[-_]size/) ? [] : [`--v8-pool-size=${threads}`]
-  const { semiSpaceMiB, malloc } = chooseProfile(limits.processBytes, machineBytes)
+  const { semiSpaceMiB, malloc } = chooseProfile(limits.processBytes)
   const young = has(/^--max[-_]semi[-_]space[-_]size/) ? [] : [`--max-semi-space-size=${semiSpaceMiB}`]
   const unset = Object.entries({ ...runtimeEnvironment, ...malloc }).filter(([name]) => env[name] === undefined)
   return { nodeOptions: [...heap, ...young, ...pool], env: Object.fromEntries(unset) }
@@ -62,7 +61,6 @@ export async function reexecWithSettings(
 ): Promise<string | undefined> {
   const missing = missingSettings({
     limits: memoryLimits(memoryLimitBytes),
-    machineBytes: totalmem(),
     processors: availableParallelism(),
     quotaBytes: quotaBackendBytes,
     nodeOptions: nodeOptions(),
