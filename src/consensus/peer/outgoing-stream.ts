@@ -123,6 +123,11 @@ export class OutgoingStream {
     return true
   }
 
+  /** Writes the queued frames now, instead of in their microtask. */
+  flush(): void {
+    if (this.#flushing) this.#flush()
+  }
+
   /**
    * Skips the backoff, because the peer is known to be up. The backoff also starts over, because a member that starts
    * dials its peers shortly before it listens.

@@ -133,6 +133,10 @@ export class Peer {
     return false
   }
 
+  flush(): void {
+    for (const kind of streamKinds) this.#streams[kind].flush()
+  }
+
   #logDrop(kind: StreamKind): void {
     const { clock, log } = this.#options
     const nowMs = clock.monotonicMs()

@@ -225,6 +225,11 @@ export class PeerTransport<M> {
     return peer.send(length > this.#limits.socketBytes ? { length, encode } : encode(), urgent ? 'control' : 'log')
   }
 
+  /** Writes the messages that were sent in this task, which otherwise leave together at its end. */
+  flush(): void {
+    for (const peer of this.#peers.values()) peer.flush()
+  }
+
   /** The monotonic time since which both streams to a member have been open, or undefined if either is closed. */
   activeSinceMs(id: bigint): number | undefined {
     return this.#peers.get(id)?.activeSinceMs

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { loadBcrypt } from './bcrypt.ts'
 
-const reasons = []
+const reasons: string[] = []
 const native = loadBcrypt(assert.ifError)
 const portable = loadBcrypt(
   (error) => reasons.push(String(error)),
@@ -18,10 +18,10 @@ test('each implementation gives the same verdicts on the hashes of the other', a
   const passwords = ['', 'a', 'a\0b', 'a\0c', 'pässwörd', '🔑', 'x'.repeat(71), 'x'.repeat(72), 'ä'.repeat(36)]
   for (const hasher of [native, portable]) {
     for (const password of passwords) {
-      const hash = await hasher.run({ kind: 'hash', password, cost: 4 })
+      const hash = String(await hasher.run({ kind: 'hash', password, cost: 4 }))
       assert.match(hash, /^\$2b\$04\$.{53}$/)
       for (const attempt of passwords) {
-        const job = { kind: 'matches', password: attempt, hash }
+        const job = { kind: 'matches', password: attempt, hash } as const
         const expected = attempt === password
         assert.deepEqual([await native.run(job), await portable.run(job)], [expected, expected], JSON.stringify(job))
       }
@@ -30,13 +30,13 @@ test('each implementation gives the same verdicts on the hashes of the other', a
 })
 
 test('both ignore what follows the first 72 bytes of an attempt, as etcd does', async () => {
-  const hash = await native.run({ kind: 'hash', password: 'x'.repeat(72), cost: 4 })
+  const hash = String(await native.run({ kind: 'hash', password: 'x'.repeat(72), cost: 4 }))
   for (const bcrypt of [native, portable])
     assert.equal(await bcrypt.run({ kind: 'matches', password: 'x'.repeat(300), hash }), true)
 })
 
 test('both accept the version prefixes of other tools', async () => {
-  const hash = await native.run({ kind: 'hash', password: 'pässwörd', cost: 4 })
+  const hash = String(await native.run({ kind: 'hash', password: 'pässwörd', cost: 4 }))
   for (const bcrypt of [native, portable]) {
     for (const version of ['2a', '2y'])
       assert.equal(await bcrypt.run({ kind: 'matches', password: 'pässwörd', hash: hash.replace('2b', version) }), true)

@@ -118,6 +118,6 @@ test('jobs leave a processor and four threads of the pool to other work, where t
     [16, '6', 2],
     [16, undefined, 1],
     [16, 'many', 1],
-  ])
+  ] as const)
     assert.equal(countPasswordThreads(processors, poolSize), threads, `${processors} processors, pool of ${poolSize}`)
 })

@@ -196,7 +196,7 @@ test('docs/reference/metrics.md is up to date (npm run generate -- docs)', () =>
 
 test('a long page lets other work run, and shows the values from the start of the scrape', async (t) => {
   const metrics = createMetrics({ process: false })
-  const fill = (value) => {
+  const fill = (value: number) => {
     metrics.quotaUsedBytes.clear()
     for (let i = 0; i < 100; i++) metrics.quotaUsedBytes.with(`/${i}`).value = value
     metrics.walFsync.observe(0.001)

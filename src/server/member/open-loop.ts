@@ -35,6 +35,9 @@ import { ElectionSpans } from './tracing/election-spans.ts'
 /** Stands for the clients of the other members, whose writes share the log with this member's clients. */
 const otherMembers = { id: 'other members' }
 
+/** With more voters, the fast path uses slots. */
+const earlyCommitVotersMax = 3
+
 const batchApplied: MemberEvent = { type: 'batchApplied' }
 
 export interface LoopOptions extends StartOptions {
@@ -107,7 +110,9 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
     heartbeatIntervalMs: config.heartbeatIntervalMs,
     maxRequestBytes: config.maxRequestBytes,
     unappliedBytesMax: () => memoryBudget.repairLogBytesMax,
-    groupsCommits: config.fastPath === undefined && regions === undefined,
+    groupsCommits: () =>
+      regions === undefined &&
+      (config.fastPath === undefined || machine.confState.voters.length <= earlyCommitVotersMax),
     nowMs: () => clock.monotonicMs(),
     logger,
     observe: options.observe,
@@ -127,6 +132,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
     },
     applyProgress: () => machine.progress,
     send: (messages) => peers.send(messages),
+    flush: () => peers.flush(),
     onHeartbeatResponse: createMixedFlagsWarner(logger, memberId, config.fastPath !== undefined),
     onLeader: (change) => emit({ type: 'leaderChanged', change }),
     onDiskFailure: (error) => emit({ type: 'writesStopped', error }),

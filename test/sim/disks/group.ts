@@ -75,7 +75,7 @@ export class SimMember {
       proposals,
       reads: this.#reads,
       maxRequestBytes: 2 ** 21,
-      groupsCommits: true,
+      groupsCommits: () => true,
       nowMs: () => clock.monotonicMs(),
       soon,
       setTimer: (ms, run) => clock.setTimer(ms, run),

@@ -29,8 +29,8 @@ export interface ConsensusOptions {
   readonly maxRequestBytes: number
   /** The memory for the entries that a halted member stores without applying them. Defaults to no limit. */
   readonly unappliedBytesMax?: () => number
-  /** False with the fast path and in regions, whose purpose is a lower latency. See `GroupCommit`. */
-  readonly groupsCommits: boolean
+  /** False with the fast path's slots and in regions, whose purpose is a lower latency. See `GroupCommit`. */
+  readonly groupsCommits: () => boolean
   readonly nowMs: () => number
   readonly logger?: Pick<Logger, 'warn'>
   readonly observe?: MemberObserver | undefined
@@ -45,6 +45,8 @@ export interface ConsensusOptions {
   readonly applyProgress: () => number
   /** Sends messages to peers. */
   readonly send: (messages: readonly TracedMessage[]) => void
+  /** Makes the sent messages leave now, if `send` collects them. */
+  readonly flush?: () => void
   readonly onHeartbeatResponse?: (response: TracedMessage) => void
   readonly onLeader: (change: { leader: bigint; role: Role; term: number }) => void
   /** Called when a disk fails or damage stops the apply. It must report that to `condition` before it returns. */

@@ -10,7 +10,7 @@ import { limits } from '../limits.ts'
 import { hasProposalId, readCommandTerm, readEpoch, readLowWatermark, readSequence } from './command-prefix.ts'
 import { Consensus } from './consensus.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
-import { groupCommitBytes } from './group-commit.ts'
+import { groupCommitBytes, groupCommitEntries } from './group-commit.ts'
 import { commitNoticeStreakMin } from './outbox.ts'
 import { Proposals } from './proposals.ts'
 import { LinearizableReads } from './reads.ts'
@@ -41,6 +41,8 @@ function member(
     ...(fast && { fastPath: { window: 64, maxEntryBytes: 1000, maxInflight: 16, maxPending: 8, idOf: String } }),
   })
   const sent: Message[] = []
+  /** The messages that have left before the end of their task. */
+  const flushed: Message[] = []
   const written: number[] = []
   const clock = { nowMs: 0, timers: new Set<() => void>() }
   const disk = { synced: Promise.resolve(), syncs: 0 }
@@ -67,7 +69,7 @@ function member(
     heartbeatIntervalMs: 100,
     electionTimeoutMs: 1_000,
     maxRequestBytes: 2 ** 21,
-    groupsCommits,
+    groupsCommits: () => groupsCommits,
     logger,
     nowMs: () => clock.nowMs,
     soon: setImmediate,
@@ -78,6 +80,7 @@ function member(
     apply,
     applyProgress: () => 0,
     send: (messages) => sent.push(...messages),
+    flush: () => flushed.splice(0, flushed.length, ...sent),
     onLeader: () => undefined,
     onDiskFailure: assert.fail,
     onFatal: (error) => assert.fail(String(error)),
@@ -86,12 +89,12 @@ function member(
   const settled = async () => {
     for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve))
   }
-  return { consensus, node, proposals, sent, written, settled, clock, disk }
+  return { consensus, node, proposals, sent, flushed, written, settled, clock, disk }
 }
 
 /** Like `member`, but as the leader in term 2. */
-async function leader(options = {}) {
-  const { consensus, node, sent, settled, clock, disk } = member(undefined, options)
+async function leader(options = {}, apply?: ConsensusOptions['apply']) {
+  const { consensus, node, sent, flushed, settled, clock, disk } = member(apply, options)
   consensus.campaign()
   await settled()
   consensus.step(newMessage({ type: 'MsgVoteResp', from: 2n, to: 1n, term: 2 }))
@@ -113,7 +116,7 @@ async function leader(options = {}) {
   }
   acknowledge()
   await settled()
-  return { consensus, node, sent, settled, clock, disk, forward, appended, acknowledge }
+  return { consensus, node, sent, flushed, settled, clock, disk, forward, appended, acknowledge }
 }
 
 test('a proposal forwarded during a leadership transfer is accepted if the transfer fails, even a large one', async () => {
@@ -397,12 +400,14 @@ test('a follower that is catching up accepts committed entries no faster than it
   assert.ok(!sent.some(({ reject }) => reject))
 })
 
-/** A leader whose first append has not been acknowledged. */
+/** A leader whose first appends have not been acknowledged. */
 async function leaderWithAppendInFlight() {
   const parts = await leader({ groupsCommits: true })
-  parts.forward('first')
-  await parts.settled()
-  assert.equal(parts.appended('first'), 1, 'an idle leader appends at once')
+  for (let appends = 1; appends <= groupCommitEntries; appends++) {
+    parts.forward('first')
+    await parts.settled()
+    assert.equal(parts.appended('first'), appends, 'a leader with few uncommitted entries appends at once')
+  }
   return parts
 }
 
@@ -417,6 +422,20 @@ test('proposals that arrive while an append is uncommitted share the next append
   acknowledge()
   await settled()
   assert.deepEqual([consensus.status().lastIndex, disk.syncs, appended('second')], [lastIndex + 2, syncs + 1, 1])
+})
+
+test('the commit notice leaves before the leader applies the entry', async () => {
+  let onApply = () => undefined
+  const { consensus, flushed, settled, forward, acknowledge } = await leader({}, () => onApply())
+  forward('write')
+  await settled()
+  let notifiedCommit: number | undefined
+  onApply = () => {
+    notifiedCommit = flushed.findLast(({ to }) => to === 2n)?.commit
+  }
+  acknowledge()
+  await settled()
+  assert.equal(notifiedCommit, consensus.status().lastIndex)
 })
 
 test('proposals stop waiting for an uncommitted append after the group commit delay', async () => {

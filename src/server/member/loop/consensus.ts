@@ -596,20 +596,25 @@ export class Consensus {
     this.#options.onLeader({ leader, role, term })
   }
 
+  /** Sends before it applies, so that a follower whose client waits for a commit notice applies in parallel. */
   #dispatch(messages: readonly Message[]): void {
     let toPeers: Message[] | undefined
+    let applies = false
     for (const message of messages) {
       if (message.to === appendThread) this.#work.append(message)
       else if (message.to === applyThread) {
         this.#commitTimes.onCommitted(message.entries.at(-1)?.index ?? 0)
         this.#spans?.onCommitted(message.entries)
-        this.#work.apply(message)
+        applies = true
       } else {
         toPeers ??= []
         toPeers.push(message.type === 'MsgHeartbeat' ? { ...message, index: this.#node.replicatedIndex } : message)
       }
     }
     if (toPeers !== undefined) this.#outbox.send(this.#spans === undefined ? toPeers : this.#spans.onSend(toPeers))
+    if (!applies) return
+    if (toPeers !== undefined) this.#options.flush?.()
+    for (const message of messages) if (message.to === applyThread) this.#work.apply(message)
   }
 
   /** Rejects all writes from now on. Also called when the engine's disk fails, or damage halts the member. */

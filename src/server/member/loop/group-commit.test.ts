@@ -7,14 +7,14 @@ import { GroupCommit, groupCommitBytes, groupCommitDelayMs } from './group-commi
 /** A leader that has just appended the entries up to index 5. */
 function scene() {
   const clock = new SimulatedClock()
-  const status = { role: 'leader', lastIndex: 5, commit: 3 }
+  const status = { role: 'leader', lastIndex: 5, commit: 2 }
   const seen = { releases: 0 }
   const group = new GroupCommit(
     {
       node: { basicStatus: () => status } as RawNode,
       nowMs: () => clock.monotonicMs(),
       setTimer: (ms, run) => clock.setTimer(ms, run),
-      groupsCommits: true,
+      groupsCommits: () => true,
     },
     () => seen.releases++,
   )
@@ -26,7 +26,7 @@ test('held proposals are released once, when the last entry of the previous appe
   const { clock, seen, group } = scene()
   assert.ok(group.shouldHold(1) && group.shouldHold(2))
   group.onCommitted(4)
-  assert.equal(seen.releases, 0)
+  assert.deepEqual([seen.releases, group.shouldHold(1)], [0, true])
   group.onCommitted(5)
   assert.deepEqual([seen.releases, group.shouldHold(1)], [1, false])
   clock.advance(groupCommitDelayMs)
@@ -46,9 +46,9 @@ test('the delay counts from the last submission that appended entries', () => {
   }
 })
 
-test('nothing is held for a large batch, on an idle leader or on a follower', () => {
+test('nothing is held for a large batch, behind fewer than three entries or on a follower', () => {
   assert.equal(scene().group.shouldHold(groupCommitBytes), false)
-  for (const change of [{ commit: 5 }, { role: 'follower' }]) {
+  for (const change of [{ commit: 5 }, { commit: 3 }, { role: 'follower' }]) {
     const { status, group } = scene()
     Object.assign(status, change)
     assert.equal(group.shouldHold(1), false)

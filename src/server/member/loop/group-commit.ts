@@ -1,18 +1,20 @@
 /**
- * Group commit for the whole cluster: while the leader's log has uncommitted entries, new proposals wait, and are then
+ * Group commit for the whole cluster: while the leader's log has several uncommitted entries, new proposals wait, and are then
  * appended together.
  *
  * Each append costs every member a message in each direction, an fsync and several thread wake-ups, whatever its size.
  * Under load that is more than the entries themselves cost. Waiting adds little latency, because the next entries would
  * wait for the running fsync anyway.
  *
- * A proposal never waits on an idle leader, and never beyond `groupCommitDelayMs` after the previous append, so appends
- * are still pipelined over a long link or to a slow disk.
+ * Under a light load, a wait would add most of a round trip to a write and save only one append. So a proposal never
+ * waits behind fewer than `groupCommitEntries` entries, and never beyond `groupCommitDelayMs` after the previous append.
+ * Appends are therefore still pipelined over a long link or to a slow disk.
  */
 import type { Timer } from '../../../platform/io/clock.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 
 export const groupCommitDelayMs = 5
+export const groupCommitEntries = 3
 /** With this much data held or in flight, the cost of an append is negligible, and pipelining matters more. */
 export const groupCommitBytes = 256 * 1024
 
@@ -36,7 +38,7 @@ export class GroupCommit {
   /** Called after proposals have been submitted to the core. */
   onSubmitted(): void {
     const { node, nowMs, groupsCommits } = this.#options
-    if (!groupsCommits) return
+    if (!groupsCommits()) return
     const { role, lastIndex } = node.basicStatus()
     if (role !== 'leader' || lastIndex === this.#lastIndex) return
     this.#lastIndex = lastIndex
@@ -51,7 +53,9 @@ export class GroupCommit {
   shouldHold(pendingBytes: number): boolean {
     const { node, nowMs, setTimer } = this.#options
     const { role, commit } = node.basicStatus()
-    const isInFlight = role === 'leader' && commit < this.#lastIndex
+    // Once proposals wait, they wait for the whole append.
+    const entriesMin = this.#timer === undefined ? groupCommitEntries : 1
+    const isInFlight = role === 'leader' && this.#lastIndex - commit >= entriesMin
     const remainingMs = isInFlight && pendingBytes < groupCommitBytes ? this.#deadlineMs - nowMs() : 0
     if (remainingMs <= 0) {
       this.cancel()

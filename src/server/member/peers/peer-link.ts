@@ -8,6 +8,8 @@ export interface PeerLink {
   readonly connectivity: PeerConnectivity
   /** Best effort. Raft resends lost messages. */
   send(messages: readonly Message[]): void
+  /** Sent messages leave at the end of the current task, or at this call. */
+  flush(): void
   /** Sends to another member's `RegionsPort`, best effort. */
   sendRegionPacket(to: bigint, bytes: Buffer, urgent: boolean): void
   /** Updates the member list, which includes this member. */

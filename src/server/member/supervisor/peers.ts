@@ -219,6 +219,10 @@ export class Peers implements PeerLink {
     }
   }
 
+  flush(): void {
+    this.transport.flush()
+  }
+
   sendRegionPacket(to: bigint, bytes: Buffer, urgent: boolean): void {
     this.transport.send(to, { type: 'parcel', bytes }, urgent)
   }
