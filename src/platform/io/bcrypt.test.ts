@@ -42,3 +42,14 @@ test('both accept the version prefixes of other tools', async () => {
       assert.equal(await bcrypt.run({ kind: 'matches', password: 'pässwörd', hash: hash.replace('2b', version) }), true)
   }
 })
+
+test('close interrupts jobs with a high cost, which the thread pool would finish before the process can exit', async () => {
+  const bcrypt = loadBcrypt(assert.ifError, () => ({ hash: async () => 'native', verify: async () => true }))
+  assert.equal(await bcrypt.run({ kind: 'hash', password: 'a', cost: 10 }), 'native')
+  assert.equal(await bcrypt.run({ kind: 'matches', password: 'a', hash: `$2a$10$${'.'.repeat(53)}` }), true)
+  const jobs = [
+    bcrypt.run({ kind: 'hash', password: 'a', cost: 30 }),
+    bcrypt.run({ kind: 'matches', password: 'a', hash: `$2a$30$${'.'.repeat(53)}` }),
+  ]
+  await Promise.all([...jobs.map((job) => assert.rejects(job, { reason: 'Stopped' })), bcrypt.close()])
+})

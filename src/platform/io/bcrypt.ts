@@ -1,6 +1,6 @@
 /**
- * Runs bcrypt off the event loop: natively in Node's thread pool, or in JavaScript on worker threads if the native package
- * has no binary here, as after `npm install --omit=optional`. Both accept the same hashes and passwords.
+ * Runs bcrypt off the event loop: natively in Node's thread pool, or in JavaScript on worker threads. The workers take jobs
+ * with a high cost, and all jobs if the native package has no binary here, as after `npm install --omit=optional`.
  */
 import { createRequire } from 'node:module'
 import { Worker } from 'node:worker_threads'
@@ -22,18 +22,33 @@ type NativeBcrypt = Pick<typeof import('@node-rs/bcrypt'), 'hash' | 'verify'>
 
 const requireNative = (): NativeBcrypt => createRequire(import.meta.url)('@node-rs/bcrypt')
 
+/**
+ * About a second of work. Nothing can interrupt a job in the thread pool, and `process.exit` waits for it, so one login at
+ * cost 20 would delay a shutdown by a minute.
+ */
+const nativeCostMax = 14
+
 /** @param onFallback receives the reason if the native package cannot be loaded */
 export function loadBcrypt(onFallback: (error: unknown) => void, load = requireNative): Bcrypt {
+  const workers = new BcryptWorkers()
   try {
     const { hash, verify } = load()
     return {
-      run: (job) => (job.kind === 'hash' ? hash(job.password, job.cost) : verify(job.password, job.hash)),
-      close: async () => undefined,
+      run: (job) => {
+        if (readCost(job) > nativeCostMax) return workers.run(job)
+        return job.kind === 'hash' ? hash(job.password, job.cost) : verify(job.password, job.hash)
+      },
+      close: () => workers.close(),
     }
   } catch (error) {
     onFallback(error)
-    return new BcryptWorkers()
+    return workers
   }
+}
+
+/** A hash has the form `$2b$COST$...`. Returns NaN if it has no cost. */
+function readCost(job: BcryptJob): number {
+  return job.kind === 'hash' ? job.cost : Number(job.hash.split('$')[2])
 }
 
 class BcryptWorkers implements Bcrypt {
