@@ -16,9 +16,9 @@ import type { DataDirectory } from './start/data-directory.ts'
 
 /**
  * How long a small batch of applied rows waits for more before it is written to the engine. Until then the rows are
- * read from memory.
+ * read from memory, and a restart finds them in the Raft log. Each write has a fixed cost that matters under a light load.
  */
-const engineWritePauseMs = 100
+const engineWritePauseMs = 500
 
 /** A member's storage and Raft settings. */
 export interface StorageConfig {
