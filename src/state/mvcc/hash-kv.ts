@@ -14,7 +14,7 @@ import { keyRange } from '../../base/bytes.ts'
 import { combineCrc32c, crc32c } from '../../base/crc32c.ts'
 import { RequestError } from '../../base/errors.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
-import type { Engine, ScanOptions } from '../../storage/engine/engine.ts'
+import type { Engine, KeyRange } from '../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange } from '../../storage/engine/keyspace.ts'
 import { numbersPerRecord } from './key-history.ts'
 import { KeyIndex, newestRecord, notFound } from './key-index.ts'
@@ -41,6 +41,8 @@ export type HashOffload = (plan: () => Promise<HashPlan | undefined>) => Promise
 const bucketName = Buffer.from('key')
 const firstKey = keyRange('\0', '\0').from
 const keysPerYield = 4096
+/** About a millisecond of hashing. Each chunk also costs a trip to the thread pool. */
+const chunkBytes = 256 << 10
 
 /** The input to the hash: rows and their index. */
 export interface HashSource extends Pick<StoreState, 'index' | 'yieldToLoop'> {
@@ -142,8 +144,6 @@ export async function planHash(
 
 /** A single scan leaves its thread waiting for RocksDB half of the time. */
 const concurrentScans = 2
-/** No request waits for this thread, so it takes fewer and larger chunks than the main thread. */
-const plannedChunkBytes = 256 << 10
 /** Rows are not spread evenly over revisions, so the scans share many small parts. */
 const plannedParts = 32
 
@@ -161,7 +161,7 @@ export async function hashPlannedRows(engine: HashSource['engine'], plan: HashPl
   const scan = async (): Promise<void> => {
     let next = 0
     for (const [i, range] of ranges) {
-      parts[i] = await hashPart(source, { ...range, chunkBytes: plannedChunkBytes }, compactRevision, (main, sub) => {
+      parts[i] = await hashPart(source, range, compactRevision, (main, sub) => {
         while (next < order.length && compare(order[next] as number, main, sub) < 0) next++
         return next < order.length && compare(order[next] as number, main, sub) === 0
       })
@@ -184,13 +184,13 @@ function joinParts(parts: readonly PartHash[]): number {
 /** @param isSkipped called in order for the rows at or below the compact revision */
 async function hashPart(
   { engine, yieldToLoop }: Omit<HashSource, 'index'>,
-  range: ScanOptions,
+  range: KeyRange,
   compactRevision: number,
   isSkipped: (main: number, sub: number, value: Buffer) => boolean,
 ): Promise<PartHash> {
   let crc = 0
   let bytes = 0
-  for await (const rows of engine.scan(range)) {
+  for await (const rows of engine.scan({ ...range, chunkBytes })) {
     for (const { key, value } of rows) {
       const { main, sub, tombstone } = parseRevisionKey(key)
       if (main <= compactRevision && ((tombstone && main === compactRevision) || isSkipped(main, sub, value))) continue
