@@ -40,7 +40,7 @@ Default workloads. Each is compared with etcd if etcd 3.7 is on the PATH or in t
 
 Workloads that run only on request (--only growth, --only leases and so on):
 
-  overheads         start, login, get, memory, snapshot, connections, events, catch-up: a member's costs apart from requests;
+  overheads         start, login, get, scrape, memory, snapshot, connections, events, catch-up: a member's costs apart from requests;
                     overheads:start,memory runs only those
   growth            CPU time of single operations with many keys, revisions, watchers, leases, clients or users,
                     and with ten times as many; without etcd

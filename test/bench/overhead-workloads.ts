@@ -1,5 +1,7 @@
 /** The workloads of `overheads`. Both servers get the same flags and requests. CPU time covers all threads. */
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { get as httpGet } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { createSecureContext, type SecureContext } from 'node:tls'
@@ -12,6 +14,7 @@ import { pollUntil } from '../support/eventually.ts'
 import { freePorts } from '../support/free-port.ts'
 import type { LoggedProcess } from '../support/logged-process.ts'
 import { commandOutput } from '../support/run-command.ts'
+import { median } from './figures.ts'
 import { GrpcSocket } from './grpc-socket.ts'
 import { writeBody } from './h2load.ts'
 import { type Cluster, cpuSeconds, residentBytes, startSubject } from './subjects.ts'
@@ -40,6 +43,7 @@ export const overheadWorkloads: Readonly<Record<string, Workload>> = {
   start: starts,
   login,
   get,
+  scrape,
   memory,
   snapshot,
   connections,
@@ -117,6 +121,39 @@ async function get(
         .reduce((ms, part) => ms + 1000 * Number(part), 0),
     }
   }
+}
+
+/** One client reads without a pause, so its slowest read during a scrape is the longest that the scrape delays a request. */
+async function scrape(start: Start): Promise<Round> {
+  const { endpoint } = await start('m', [])
+  const download = async (): Promise<void> => {
+    const [response] = await once(httpGet(`http://${endpoint}/metrics`), 'response')
+    if (response.statusCode !== 200) throw new Error(`/metrics responded with status ${response.statusCode}`)
+    await once(response.resume(), 'end')
+  }
+  const round = async (): Promise<Figures> => {
+    using socket = await GrpcSocket.open(endpoint)
+    const read = () => new Promise((resolve) => socket.unary(methods.range.path, smallRead, resolve))
+    const durations: number[] = []
+    const during: number[] = []
+    const without: number[] = []
+    for (let i = 0; i < 20; i++) {
+      const fromMs = performance.now()
+      during.push(await slowestMs(read, download()))
+      const durationMs = performance.now() - fromMs
+      durations.push(durationMs)
+      without.push(await slowestMs(read, pause(durationMs)))
+    }
+    return {
+      'a scrape next to reads, ms': median(durations),
+      'slowest read during a scrape: median of 20, ms': median(during),
+      'slowest read during a scrape: maximum of 20, ms': Math.max(...during),
+      'slowest read without a scrape: median of 20, ms': median(without),
+      'slowest read without a scrape: maximum of 20, ms': Math.max(...without),
+    }
+  }
+  await round()
+  return round
 }
 
 async function memory(start: Start): Promise<Round> {
@@ -197,19 +234,26 @@ async function connectAtOnce(endpoint: string, count: number, bodyFile: string):
 async function longestPutMs(endpoint: string, during: () => Promise<void>): Promise<number> {
   using client = new TestClient(endpoint)
   await client.put('probe', 'v')
-  let longestMs = 0
-  let over = false
-  const probe = async (): Promise<boolean> => {
-    const fromMs = performance.now()
-    await client.put('probe', 'v')
-    longestMs = Math.max(longestMs, performance.now() - fromMs)
-    return over
+  return await slowestMs(() => client.put('probe', 'v'), during(), 5)
+}
+
+/** Repeats `request`, with a gap between two, until `work` has finished. Returns the duration of the slowest. */
+async function slowestMs(request: () => Promise<unknown>, work: Promise<void>, gapMs = 0): Promise<number> {
+  let slowest = 0
+  let isOver = false
+  const probe = async (): Promise<void> => {
+    while (!isOver) {
+      const fromMs = performance.now()
+      await request()
+      slowest = Math.max(slowest, performance.now() - fromMs)
+      if (gapMs > 0) await pause(gapMs)
+    }
   }
   const end = (): void => {
-    over = true
+    isOver = true
   }
-  await Promise.all([until(probe), during().finally(end)])
-  return longestMs
+  await withDeadline('the measured work finishes', Promise.all([probe(), work.finally(end)]))
+  return slowest
 }
 
 /** 10,000 watchers on 100 connections. The time includes that of the writes. */
