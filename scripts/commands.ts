@@ -103,6 +103,7 @@ const groups: Readonly<Record<string, Group>> = {
     byDefault: 'server',
     commands: {
       server: ['test/bench/main.ts', 'throughput and latency, compared with etcd'],
+      release: ['test/bench/release/main.ts', 'the tables of the benchmark page, in about an hour (needs Go)'],
       'go-client': [
         'test/bench/go-client/main.ts',
         'Kubernetes loads through the Go client, compared with etcd (needs Go)',
@@ -115,6 +116,7 @@ const groups: Readonly<Record<string, Group>> = {
         'test/bench/sick-member/main.ts',
         'what clients see of one sick member, compared with etcd (needs Go)',
       ],
+      chart: ['test/bench/sick-member/chart-main.ts', "draws the README's chart from the results of sick-member"],
       client: ['test/bench/client.ts', 'the TypeScript client, compared with etcd3'],
       pipeline: ['test/bench/pipeline.ts', 'the write path in one process, without gRPC'],
       'test-server': ['test/bench/test-server.ts', 'the time to start, reset and stop a TestServer'],

@@ -1,0 +1,59 @@
+/** The measurements of docs/reference/benchmarks.md. Each command is an npm script with its arguments. */
+
+/** In a command, stands for the directory of the results. */
+export const resultsVariable = 'RESULTS'
+
+type Sections = Readonly<Record<string, readonly string[]>>
+
+const goClient = (flags: string): string[] => [`bench -- go-client --only ${flags}`]
+
+export const sectionGroups: Readonly<Record<string, Sections>> = {
+  main: {
+    zones: goClient('steady --pairs 3'),
+    'small-cluster': goClient('everyday --pairs 3'),
+    kubernetes: goClient('leases-3,api-server --pairs 3'),
+    'object-sizes': goClient('objects --object-bytes 2000,7000,20000 --scale 0.25 --pairs 3'),
+    neighbor: goClient('neighbor-3 --pairs 3'),
+    'whole-store': goClient('1gb --scale 0.35 --pairs 3'),
+    overheads: ['bench -- --only overheads:start,login,get,scrape,connections,events --rounds 3'],
+    failover: ['bench -- --nodes 3 --only failover --starts 10'],
+    'hung-disk': [
+      `bench -- sick-member --only hung-disk --save ${resultsVariable}/hung-disk.jsonl`,
+      `bench -- chart ${resultsVariable}/hung-disk.jsonl ${resultsVariable}/hung-disk.svg`,
+    ],
+  },
+  features: {
+    'fast-path': ['bench -- --nodes 3 --only fast-path --seconds 2'],
+    regions: ['bench -- --only regions --seconds 6'],
+    migration: ['bench -- replica'],
+    costs: goClient('cost --pairs 3'),
+    tracing: goClient('tracing-1,tracing-3 --pairs 3'),
+    archive: ['bench -- archive 30'],
+    encryption: ['bench -- snapshot'],
+    client: ['bench -- client --in-flight 1,100'],
+  },
+  long: {
+    'memory-limits': goClient('everyday-384,everyday-128,memory-512 --overloads all'),
+    damage: ['chaos -- damage --seed 1 --trials 300', 'chaos -- damage --seed 1 --trials 50 --etcd'],
+    repair: goClient('repair'),
+    'largest-store': goClient('20gb-3'),
+    'most-keys': goClient('keys --pairs 1'),
+  },
+}
+
+/**
+ * Returns the commands of each named section, or of each section of a named group, in the order of the names.
+ * @throws Error for an unknown name
+ */
+export function selectSections(names: readonly string[]): Map<string, readonly string[]> {
+  const all = Object.entries(sectionGroups).flatMap(([group, sections]) =>
+    Object.entries(sections).map(([section, commands]) => ({ group, section, commands })),
+  )
+  return new Map(
+    names.flatMap((name) => {
+      const found = all.filter(({ group, section }) => name === group || name === section)
+      if (found.length === 0) throw new Error(`--only takes the names below, got "${name}"`)
+      return found.map(({ section, commands }) => [section, commands] as const)
+    }),
+  )
+}
