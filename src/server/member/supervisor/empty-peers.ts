@@ -11,8 +11,11 @@ import { hexId } from '../../../base/bytes.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { isEmpty } from '../history/evidence.ts'
+import { historyCalls } from '../history/messages.ts'
 import type { Member } from '../member.ts'
+import type { PeerLink } from '../peers/peer-link.ts'
 import type { PeerStreamMessage } from '../peers/peer-stream-codec.ts'
+import { queryTimeoutMs } from '../peers/queries.ts'
 
 const firstRetryMs = 50
 const maxRetryMs = 1_000
@@ -35,6 +38,7 @@ interface Doubt {
 
 export interface EmptyPeersOptions {
   readonly member: () => Member | undefined
+  readonly peers: Pick<PeerLink, 'call'>
   readonly clock: Clock
   readonly logger: Logger
   readonly onFatal: (error: unknown) => void
@@ -60,6 +64,11 @@ export class EmptyPeers {
     else if (!this.#doubts.has(from)) this.#watch(from).catch(this.#options.onFatal)
   }
 
+  /** True from the peer's declaration that it is empty, until it is cleared. */
+  isInDoubt(id: bigint): boolean {
+    return this.#doubts.has(id)
+  }
+
   /** True if the Raft core may see the message. */
   admits(from: bigint, type: MessageType): boolean {
     const doubt = this.#doubts.size === 0 ? undefined : this.#doubts.get(from)
@@ -83,7 +92,7 @@ export class EmptyPeers {
     for (let retries = 0; isCurrent(); retries++) {
       const member = this.#options.member()
       if (member !== undefined && (isEmpty(member.machine.store) || member.machine.membership.isRemoved(id))) break
-      const opinion = await member?.history.hearEmptyPeer(id)
+      const opinion = await (member?.history.hearEmptyPeer(id) ?? this.#hearWithoutState(id))
       if (opinion === 'cleared') break
       if (opinion !== undefined && doubt.opinion !== 'differs') {
         doubt.opinion = opinion
@@ -93,5 +102,19 @@ export class EmptyPeers {
       await sleep(clock, backOffMs(retries, firstRetryMs, maxRetryMs), signal)
     }
     if (isCurrent()) this.#doubts.delete(id)
+  }
+
+  /** A member whose state does not open has nothing to compare, but needs this peer for its repair once the peer holds keys. */
+  async #hearWithoutState(id: bigint): Promise<'cleared' | undefined> {
+    const { peers, logger } = this.#options
+    const { request, response } = historyCalls.historyEvidence
+    const question = request.encode({ keys: [], withValues: false, revision: 0 })
+    try {
+      const evidence = response.decode(await peers.call(id, 'historyEvidence', question, queryTimeoutMs))
+      return isEmpty(evidence) ? undefined : 'cleared'
+    } catch (error) {
+      logger.debug('cannot ask a peer whether it holds keys', { 'remote-peer-id': hexId(id), error })
+      return undefined
+    }
   }
 }

@@ -111,7 +111,7 @@ export class Peers implements PeerLink {
   constructor(options: PeersOptions) {
     const { identity, version, clock, entropy, logger, tls } = options
     this.#options = options
-    this.#emptyPeers = new EmptyPeers(options)
+    this.#emptyPeers = new EmptyPeers({ ...options, peers: this })
     this.transport = new PeerTransport<PeerStreamMessage>({
       self: { ...identity, version, peerUrls: options.peerUrls },
       codec: peerStreamCodec,
@@ -140,10 +140,7 @@ export class Peers implements PeerLink {
           options.member()?.consensus.reportGone(id)
         },
         onRemoved: options.onRemoved,
-        onSnapshot: async (from, meta, chunks) => {
-          if (!this.#emptyPeers.admits(from, 'MsgSnap')) throw new RequestError('HistoryUnconfirmed')
-          await options.onSnapshot(peerCodec.decode(meta, 0, meta.length), chunks)
-        },
+        onSnapshot: async (_from, meta, chunks) => options.onSnapshot(peerCodec.decode(meta, 0, meta.length), chunks),
         isRemoved: (id) => options.member()?.cluster.shouldRejectAsRemoved(id) ?? false,
         members: () => membersJson(options.member()?.machine.membership.storedMembers() ?? []),
         versions: options.versions,
@@ -188,6 +185,11 @@ export class Peers implements PeerLink {
 
   connectedSinceMs(id: bigint): number | undefined {
     return this.transport.activeSinceMs(id)
+  }
+
+  /** True if the peer may have started without its data. See `EmptyPeers`. */
+  mayLackData(id: bigint): boolean {
+    return this.#emptyPeers.isInDoubt(id)
   }
 
   roundTripMs(id: bigint): number {
