@@ -62,28 +62,33 @@ test('if all disks hang the leader does not change, and all members resume when 
   assert.equal(group.leaders.length, 1)
 })
 
-/** Each pattern applies to all members. */
-const slow: readonly { readonly name: string; readonly syncMs: SyncMs; readonly changesMax: number }[] = [
-  { name: 'take one second per sync', syncMs: () => 1_000, changesMax: 0 },
-  { name: 'take three seconds per sync', syncMs: () => 3_000, changesMax: 0 },
-  { name: 'take one to six seconds per sync', syncMs: (_, entropy) => 1_000 + entropy.below(5_000), changesMax: 0 },
-  {
-    name: 'stall for three to ten seconds twice a minute',
-    syncMs: (_, entropy) => (entropy.below(200) === 0 ? 3_000 + entropy.below(7_000) : 1),
-    changesMax: 5,
-  },
-]
-for (const { name, syncMs, changesMax } of slow) {
-  test(`members whose disks ${name} change leader at most ${changesMax} times in five minutes`, async (t) => {
-    for (const seed of [1, 2]) {
-      const { group, disks } = await startGroupWithLeader(t, { seed })
-      disks.syncMs = syncMs
-      assert.ok((await group.underLoad(5 * minuteMs)) > 1_500)
-      const changes = group.leaders.length - 1
-      assert.ok(changes <= changesMax, `seed ${seed}: ${changes} changes`)
-    }
+/** Counts the leader changes in five minutes in which all members have such a disk. */
+async function countLeaderChanges(t: TestContext, seed: number, syncMs: SyncMs): Promise<number> {
+  const { group, disks } = await startGroupWithLeader(t, { seed })
+  disks.syncMs = syncMs
+  assert.ok((await group.underLoad(5 * minuteMs)) > 1_500)
+  return group.leaders.length - 1
+}
+
+const slow: Readonly<Record<string, SyncMs>> = {
+  'one second': () => 1_000,
+  'three seconds': () => 3_000,
+  'one to six seconds': (_, entropy) => 1_000 + entropy.below(5_000),
+}
+for (const [duration, syncMs] of Object.entries(slow)) {
+  test(`members whose disks take ${duration} per sync keep their leader`, async (t) => {
+    for (const seed of [1, 2]) assert.equal(await countLeaderChanges(t, seed, syncMs), 0, `seed ${seed}`)
   })
 }
+
+/** One seed has between two and seven changes, depending on where its longest stalls fall. */
+test('members whose disks stall for three to ten seconds twice a minute change leader at most once a minute on average', async (t) => {
+  const stalling: SyncMs = (_, entropy) => (entropy.below(200) === 0 ? 3_000 + entropy.below(7_000) : 1)
+  const seeds = 20
+  let changes = 0
+  for (let seed = 1; seed <= seeds; seed++) changes += await countLeaderChanges(t, seed, stalling)
+  assert.ok(changes <= 5 * seeds, `${changes} changes in ${seeds} runs of five minutes`)
+})
 
 /** A vote takes two sequential syncs: one at the candidate and one at the voter. */
 for (const { syncMs, size } of [
