@@ -188,6 +188,7 @@ export const rows = [
   { paths: guides('migration-kubernetes.md'), kubernetes: ['replica/chart-replica'] },
   { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: ['docs/reference/access-control.md'], tests: ['test/e2e/security/security-table'] },
+  { paths: ['docs/reference/benchmarks.md'], tests: ['test/bench/release/'] },
   { paths: ['docs/reference/configuration.md'], tests: ['src/server/config/flags'] },
   { paths: ['docs/reference/keelsonctl-reference.md'], tests: ['src/tools/keelsonctl/program'] },
   { paths: ['docs/reference/metrics.md'], tests: ['src/platform/telemetry/'] },
