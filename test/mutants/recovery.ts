@@ -59,7 +59,7 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 10: a member without its keys is not halted', supervisor, 'store.loadFailure !== undefined', 'false', 'open-state'],
   ['rule 8: a member without its keys shows no rows', 'history/readings', 'await readNewestRows(state.engine, withValues)', '[]', 'open-state'],
   ['rule 7: an empty peer reaches a running member', 'supervisor/empty-peers', 'doubt === undefined', 'true', startCheck],
-  ['rule 7: an empty leader outvotes a member without a state', 'supervisor/supervisor', "comparison !== 'continues'", 'false', startCheck],
+  ['rule 7: a repair asks an empty leader for its state', 'repair/repair', 'this.#options.peers.mayLackData(plan.leader.id)', 'false', startCheck],
   ['a member without a state doubts an empty peer for good', 'supervisor/empty-peers', 'isEmpty(evidence)', 'true', startCheck],
   ['rule 7: a lost row counts as another history', 'history/readings', 'hasLostRows(loadFailure)', 'false', 'open-state'],
   ['rule 10: an unreadable log exits the member', 'supervisor/unreadable-log', '!isLogUnreadable(error)', 'true', readError],

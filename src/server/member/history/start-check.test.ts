@@ -98,31 +98,18 @@ test('a member that has been down since before the first write still completes a
   assert.deepEqual(await keysOf(c.host), await keysOf(a.host))
 })
 
-test('a member without a state is repaired by a leader that has never held a key', async () => {
+test('a member without a state waits while its leader has never held a key, and is repaired afterwards', async () => {
   await using cluster = await startHosts(['a', 'b', 'c'])
   const { a, b, c } = cluster
   await startUnmounted(a, b, c)
-  await a.lead()
-  await until('c has compared itself', () => a.host.member.history.comparison.comparedPeers.has(c.host.memberId))
   await c.stop()
   await writeFile(c.path('state/state.dump'), 'damaged')
-  await c.start()
-  await c.becomes('healthy')
-})
-
-test('a member without a state is neither repaired nor outvoted by peers without their data, until they hold a key', async () => {
-  await using cluster = await startHosts(['a', 'b', 'c'])
-  const { a, b, c } = cluster
-  for (let i = 0; i < 30; i++) await c.put('k')
-  await c.stop()
-  await writeFile(c.path('state/state.dump'), 'damaged')
-  await startUnmounted(a, b)
-  const outvoted = assert.rejects(c.start(), { name: 'HistoryDiverged' })
-  await c.logs("failed to fetch a peer's state")
-  assert.equal(await readFile(c.path('state/state.dump'), 'utf8'), 'damaged')
-  assert.equal(existsSync(c.path('state/DIVERGED')), false)
+  const starting = c.start()
+  await until('c has met the leader', () => /has never held a key|repairing the state/.test(c.log))
+  assert.doesNotMatch(c.log, /repairing the state/)
   await a.put('first')
-  await outvoted
+  await starting
+  assert.deepEqual(await keysOf(c.host), ['first=v@2'])
 })
 
 test('a member that late mounts have outvoted keeps its log, and votes again once one of them has its volume', async () => {

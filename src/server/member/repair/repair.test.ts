@@ -32,6 +32,7 @@ test("a member without a state accepts only the requested snapshot, which reache
     target: new StatelessTarget(log, 1n, () => [2n, 3n], clock),
     history: noRepairs,
     peers: {
+      mayLackData: () => false,
       call: async (to, name, body) => {
         if (name === 'repairSend') requests.push(StateRequest.decode(body))
         return ConditionResponse.encode({ condition: 'healthy', isLeader: to === 3n, lastIndex: 9 })

@@ -36,6 +36,7 @@ const transferStartMs = 15_000
 const maxRetryMs = 5 * 60_000
 /** After this many failures the member asks for help. A running member keeps trying. */
 const failedTransfersMax = 6
+const emptyLeaderReason = 'the leader has never held a key, and may have started without its volume'
 
 /** What differs between the repair of a running member and that of a state that does not open. */
 export interface RepairTarget {
@@ -60,7 +61,7 @@ export interface RepairOptions {
   readonly condition: MemberCondition
   readonly target: RepairTarget
   readonly history: RepairHistory
-  readonly peers: Pick<PeerLink, 'call'>
+  readonly peers: Pick<PeerLink, 'call'> & { mayLackData(id: bigint): boolean }
   readonly clock: Clock
   readonly logger: Logger
   /** Aborted when the state goes out of use. */
@@ -147,6 +148,7 @@ export class Repair {
     if (this.hasHealthierPeer !== hadHealthierPeer) this.#options.onProgress()
     if (plan.kind === 'impossible') this.#onObstacle(plan.obstacle)
     else if (plan.kind === 'wait') this.#onWait(plan.reason)
+    else if (this.#options.peers.mayLackData(plan.leader.id)) this.#onWait(emptyLeaderReason)
     else if (plan.leader.id !== this.#retry.leader || clock.monotonicMs() >= this.#retry.atMs) {
       const { leader } = plan
       await target.whileLogIsKept(() => this.#fetch(leader).catch((error: unknown) => this.#onFailure(leader, error)))

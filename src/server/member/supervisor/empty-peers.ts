@@ -65,7 +65,7 @@ export class EmptyPeers {
   }
 
   /** True from the peer's declaration that it is empty, until it is cleared. */
-  isInDoubt(id: bigint): boolean {
+  mayLackData(id: bigint): boolean {
     return this.#doubts.has(id)
   }
 

@@ -140,7 +140,10 @@ export class Peers implements PeerLink {
           options.member()?.consensus.reportGone(id)
         },
         onRemoved: options.onRemoved,
-        onSnapshot: async (_from, meta, chunks) => options.onSnapshot(peerCodec.decode(meta, 0, meta.length), chunks),
+        onSnapshot: async (from, meta, chunks) => {
+          if (!this.#emptyPeers.admits(from, 'MsgSnap')) throw new RequestError('HistoryUnconfirmed')
+          await options.onSnapshot(peerCodec.decode(meta, 0, meta.length), chunks)
+        },
         isRemoved: (id) => options.member()?.cluster.shouldRejectAsRemoved(id) ?? false,
         members: () => membersJson(options.member()?.machine.membership.storedMembers() ?? []),
         versions: options.versions,
@@ -189,7 +192,7 @@ export class Peers implements PeerLink {
 
   /** True if the peer may have started without its data. See `EmptyPeers`. */
   mayLackData(id: bigint): boolean {
-    return this.#emptyPeers.isInDoubt(id)
+    return this.#emptyPeers.mayLackData(id)
   }
 
   roundTripMs(id: bigint): number {

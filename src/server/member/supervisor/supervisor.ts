@@ -608,7 +608,6 @@ export class Supervisor {
 
   async #onSnapshot(message: TracedMessage, chunks: AsyncIterable<Buffer>): Promise<void> {
     if (this.isBusy || this.#generation === undefined) throw new RequestError('SnapshotBusy')
-    if (!(this.#generation.target instanceof StatelessTarget)) this.#rejectEmptySender(message.from)
     const { files, directory } = this.#options
     const { member, target, repair, closed } = this.#generation
     const receive: Receive = (install) =>
@@ -678,8 +677,6 @@ export class Supervisor {
     const { files, directory, openRegions } = this.#options
     const snapshot = defined(message.snapshot, 'an accepted message has a snapshot')
     const comparison = compareLogs(target.log, snapshot, this.#verdict ? { ...leader, hasCompared: false } : leader)
-    // In a cluster that has never held a key, only the log can show that the leader has its data.
-    if (comparison !== 'continues') this.#rejectEmptySender(leader.id)
     if (comparison === 'differs' || (comparison === 'unknown' && this.#verdict !== undefined)) {
       const reason = `this member's state does not open, and the leader ${hexId(leader.id)} lacks the entry that it committed at index ${target.entryIndex}`
       this.condition.report({ kind: 'outvoted', divergence: { reason, majority: [leader.id] } })
@@ -706,10 +703,6 @@ export class Supervisor {
       return target.promisesToKeep(snapshot)
     }
     await receive(() => this.#switch(install))
-  }
-
-  #rejectEmptySender(id: bigint): void {
-    if (this.port.peers?.mayLackData(id)) throw new RequestError('HistoryUnconfirmed')
   }
 
   async #swapStates(index: number, keepsLog: boolean): Promise<void> {
