@@ -5,7 +5,7 @@ import { patchesOf } from '../mutants.ts'
 import { openRecoverySimulator } from './check-seed.ts'
 import { mutants } from './mutants.ts'
 
-const seeds = Array.from({ length: 120 }, (_, i) => i + 1)
+const seeds = Array.from({ length: 600 }, (_, i) => i + 1)
 const patches = Object.fromEntries(Object.entries(mutants).map(([name, { patch }]) => [name, [patch]]))
 const simulator = await openRecoverySimulator(patchesOf(Object.keys(patches), patches))
 after(() => simulator[Symbol.dispose]())
