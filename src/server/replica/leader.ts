@@ -219,7 +219,11 @@ export class ReplicaLeader implements Disposable {
     const { machine, maintenance } = this.#options.local.member
     if (!machine.quotas.list().some(hasByteLimit)) return []
     // The promotion has succeeded, so it must not report an error.
-    if (await maintenance.raiseProtocolLevel(ProtocolLevel.QuotaAllowance).catch(() => false)) return []
+    const isRaised = await maintenance.raiseProtocolLevel(ProtocolLevel.QuotaAllowance).catch((error: unknown) => {
+      this.#options.logger.warn("cannot enable the quotas' allowance yet", { error })
+      return false
+    })
+    if (isRaised) return []
     return [
       "the quotas' allowance for small updates, which Kubernetes needs to delete pods at a byte limit, starts once all members are up and run 0.4 or later",
     ]
