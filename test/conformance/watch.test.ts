@@ -357,9 +357,11 @@ section('1.3 Watch: fragments', { args: ['--max-request-bytes=100000'] }, (behav
 
   behaviour('a large response is fragmented on request', async ({ client, prefix }) => {
     const at = prefix()
-    const startRevision = await manyBytes(client, at)
     using watch = new WatchStream(client)
-    await watch.create({ key: at, rangeEnd: prefixRangeEnd(at), startRevision, prevKv: true, fragment: true })
+    // The watch comes first, because etcd does not fragment events that are ready before it has sent `created`.
+    const filters = [FilterType.NOPUT]
+    await watch.create({ key: at, rangeEnd: prefixRangeEnd(at), filters, prevKv: true, fragment: true })
+    await manyBytes(client, at)
     const pieces = [await watch.next()]
     while (pieces.at(-1)?.fragment === true) pieces.push(await watch.next())
     assert.ok(pieces.length >= 2, 'more than one piece')
