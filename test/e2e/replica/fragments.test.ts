@@ -5,6 +5,7 @@ import { Client, op } from '../../../src/client/index.ts'
 import { RevisionStream } from '../../../src/operations/follower/revision-stream.ts'
 import { startEtcdCluster } from '../../support/etcd-cluster.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
+import { eventually } from '../../support/eventually.ts'
 import { openRemote } from '../../support/remote-cluster.ts'
 
 test('a backlog above the message limit arrives in complete revisions', { skip: etcdMissing() }, async () => {
@@ -15,8 +16,12 @@ test('a backlog above the message limit arrives in complete revisions', { skip: 
   for (let i = 0; i < 10; i++) await client.kv.txn({ success })
   using remote = openRemote(etcd.urls)
   using source = await remote.openDedicated(3 << 20)
-  using stream = new RevisionStream(source, { after: 1 })
-  const batches = [await stream.read()]
+  // etcd does not fragment events that are ready before it has sent `created`. A follower then starts again, too.
+  const { opened, batches } = await eventually('the first revisions arrive', async () => {
+    const opened = new RevisionStream(source, { after: 1 })
+    return { opened, batches: [await opened.read()] }
+  })
+  using stream = opened
   assert.ok(stream.isFragmented)
   while (batches.flat().length < 10) batches.push(await stream.read())
   assert.deepEqual(
