@@ -79,7 +79,7 @@ test('a new class and access mode replace each volume, keeping the data and repl
   assert.equal((await client.call(methods.range, { key: 'kept' })).kvs[0]?.value.toString(), 'yes')
 })
 
-test('Helm still owns the recreated StatefulSet, and uninstall removes it completely', {
+test('Helm still owns the recreated StatefulSet, and uninstall leaves only the certificates', {
   skip,
 }, async () => {
   const { plane } = release
@@ -94,7 +94,10 @@ test('Helm still owns the recreated StatefulSet, and uninstall removes it comple
   await release.upgrade('controller.replaceVolumes=false')
   assert.equal(await release.replicas(), 3)
   await release.purge()
-  const left = () =>
-    plane.kubectl('get', 'configmaps,secrets', '--selector=app.kubernetes.io/managed-by=keelson-controller')
-  await eventually('all objects are garbage collected', async () => (await left()) === '' || undefined)
+  await eventually('the other objects are garbage collected', async () => {
+    const selector = '--selector=app.kubernetes.io/managed-by=keelson-controller'
+    const left = await plane.kubectl('get', 'configmaps,secrets', selector, '--output=name')
+    assert.deepEqual(left.trim().split('\n'), ['secret/keelson-peer-ca', 'secret/keelson-peer-tls'])
+    return true
+  })
 })
