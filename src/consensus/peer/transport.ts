@@ -78,7 +78,8 @@ export class PeerTransport<M> {
   readonly #requests: PeerRequests
   readonly #snapshotSends = new Map<bigint, AbortController>()
   readonly #probeTimer: Timer
-  readonly #instance: string
+  /** The random ID of this process. */
+  readonly instance: string
   readonly #duplicates = new DuplicateMembers()
   /** Duplicate instances that have been logged, by member. */
   readonly #loggedDuplicates = new Map<bigint, string>()
@@ -89,7 +90,7 @@ export class PeerTransport<M> {
   constructor(options: PeerTransportOptions<M>) {
     const { self, clock, entropy, tls, secret, log, handlers, codec } = options
     this.#options = options
-    this.#instance = hexId(entropy.u64())
+    this.instance = hexId(entropy.u64())
     const limits = { ...peerLimitsDefault, ...options.limits }
     this.#limits = limits
     const statsTable = this.#statsTable
@@ -109,7 +110,7 @@ export class PeerTransport<M> {
     this.#incoming = new IncomingStreams({
       ...shared,
       codec,
-      instance: this.#instance,
+      instance: this.instance,
       isDuplicate: (handshake, remoteAddress) => this.#isDuplicate(handshake, remoteAddress),
       sources: () =>
         [...this.#peers].flatMap(([id, { source }]) => (source === undefined ? [] : [[id, source] as const])),
@@ -163,7 +164,7 @@ export class PeerTransport<M> {
   }
 
   #isThisProcess(expected: ExpectedProcess): boolean {
-    if ('instance' in expected) return expected.instance === this.#instance
+    if ('instance' in expected) return expected.instance === this.instance
     return this.#duplicates.hasReached(expected.peerOf)
   }
 
@@ -389,7 +390,7 @@ export class PeerTransport<M> {
     const handshake = encodeHandshake(self, to, self.peerUrls(), {
       isEmpty: this.#options.handlers.isEmpty?.(),
       movedUrls: this.#movedUrls,
-      instance: this.#instance,
+      instance: this.instance,
       expected: learned?.expected,
     })
     const path = `${streamPath}?kind=${kind}&${handshake}`

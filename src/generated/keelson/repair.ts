@@ -1,7 +1,7 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** The peer calls of a repair. See docs/internals/repair.md. */
 import type { Codec, JsonObject, ListsToJson } from '../runtime/codec.ts'
-import { fromBool, fromObject, fromText, fromUint32, fromUint64Number, pick } from '../runtime/json.ts'
+import { fromBool, fromList, fromObject, fromText, fromUint32, fromUint64Number, pick } from '../runtime/json.ts'
 import { type FieldNames, Reader } from '../runtime/reader.ts'
 import {
   allocate,
@@ -124,10 +124,12 @@ export interface ConditionResponse {
   /** The term and the CRC-32C of the requested entry. Each is 0 if the member does not know it. */
   readonly entryTerm: number
   readonly entryChecksum: number
-  /** The caller has compared its history with the state that this member runs on now. */
+  /** The caller has compared its history with the state that this member runs on now. Only release 0.5 reads it. */
   readonly hasCompared: boolean
   /** The member asks its clients to use other members. */
   readonly isSick: boolean
+  /** The instance IDs of the caller's latest processes that made such a comparison. */
+  readonly comparedInstances: readonly string[]
 }
 
 /** To be encoded: what is missing has its default. */
@@ -139,6 +141,7 @@ export interface ConditionResponseInit {
   readonly entryChecksum?: number | undefined
   readonly hasCompared?: boolean | undefined
   readonly isSick?: boolean | undefined
+  readonly comparedInstances?: readonly string[] | undefined
 }
 
 export const ConditionResponse: Codec<ConditionResponse, ConditionResponseInit> = {
@@ -194,6 +197,11 @@ export function sizeConditionResponse(m: ConditionResponseInit): number {
   if (m.isSick !== undefined && m.isSick) {
     bytes += 1 + 1
   }
+  if (m.comparedInstances !== undefined) {
+    for (const item of m.comparedInstances) {
+      bytes += 1 + sizeUtf8(item)
+    }
+  }
   return bytes
 }
 
@@ -227,6 +235,12 @@ export function writeConditionResponse(m: ConditionResponseInit, buffer: Buffer,
     buffer[at++] = 56
     at = writeBool(buffer, at, m.isSick)
   }
+  if (m.comparedInstances !== undefined) {
+    for (const item of m.comparedInstances) {
+      buffer[at++] = 66
+      at = writeUtf8(buffer, at, item)
+    }
+  }
   return at
 }
 
@@ -238,6 +252,7 @@ const fieldsOfConditionResponse: FieldNames = {
   5: 'entry_checksum',
   6: 'has_compared',
   7: 'is_sick',
+  8: 'compared_instances',
 }
 
 export function readConditionResponse(r: Reader): ConditionResponse {
@@ -248,6 +263,7 @@ export function readConditionResponse(r: Reader): ConditionResponse {
   let entryChecksum: number = 0
   let hasCompared: boolean = false
   let isSick: boolean = false
+  const comparedInstances: string[] = []
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -273,11 +289,14 @@ export function readConditionResponse(r: Reader): ConditionResponse {
       case 56:
         isSick = r.bool()
         break
+      case 66:
+        comparedInstances.push(r.utf8())
+        break
       default:
         r.skip(tag, 'keelson.repair.ConditionResponse', fieldsOfConditionResponse)
     }
   }
-  return { condition, isLeader, lastIndex, entryTerm, entryChecksum, hasCompared, isSick }
+  return { condition, isLeader, lastIndex, entryTerm, entryChecksum, hasCompared, isSick, comparedInstances }
 }
 
 export function createConditionResponse(init?: ConditionResponseInit): ConditionResponse {
@@ -289,6 +308,7 @@ export function createConditionResponse(init?: ConditionResponseInit): Condition
     entryChecksum: init?.entryChecksum ?? 0,
     hasCompared: init?.hasCompared ?? false,
     isSick: init?.isSick ?? false,
+    comparedInstances: [...(init?.comparedInstances ?? [])],
   }
 }
 
@@ -301,6 +321,8 @@ export function toJsonConditionResponse(m: ConditionResponseInit, _lists?: Lists
   if (m.entryChecksum !== undefined && m.entryChecksum !== 0) json['entry_checksum'] = m.entryChecksum
   if (m.hasCompared !== undefined && m.hasCompared) json['has_compared'] = m.hasCompared
   if (m.isSick !== undefined && m.isSick) json['is_sick'] = m.isSick
+  if (m.comparedInstances !== undefined && m.comparedInstances.length > 0)
+    json['compared_instances'] = m.comparedInstances.map((item) => item)
   return json
 }
 
@@ -318,6 +340,11 @@ export function fromJsonConditionResponse(json: unknown, depth = 0): ConditionRe
     ),
     hasCompared: fromBool(pick(from, 'has_compared', 'hasCompared'), 'keelson.repair.ConditionResponse.has_compared'),
     isSick: fromBool(pick(from, 'is_sick', 'isSick'), 'keelson.repair.ConditionResponse.is_sick'),
+    comparedInstances: fromList(
+      pick(from, 'compared_instances', 'comparedInstances'),
+      'keelson.repair.ConditionResponse.compared_instances',
+      fromText,
+    ),
   }
 }
 

@@ -32,6 +32,7 @@ export const memberNames = {
   stateCopyPrefix: 'state.copy.',
   knownBackupPrefix: 'known.',
   repairHistory: 'repairs.json',
+  comparisonRecord: 'compared.json',
   downloads: 'downloads',
   diskProbe: 'disk-probe.tmp',
   /** One of these exists while `--force-new-cluster` changes the data. */

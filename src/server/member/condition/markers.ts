@@ -55,6 +55,7 @@ export class Markers {
   /** A state with this marker is never deleted. Whatever replaces the state renames it. */
   readonly #divergence: string
   readonly #legacyDivergence: string
+  readonly #comparison: string
 
   /** @param member the directory that contains `state` */
   constructor(files: Files, member: string) {
@@ -63,6 +64,7 @@ export class Markers {
     this.#damage = damageMarkerPath(member)
     this.#divergence = divergenceMarkerPath(this.#state)
     this.#legacyDivergence = join(member, memberNames.legacyDivergenceMarker)
+    this.#comparison = join(member, memberNames.comparisonRecord)
   }
 
   async readDamage(): Promise<Damage | undefined> {
@@ -131,6 +133,17 @@ export class Markers {
   async releaseState(): Promise<void> {
     if ((await readFields(this.#files, this.#divergence))?.['undecided'] === true)
       await this.#files.remove(this.#divergence)
+  }
+
+  /** Ties a process's comparison to this data directory, because the member's next process may start on another volume. */
+  recordComparison(instance: string): Promise<void> {
+    return this.#write(this.#comparison, { instance })
+  }
+
+  /** True if one of these processes made the last comparison in this data directory. */
+  async wasComparedIn(instances: readonly string[]): Promise<boolean> {
+    const fields = await readFields(this.#files, this.#comparison)
+    return instances.some((instance) => instance === fields?.['instance'])
   }
 
   /** The operator has declared this state to be the one that counts. */

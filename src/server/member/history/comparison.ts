@@ -17,6 +17,9 @@ import { type HistoryCall, historyCalls, isUnknownCall, type RequestOf, type Res
 import { Readings } from './readings.ts'
 import { isMajorityOf, Vote } from './vote.ts'
 
+/** More than one, because a process can end before it has recorded its comparison. */
+const instancesPerPeerMax = 8
+
 export interface ComparisonOptions
   extends Pick<MemberParts, 'config' | 'regions' | 'memberId' | 'machine' | 'peers' | 'logger' | 'clock'> {
   readonly linearize: () => Promise<void>
@@ -44,8 +47,11 @@ interface Testimony {
 
 export class Comparison {
   readonly readings: Readings
-  /** The peers that have agreed with this state, or have read its sample. One that found a difference has marked its own state. */
-  readonly comparedPeers = new Set<bigint>()
+  /**
+   * The peers that have agreed with this state, or have read its sample, with the instance IDs of their latest such processes.
+   * One that found a difference has marked its own state.
+   */
+  readonly comparedPeers = new Map<bigint, readonly string[]>()
   readonly #options: ComparisonOptions
 
   constructor(options: ComparisonOptions) {
@@ -207,15 +213,28 @@ export class Comparison {
     this.#options.logger.debug("cannot compare a member's data", { 'member-id': hexId(id), error })
   }
 
+  async serveSample(from: bigint, request: RequestOf<'historySample'>): Promise<ResponseOf<'historySample'>> {
+    const { machine, peers } = this.#options
+    const reading = await this.readings.readSample(request)
+    if (machine.membership.member(from) !== undefined) this.#onCompared(from, request.instance)
+    return { ...reading, instance: peers.instance }
+  }
+
+  #onCompared(id: bigint, instance: string | undefined): void {
+    const instances = new Set(this.comparedPeers.get(id))
+    if (instance !== undefined) instances.add(instance)
+    this.comparedPeers.set(id, [...instances].slice(-instancesPerPeerMax))
+  }
+
   async #compareWith(id: bigint, sample: KeySample): Promise<Opinion> {
-    const { machine, linearize } = this.#options
+    const { machine, linearize, peers } = this.#options
     const before = readCounters(machine)
-    const peer = await this.#call(id, 'historySample', sample)
+    const peer = await this.#call(id, 'historySample', { ...sample, instance: peers.instance })
     await linearize()
     let difference = findContradiction(before, peer, readCounters(machine))
     if (!difference && peer.hash !== (await hashSample(machine.store.state, sample, peer.revision)))
       difference = `has other keys or values at revision ${peer.revision}`
-    if (difference === undefined) this.comparedPeers.add(id)
+    if (difference === undefined) this.#onCompared(id, peer.instance)
     return difference === undefined ? 'agrees' : `member ${hexId(id)} ${difference}`
   }
 

@@ -27,12 +27,11 @@ export function historyHandlers(member: () => Responder): Record<HistoryCall, Pe
       const { membership } = machine
       if (name === 'historyEvidence' ? membership.isRemoved(from) : membership.member(from) === undefined)
         throw new RequestError('MemberNotFound')
-      if (name === 'historySample') history.comparison.comparedPeers.add(from)
       return historyCalls[name].response.encode(response)
     },
   })
   return {
-    historySample: serve('historySample', ({ comparison }, sample) => comparison.readings.readSample(sample)),
+    historySample: serve('historySample', ({ comparison }, sample, from) => comparison.serveSample(from, sample)),
     historyTally: serve('historyTally', (history, sample) => history.serveTally(sample)),
     historyHash: serve('historyHash', ({ comparison }, page) => comparison.readings.hashPage(page)),
     historyDoubt: serve('historyDoubt', async (history, _request, from) => {

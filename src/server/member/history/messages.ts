@@ -17,12 +17,17 @@ import {
   string,
 } from './json-codec.ts'
 
-export interface SampleReading extends Counters {
+interface Sender {
+  /** See `PeerLink.instance`. Releases before 0.6 send none. */
+  readonly instance?: string | undefined
+}
+
+export interface SampleReading extends Counters, Sender {
   readonly hash: string
 }
 
 interface Messages {
-  historySample: { request: KeySample; response: SampleReading }
+  historySample: { request: KeySample & Sender; response: SampleReading }
   /** The response lists the members that agree with the responder. */
   historyTally: { request: KeySample; response: readonly bigint[] }
   historyHash: { request: PageRequest; response: PageHash }
@@ -40,6 +45,8 @@ const empty = jsonCodec('Empty', object<object>({}))
 const unsigned = integerFrom(0)
 const sampleFields = { keys: array(string), withValues: boolean }
 const keySample = jsonCodec('KeySample', object<KeySample>(sampleFields))
+const senderFields = { instance: optional(string) }
+const sampleRequest = jsonCodec('KeySample', object<KeySample & Sender>({ ...sampleFields, ...senderFields }))
 const rowRef = object<RowRef>({ main: unsigned, sub: unsigned })
 const sampleReading = object<SampleReading>({
   revision: unsigned,
@@ -48,6 +55,7 @@ const sampleReading = object<SampleReading>({
   leases: unsigned,
   leaseGrants: unsigned,
   hash: string,
+  ...senderFields,
 })
 const pageRequest = object<PageRequest>({ from: rowRef, revision: unsigned, compactRevision: integerFrom(-1) })
 const sampledRow = object<SampledRow>({
@@ -70,7 +78,7 @@ export const historyCalls: {
     readonly response: Codec<ResponseOf<Call>>
   }
 } = {
-  historySample: { request: keySample, response: jsonCodec('SampleReading', sampleReading) },
+  historySample: { request: sampleRequest, response: jsonCodec('SampleReading', sampleReading) },
   historyTally: { request: keySample, response: jsonCodec('Tally', array(decimalId)) },
   historyHash: {
     request: jsonCodec('PageRequest', pageRequest),

@@ -107,6 +107,7 @@ test('a member without a state waits while its leader has never held a key, and 
   const starting = c.start()
   await until('c has met the leader', () => /has never held a key|repairing the state/.test(c.log))
   assert.doesNotMatch(c.log, /repairing the state/)
+  assert.match(c.log, /mount the other members' volumes/)
   await a.put('first')
   await starting
   assert.deepEqual(await keysOf(c.host), ['first=v@2'])

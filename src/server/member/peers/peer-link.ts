@@ -6,6 +6,8 @@ import type { Member } from '../../../state/cluster/membership.ts'
 
 export interface PeerLink {
   readonly connectivity: PeerConnectivity
+  /** The random ID of this process, if it has a transport. */
+  readonly instance?: string
   /** Best effort. Raft resends lost messages. */
   send(messages: readonly Message[]): void
   /** Sent messages leave at the end of the current task, or at this call. */

@@ -27,7 +27,7 @@ export const legacyStatus = jsonCodec(
   object<{ appliedIndex: number; isLeader: boolean }>({ appliedIndex: integerFrom(0), isLeader: boolean }),
 )
 
-export interface PeerReport extends Omit<ConditionReport, 'isSick'> {
+export interface PeerReport extends Omit<ConditionReport, 'isSick' | 'hasCompared'> {
   readonly id: bigint
   /** Release 0.4 sends its state but grants no swap, and 0.3 reports nothing. */
   readonly release: 'current' | '0.4' | '0.3'
@@ -41,7 +41,7 @@ export async function askCondition(peers: Caller, id: bigint, entryIndex: number
   const current = await readCondition(peers, id, entryIndex).catch(skipUnknown)
   if (current !== undefined) return { ...current, id, release: 'current' }
   const legacy = await peers.call(id, 'repairStatus', noBody, queryTimeoutMs).catch(skipUnknown)
-  const assumed = { id, condition: 'healthy', entryTerm: 0, entryChecksum: 0, hasCompared: false } as const
+  const assumed = { id, condition: 'healthy', entryTerm: 0, entryChecksum: 0, comparedInstances: [] } as const
   if (legacy === undefined) return { ...assumed, isLeader: false, lastIndex: Number.POSITIVE_INFINITY, release: '0.3' }
   const { appliedIndex, isLeader } = legacyStatus.decode(legacy)
   return { ...assumed, isLeader, lastIndex: appliedIndex, release: '0.4' }

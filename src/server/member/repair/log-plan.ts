@@ -26,12 +26,12 @@ export function lastCommitted({ hardState, snapshot, entries }: OwnLog): EntryId
 
 /**
  * Whether a confirmed leader continues what this member has committed. The state itself cannot be compared.
- * @param leader its report of the entry at the index of `lastCommitted`
+ * @param leader its report of the entry at the index of `lastCommitted`, and whether it has compared this data directory's history
  */
 export function compareLogs(
   log: OwnLog,
   state: EntryId,
-  leader: Pick<PeerReport, 'entryTerm' | 'entryChecksum' | 'hasCompared'>,
+  leader: Pick<PeerReport, 'entryTerm' | 'entryChecksum'> & { readonly hasCompared: boolean },
 ): 'continues' | 'differs' | 'unknown' {
   const own = lastCommitted(log)
   if (state.index < own.index) return 'differs'

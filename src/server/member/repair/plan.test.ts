@@ -10,7 +10,7 @@ const leader: PeerReport = {
   lastIndex: 9,
   entryTerm: 0,
   entryChecksum: 0,
-  hasCompared: true,
+  comparedInstances: [],
   release: 'current',
 }
 const follower: PeerReport = { ...leader, id: 2n, isLeader: false }

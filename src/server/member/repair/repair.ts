@@ -21,6 +21,7 @@ import { countRecentRepairs, type RepairHistory } from './records.ts'
 import {
   adviceFor,
   describeObstacle,
+  emptyLeaderAdvice,
   type RepairObstacle,
   type RepairProgress,
   readErrorAdvice,
@@ -148,7 +149,7 @@ export class Repair {
     if (this.hasHealthierPeer !== hadHealthierPeer) this.#options.onProgress()
     if (plan.kind === 'impossible') this.#onObstacle(plan.obstacle)
     else if (plan.kind === 'wait') this.#onWait(plan.reason)
-    else if (this.#options.peers.mayLackData(plan.leader.id)) this.#onWait(emptyLeaderReason)
+    else if (this.#options.peers.mayLackData(plan.leader.id)) this.#onWait(emptyLeaderReason, emptyLeaderAdvice)
     else if (plan.leader.id !== this.#retry.leader || clock.monotonicMs() >= this.#retry.atMs) {
       const { leader } = plan
       await target.whileLogIsKept(() => this.#fetch(leader).catch((error: unknown) => this.#onFailure(leader, error)))
@@ -184,12 +185,12 @@ export class Repair {
     else this.#setProgress({ phase: 'waiting' })
   }
 
-  #onWait(reason: string): void {
+  #onWait(reason: string, advice = waitingAdvice): void {
     const { clock, logger } = this.#options
     if (this.progress.phase !== 'waiting') this.#setProgress({ phase: 'waiting' })
     if (reason === this.#loggedWait || clock.monotonicMs() - this.#startMs < discoveryMs) return
     this.#loggedWait = reason
-    logger.error('no healthy peer can repair this member yet', { reason, advice: this.#advise(waitingAdvice) })
+    logger.error('no healthy peer can repair this member yet', { reason, advice: this.#advise(advice) })
   }
 
   #onObstacle(obstacle: RepairObstacle): void {

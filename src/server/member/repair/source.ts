@@ -60,13 +60,15 @@ export function repairHandlers(options: SourceOptions): Record<RepairCall, PeerR
 function reportCondition(member: Member, from: bigint, { entryIndex }: ConditionRequest): Buffer {
   if (member.stopping) throw new RequestError('Stopped')
   const { condition, consensus, isLeader } = member
+  const comparedInstances = member.history.comparison.comparedPeers.get(from)
   return ConditionResponse.encode({
     condition: condition.ofData,
     isSick: !condition.permits.keepsClients,
     isLeader,
     lastIndex: consensus.status().lastIndex,
     ...reportEntry(member, entryIndex),
-    hasCompared: member.history.comparison.comparedPeers.has(from),
+    hasCompared: comparedInstances !== undefined,
+    comparedInstances,
   })
 }
 

@@ -39,6 +39,28 @@ test('a state that does not open is deleted if the leader has seen its history',
   assert.deepEqual([b.host.repairStatus.repairs, existsSync(b.path('state.diverged.1'))], [1, false])
 })
 
+test('a state that does not open is kept if the leader has seen the member only on another volume', async () => {
+  const shortLog = { snapshotCount: 5, snapshotCatchupEntries: 1, retainedLogBytes: 0 }
+  await using cluster = await startHosts(['a', 'b', 'c'], shortLog)
+  const { a, b, c } = cluster
+  await b.put('only copy')
+  const { lastIndex, term } = b.host.member.consensus.status()
+  for (const member of [b, c, a]) await member.stop()
+  await breakState(b)
+  for (const member of [a, b, c]) await rename(member.path(), `${member.path()}.volume`)
+  await Promise.all([a, b, c].map((member) => member.start()))
+  // Neither the term nor an entry of the new history may contradict the old log.
+  do for (const member of [c, a]) await member.lead()
+  while (a.host.member.consensus.status().term < term)
+  await until('the log is truncated', () => a.put('other').then(() => a.host.member.logFirstIndex > lastIndex + 10))
+  await until('the two have compared', () => a.host.member.history.comparison.comparedPeers.has(b.host.memberId))
+  await b.stop()
+  await rm(b.path(), { recursive: true })
+  await rename(`${b.path()}.volume`, b.path())
+  await b.start()
+  assert.ok(existsSync(b.path('state.diverged.1/state.dump')))
+})
+
 test("one transfer repairs a member that is behind the leader's log, while clients write", async () => {
   const shortLog = { snapshotCount: 5, snapshotCatchupEntries: 1, retainedLogBytes: 0 }
   await using cluster = await startHosts(['a', 'b', 'c'], shortLog)

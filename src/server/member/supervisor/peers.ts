@@ -190,6 +190,10 @@ export class Peers implements PeerLink {
     return this.transport.activeSinceMs(id)
   }
 
+  get instance(): string {
+    return this.transport.instance
+  }
+
   /** True if the peer may have started without its data. See `EmptyPeers`. */
   mayLackData(id: bigint): boolean {
     return this.#emptyPeers.mayLackData(id)

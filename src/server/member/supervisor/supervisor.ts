@@ -440,10 +440,13 @@ export class Supervisor {
       case 'keepState':
         this.#mark(() => this.#markers.keepState(action.reason, condition.facts.hasOtherHash))
         break
-      case 'releaseState':
+      case 'releaseState': {
         this.#isAppealUnconfirmed = false
         this.#mark(() => this.#markers.releaseState())
+        const instance = this.port.peers?.instance
+        if (instance !== undefined) this.#mark(() => this.#markers.recordComparison(instance))
         break
+      }
       case 'quarantine': {
         // A running member catches up before it compares, so its newest rows and entries may be the majority's.
         const hasJoinedMajority = this.#phase.name === 'running' && action.divergence.majority.length > 0
@@ -676,7 +679,8 @@ export class Supervisor {
   ): Promise<void> {
     const { files, directory, openRegions } = this.#options
     const snapshot = defined(message.snapshot, 'an accepted message has a snapshot')
-    const comparison = compareLogs(target.log, snapshot, this.#verdict ? { ...leader, hasCompared: false } : leader)
+    const hasCompared = this.#verdict === undefined && (await this.#markers.wasComparedIn(leader.comparedInstances))
+    const comparison = compareLogs(target.log, snapshot, { ...leader, hasCompared })
     if (comparison === 'differs' || (comparison === 'unknown' && this.#verdict !== undefined)) {
       const reason = `this member's state does not open, and the leader ${hexId(leader.id)} lacks the entry that it committed at index ${target.entryIndex}`
       this.condition.report({ kind: 'outvoted', divergence: { reason, majority: [leader.id] } })
