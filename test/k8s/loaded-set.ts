@@ -16,7 +16,7 @@ const manifests = fileURLToPath(new URL('keelson.yaml', import.meta.url))
 export const seed = Number(process.env['SEED'] ?? 7)
 
 /** Returns the pod ordinal that an event refers to, or -1. */
-export const parseEventOrdinal = (message: string): number => Number(/pod (\d+)/.exec(message)?.[1] ?? -1)
+const parseEventOrdinal = (message: string): number => Number(/pod (\d+)/.exec(message)?.[1] ?? -1)
 
 /**
  * Creates one set for all tests of a file: three voters under load, started before the first test and stopped after the
@@ -79,6 +79,15 @@ export class LoadedSet implements AsyncDisposable {
   async eventsSince(from: number, ...reasons: readonly string[]): Promise<string[]> {
     const events = (await this.plane.events()).slice(from)
     return events.filter(({ reason }) => reasons.includes(reason)).map(({ message }) => message)
+  }
+
+  /** Waits for `count` such events, because they are posted in the background. Returns the ordinals that they name. */
+  waitForOrdinals(count: number, from: number, ...reasons: readonly string[]): Promise<number[]> {
+    return eventually(`${count} events are posted`, async () => {
+      const messages = await this.eventsSince(from, ...reasons)
+      assert.ok(messages.length >= count, `only these: ${messages.join('; ')}`)
+      return messages.map(parseEventOrdinal)
+    })
   }
 
   async countEvents(): Promise<number> {

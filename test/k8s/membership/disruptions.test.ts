@@ -9,7 +9,7 @@ import { TestClient } from '../../support/client.ts'
 import { eventually } from '../../support/eventually.ts'
 import { skipLong } from '../../support/kubernetes/control-plane.ts'
 import { KubeApi } from '../../support/kubernetes/kube-api.ts'
-import { parseEventOrdinal, settledSet } from '../loaded-set.ts'
+import { settledSet } from '../loaded-set.ts'
 
 const set = settledSet(skipLong)
 const changes = ['MemberAdded', 'MemberPromoted', 'MemberReplaced', 'MemberRemoved'] as const
@@ -89,7 +89,7 @@ test('a learner on a slow link never catches up, does not block writes, and is r
 
   await plane.scale(3)
   await plane.settled(3)
-  assert.deepEqual((await set().eventsSince(from, ...changes)).map(parseEventOrdinal), [3, 3])
+  assert.deepEqual(await set().waitForOrdinals(2, from, ...changes), [3, 3])
   assert.deepEqual(await set().eventsSince(from, 'MemberPromoted'), [])
   await eventually('its pod is gone', async () => ((await set().members()).length === 3 ? true : undefined))
 })
@@ -123,7 +123,7 @@ test('a member awaiting removal loses its node: it is removed, and its pod exits
   await plane.fault('find', node)
   await eventually('its pod is gone', async () => ((await set().members()).length === 4 ? true : undefined))
   await plane.settled(4)
-  assert.deepEqual((await set().eventsSince(from, ...changes)).map(parseEventOrdinal), [4])
+  assert.deepEqual(await set().waitForOrdinals(1, from, ...changes), [4])
 })
 
 test('no acknowledged write was lost during these tests', { skip: skipLong }, async (t) => {

@@ -11,7 +11,7 @@ import { eventually } from '../../support/eventually.ts'
 import { type ControlPlane, skipLong } from '../../support/kubernetes/control-plane.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { SeededEntropy } from '../../support/simulated/entropy.ts'
-import { parseEventOrdinal, seed, settledSet } from '../loaded-set.ts'
+import { seed, settledSet } from '../loaded-set.ts'
 
 const walkSteps = Number(process.env['KEELSON_WALK'] ?? 30)
 
@@ -62,7 +62,7 @@ test('3 to 11 and back: two-digit ordinals sort numerically', { skip: skipLong }
   await cluster().scale(3)
   t.diagnostic(`11 to 3: ${await cluster().settled(3, 300_000)} s`)
   // The leader is removed last.
-  const removed = (await set().eventsSince(from, 'MemberRemoved')).map(parseEventOrdinal)
+  const removed = await set().waitForOrdinals(8, from, 'MemberRemoved')
   assert.deepEqual(
     removed.toSorted((a, b) => b - a),
     [10, 9, 8, 7, 6, 5, 4, 3],

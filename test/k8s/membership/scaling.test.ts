@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
 import { type ControlPlane, full, skip, skipLong } from '../../support/kubernetes/control-plane.ts'
-import { LoadedSet, parseEventOrdinal } from '../loaded-set.ts'
+import { LoadedSet } from '../loaded-set.ts'
 
 let loaded: LoadedSet | undefined
 
@@ -52,7 +52,7 @@ test('5 to 1 in one command: members vote until removed in the order 4, 3, 2, 1,
   const pods = await set().members()
   await cluster().scale(1)
   t.diagnostic(`5 to 1: ${await cluster().settled(1)} s`)
-  assert.deepEqual((await eventsSince(from, 'MemberRemoved')).map(parseEventOrdinal), [4, 3, 2, 1])
+  assert.deepEqual(await set().waitForOrdinals(4, from, 'MemberRemoved'), [4, 3, 2, 1])
   await eventually('one pod is left', async () => ((await set().members()).length === 1 ? true : undefined))
   for (const { name, uid } of pods.slice(1)) {
     const log = await cluster().logsOf(name, uid)
@@ -67,7 +67,7 @@ test('1 to 3 with the old volumes: their data is set aside, and they join as new
   const from = await countEvents()
   await cluster().scale(3)
   t.diagnostic(`1 to 3: ${await cluster().settled(3)} s`)
-  assert.deepEqual((await eventsSince(from, 'MemberAdded')).map(parseEventOrdinal).sort(), [1, 2])
+  assert.deepEqual((await set().waitForOrdinals(2, from, 'MemberAdded')).sort(), [1, 2])
   for (const { name, uid } of (await set().members()).slice(1)) {
     assert.match(await cluster().logsOf(name, uid), /moved aside the data of a removed member/, name)
   }
@@ -81,10 +81,11 @@ test('a deleted pod and volume are replaced at the same ordinal while the others
     await cluster().kubectl('delete', 'pod', `keelson-${slot}`, '--wait=false')
     await eventually('the member is promoted', async () => (await eventsSince(from, 'MemberPromoted'))[0])
     t.diagnostic(`volume of pod ${slot} replaced; then synced after ${await cluster().settled(3)} s`)
-    assert.deepEqual(
-      (await eventsSince(from, 'MemberReplaced', 'MemberAdded', 'MemberPromoted')).map(parseEventOrdinal),
-      [slot, slot, slot],
-    )
+    assert.deepEqual(await set().waitForOrdinals(3, from, 'MemberReplaced', 'MemberAdded', 'MemberPromoted'), [
+      slot,
+      slot,
+      slot,
+    ])
   }
   await set().journal.waitForWrites(50)
 })
@@ -149,7 +150,7 @@ test('5 to 1 with all controllers down: a quorum keeps voting, and scaling compl
   assert.equal((await set().members()).length, 3)
   await cluster().kubectl('scale', 'deployment', 'keelson-controller', '--replicas=2')
   t.diagnostic(`from the controllers' return to one voter: ${await cluster().settled(1)} s`)
-  assert.deepEqual((await eventsSince(from, 'MemberRemoved')).map(parseEventOrdinal).sort(), [1, 2, 3, 4])
+  assert.deepEqual((await set().waitForOrdinals(4, from, 'MemberRemoved')).sort(), [1, 2, 3, 4])
   await cluster().scale(3)
   await cluster().settled(3)
 })
@@ -244,8 +245,5 @@ test('membership converges after force-deleting one departing pod and one wanted
     (await set().members()).filter(({ ready }) => ready).length === 3 ? true : undefined,
   )
   await cluster().settled(3)
-  assert.deepEqual(
-    (await eventsSince(from, 'MemberRemoved', 'MemberReplaced', 'MemberAdded')).map(parseEventOrdinal),
-    [3],
-  )
+  assert.deepEqual(await set().waitForOrdinals(1, from, 'MemberRemoved', 'MemberReplaced', 'MemberAdded'), [3])
 })

@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { methods, TestClient } from '../../support/client.ts'
 import { eventually } from '../../support/eventually.ts'
 import { skipLong } from '../../support/kubernetes/control-plane.ts'
-import { type LoadedSet, parseEventOrdinal, settledSet } from '../loaded-set.ts'
+import { type LoadedSet, settledSet } from '../loaded-set.ts'
 
 const set = settledSet(skipLong)
 /** Returns to three voters, whatever the previous test left behind. */
@@ -49,7 +49,7 @@ test('the leading controller freezes during scaling: the other takes over, and r
   await plane.fault('thaw', frozen)
   await plane.settled(5)
   // The pods start in parallel, so either may be added first. Each is added and promoted once, before the other.
-  const ordinals = (await set().eventsSince(from, ...changes)).map(parseEventOrdinal)
+  const ordinals = await set().waitForOrdinals(4, from, ...changes)
   assert.deepEqual(ordinals, ordinals[0] === 4 ? [4, 4, 3, 3] : [3, 3, 4, 4])
   await plane.scale(3)
   await plane.settled(3)
@@ -83,7 +83,7 @@ test('during an API server outage, clients are served, the leader can fail and s
     await plane.resumeApi()
   }
   t.diagnostic(`from the API server's return to three voters: ${await plane.settled(3, 240_000)} s`)
-  assert.deepEqual((await set().eventsSince(from, ...changes)).map(parseEventOrdinal).sort(), [3, 4])
+  assert.deepEqual((await set().waitForOrdinals(2, from, ...changes)).sort(), [3, 4])
 })
 
 test('scaling completes when the leader is partitioned midway', { skip: skipLong }, async () => {
@@ -99,7 +99,7 @@ test('scaling completes when the leader is partitioned midway', { skip: skipLong
   await plane.settled(4)
   await plane.scale(3)
   await plane.settled(3)
-  assert.deepEqual((await set().eventsSince(from, ...changes)).map(parseEventOrdinal), [3, 3, 3])
+  assert.deepEqual(await set().waitForOrdinals(3, from, ...changes), [3, 3, 3])
 })
 
 test('leadership is transferred before the leader is removed', { skip: skipLong }, async (t) => {
@@ -119,7 +119,7 @@ test('leadership is transferred before the leader is removed', { skip: skipLong 
   await plane.settled(3)
   await journal.waitForWrites(50)
   t.diagnostic(`from the scale to three voters and 50 writes: ${Math.round(performance.now() - startMs)} ms`)
-  assert.deepEqual((await set().eventsSince(from, ...changes)).map(parseEventOrdinal), [3])
+  assert.deepEqual(await set().waitForOrdinals(1, from, ...changes), [3])
 })
 
 test('changing the start ordinal moves all members and their data to the new pods', {
@@ -142,6 +142,7 @@ test('changing the start ordinal moves all members and their data to the new pod
     t.diagnostic(`to ${wanted}: ${Math.round((performance.now() - startMs) / 1000)} s`)
     await journal.waitForWrites(50)
   }
+  await set().waitForOrdinals(6, from, 'MemberRemoved')
   const left = (await set().eventsSince(from, 'MemberRemoved')).map((message) =>
     Number(/: (\d+) voters/.exec(message)?.[1]),
   )
