@@ -20,7 +20,7 @@ function runsWithOnly({ pod, stoppedForMs }: ObservedReplica, scheme: PeerScheme
 }
 
 /** Once all pods have been replaced, only the member list shows the previous scheme. */
-function rejectsOwnUrl(replica: ObservedReplica): boolean {
+export function rejectsOwnUrl(replica: ObservedReplica): boolean {
   const { status } = replica
   const member = status?.members.find(({ id }) => id === status.memberId)
   return member?.peerUrls.some((url) => !accepts(replica, url)) ?? false

@@ -8,7 +8,24 @@ const rolling = (...updated: number[]) => ({
   more: Object.fromEntries(updated.map((slot) => [slot, { pod: podOf(slot, { revision: 'r2' }) }])),
 })
 
+/** Pod 2 responds to the controller, but has no leader. */
+const cutOff = (pod = {}) => ({
+  ...rolling(),
+  replicas: 3,
+  more: { 2: { pod: podOf(2, { ready: false, ...pod }) } },
+  status: { 2: { hasLeader: false } },
+  cluster: { standing: new Map([0, 1].map((slot) => [idOf(slot), { steady: true, match: 100 }])) },
+})
+
 testPlans([
+  { name: 'a pod that cannot rejoin gets the corrected template', slots: 'LVV', ...cutOff(), want: 'restart 2' },
+  { name: 'without a quorum, a pod that merely has no leader stays', slots: 'VVV', ...cutOff(), want: 'nothing' },
+  {
+    name: 'a pod that rejects the scheme of its peer URL is replaced even without a quorum',
+    slots: 'VVV',
+    ...cutOff({ onlyPeerScheme: 'https' }),
+    want: 'restart 2',
+  },
   {
     name: 'pods are not replaced without managed updates',
     slots: 'LVV',

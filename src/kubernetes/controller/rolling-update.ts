@@ -15,6 +15,7 @@ import { assert } from '../../base/assert.ts'
 import { quorumMargin, type VoterActivity } from '../../consensus/raft/quorum-guard.ts'
 import type { Decision, PlanContext, Step } from './actions.ts'
 import { isDamaged, type ObservedSet } from './observed.ts'
+import { rejectsOwnUrl } from './peer-schemes.ts'
 import type { PodView } from './pod-state.ts'
 import { findSuccessor } from './successors.ts'
 
@@ -30,7 +31,8 @@ export function planBrokenPodRestart(set: ObservedSet, pods: readonly PodView[])
   const broken = pods.find((view) => {
     const { pod, status, silentForMs } = view.seen
     if (!isOutdated(set, view) || pod?.ready !== false) return false
-    return status === undefined ? silentForMs >= brokenAfterMs : status.memberId === 0n
+    if (status === undefined) return silentForMs >= brokenAfterMs
+    return status.memberId === 0n || (status.hasLeader === false && rejectsOwnUrl(view.seen))
   })
   return broken && restart(broken)
 }
@@ -56,6 +58,9 @@ export function planRollingUpdate({ observed, set, cluster, pods, voters }: Plan
     // No repair is coming for such a pod. The new template may turn repair on, or go back to the leader's release.
     const needsTemplate = missing.seen.status?.phase === 'damaged' || missing.seen.status?.needsNewerLeader === true
     if (needsTemplate && outdated.includes(missing) && alsoMissing.length === 0) return restartDamaged(missing, voters)
+    // Its template may be what keeps it from its peers.
+    if (outdated.includes(missing) && alsoMissing.length === 0 && isCutOff(missing, voters))
+      return { step: restart(missing) }
     const why = isDamaged(missing.seen) && isActiveVoter(missing, voters) ? 'is not repaired' : 'has not rejoined'
     const text = `${outdated.length} pods are waiting for the new template: pod ${missing.ordinal} ${why} yet`
     return { held: { reason: 'catchUp', slot: missing.ordinal, text } }
@@ -72,6 +77,13 @@ function restartDamaged(view: PodView, voters: VoterActivity): Decision {
   if (!isActiveVoter(view, voters) || quorumMargin(voters) > 0) return { step: restart(view) }
   const text = `pod ${view.ordinal} is not restarted: the quorum depends on it, and its damaged state may not open again`
   return { held: { reason: 'quorum', slot: view.ordinal, text } }
+}
+
+/** True if the leader, the kubelet and the intact member itself all report that it is not in the quorum. */
+function isCutOff(view: PodView, voters: VoterActivity): boolean {
+  const { pod, status } = view.seen
+  const isRunningAlone = status?.phase === 'running' && status.hasLeader === false && pod?.ready === false
+  return view.state === 'voter' && isRunningAlone && !isActiveVoter(view, voters) && !isDamaged(view.seen)
 }
 
 function isActiveVoter({ state, member, seen: { pod } }: PodView, voters: VoterActivity): boolean {
