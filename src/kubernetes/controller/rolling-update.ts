@@ -55,12 +55,12 @@ export function planRollingUpdate({ observed, set, cluster, pods, voters }: Plan
   if (upgraded !== undefined && wanted.some(awaitsUpgrade)) return { step: moveLeader(upgraded) }
   const [missing, ...alsoMissing] = wanted.filter((view) => !isReadyVoter(view, voters) && !awaitsUpgrade(view))
   if (missing !== undefined) {
+    const isNext = outdated.includes(missing) && alsoMissing.length === 0
     // No repair is coming for such a pod. The new template may turn repair on, or go back to the leader's release.
     const needsTemplate = missing.seen.status?.phase === 'damaged' || missing.seen.status?.needsNewerLeader === true
-    if (needsTemplate && outdated.includes(missing) && alsoMissing.length === 0) return restartDamaged(missing, voters)
+    if (isNext && needsTemplate) return restartDamaged(missing, voters)
     // Its template may be what keeps it from its peers.
-    if (outdated.includes(missing) && alsoMissing.length === 0 && isCutOff(missing, voters))
-      return { step: restart(missing) }
+    if (isNext && isCutOff(missing, voters)) return { step: restart(missing) }
     const why = isDamaged(missing.seen) && isActiveVoter(missing, voters) ? 'is not repaired' : 'has not rejoined'
     const text = `${outdated.length} pods are waiting for the new template: pod ${missing.ordinal} ${why} yet`
     return { held: { reason: 'catchUp', slot: missing.ordinal, text } }
