@@ -53,7 +53,7 @@ test('encrypted snapshots work with SeaweedFS', installations.seaweedfs.testOpti
     )
     const { stderr, keys } = await saveTwice('denying')
     assert.match(stderr, /^Warning: could not delete s3:\/\/denying\/2025\S+: S3 returned AccessDenied.*\n$/)
-    assert.equal(keys.length, 4)
+    assert.equal(keys.length, 6)
   })
 
   await t.test('under Object Lock, the backup succeeds, and the locked version stays', async () => {
@@ -73,7 +73,7 @@ test('encrypted snapshots work with SeaweedFS', installations.seaweedfs.testOpti
       DeleteMarkers.some(({ Key }) => Key === old),
       stdout + stderr,
     )
-    assert.equal(keys.length, 2)
+    assert.equal(keys.length, 3)
   })
 
   await t.test('a multipart snapshot replaces the old one, and is restored', async () => {
@@ -81,7 +81,7 @@ test('encrypted snapshots work with SeaweedFS', installations.seaweedfs.testOpti
     for (let i = 0; i < 34; i++) await client.put(`k/${i}`, randomBytes(1 << 20))
     const { keys } = await saveTwice('backups')
     assert.notEqual(keys[0], old)
-    assert.deepEqual(keys, [keys[0], `${keys[0]}.fingerprint`])
+    assert.deepEqual(keys, [keys[0], `${keys[0]}.fingerprint`, `${keys[0]}.origin`])
     await snapshot('restore', `s3://backups/${keys[0]}`, '--identity=key', '--data-dir=restored')
     await using restored = await KeelsonProcess.start({ dataDir: join(folder, 'restored') })
     using other = new TestClient(restored.endpoint)
