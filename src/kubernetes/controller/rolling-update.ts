@@ -59,7 +59,7 @@ export function planRollingUpdate({ observed, set, cluster, pods, voters }: Plan
     // No repair is coming for such a pod. The new template may turn repair on, or go back to the leader's release.
     const needsTemplate = missing.seen.status?.phase === 'damaged' || missing.seen.status?.needsNewerLeader === true
     if (isNext && needsTemplate) return restartDamaged(missing, voters)
-    // Its template may be what keeps it from its peers.
+    // The outdated template may prevent the pod from reaching its peers.
     if (isNext && isCutOff(missing, voters)) return { step: restart(missing) }
     const why = isDamaged(missing.seen) && isActiveVoter(missing, voters) ? 'is not repaired' : 'has not rejoined'
     const text = `${outdated.length} pods are waiting for the new template: pod ${missing.ordinal} ${why} yet`

@@ -66,7 +66,7 @@ test('a snapshot interrupted by a broken connection is resent and leaves no part
   await process.waitForLine(({ msg }) => msg === 'ready to serve client requests')
   await cluster.assertConsistent()
   assert.deepEqual(
-    (await readdir(join(behind.dataDir, 'member'))).filter((name) => !/^(lock|known)\./.test(name)),
+    (await readdir(join(behind.dataDir, 'member'))).filter((name) => !/^(lock|known|compared)\./.test(name)),
     ['state', 'wal'],
   )
 })

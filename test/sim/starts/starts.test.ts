@@ -216,6 +216,7 @@ test('a received snapshot is installed together with its log, or not at all', as
         )
       })
       assert.deepEqual(await files.list(`${dataDir}/member`), [
+        'compared.json',
         'force-new-cluster.done',
         'known.none.none',
         'state',

@@ -17,7 +17,7 @@ import { type HistoryCall, historyCalls, isUnknownCall, type RequestOf, type Res
 import { Readings } from './readings.ts'
 import { isMajorityOf, Vote } from './vote.ts'
 
-/** More than one, because a process can end before it has recorded its comparison. */
+/** More than one, because a process can exit before it has recorded its comparison. */
 const instancesPerPeerMax = 8
 
 export interface ComparisonOptions

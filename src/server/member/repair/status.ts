@@ -36,7 +36,7 @@ export const waitingAdvice =
   `${restoreCommand}. If this member was removed from the cluster, add it again with a new data directory`
 
 export const emptyLeaderAdvice =
-  "mount the other members' volumes and restart them before a client writes, and keep this data directory. " +
+  "mount the other members' volumes and restart those members before a client writes, and keep this data directory. " +
   'If the cluster is new and has never had data, write any key, and the repair begins by itself'
 
 export const readErrorAdvice = 'check the disk or the volume: this member resumes by itself once its files can be read'
