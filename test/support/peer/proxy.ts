@@ -152,8 +152,10 @@ export class TcpProxy {
       client.destroy()
       target.destroy()
     }
-    client.once('data', (chunk) => {
+    client.on('data', function readHead(chunk) {
       link.head = chunk.toString('latin1')
+      // These requests name no caller, but the calls that reuse their connection do.
+      if (!/^GET \/(version|members) /.test(link.head)) client.off('data', readHead)
     })
     this.#forward(link, 'toTarget', end)
     this.#forward(link, 'toClient', end)
