@@ -180,11 +180,11 @@ export class ClusterMember {
   }
 
   /** Starts the process and waits until it serves clients. */
-  async start(extra: readonly string[] = []): Promise<KeelsonProcess> {
+  async start(extra: readonly string[] = [], readyLimitMs?: number): Promise<KeelsonProcess> {
     const started = this.spawn(extra)
     const line = await started.waitForLine(({ msg }) => msg === 'starting etcd server')
     this.#id = BigInt(`0x${String(line['local-member-id'])}`)
-    await started.waitForLine(({ msg }) => msg === 'ready to serve client requests')
+    await started.waitForLine(({ msg }) => msg === 'ready to serve client requests', readyLimitMs)
     started.endpoint = this.endpoint
     return started
   }

@@ -30,7 +30,7 @@ export async function join(site: Site, member: ClusterMember): Promise<void> {
   const peers = site.cluster.running.map(({ peerUrl }) => peerUrl)
   const kept = member.args.filter((arg) => !/^--(initial-cluster|join)=/.test(arg))
   member.args = [...kept, `--join=${peers.join()}`]
-  const { lines } = await member.start()
+  const { lines } = await member.start([], site.scope.deadlineMs)
   await site.scope.until(`${member.name} is promoted`, () => lines.some(({ msg }) => msg === 'promoted to a voter'))
   await waitUntilCaughtUp(site, member)
 }

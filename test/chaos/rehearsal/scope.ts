@@ -11,13 +11,13 @@ export class Scope implements AsyncDisposable {
   readonly #cleanups: (() => unknown)[] = []
   /** Aborts with the first violation, or on disposal. */
   readonly signal = this.#ended.signal
-  readonly #deadlineMs: number
+  readonly deadlineMs: number
   /** What `until` is waiting for, with the last error of each condition. */
   readonly #waits = new Set<{ readonly what: string; error?: unknown }>()
   #work: Promise<unknown> | undefined
 
   constructor(deadlineMs: number) {
-    this.#deadlineMs = deadlineMs
+    this.deadlineMs = deadlineMs
     setMaxListeners(0, this.signal)
   }
 
@@ -66,7 +66,7 @@ export class Scope implements AsyncDisposable {
   }
 
   /** Runs `work` under the deadline. Rejects at once if a background task finds a violation. */
-  async step<T>(name: string, work: () => Promise<T>, deadlineMs = this.#deadlineMs): Promise<T> {
+  async step<T>(name: string, work: () => Promise<T>, deadlineMs = this.deadlineMs): Promise<T> {
     this.signal.throwIfAborted()
     const finished = new AbortController()
     const timer = setTimeout(() => this.fail(this.#describeTimeout(name, deadlineMs)), deadlineMs)
