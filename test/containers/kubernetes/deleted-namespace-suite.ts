@@ -13,7 +13,10 @@ releaseTest('the members of a deleted namespace exit without waiting for each ot
   const startMs = performance.now()
   await run('kubectl', 'delete', 'namespace', release.namespace)
   t.diagnostic(`the deletion took ${Math.round(performance.now() - startMs)} ms`)
-  // A member that asks before the controller has noticed the deletion may get a restart permit instead.
-  for (const { stdout } of logs) assert.match(stdout.join('\n'), /received pod termination intent/)
-  assert.match(logs.flatMap(({ stdout }) => stdout).join('\n'), /"intent":"uninstall"/)
+  // Members that ask before the controller has noticed the deletion are told to restart. If all do, the leader lets all exit.
+  for (const { stdout } of logs) {
+    const shutdown = stdout.filter((line) => /termination intent|delaying shutdown/.test(line)).join('\n')
+    assert.match(shutdown, /received pod termination intent/)
+    assert.doesNotMatch(shutdown, /the controller is not responding/)
+  }
 })
