@@ -25,6 +25,7 @@ interface Script {
   /** The controller's response at each second, or undefined for no response. */
   readonly intent: (second: number) => Intent | undefined
   readonly leave?: (second: number) => string | undefined
+  readonly lacksLeader?: (second: number) => boolean
   readonly removedAt?: number
   /** Whether the quorum guard allows the member to remove itself. */
   readonly removable?: boolean
@@ -33,6 +34,7 @@ interface Script {
 async function run({
   intent,
   leave = () => undefined,
+  lacksLeader = () => false,
   removedAt = Number.POSITIVE_INFINITY,
   removable = true,
 }: Script) {
@@ -48,7 +50,8 @@ async function run({
     leaveTimeoutMs: 60_000,
     queryIntent: async () => intent(second()),
     onWait: () => undefined,
-    requestRestartPermit: async () => leave(second()),
+    requestRestartPermit: async () => (lacksLeader(second()) ? undefined : leave(second())),
+    lacksLeader: () => lacksLeader(second()),
     isRemoved: () => removed || second() >= removedAt,
     removeSelf: async () => {
       tries++
@@ -68,6 +71,19 @@ const rows: (Script & { name: string; want: { end: string; second: number; tries
     intent: () => 'restart',
     leave: (s) => (s < 7 ? 'wait' : undefined),
     want: { end: 'stop', second: 7 },
+  },
+  {
+    name: 'a leadership transfer is no permit',
+    intent: () => 'restart',
+    lacksLeader: (s) => s === 0 || s === 3,
+    leave: (s) => (s < 7 ? 'wait' : undefined),
+    want: { end: 'stop', second: 7 },
+  },
+  {
+    name: 'a member that stays without a leader needs no permit',
+    intent: () => 'restart',
+    lacksLeader: () => true,
+    want: { end: 'stop', second: 1 },
   },
   {
     name: 'a restart stops waiting for a permit after the timeout',

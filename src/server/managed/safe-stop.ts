@@ -27,6 +27,8 @@ export interface SafeStopOptions {
    * there is no leader.
    */
   readonly requestRestartPermit: () => Promise<string | undefined>
+  /** True if this member is a running voter that knows no leader. */
+  readonly lacksLeader: () => boolean
   /** True if this member has applied its own removal or was notified of it. */
   readonly isRemoved: () => boolean
   /** Requests this member's removal, subject to the quorum guard. */
@@ -63,6 +65,13 @@ export async function waitUntilSafeToStop(options: SafeStopOptions): Promise<'st
     logger.info('delaying shutdown', { why })
     options.onWait(why)
   }
+  // A terminating leader transfers its leadership just when the pods that were deleted with it ask for their permits.
+  let lackedLeader = false
+  const requestPermit = async (): Promise<string | undefined> => {
+    const hasJustLostLeader = options.lacksLeader() && !lackedLeader
+    lackedLeader = options.lacksLeader()
+    return hasJustLostLeader ? 'the leadership may be changing' : options.requestRestartPermit()
+  }
   for (;;) {
     if (options.isRemoved()) return 'removed'
     const intent = await options.queryIntent()
@@ -75,7 +84,7 @@ export async function waitUntilSafeToStop(options: SafeStopOptions): Promise<'st
     if (intent === 'uninstall' || intent === 'hibernate') return 'stop'
     if (intent === 'restart') {
       restartSinceMs ??= now
-      const rejection = await options.requestRestartPermit()
+      const rejection = await requestPermit()
       if (rejection === undefined || now - restartSinceMs >= leaveTimeoutMs) return 'stop'
       reportWait(`the leader asks to wait: ${rejection}`)
     } else {
@@ -87,7 +96,7 @@ export async function waitUntilSafeToStop(options: SafeStopOptions): Promise<'st
         reportWait('the controller is not responding; this member is waiting to be removed')
         if (now - sinceMs >= graceMs - removeSelfBeforeMs) await options.removeSelf()
       } else {
-        const rejection = await options.requestRestartPermit()
+        const rejection = await requestPermit()
         if (rejection === undefined || now - sinceMs >= graceMs - giveUpBeforeMs) return 'stop'
         reportWait(`the controller is not responding and the leader asks to wait: ${rejection}`)
       }

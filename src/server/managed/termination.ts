@@ -67,6 +67,10 @@ export class Termination {
       leaveTimeoutMs,
       queryIntent: async () => (await this.#queryIntent())?.intent,
       requestRestartPermit: () => this.#requestRestartPermit(),
+      lacksLeader: () => {
+        const member = this.#pod.member()
+        return member !== undefined && !member.isLearner && !member.hasLeader()
+      },
       isRemoved: this.#pod.isRemoved,
       removeSelf: () => this.#removeSelf(),
       onWait: (why) => {
