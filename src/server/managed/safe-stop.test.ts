@@ -75,7 +75,7 @@ const rows: (Script & { name: string; want: { end: string; second: number; tries
   {
     name: 'a leadership transfer is no permit',
     intent: () => 'restart',
-    lacksLeader: (s) => s === 0 || s === 3,
+    lacksLeader: (s) => s < 3 || s === 5,
     leave: (s) => (s < 7 ? 'wait' : undefined),
     want: { end: 'stop', second: 7 },
   },
@@ -83,7 +83,7 @@ const rows: (Script & { name: string; want: { end: string; second: number; tries
     name: 'a member that stays without a leader needs no permit',
     intent: () => 'restart',
     lacksLeader: () => true,
-    want: { end: 'stop', second: 1 },
+    want: { end: 'stop', second: 3 },
   },
   {
     name: 'a restart stops waiting for a permit after the timeout',

@@ -38,6 +38,8 @@ export interface SafeStopOptions {
 }
 
 const pollIntervalMs = 1_000
+/** A terminating leader transfers its leadership just when the pods that were deleted with it ask for their permits. */
+const leaderTimeoutMs = 3_000
 /** If the controller does not respond for this long, the member queries the leader instead. */
 const controllerTimeoutMs = 5_000
 /**
@@ -65,12 +67,12 @@ export async function waitUntilSafeToStop(options: SafeStopOptions): Promise<'st
     logger.info('delaying shutdown', { why })
     options.onWait(why)
   }
-  // A terminating leader transfers its leadership just when the pods that were deleted with it ask for their permits.
-  let lackedLeader = false
+  let leaderlessSinceMs: number | undefined
   const requestPermit = async (): Promise<string | undefined> => {
-    const hasJustLostLeader = options.lacksLeader() && !lackedLeader
-    lackedLeader = options.lacksLeader()
-    return hasJustLostLeader ? 'the leadership may be changing' : options.requestRestartPermit()
+    const nowMs = clock.monotonicMs()
+    leaderlessSinceMs = options.lacksLeader() ? (leaderlessSinceMs ?? nowMs) : undefined
+    const awaitsLeader = leaderlessSinceMs !== undefined && nowMs - leaderlessSinceMs < leaderTimeoutMs
+    return awaitsLeader ? 'no leader is known' : options.requestRestartPermit()
   }
   for (;;) {
     if (options.isRemoved()) return 'removed'
@@ -86,7 +88,7 @@ export async function waitUntilSafeToStop(options: SafeStopOptions): Promise<'st
       restartSinceMs ??= now
       const rejection = await requestPermit()
       if (rejection === undefined || now - restartSinceMs >= leaveTimeoutMs) return 'stop'
-      reportWait(`the leader asks to wait: ${rejection}`)
+      reportWait(`no permit yet: ${rejection}`)
     } else {
       restartSinceMs = undefined
     }
@@ -98,7 +100,7 @@ export async function waitUntilSafeToStop(options: SafeStopOptions): Promise<'st
       } else {
         const rejection = await requestPermit()
         if (rejection === undefined || now - sinceMs >= graceMs - giveUpBeforeMs) return 'stop'
-        reportWait(`the controller is not responding and the leader asks to wait: ${rejection}`)
+        reportWait(`the controller is not responding, and there is no permit yet: ${rejection}`)
       }
     }
     await sleep(clock, pollIntervalMs)

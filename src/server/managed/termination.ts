@@ -123,12 +123,14 @@ export class Termination {
     return undefined
   }
 
-  /** Requests a restart permit. A member without a leader serves no clients, so it need not wait. */
+  /** Requests a restart permit. A member that stays without a leader serves no clients, so it needs none. */
   async #requestRestartPermit(): Promise<string | undefined> {
     const member = this.#pod.member()
     if (member === undefined || member.isLearner || !member.hasLeader()) return undefined
     const view = member.cluster.leaderView()
     if (view !== undefined) return member.leavePermits.requestRestart(member.memberId, view.voters)
+    // A new leader does not know the permits that this member granted.
+    if (member.leavePermits.hasConnectedHolder()) return 'another member is about to exit'
     const leader = member.machine.membership.member(member.consensus.leader)
     const [url] = leader?.peerUrls ?? []
     if (url === undefined) return undefined

@@ -69,3 +69,18 @@ test('a swap delays restarts and other swaps until its holder returns the permit
   nowMs += 31_000
   assert.equal(mayRestart(), true)
 })
+
+test('a permit is hidden from a new leader only until its holder has disconnected', () => {
+  let sinceMs: number | undefined = 0
+  const permits = new LeavePermits(
+    () => 10_000,
+    () => sinceMs,
+  )
+  const voters = [1n, 2n, 3n]
+  assert.equal(permits.requestRestart(2n, { voters, active: new Set(voters) }), undefined)
+  const results = [0, undefined, 10_001].map((connectedSinceMs) => {
+    sinceMs = connectedSinceMs
+    return permits.hasConnectedHolder()
+  })
+  assert.deepEqual(results, [true, false, false])
+})

@@ -53,6 +53,11 @@ export class LeavePermits {
     )
   }
 
+  /** True if a member with a restart permit is still connected, so that a new leader would count on it. */
+  hasConnectedHolder(): boolean {
+    return [...this.#granted.keys()].some((id) => this.isLeaving(id) && this.#connectedSinceMs(id) !== undefined)
+  }
+
   /** Like `requestRestart`. The caller has checked that the voters that are not leaving are a quorum. */
   requestSwap(id: bigint, when: SwapTime): string | undefined {
     if ((this.#findSwapping(when) ?? id) !== id) return 'another member is swapping its state'
