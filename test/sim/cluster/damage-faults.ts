@@ -38,6 +38,8 @@ export const damageFaults = {
     for (const machine of othersOf(s)) damage(s, machine)
   },
   damageWithoutQuorum: async (s) => {
+    // Otherwise the repair would wait for another reason in an idle cluster, whose leader has never held a key.
+    if (s.script?.mustWait) await new Client(s.world, 'writer', s.random).call(kv.put, { key: 'repair' })
     const source = s.random.pick(s.world.inService.length > 1 ? othersOf(s) : [s.target])
     const down = othersOf(s).filter((machine) => machine !== source)
     if (!damage(s, s.target)) return
