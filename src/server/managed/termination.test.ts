@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { createLogger } from '../../platform/telemetry/log.ts'
 import { Termination } from './termination.ts'
 
-test('a former leader asks for a permit only once it knows its successor, and its own permits are used', async () => {
+test('a former leader asks for a permit only once it knows its successor', async () => {
   let nowMs = 0
   const clock = {
     monotonicMs: () => nowMs,
@@ -16,7 +16,6 @@ test('a former leader asks for a permit only once it knows its successor, and it
   // Without a controller, the first attempt is after five seconds.
   const member = {
     hasLeader: () => nowMs >= 7_000,
-    leavePermits: { hasConnectedHolder: () => nowMs < 9_000 },
     leadership: { stepDown: async () => undefined },
     cluster: { leaderView: () => undefined },
     consensus: { leader: 3n },
@@ -31,5 +30,5 @@ test('a former leader asks for a permit only once it knows its successor, and it
   const options = { controllerUrls: [], graceMs: 600_000, leaveTimeoutMs: 60_000, host: { clock, logger } }
   const pod = { member: () => member as never, memberId: () => 1n, isRemoved: () => false }
   assert.equal(await new Termination(options as never, { leave } as never, pod).delayShutdown(), 'stop')
-  assert.deepEqual(askedMs, [9_000])
+  assert.deepEqual(askedMs, [7_000])
 })

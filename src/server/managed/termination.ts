@@ -67,10 +67,7 @@ export class Termination {
       leaveTimeoutMs,
       queryIntent: async () => (await this.#queryIntent())?.intent,
       requestRestartPermit: () => this.#requestRestartPermit(),
-      lacksLeader: () => {
-        const member = this.#pod.member()
-        return member !== undefined && !member.isLearner && !member.hasLeader()
-      },
+      lacksLeader: () => this.#runningVoter()?.hasLeader() === false,
       isRemoved: this.#pod.isRemoved,
       removeSelf: () => this.#removeSelf(),
       onWait: (why) => {
@@ -123,14 +120,17 @@ export class Termination {
     return undefined
   }
 
+  #runningVoter(): Member | undefined {
+    const member = this.#pod.member()
+    return member?.isLearner ? undefined : member
+  }
+
   /** Requests a restart permit. A member that stays without a leader serves no clients, so it needs none. */
   async #requestRestartPermit(): Promise<string | undefined> {
-    const member = this.#pod.member()
-    if (member === undefined || member.isLearner || !member.hasLeader()) return undefined
+    const member = this.#runningVoter()
+    if (!member?.hasLeader()) return undefined
     const view = member.cluster.leaderView()
     if (view !== undefined) return member.leavePermits.requestRestart(member.memberId, view.voters)
-    // A new leader does not know the permits that this member granted.
-    if (member.leavePermits.hasConnectedHolder()) return 'another member is about to exit'
     const leader = member.machine.membership.member(member.consensus.leader)
     const [url] = leader?.peerUrls ?? []
     if (url === undefined) return undefined

@@ -272,7 +272,10 @@ export class Member implements MemberPort {
       this.history.check()
     }
     this.#updateLeaderTasks(isLeader)
-    if (isLeader) this.#services.versions.check()
+    if (isLeader) {
+      this.leavePermits.onElected()
+      this.#services.versions.check()
+    }
     this.leadership.onChange()
   }
 

@@ -15,6 +15,7 @@ function world(voters: number) {
   })
   return {
     connected,
+    elect: () => desk.onElected(),
     ask: (id: bigint) => desk.requestRestart(id, seen()) === undefined,
     wait: (ms: number) => {
       nowMs += ms
@@ -70,17 +71,21 @@ test('a swap delays restarts and other swaps until its holder returns the permit
   assert.equal(mayRestart(), true)
 })
 
-test('a permit is hidden from a new leader only until its holder has disconnected', () => {
-  let sinceMs: number | undefined = 0
-  const permits = new LeavePermits(
-    () => 10_000,
-    () => sinceMs,
-  )
-  const voters = [1n, 2n, 3n]
-  assert.equal(permits.requestRestart(2n, { voters, active: new Set(voters) }), undefined)
-  const results = [0, undefined, 10_001].map((connectedSinceMs) => {
-    sinceMs = connectedSinceMs
-    return permits.hasConnectedHolder()
-  })
-  assert.deepEqual(results, [true, false, false])
+test('a new leader waits until the holder of an earlier permit has gone', () => {
+  const { ask, wait, elect, connected } = world(3)
+  elect()
+  assert.equal(ask(2n), false)
+  connected.delete(3n)
+  wait(3_000)
+  assert.equal(ask(2n), false)
+  connected.set(3n, wait(1_000))
+  assert.equal(ask(2n), true)
+})
+
+test('a new leader does not wait if no quorum can be kept', () => {
+  const [two, three] = [world(2), world(3)]
+  two.elect()
+  assert.equal(two.ask(2n), true)
+  three.elect()
+  assert.deepEqual([1n, 2n, 3n].map(three.ask), [false, false, true])
 })

@@ -8,6 +8,8 @@ import { checkTemporaryLeave, type VoterActivity } from '../../../consensus/raft
 const requestTtlMs = 5_000
 /** A permit expires after this long. By then the member is back, or visibly absent. */
 const permitTtlMs = 30_000
+/** A new leader does not know its predecessor's permits. Their holders stop at once, and are visibly absent after this long. */
+const takeoverMs = 3_000
 
 /** A damaged member of release 0.4 asks every second, even if it will never swap. It therefore blocks only its like. */
 export type SwapTime = 'now' | 'possibly'
@@ -18,11 +20,16 @@ export class LeavePermits {
   readonly #requestedAtMs = new Map<bigint, number>()
   readonly #granted = new Map<bigint, number>()
   #swap: { readonly id: bigint; readonly grantedMs: number; readonly when: SwapTime } | undefined
+  #electedMs = Number.NEGATIVE_INFINITY
 
   /** @param connectedSinceMs returns when a member connected, or undefined if it is disconnected */
   constructor(nowMs: () => number, connectedSinceMs: (id: bigint) => number | undefined) {
     this.#nowMs = nowMs
     this.#connectedSinceMs = connectedSinceMs
+  }
+
+  onElected(): void {
+    this.#electedMs = this.#nowMs()
   }
 
   /** Returns the reason that the member must keep running, or undefined if the permit is granted. */
@@ -35,6 +42,9 @@ export class LeavePermits {
     // A member that is waiting for a permit keeps running, so normally only permit holders count as leaving. But if all
     // active voters want to stop, waiting would not help, so they all count as leaving and the permit is granted.
     const allLeaving = [...activity.active].every((voter) => voter === id || leaving.has(voter))
+    // Fewer than three voters lose their quorum whenever one leaves.
+    if (!allLeaving && activity.voters.length > 2 && now - this.#electedMs < takeoverMs)
+      return 'the previous leader may have let another member leave'
     const rejection = checkTemporaryLeave(
       activity,
       id,
@@ -51,11 +61,6 @@ export class LeavePermits {
       id === this.#findSwapping('now') ||
       (grantedMs !== undefined && !this.#isPermitFinished(id, grantedMs, this.#nowMs()))
     )
-  }
-
-  /** True if a member with a restart permit is still connected, so that a new leader would count on it. */
-  hasConnectedHolder(): boolean {
-    return [...this.#granted.keys()].some((id) => this.isLeaving(id) && this.#connectedSinceMs(id) !== undefined)
   }
 
   /** Like `requestRestart`. The caller has checked that the voters that are not leaving are a quorum. */

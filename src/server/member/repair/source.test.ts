@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { eventually } from '../../../../test/support/eventually.ts'
 import { startHosts, type TestHost } from '../../../../test/support/host-cluster.ts'
 import { newMessage } from '../../../consensus/raft/message.ts'
 import { AlarmAction, AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
@@ -31,7 +32,11 @@ test('one member swaps at a time, and only while the others are a quorum', async
   d.halt()
   const voters = [a, b, c, d, e].map(({ host }) => host.memberId)
   const activity = { voters, active: new Set(voters) }
-  assert.equal(a.host.member.leavePermits.requestRestart(e.host.memberId, activity), undefined)
+  const leader = a.host.member
+  const mayRestart = () => leader.leavePermits.requestRestart(e.host.memberId, activity) === undefined
+  leader.onLeader({ leader: leader.memberId, role: 'leader', term: leader.raftTerm })
+  assert.equal(mayRestart(), false, 'a new leader grants no restart')
+  await eventually('a member may restart', async () => mayRestart() || undefined)
   assert.equal(await askForSwap(b, a), 'the quorum depends on this member')
   await assert.rejects(askAsLegacy(b), { reason: 'QuorumAtRisk' })
 })
