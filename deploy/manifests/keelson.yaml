@@ -407,7 +407,7 @@ spec:
       # The environment variables of a Service named keelson would be mistaken for server flags.
       enableServiceLinks: false
       serviceAccountName: "keelson"
-      # Time for a member to transfer leadership and be removed. A normal shutdown takes a second or two.
+      # Time for a member to transfer leadership and be removed. A normal shutdown takes a few seconds.
       terminationGracePeriodSeconds: 600
       securityContext:
         fsGroup: 65532

@@ -72,7 +72,7 @@ spec:
       {{- with include "keelson.imagePullSecrets" . }}
       {{- trim . | nindent 6 }}
       {{- end }}
-      # Time for a member to transfer leadership and be removed. A normal shutdown takes a second or two.
+      # Time for a member to transfer leadership and be removed. A normal shutdown takes a few seconds.
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       securityContext:
         {{- include "keelson.podSecurityContext" . | nindent 8 }}

@@ -14,13 +14,12 @@ import { sendText } from '../../protocols/http/reply.ts'
 import { ClientPort, canReusePort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
 import type { Url } from '../config/urls.ts'
 import type { MemberCondition } from '../member/condition/member-condition.ts'
+import { drainMs } from '../member/limits.ts'
 import type { ClientTls } from '../tls-policy/client-tls.ts'
 import { ClientDismissal } from './client-dismissal.ts'
 import type { Handlers } from './handlers.ts'
 import type { ProcessContext } from './process-context.ts'
 
-/** How long shutdown waits for in-flight requests. The whole shutdown should take less than five seconds. */
-const drainMs = 3_000
 /** Scripts wait for this line of etcd's, after a start and after a recovery. */
 const readyMessage = 'ready to serve client requests'
 

@@ -47,6 +47,7 @@ async function run({
     clock,
     logger,
     graceMs: 600_000,
+    electionTimeoutMs: 1_000,
     leaveTimeoutMs: 60_000,
     queryIntent: async () => intent(second()),
     onWait: () => undefined,

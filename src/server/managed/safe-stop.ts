@@ -20,6 +20,7 @@ export interface SafeStopOptions {
   readonly graceMs: number
   /** How long a restart waits for a permit. */
   readonly leaveTimeoutMs: number
+  readonly electionTimeoutMs: number
   /** Resolves within a few seconds. The result is undefined if the controller does not respond. */
   readonly queryIntent: () => Promise<Intent | undefined>
   /**
@@ -38,8 +39,11 @@ export interface SafeStopOptions {
 }
 
 const pollIntervalMs = 1_000
-/** A terminating leader transfers its leadership just when the pods that were deleted with it ask for their permits. */
-const leaderTimeoutMs = 3_000
+/**
+ * For how many election timeouts a member waits for a leader. A terminating leader transfers its leadership just when the
+ * pods that were deleted with it ask for their permits.
+ */
+const leaderWaitTimeouts = 3
 /** If the controller does not respond for this long, the member queries the leader instead. */
 const controllerTimeoutMs = 5_000
 /**
@@ -67,6 +71,7 @@ export async function waitUntilSafeToStop(options: SafeStopOptions): Promise<'st
     logger.info('delaying shutdown', { why })
     options.onWait(why)
   }
+  const leaderTimeoutMs = leaderWaitTimeouts * options.electionTimeoutMs
   let leaderlessSinceMs: number | undefined
   const requestPermit = async (): Promise<string | undefined> => {
     const nowMs = clock.monotonicMs()

@@ -15,7 +15,7 @@ test('a former leader asks for a permit only once it knows its successor', async
   }
   // Without a controller, the first attempt is after five seconds.
   const member = {
-    hasLeader: () => nowMs >= 7_000,
+    hasLeader: () => nowMs >= 15_000,
     leadership: { stepDown: async () => undefined },
     cluster: { leaderView: () => undefined },
     consensus: { leader: 3n },
@@ -27,8 +27,9 @@ test('a former leader asks for a permit only once it knows its successor', async
     return { granted: true }
   }
   const logger = createLogger({ level: 'fatal', format: 'json', outputs: [], caller: 'test' })
-  const options = { controllerUrls: [], graceMs: 600_000, leaveTimeoutMs: 60_000, host: { clock, logger } }
+  const host = { clock, logger, config: { electionTimeoutMs: 5_000 } }
+  const options = { controllerUrls: [], graceMs: 600_000, leaveTimeoutMs: 60_000, host }
   const pod = { member: () => member as never, memberId: () => 1n, isRemoved: () => false }
   assert.equal(await new Termination(options as never, { leave } as never, pod).delayShutdown(), 'stop')
-  assert.deepEqual(askedMs, [7_000])
+  assert.deepEqual(askedMs, [15_000])
 })

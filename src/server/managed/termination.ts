@@ -65,6 +65,7 @@ export class Termination {
       logger: host.logger,
       graceMs,
       leaveTimeoutMs,
+      electionTimeoutMs: host.config.electionTimeoutMs,
       queryIntent: async () => (await this.#queryIntent())?.intent,
       requestRestartPermit: () => this.#requestRestartPermit(),
       lacksLeader: () => this.#runningVoter()?.hasLeader() === false,

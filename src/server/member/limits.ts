@@ -15,6 +15,9 @@ import type { PeerLimits } from '../../consensus/peer/peer-limits.ts'
 import { explorerCallsMax } from '../../protocols/api/explorer/call-limiter.ts'
 import { hardMaxRequestBytes } from '../../resources/request-size.ts'
 
+/** How long shutdown waits for in-flight requests. The whole shutdown should take less than five seconds. */
+export const drainMs = 3_000
+
 export interface Limit {
   readonly bound: number
   /** Lowers the bound to this fraction of the memory limit. See `MemoryBudget.boundOf`. */

@@ -273,7 +273,9 @@ export class Member implements MemberPort {
     }
     this.#updateLeaderTasks(isLeader)
     if (isLeader) {
-      this.leavePermits.onElected()
+      const { managed, electionTimeoutMs } = this.#parts.config
+      // Only managed members ask for restart permits.
+      if (managed) this.leavePermits.onElected(electionTimeoutMs)
       this.#services.versions.check()
     }
     this.leadership.onChange()

@@ -502,7 +502,7 @@ spec:
       serviceAccountName: "keelson"
       imagePullSecrets:
         - name: "registry"
-      # Time for a member to transfer leadership and be removed. A normal shutdown takes a second or two.
+      # Time for a member to transfer leadership and be removed. A normal shutdown takes a few seconds.
       terminationGracePeriodSeconds: 600
       securityContext:
         fsGroup: 65532

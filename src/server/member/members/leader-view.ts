@@ -21,6 +21,11 @@ export interface LeaderView extends LeaderLog {
 
 type LeaderParts = Pick<MemberParts, 'config' | 'machine' | 'consensus' | 'peers'>
 
+/** A member that has not responded for longer is not active. */
+export function maxSilentMs(electionTimeoutMs: number): number {
+  return 2 * electionTimeoutMs
+}
+
 /** Returns undefined if this member is not the leader. */
 export function leaderView({ config, consensus, machine, peers }: LeaderParts): LeaderView | undefined {
   const { role, progress, commit, id: own, lastIndex } = consensus.fullStatus()
@@ -30,7 +35,7 @@ export function leaderView({ config, consensus, machine, peers }: LeaderParts): 
     members.map(({ id }): [bigint, MemberProgress] => {
       if (id === own) return [id, { steady: true, match: lastIndex }]
       // A member without a state is connected and may keep its match index, but it does not respond.
-      const responds = consensus.silentMs(id) <= 2 * config.electionTimeoutMs
+      const responds = consensus.silentMs(id) <= maxSilentMs(config.electionTimeoutMs)
       return [id, { steady: responds && peers.connectivity.isStablyConnected(id), match: progress.get(id)?.match ?? 0 }]
     }),
   )

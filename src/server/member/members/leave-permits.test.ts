@@ -15,7 +15,7 @@ function world(voters: number) {
   })
   return {
     connected,
-    elect: () => desk.onElected(),
+    elect: () => desk.onElected(5_000),
     ask: (id: bigint) => desk.requestRestart(id, seen()) === undefined,
     wait: (ms: number) => {
       nowMs += ms
@@ -74,12 +74,21 @@ test('a swap delays restarts and other swaps until its holder returns the permit
 test('a new leader waits until the holder of an earlier permit has gone', () => {
   const { ask, wait, elect, connected } = world(3)
   elect()
+  wait(12_000)
   assert.equal(ask(2n), false)
   connected.delete(3n)
-  wait(3_000)
+  wait(1_000)
   assert.equal(ask(2n), false)
   connected.set(3n, wait(1_000))
   assert.equal(ask(2n), true)
+})
+
+test('a new leader waits even if it has heard from nobody yet', () => {
+  const { ask, elect, connected } = world(3)
+  elect()
+  connected.delete(2n)
+  connected.delete(3n)
+  assert.deepEqual([1n, 2n].map(ask), [false, false])
 })
 
 test('a new leader does not wait if no quorum can be kept', () => {

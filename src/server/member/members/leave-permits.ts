@@ -3,13 +3,14 @@
  * Otherwise several members would each assume that the others stay up.
  */
 import { checkTemporaryLeave, type VoterActivity } from '../../../consensus/raft/quorum-guard.ts'
+import { drainMs } from '../limits.ts'
+import { maxSilentMs } from './leader-view.ts'
 
 /** A request expires after this long: the member has exited or no longer wants to restart. */
 const requestTtlMs = 5_000
 /** A permit expires after this long. By then the member is back, or visibly absent. */
 const permitTtlMs = 30_000
-/** A new leader does not know its predecessor's permits. Their holders stop at once, and are visibly absent after this long. */
-const takeoverMs = 3_000
+const takeoverReason = 'the previous leader may have let another member leave'
 
 /** A damaged member of release 0.4 asks every second, even if it will never swap. It therefore blocks only its like. */
 export type SwapTime = 'now' | 'possibly'
@@ -20,7 +21,7 @@ export class LeavePermits {
   readonly #requestedAtMs = new Map<bigint, number>()
   readonly #granted = new Map<bigint, number>()
   #swap: { readonly id: bigint; readonly grantedMs: number; readonly when: SwapTime } | undefined
-  #electedMs = Number.NEGATIVE_INFINITY
+  #takeoverEndMs = Number.NEGATIVE_INFINITY
 
   /** @param connectedSinceMs returns when a member connected, or undefined if it is disconnected */
   constructor(nowMs: () => number, connectedSinceMs: (id: bigint) => number | undefined) {
@@ -28,8 +29,9 @@ export class LeavePermits {
     this.#connectedSinceMs = connectedSinceMs
   }
 
-  onElected(): void {
-    this.#electedMs = this.#nowMs()
+  /** A new leader does not know its predecessor's restart permits, so it waits until their holders have drained and are silent. */
+  onElected(electionTimeoutMs: number): void {
+    this.#takeoverEndMs = this.#nowMs() + drainMs + maxSilentMs(electionTimeoutMs)
   }
 
   /** Returns the reason that the member must keep running, or undefined if the permit is granted. */
@@ -39,12 +41,13 @@ export class LeavePermits {
     for (const [other, at] of this.#requestedAtMs) if (now - at > requestTtlMs) this.#requestedAtMs.delete(other)
     for (const [other, at] of this.#granted) if (this.#isPermitFinished(other, at, now)) this.#granted.delete(other)
     const leaving = new Set([...this.#requestedAtMs.keys(), ...this.#granted.keys()].filter((other) => other !== id))
+    const wantsToStop = (voter: bigint): boolean => voter === id || leaving.has(voter)
+    // A new leader has yet to learn which voters are active.
+    const mayKeepQuorum = activity.voters.length > 2 && !activity.voters.every(wantsToStop)
+    if (mayKeepQuorum && now < this.#takeoverEndMs) return takeoverReason
     // A member that is waiting for a permit keeps running, so normally only permit holders count as leaving. But if all
     // active voters want to stop, waiting would not help, so they all count as leaving and the permit is granted.
-    const allLeaving = [...activity.active].every((voter) => voter === id || leaving.has(voter))
-    // Fewer than three voters lose their quorum whenever one leaves.
-    if (!allLeaving && activity.voters.length > 2 && now - this.#electedMs < takeoverMs)
-      return 'the previous leader may have let another member leave'
+    const allLeaving = [...activity.active].every(wantsToStop)
     const rejection = checkTemporaryLeave(
       activity,
       id,
@@ -65,6 +68,7 @@ export class LeavePermits {
 
   /** Like `requestRestart`. The caller has checked that the voters that are not leaving are a quorum. */
   requestSwap(id: bigint, when: SwapTime): string | undefined {
+    if (this.#nowMs() < this.#takeoverEndMs) return takeoverReason
     if ((this.#findSwapping(when) ?? id) !== id) return 'another member is swapping its state'
     this.#swap = { id, grantedMs: this.#nowMs(), when }
     return undefined

@@ -32,13 +32,18 @@ test('one member swaps at a time, and only while the others are a quorum', async
   d.halt()
   const voters = [a, b, c, d, e].map(({ host }) => host.memberId)
   const activity = { voters, active: new Set(voters) }
-  const leader = a.host.member
-  const mayRestart = () => leader.leavePermits.requestRestart(e.host.memberId, activity) === undefined
-  leader.onLeader({ leader: leader.memberId, role: 'leader', term: leader.raftTerm })
-  assert.equal(mayRestart(), false, 'a new leader grants no restart')
-  await eventually('a member may restart', async () => mayRestart() || undefined)
+  assert.equal(a.host.member.leavePermits.requestRestart(e.host.memberId, activity), undefined)
   assert.equal(await askForSwap(b, a), 'the quorum depends on this member')
   await assert.rejects(askAsLegacy(b), { reason: 'QuorumAtRisk' })
+})
+
+test('the new leader of a managed cluster delays a swap, because another member may be restarting', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'], { managed: true })
+  const { a, b } = cluster
+  const { member } = a.host
+  member.onLeader({ leader: member.memberId, role: 'leader', term: member.raftTerm })
+  assert.match(member.leavePermits.requestSwap(b.host.memberId, 'now') ?? '', /the previous leader/)
+  await eventually('the swap is granted', async () => (await askForSwap(b, a)) === '' || undefined)
 })
 
 test('only the leader supplies a state, after it has committed a new entry', async () => {
