@@ -130,6 +130,10 @@ export interface ConditionResponse {
   readonly isSick: boolean
   /** The instance IDs of the caller's latest processes that made such a comparison. */
   readonly comparedInstances: readonly string[]
+  /** The member is still in the bootstrap term, which has no leader. */
+  readonly neverHadLeader: boolean
+  /** The ID of the member's origin, if its history began with an empty bootstrap. */
+  readonly emptyOriginId: string
 }
 
 /** To be encoded: what is missing has its default. */
@@ -142,6 +146,8 @@ export interface ConditionResponseInit {
   readonly hasCompared?: boolean | undefined
   readonly isSick?: boolean | undefined
   readonly comparedInstances?: readonly string[] | undefined
+  readonly neverHadLeader?: boolean | undefined
+  readonly emptyOriginId?: string | undefined
 }
 
 export const ConditionResponse: Codec<ConditionResponse, ConditionResponseInit> = {
@@ -202,6 +208,12 @@ export function sizeConditionResponse(m: ConditionResponseInit): number {
       bytes += 1 + sizeUtf8(item)
     }
   }
+  if (m.neverHadLeader !== undefined && m.neverHadLeader) {
+    bytes += 1 + 1
+  }
+  if (m.emptyOriginId !== undefined && m.emptyOriginId !== '') {
+    bytes += 1 + sizeUtf8(m.emptyOriginId)
+  }
   return bytes
 }
 
@@ -241,6 +253,14 @@ export function writeConditionResponse(m: ConditionResponseInit, buffer: Buffer,
       at = writeUtf8(buffer, at, item)
     }
   }
+  if (m.neverHadLeader !== undefined && m.neverHadLeader) {
+    buffer[at++] = 72
+    at = writeBool(buffer, at, m.neverHadLeader)
+  }
+  if (m.emptyOriginId !== undefined && m.emptyOriginId !== '') {
+    buffer[at++] = 82
+    at = writeUtf8(buffer, at, m.emptyOriginId)
+  }
   return at
 }
 
@@ -253,6 +273,8 @@ const fieldsOfConditionResponse: FieldNames = {
   6: 'has_compared',
   7: 'is_sick',
   8: 'compared_instances',
+  9: 'never_had_leader',
+  10: 'empty_origin_id',
 }
 
 export function readConditionResponse(r: Reader): ConditionResponse {
@@ -264,6 +286,8 @@ export function readConditionResponse(r: Reader): ConditionResponse {
   let hasCompared: boolean = false
   let isSick: boolean = false
   const comparedInstances: string[] = []
+  let neverHadLeader: boolean = false
+  let emptyOriginId: string = ''
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -292,11 +316,28 @@ export function readConditionResponse(r: Reader): ConditionResponse {
       case 66:
         comparedInstances.push(r.utf8())
         break
+      case 72:
+        neverHadLeader = r.bool()
+        break
+      case 82:
+        emptyOriginId = r.utf8()
+        break
       default:
         r.skip(tag, 'keelson.repair.ConditionResponse', fieldsOfConditionResponse)
     }
   }
-  return { condition, isLeader, lastIndex, entryTerm, entryChecksum, hasCompared, isSick, comparedInstances }
+  return {
+    condition,
+    isLeader,
+    lastIndex,
+    entryTerm,
+    entryChecksum,
+    hasCompared,
+    isSick,
+    comparedInstances,
+    neverHadLeader,
+    emptyOriginId,
+  }
 }
 
 export function createConditionResponse(init?: ConditionResponseInit): ConditionResponse {
@@ -309,6 +350,8 @@ export function createConditionResponse(init?: ConditionResponseInit): Condition
     hasCompared: init?.hasCompared ?? false,
     isSick: init?.isSick ?? false,
     comparedInstances: [...(init?.comparedInstances ?? [])],
+    neverHadLeader: init?.neverHadLeader ?? false,
+    emptyOriginId: init?.emptyOriginId ?? '',
   }
 }
 
@@ -323,6 +366,8 @@ export function toJsonConditionResponse(m: ConditionResponseInit, _lists?: Lists
   if (m.isSick !== undefined && m.isSick) json['is_sick'] = m.isSick
   if (m.comparedInstances !== undefined && m.comparedInstances.length > 0)
     json['compared_instances'] = m.comparedInstances.map((item) => item)
+  if (m.neverHadLeader !== undefined && m.neverHadLeader) json['never_had_leader'] = m.neverHadLeader
+  if (m.emptyOriginId !== undefined && m.emptyOriginId !== '') json['empty_origin_id'] = m.emptyOriginId
   return json
 }
 
@@ -344,6 +389,14 @@ export function fromJsonConditionResponse(json: unknown, depth = 0): ConditionRe
       pick(from, 'compared_instances', 'comparedInstances'),
       'keelson.repair.ConditionResponse.compared_instances',
       fromText,
+    ),
+    neverHadLeader: fromBool(
+      pick(from, 'never_had_leader', 'neverHadLeader'),
+      'keelson.repair.ConditionResponse.never_had_leader',
+    ),
+    emptyOriginId: fromText(
+      pick(from, 'empty_origin_id', 'emptyOriginId'),
+      'keelson.repair.ConditionResponse.empty_origin_id',
     ),
   }
 }

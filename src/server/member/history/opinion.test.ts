@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Hearing, judge, judgeAppeal } from './opinion.ts'
+import { type Hearing, judge, judgeAppeal, judgeEmptyPeer } from './opinion.ts'
 
 type Side = Partial<Hearing['own']>
 type Change = Partial<Omit<Hearing, 'own' | 'peer'>> & { readonly own?: Side; readonly peer?: Side }
@@ -10,7 +10,8 @@ const row = { key: 'k', modRevision: 5, createRevision: 2, version: 4 }
 /** Two equal members at index 10 and revision 5, apart from `change`. */
 function hearing({ own, peer, ...change }: Change): Hearing {
   const side = { appliedIndex: 10, revision: 5, readRevision: 5, rows: [row], entryTerm: 2, entryChecksum: 7 }
-  return { commit: 10, index: 10, isCurrent: false, ...change, own: { ...side, ...own }, peer: { ...side, ...peer } }
+  const facts = { commit: 10, index: 10, isCurrent: false, hasStartedOver: false }
+  return { ...facts, ...change, own: { ...side, ...own }, peer: { ...side, ...peer } }
 }
 
 const truncated = { entryTerm: 0, entryChecksum: 0 }
@@ -38,6 +39,12 @@ const opinions: readonly (readonly [string, Change, string])[] = [
 ]
 for (const [name, change, want] of opinions)
   test(`the opinion of a peer that ${name} is "${want}"`, () => assert.equal(judge(hearing(change)).kind, want))
+
+test('an empty peer that has started over is not merely behind', () => {
+  const empty = behind({ revision: 1, rows: [] })
+  assert.equal(judgeEmptyPeer(hearing(empty)), 'behind')
+  assert.equal(judgeEmptyPeer(hearing({ ...empty, hasStartedOver: true })), 'differs')
+})
 
 const compacted = { readRevision: 9, revision: 9, appliedIndex: 14 }
 const overwritten = { ...compacted, rows: [{ ...row, modRevision: 9, version: 8 }] }

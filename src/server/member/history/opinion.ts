@@ -13,6 +13,8 @@ export interface Hearing {
   readonly peer: Evidence & EntryReport
   /** True if the peer served a linearizable read first, and so has every entry that its cluster has committed. */
   readonly isCurrent: boolean
+  /** True if the peer has bootstrapped again: it has another origin, or knows of no leader although it has published through one. */
+  readonly hasStartedOver: boolean
 }
 
 export type Opinion =
@@ -36,7 +38,7 @@ export type EmptyPeerOpinion = 'differs' | 'behind' | 'cleared'
 export function judgeEmptyPeer(hearing: Hearing): EmptyPeerOpinion {
   const { own, peer, index, commit } = hearing
   if (isEmpty(own) || !isEmpty(peer)) return 'cleared'
-  if (judge(hearing).kind === 'differs') return 'differs'
+  if (hearing.hasStartedOver || judge(hearing).kind === 'differs') return 'differs'
   return index < commit ? 'behind' : 'cleared'
 }
 

@@ -86,6 +86,21 @@ test('members that have never held a key change nothing on a member that meets t
   assert.deepEqual(await keysOf(c.host), await keysOf(a.host))
 })
 
+test('a member whose log is truncated forms no quorum with a peer that has bootstrapped again', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'], { snapshotCount: 5, snapshotCatchupEntries: 1 })
+  const { a, b, c } = cluster
+  while (c.host.member.logFirstIndex < 30) await c.put('k')
+  await c.stop()
+  await startUnmounted(a, b)
+  await b.stop()
+  await c.spawn()
+  await until('c has judged a', () => c.log.includes('ignoring a peer that has started') || c.host.member.isLeader)
+  assert.equal(c.host.member.isLeader, false)
+  await mount(b)
+  await b.start()
+  assert.deepEqual(await keysOf(c.host), await keysOf(b.host))
+})
+
 test('a member that has been down since before the first write still completes a quorum', async () => {
   await using cluster = await startHosts(['a', 'b', 'c'])
   const { a, b, c } = cluster

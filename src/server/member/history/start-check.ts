@@ -176,7 +176,9 @@ export class StartCheck {
   }
 
   async #hear(id: bigint, { commit, withValues, isThorough }: Question): Promise<Hearing> {
-    const { comparison, peers, signal } = this.#options
+    const { comparison, machine, peers, signal } = this.#options
+    // Read before the peer's report, because a new member may find its leader and publish in between.
+    const hasPublished = (machine.membership.member(id)?.clientUrls.length ?? 0) > 0
     let report = await readCondition(peers, id, commit)
     const isCurrent = report.lastIndex < commit && (isThorough || report.isLeader) && (await this.#servesRead(id))
     if (isCurrent) report = await readCondition(peers, id, commit)
@@ -186,7 +188,10 @@ export class StartCheck {
     // The entry is read last, because a leader may replace it until the peer has applied it.
     const peerEntry = await readCondition(peers, id, index)
     const ownEntry = reportEntry(this.#options, index)
-    return { commit, index, isCurrent, own: { ...own, ...ownEntry }, peer: { ...peer, ...peerEntry } }
+    const [ownOrigin, peerOrigin] = [machine.membership.origin.id, peerEntry.emptyOriginId]
+    const hasOtherOrigin = ownOrigin !== '' && peerOrigin !== '' && ownOrigin !== peerOrigin
+    const hasStartedOver = hasOtherOrigin || (hasPublished && peerEntry.neverHadLeader)
+    return { commit, index, isCurrent, hasStartedOver, own: { ...own, ...ownEntry }, peer: { ...peer, ...peerEntry } }
   }
 
   async #servesRead(id: bigint): Promise<boolean> {

@@ -27,7 +27,8 @@ export const legacyStatus = jsonCodec(
   object<{ appliedIndex: number; isLeader: boolean }>({ appliedIndex: integerFrom(0), isLeader: boolean }),
 )
 
-export interface PeerReport extends Omit<ConditionReport, 'isSick' | 'hasCompared'> {
+export interface PeerReport
+  extends Omit<ConditionReport, 'isSick' | 'hasCompared' | 'neverHadLeader' | 'emptyOriginId'> {
   readonly id: bigint
   /** Release 0.4 sends its state but grants no swap, and 0.3 reports nothing. */
   readonly release: 'current' | '0.4' | '0.3'

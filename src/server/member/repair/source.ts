@@ -13,10 +13,12 @@ import {
 } from '../../../generated/keelson/repair.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { toPromise } from '../../../protocols/api/member-port.ts'
+import { isKind } from '../../../state/cluster/origin.ts'
 import type { Member } from '../member.ts'
 import type { SwapTime } from '../members/leave-permits.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import { readMembers, reportEntry } from '../peers/queries.ts'
+import { bootstrapTerm } from '../start/bootstrap.ts'
 import { legacyStatus, repairContext } from './calls.ts'
 
 export interface SourceOptions {
@@ -60,6 +62,7 @@ export function repairHandlers(options: SourceOptions): Record<RepairCall, PeerR
 function reportCondition(member: Member, from: bigint, { entryIndex }: ConditionRequest): Buffer {
   if (member.stopping) throw new RequestError('Stopped')
   const { condition, consensus, isLeader } = member
+  const { origin } = member.machine.membership
   const comparedInstances = member.history.comparison.comparedPeers.get(from)
   return ConditionResponse.encode({
     condition: condition.ofData,
@@ -69,6 +72,8 @@ function reportCondition(member: Member, from: bigint, { entryIndex }: Condition
     ...reportEntry(member, entryIndex),
     hasCompared: comparedInstances !== undefined,
     comparedInstances,
+    neverHadLeader: consensus.term === bootstrapTerm,
+    emptyOriginId: isKind(origin, 'empty') ? origin.id : '',
   })
 }
 

@@ -8,7 +8,7 @@ import { checkSeed, formatVerdict, openRecoverySimulator } from './check-seed.ts
 import { mutants } from './mutants.ts'
 
 /** A seed's schedule does not depend on the member's code. */
-const seeds = [7, 11, 13, 20, 22, 24, 40, 43]
+const seeds = [7, 11, 13, 20, 22, 24, 40, 43, 200]
 
 test('the fixed seeds draw every fault, both cluster sizes, the fast path and C-Raft', () => {
   const schedules = seeds.map(drawSchedule)
