@@ -43,7 +43,7 @@ for (const [name, change, want] of opinions)
 test('an empty peer that has started over is not merely behind', () => {
   const empty = behind({ revision: 1, rows: [] })
   assert.equal(judgeEmptyPeer(hearing(empty)), 'behind')
-  assert.equal(judgeEmptyPeer(hearing({ ...empty, hasStartedOver: true })), 'differs')
+  assert.equal(judgeEmptyPeer(hearing({ ...empty, hasStartedOver: true })), 'startedOver')
 })
 
 const compacted = { readRevision: 9, revision: 9, appliedIndex: 14 }

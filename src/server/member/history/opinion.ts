@@ -13,7 +13,7 @@ export interface Hearing {
   readonly peer: Evidence & EntryReport
   /** True if the peer served a linearizable read first, and so has every entry that its cluster has committed. */
   readonly isCurrent: boolean
-  /** True if the peer has bootstrapped again: it has another origin, or knows of no leader although it has published through one. */
+  /** True if the peer has bootstrapped again: it has another origin, or is still in the bootstrap term after its publication. */
   readonly hasStartedOver: boolean
 }
 
@@ -32,13 +32,14 @@ export function judgeAppeal(hearing: Hearing, verdict: Pick<Verdict, 'majority' 
 }
 
 /** `behind`: the peer's log ends before this member's commit index. `cleared`: Raft and the comparisons can handle it. */
-export type EmptyPeerOpinion = 'differs' | 'behind' | 'cleared'
+export type EmptyPeerOpinion = 'differs' | 'startedOver' | 'behind' | 'cleared'
 
 /** Like `judge` for a peer that had never held a key when it connected. */
 export function judgeEmptyPeer(hearing: Hearing): EmptyPeerOpinion {
   const { own, peer, index, commit } = hearing
   if (isEmpty(own) || !isEmpty(peer)) return 'cleared'
-  if (hearing.hasStartedOver || judge(hearing).kind === 'differs') return 'differs'
+  if (judge(hearing).kind === 'differs') return 'differs'
+  if (hearing.hasStartedOver) return 'startedOver'
   return index < commit ? 'behind' : 'cleared'
 }
 

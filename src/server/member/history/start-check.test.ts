@@ -89,16 +89,21 @@ test('members that have never held a key change nothing on a member that meets t
 test('a member whose log is truncated forms no quorum with a peer that has bootstrapped again', async () => {
   await using cluster = await startHosts(['a', 'b', 'c'], { snapshotCount: 5, snapshotCatchupEntries: 1 })
   const { a, b, c } = cluster
+  // The real store of a is empty too, so only its origin shows that its volume is back.
+  await startUnmounted(a, b, c)
+  await a.stop()
+  for (const member of [a, b]) await rm(`${member.path()}.volume`, { recursive: true })
   while (c.host.member.logFirstIndex < 30) await c.put('k')
   await c.stop()
   await startUnmounted(a, b)
   await b.stop()
+  await until('a has no leader', () => !a.host.hasLeader())
   await c.spawn()
   await until('c has judged a', () => c.log.includes('ignoring a peer that has started') || c.host.member.isLeader)
   assert.equal(c.host.member.isLeader, false)
-  await mount(b)
-  await b.start()
-  assert.deepEqual(await keysOf(c.host), await keysOf(b.host))
+  await mount(a)
+  await a.start()
+  assert.deepEqual(await keysOf(c.host), await keysOf(a.host))
 })
 
 test('a member that has been down since before the first write still completes a quorum', async () => {

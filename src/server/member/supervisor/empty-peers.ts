@@ -33,7 +33,7 @@ const leaderMessages: readonly MessageType[] = [
 
 interface Doubt {
   /** `differs` outlasts the peer's restarts, because the peer only looks behind while its own cluster has no leader. */
-  opinion: 'unheard' | 'behind' | 'differs'
+  opinion: 'unheard' | 'behind' | 'startedOver' | 'differs'
 }
 
 export interface EmptyPeersOptions {
@@ -73,8 +73,10 @@ export class EmptyPeers {
   admits(from: bigint, type: MessageType): boolean {
     const doubt = this.#doubts.size === 0 ? undefined : this.#doubts.get(from)
     if (doubt === undefined) return true
-    // A leader has a quorum with its history, and lets the peer catch up.
-    const mayFollow = doubt.opinion === 'behind' || this.#options.member()?.isLeader === true
+    const member = this.#options.member()
+    // A leader has a quorum with its history, and lets the peer catch up. With C-Raft, a follower may have to do that.
+    const hasQuorum = doubt.opinion === 'startedOver' ? member?.hasLeader() : member?.isLeader
+    const mayFollow = doubt.opinion === 'behind' || hasQuorum === true
     return mayFollow && !leaderMessages.includes(type)
   }
 
@@ -94,10 +96,10 @@ export class EmptyPeers {
       if (member !== undefined && (isEmpty(member.machine.store) || member.machine.membership.isRemoved(id))) break
       const opinion = await (member?.history.hearEmptyPeer(id) ?? this.#hearWithoutState(id))
       if (opinion === 'cleared') break
-      if (opinion !== undefined && doubt.opinion !== 'differs') {
+      if (opinion !== undefined && opinion !== doubt.opinion && doubt.opinion !== 'differs') {
         doubt.opinion = opinion
         const logFields = { 'remote-peer-id': hexId(id), advice: "mount that peer's volume, and restart the peer" }
-        if (opinion === 'differs') logger.error('ignoring a peer that has started without its data', logFields)
+        if (opinion !== 'behind') logger.error('ignoring a peer that has started without its data', logFields)
       }
       await sleep(clock, backOffMs(retries, firstRetryMs, maxRetryMs), signal)
     }
