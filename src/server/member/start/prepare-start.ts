@@ -78,6 +78,8 @@ export interface StartSources {
 
 export interface PrepareOptions extends Omit<StartOptions, 'config'>, StartSources {
   readonly config: StartOptions['config'] & StartConfig
+  /** Called after an interrupted swap has been completed, which may have replaced the record of repairs. */
+  readonly onSwapFinished: () => Promise<void>
 }
 
 /** @returns whether this start bootstrapped a new cluster, rather than reopening or joining one */
@@ -145,7 +147,7 @@ async function hasLog(files: Files, { wal }: DataDirectory, etcd: EtcdData | und
 }
 
 /** Completes interrupted operations, so that exactly one state exists and it uses the configured engine. */
-async function recoverState({ files, directory, logger, config }: PrepareOptions): Promise<void> {
+async function recoverState({ files, directory, logger, config, onSwapFinished }: PrepareOptions): Promise<void> {
   const { member, wal } = directory
   const { current, next } = stateDirectories(member)
   await files.remove(join(wal, walNames.staging))
@@ -159,6 +161,7 @@ async function recoverState({ files, directory, logger, config }: PrepareOptions
       openEngine({ kind: (await detectEngineKind(path, files)) ?? config.storageEngine, directory: path, files }),
   })
   if (done !== 'nothing') logger.info(`an interrupted snapshot installation was ${done}`)
+  if (done === 'finished') await onSwapFinished()
   const [from, to] = [await detectEngineKind(current, files), config.storageEngine]
   if (from === undefined) {
     throw new StorageError(

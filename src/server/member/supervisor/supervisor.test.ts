@@ -7,6 +7,7 @@ import { startHosts, type TestHost, until } from '../../../../test/support/host-
 import { keysOf, put } from '../../../../test/support/starts/member-on-disk.ts'
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
+import { realFiles } from '../../../platform/io/real-files.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
 
 const shortLog = { snapshotCount: 5, snapshotCatchupEntries: 1, retainedLogBytes: 0 }
@@ -150,10 +151,23 @@ test("a conflict with the leader's log keeps a member down, and so does either m
   assert.equal(existsSync(a.path('DIVERGED')), false)
 })
 
-test('a repair is counted before its swap, which the next start would complete after a crash', async () => {
-  await using cluster = await startHosts(['a', 'b', 'c'])
-  const swap = cluster.b.hold('swap')
-  cluster.b.findDamage()
-  await swap.reached()
-  assert.ok(existsSync(cluster.b.path('repairs.json')))
-})
+for (const [outcome, target] of [
+  ['undoes', 'state.old'],
+  ['completes', 'repairs.json'],
+  ['completes', 'state'],
+] as const) {
+  test(`a repair counts once if the next start ${outcome} a swap that stopped before ${target}`, async () => {
+    await using cluster = await startHosts(['a', 'b', 'c'])
+    const { b } = cluster
+    const rename = (from: string, to: string) =>
+      to === b.path(target) ? Promise.reject(new Error('crash')) : realFiles.rename(from, to)
+    await b.stop()
+    await b.start({ files: { ...realFiles, rename } })
+    b.findDamage()
+    await until('the swap has stopped', () => b.failure !== undefined)
+    await b.stop()
+    await b.start()
+    await b.becomes('healthy')
+    assert.equal(b.host.repairStatus.repairs, 1)
+  })
+}

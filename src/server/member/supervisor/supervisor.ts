@@ -182,12 +182,15 @@ export class Supervisor {
   }
 
   async #openByRecords(): Promise<void> {
-    const { files, directory } = this.#options
-    this.#history = await readHistory(files, directory.member)
+    await this.#readHistory()
     this.#forceNewCluster = await resolveForceFlag(this.#options)
     const verdict = this.#forceNewCluster === false ? await this.#markers.readVerdict() : undefined
     if (verdict?.isFinal) throw new HistoryDiverged(verdict)
     await (verdict === undefined ? this.#openFirst() : this.#appeal(verdict))
+  }
+
+  async #readHistory(): Promise<void> {
+    this.#history = await readHistory(this.#options.files, this.#options.directory.member)
   }
 
   #openFirst(): Promise<void> {
@@ -298,7 +301,11 @@ export class Supervisor {
     const condition = new MemberCondition()
     try {
       if (swapped === undefined) {
-        const { bootstrapped } = await prepareStart({ ...this.#options, config: { ...config, forceNewCluster } })
+        const { bootstrapped } = await prepareStart({
+          ...this.#options,
+          config: { ...config, forceNewCluster },
+          onSwapFinished: () => this.#readHistory(),
+        })
         this.hasBootstrapped ||= bootstrapped
       }
       if (forceNewCluster !== false) {
@@ -712,10 +719,9 @@ export class Supervisor {
   async #swapStates(index: number, keepsLog: boolean): Promise<void> {
     const { files, directory, access, clock, logger } = this.#options
     const { needsRepair } = this.condition
-    // The count comes first, because the next start completes a swap that a crash has interrupted.
     if (needsRepair) {
       this.#history = addRepair(this.#history, clock.wallMs())
-      this.#mark(() => writeHistory(files, directory.member, this.#history))
+      this.#mark(() => writeHistory(files, stateDirectories(directory.member).next, this.#history))
       await this.#marking
     }
     await swapInNextState(files, directory.member)

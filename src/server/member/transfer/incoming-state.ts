@@ -93,6 +93,9 @@ export async function moveCurrentStateAside(files: Files, directory: string): Pr
 export async function swapInNextState(files: Files, directory: string): Promise<void> {
   const { current, next } = stateDirectories(directory)
   await moveCurrentStateAside(files, directory)
+  // A repair leaves its record in the new state, so that it counts only once the swap can no longer be undone.
+  const record = join(next, memberNames.repairHistory)
+  if ((await files.stat(record)) !== undefined) await files.rename(record, join(directory, memberNames.repairHistory))
   await files.rename(next, current)
   await files.syncDirectory(directory)
   await discardOldState(files, directory)

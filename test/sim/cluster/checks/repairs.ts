@@ -43,9 +43,8 @@ export class RepairChecker {
   onStatus({ phase, damage, repairs }: RepairStatus): void {
     if (phase === 'healthy' || this.#machine.undoBitFlip !== undefined) return
     this.#repairsAtDamage ??= repairs
-    // A repair is counted before its swap, so a crash can leave a higher count next to the old state.
-    const isReplaced = repairs > this.#repairsAtDamage && !this.#isTagged(statePath)
-    if (!this.isDamaged || isReplaced) this.#fail('only a fault damages a state', `reports: ${damage}`)
+    if (!this.isDamaged || repairs > this.#repairsAtDamage)
+      this.#fail('only a fault damages a state', `reports: ${damage}`)
     this.isDamageKnown = true
   }
 
