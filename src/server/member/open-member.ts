@@ -118,7 +118,6 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   const receivers = { member, truncator, quotaEnforcer, logger, observe, spans: spans?.entries }
   events.on('event', (event) => dispatchEvent(event, receivers))
   options.condition.listen(() => member.onCondition())
-  peers.setMembers(machine.membership.members())
   return member
 }
 

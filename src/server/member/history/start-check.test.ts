@@ -106,6 +106,18 @@ test('a member whose log is truncated forms no quorum with a peer that has boots
   assert.deepEqual(await keysOf(c.host), await keysOf(a.host))
 })
 
+test('an empty member declares itself in its first connection, to a member that already runs', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'], { storageEngine: 'rocksdb' })
+  const { a, b, c } = cluster
+  await c.stop()
+  await startUnmounted(a, b)
+  await Promise.all([a.stop(), b.stop()])
+  await c.spawn()
+  await a.spawn()
+  await until('c has judged a', () => c.log.includes('ignoring a peer that has started') || c.host.hasLeader())
+  assert.equal(c.host.hasLeader(), false)
+})
+
 test('a member that has been down since before the first write still completes a quorum', async () => {
   await using cluster = await startHosts(['a', 'b', 'c'])
   const { a, b, c } = cluster

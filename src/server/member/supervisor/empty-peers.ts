@@ -48,6 +48,7 @@ export class EmptyPeers {
   readonly #options: EmptyPeersOptions
   readonly #doubts = new Map<bigint, Doubt>()
   readonly #closed = new AbortController()
+  #wasSelfEmpty = false
 
   constructor(options: EmptyPeersOptions) {
     this.#options = options
@@ -56,7 +57,9 @@ export class EmptyPeers {
   /** What this member declares. A joining member has no history at all, and so no other one. */
   get isSelfEmpty(): boolean {
     const machine = this.#options.member()?.machine
-    return machine !== undefined && machine.appliedIndex > 0 && isEmpty(machine.store)
+    // A stream can also open while the state is being replaced.
+    if (machine !== undefined) this.#wasSelfEmpty = machine.appliedIndex > 0 && isEmpty(machine.store)
+    return this.#wasSelfEmpty
   }
 
   onStream(from: bigint, sender: { readonly isEmpty: boolean }): void {

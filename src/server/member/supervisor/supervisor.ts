@@ -338,6 +338,8 @@ export class Supervisor {
     if (this.#hasServed) condition.report({ kind: 'inconclusive' })
     const wasRepaired = this.#generation?.member?.condition.needsRepair === true
     const generation = this.#begin(condition, member, new RunningTarget({ member, peers, files, clock, logger }))
+    // Dial only now, because the handshake declares whether the current member is empty.
+    peers.setMembers(member.machine.membership.members())
     if (swapped !== undefined) assertPromisesKept(swapped, readPromises(member.storage))
     if (this.#reopenedHistory !== undefined) member.history.inheritDispute(this.#reopenedHistory)
     this.#reopenedHistory = undefined
