@@ -7,11 +7,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -64,11 +64,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -97,11 +97,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -119,11 +119,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -140,11 +140,11 @@ metadata:
   name: "keelson-controller"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -156,11 +156,11 @@ metadata:
   name: "keelson"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -171,11 +171,11 @@ metadata:
   name: keelson-backup
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
@@ -195,11 +195,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 rules:
   - apiGroups: [apps]
@@ -244,11 +244,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -266,11 +266,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -288,11 +288,11 @@ metadata:
   name: keelson-peers
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: peers
   annotations:
@@ -320,11 +320,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: clients
 spec:
@@ -343,11 +343,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   replicas: 2
@@ -456,11 +456,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     # The last replicaCount. With followLive, an upgrade that does not change it keeps the live count.
@@ -663,22 +663,22 @@ metadata:
   name: keelson-backup-bind-7244f414
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   backoffLimit: 2
   template:
     metadata:
       labels:
-        helm.sh/chart: keelson-0.6.0
+        helm.sh/chart: keelson-0.7.0
         app.kubernetes.io/name: keelson
         app.kubernetes.io/instance: keelson
         app.kubernetes.io/component: script
-        app.kubernetes.io/version: "0.6.0"
+        app.kubernetes.io/version: "0.7.0"
         app.kubernetes.io/managed-by: Helm
     spec:
       restartPolicy: Never
@@ -750,11 +750,11 @@ metadata:
   name: keelson-backup
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     keelson/backup-target: '{"location":"/backup/keelson-{time}.db","storeFlags":[]}'
@@ -772,11 +772,11 @@ spec:
       template:
         metadata:
           labels:
-            helm.sh/chart: keelson-0.6.0
+            helm.sh/chart: keelson-0.7.0
             app.kubernetes.io/name: keelson
             app.kubernetes.io/instance: keelson
             app.kubernetes.io/component: script
-            app.kubernetes.io/version: "0.6.0"
+            app.kubernetes.io/version: "0.7.0"
             app.kubernetes.io/managed-by: Helm
             keelson/backup-of: keelson
         spec:
@@ -852,11 +852,11 @@ metadata:
   name: keelson-defrag
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   schedule: "0 3 * * 0"
@@ -873,11 +873,11 @@ spec:
       template:
         metadata:
           labels:
-            helm.sh/chart: keelson-0.6.0
+            helm.sh/chart: keelson-0.7.0
             app.kubernetes.io/name: keelson
             app.kubernetes.io/instance: keelson
             app.kubernetes.io/component: script
-            app.kubernetes.io/version: "0.6.0"
+            app.kubernetes.io/version: "0.7.0"
             app.kubernetes.io/managed-by: Helm
         spec:
           restartPolicy: Never
@@ -950,11 +950,11 @@ metadata:
   name: keelson-peer-ca
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   isCA: true
@@ -971,11 +971,11 @@ metadata:
   name: keelson-peer
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   commonName: keelson-peer
@@ -1003,11 +1003,11 @@ metadata:
   name: keelson-client-ca
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   isCA: true
@@ -1024,11 +1024,11 @@ metadata:
   name: keelson-client
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   commonName: keelson-client
@@ -1059,11 +1059,11 @@ metadata:
   name: keelson-selfsigned
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selfSigned: {}
@@ -1075,11 +1075,11 @@ metadata:
   name: keelson-peer
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   ca: { secretName: keelson-peer-ca }
@@ -1091,11 +1091,11 @@ metadata:
   name: keelson-client
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   ca: { secretName: keelson-client-ca }
@@ -1107,11 +1107,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     release: prometheus
 spec:
@@ -1139,11 +1139,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
     release: prometheus
 spec:
@@ -1170,11 +1170,11 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: keelson.keelson-scale-floor
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   failurePolicy: Fail
@@ -1207,11 +1207,11 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: keelson.keelson-scale-floor
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   policyName: keelson.keelson-scale-floor
@@ -1224,11 +1224,11 @@ metadata:
   name: keelson-test-cluster
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -1307,11 +1307,11 @@ metadata:
   name: keelson-test-smoke
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.6.0
+    helm.sh/chart: keelson-0.7.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
