@@ -177,17 +177,20 @@ section('2.2 Range', {}, (behaviour) => {
     assert.equal(await sorted(SortOrder.DESCEND, SortTarget.VERSION), 'abcdefghijkl')
   })
 
-  behaviour('keys only: the lease is omitted too, unless sorting by value', async ({ client, prefix }) => {
-    const key = prefix()
-    const { id } = await client.call(methods.leaseGrant, { ttl: 60 })
-    await client.call(methods.put, { key, value: Buffer.from('x'), lease: id })
-    const leaseOf = async (options: Partial<RangeRequestInit>): Promise<bigint | undefined> =>
-      (await client.call(methods.range, { key, ...options })).kvs[0]?.lease
-    assert.equal(await leaseOf({}), id)
-    assert.equal(await leaseOf({ keysOnly: true }), 0n)
-    const byValue = { sortTarget: SortTarget.VALUE, sortOrder: SortOrder.ASCEND }
-    assert.equal(await leaseOf({ keysOnly: true, ...byValue }), id)
-  })
+  behaviour(
+    'keys only: the lease is returned, but etcd 3.7 omits it unless sorting by value',
+    async ({ kind, client, prefix }) => {
+      const key = prefix()
+      const { id } = await client.call(methods.leaseGrant, { ttl: 60 })
+      await client.call(methods.put, { key, value: Buffer.from('x'), lease: id })
+      const leaseOf = async (options: Partial<RangeRequestInit>): Promise<bigint | undefined> =>
+        (await client.call(methods.range, { key, ...options })).kvs[0]?.lease
+      assert.equal(await leaseOf({}), id)
+      if (kind !== 'given') assert.equal(await leaseOf({ keysOnly: true }), kind === 'etcd' ? 0n : id)
+      const byValue = { sortTarget: SortTarget.VALUE, sortOrder: SortOrder.ASCEND }
+      assert.equal(await leaseOf({ keysOnly: true, ...byValue }), id)
+    },
+  )
 
   behaviour('count only: no keys, and a limit changes nothing', async ({ client, prefix }) => {
     const at = prefix()

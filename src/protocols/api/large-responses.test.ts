@@ -147,6 +147,36 @@ test('a long list of keys without values, among many deleted keys, equals the pl
   assert.deepEqual([want.count, await receive(RangeResponse, chunks)], [17_300, want])
 })
 
+test('a long list of keys without values has the leases of its revision, despite earlier and later writes', async () => {
+  const { fixture, store, memory, list } = await scene()
+  const putEvery = (nth: number) => {
+    // A negative ID takes ten bytes, which also lengthens the prefix of an item with such a key.
+    const leases = [0n, 1n, -1n]
+    for (let i = 0; i < 10_000; i += nth)
+      store.applyPut({ ...putOf(`more ${i}`.padEnd(110), 'v'), lease: leases[store.revision % 3] as bigint })
+    return fixture.flush()
+  }
+  await putEvery(1)
+  const { revision } = store
+  for (const asked of [
+    {},
+    { revision },
+    { revision, limit: 9000, minModRevision: 20 },
+    { revision, limit: 9000, sortOrder: 2, sortTarget: 3 },
+  ] as const) {
+    const { kvs } = await store.range(RangeRequest.create({ ...everything, ...asked }))
+    const { chunks } = await list({ ...asked, keysOnly: true })
+    const first = await nextChunk(chunks)
+    await putEvery(4)
+    const received = await receive(RangeResponse, chunks, [first])
+    assert.deepEqual(
+      received.kvs.map(({ lease }) => lease),
+      kvs.map(({ lease }) => lease),
+    )
+    assert.equal(memory.usedBytes, 0)
+  }
+})
+
 test('the encoded chunks of a list stay valid, and together equal the response that is encoded whole', async () => {
   const { store, backend, list } = await scene({ valueCacheBytes: 2_000_000 })
   const { chunks, want } = await list({ limit: 250 })

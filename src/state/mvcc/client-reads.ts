@@ -50,7 +50,7 @@ export async function readRanges(
       mapInSteps(
         state,
         runs.map((run) => ({ run })),
-        ({ run }) => measure(run, control?.itemBytes),
+        ({ run }) => measure(run, control?.itemBytes, control?.mayDefer === true ? loaded : undefined),
       ),
     )
     const memoryBytes = measured.reduce((sum, { size }) => sum + size.memoryBytes, 0)
@@ -83,8 +83,13 @@ interface CountedRange extends MeasuredRange {
   readonly count: number
 }
 
-function* measure(run: RangeExecution, itemBytes: ItemBytes | undefined): Steps<CountedRange> {
-  const size = yield* run.measure(itemBytes)
+/** @param loaded set if the size must be exact, because a deferred response announces it */
+function* measure(
+  run: RangeExecution,
+  itemBytes: ItemBytes | undefined,
+  loaded: LoadedRows | undefined,
+): Steps<CountedRange> {
+  const size = yield* run.measure(itemBytes, loaded)
   return { run, size, count: run.count }
 }
 

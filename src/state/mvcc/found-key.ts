@@ -19,6 +19,8 @@ export class FoundKey implements KeyValue {
   /** The size of the row, including its key in the storage engine. */
   rowBytes = 0
   filled = false
+  /** True for a key of a keys-only range until `fillLease` has found a lease that the index does not know. */
+  lacksLease = false
 
   static at(index: KeyIndex, slot: number, record: number): FoundKey {
     const found = new FoundKey()
@@ -30,6 +32,23 @@ export class FoundKey implements KeyValue {
     found.slot = slot
     found.rowBytes = index.rowBytesOf(slot, record)
     return found
+  }
+
+  /** Like `at`, for a key whose value will not be filled in. */
+  static withLeaseAt(index: KeyIndex, slot: number, record: number): FoundKey {
+    const found = FoundKey.at(index, slot, record)
+    if (record === newestRecord) found.lease = index.slots.leaseOf(slot)
+    else found.lacksLease = true
+    return found
+  }
+
+  /** @returns the row that must be loaded first, or undefined once the lease is set */
+  fillLease(state: StoreState, loaded: LoadedRows): RowRef | undefined {
+    if (!this.lacksLease) return undefined
+    const missing = this.fill(state, loaded)
+    this.lacksLease = missing !== undefined
+    this.dropValue()
+    return missing
   }
 
   /** A cached value would keep its whole segment alive. `fill` can set the value again. */

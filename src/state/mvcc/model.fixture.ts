@@ -274,9 +274,7 @@ function rangeIn(state: State, request: RangeRequest, revision: number): RangeRe
   kvs.sort(request.sortOrder === 2 ? (a, b) => compare(b, a) : compare)
   const more = limit > 0 && kvs.length > limit
   if (more) kvs = kvs.slice(0, limit)
-  if (request.keysOnly) {
-    kvs = kvs.map((kv) => ({ ...kv, value: emptyValue, lease: sortTarget === 4 ? kv.lease : 0n }))
-  }
+  if (request.keysOnly) kvs = kvs.map((kv) => ({ ...kv, value: emptyValue }))
   return { revision, kvs, more, count }
 }
 

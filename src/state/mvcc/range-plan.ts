@@ -2,12 +2,14 @@
 import { assert, defined } from '../../base/assert.ts'
 import type { FoundKey } from './found-key.ts'
 import type { KeyValue } from './key-value.ts'
+import { fillLeases } from './past-leases.ts'
 import type { RangeExecution } from './range.ts'
 import { type RangeSize, resultKeyHeapBytes, returnedRowBytes } from './range-size.ts'
 import type { ItemBytes, KeyRow, RowRef } from './requests.ts'
 import { keyRowBytes } from './row.ts'
 import { type RowBatch, RowPlan } from './row-plan.ts'
 import { LoadedRows, type StoreState } from './state.ts'
+import type { Steps } from './steps.ts'
 
 const noRows = new LoadedRows()
 
@@ -47,6 +49,7 @@ export function planRanges(state: StoreState, ranges: readonly MeasuredRange[], 
 
 export class KeyBatch implements RowBatch<KeyRow> {
   encodedBytes = 0
+  memoryBytes = 0
   readonly #keys: FoundKey[] = []
   readonly #state: StoreState
   readonly #keysOnly: boolean
@@ -62,17 +65,15 @@ export class KeyBatch implements RowBatch<KeyRow> {
     return this.#keys.length
   }
 
-  get memoryBytes(): number {
-    return this.encodedBytes + this.count * resultKeyHeapBytes
-  }
-
   add(key: FoundKey): void {
     this.#keys.push(key)
-    this.encodedBytes += this.#itemBytes(returnedRowBytes(key, this.#keysOnly))
+    const bytes = this.#itemBytes(returnedRowBytes(key, this.#keysOnly))
+    this.encodedBytes += bytes
+    this.memoryBytes += bytes + resultKeyHeapBytes
   }
 
   read(): readonly KeyRow[] | Promise<readonly KeyRow[]> {
-    if (this.#keysOnly) return this.#keys
+    if (this.#keysOnly) return this.#lacksLeases ? this.#readLeases() : this.#keys
     const missing: RowRef[] = []
     const inMemory = this.#keys.map((key) => {
       const kv = this.#readFromMemory(key)
@@ -80,6 +81,23 @@ export class KeyBatch implements RowBatch<KeyRow> {
       return kv
     })
     return missing.length === 0 ? (inMemory as KeyValue[]) : this.#addStoredRows(inMemory, missing)
+  }
+
+  /** Makes `encodedBytes` final. */
+  *fillLeases(loaded: LoadedRows): Steps<void> {
+    if (!this.#lacksLeases) return
+    yield* fillLeases(this.#keys, this.count, this.#state, loaded)
+    this.encodedBytes = this.#keys.reduce((sum, key) => sum + this.#itemBytes(returnedRowBytes(key, true)), 0)
+  }
+
+  get #lacksLeases(): boolean {
+    return this.#keysOnly && this.#keys.some((key) => key.lacksLease)
+  }
+
+  async #readLeases(): Promise<readonly KeyRow[]> {
+    const loaded = new LoadedRows()
+    for (const missing of this.fillLeases(loaded)) await this.#state.load(missing, loaded)
+    return this.#keys
   }
 
   /** The key may outlive the batch, so it must not keep its value. */

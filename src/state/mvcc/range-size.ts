@@ -1,7 +1,7 @@
 /** The size of a range's result, which the index knows before any value is read. */
 import { revisionKeyBytes } from '../../storage/engine/keyspace.ts'
 import type { FoundKey } from './found-key.ts'
-import type { KeyIndex } from './key-index.ts'
+import { type KeyIndex, newestRecord } from './key-index.ts'
 import { type ItemBytes, type RangeRequest, SortTarget } from './requests.ts'
 import { bytesWithoutValue } from './row.ts'
 
@@ -51,10 +51,20 @@ export class RangeSize {
           index.createRevisionOf(slot, record),
           index.mainRevisionOf(slot, record),
           index.versionOf(slot, record),
-          0n,
+          record === newestRecord ? index.slots.leaseOf(slot) : 0n,
         )
       : storedBytes - revisionKeyBytes
     this.#add(returnedBytes, keyBytes, storedBytes)
+  }
+
+  /** Corrects the size for a returned key of a keys-only range, which was added before its lease was known. */
+  addLease(found: FoundKey): void {
+    const { key, createRevision, modRevision, version } = found
+    const bytes = this.#itemBytes(returnedRowBytes(found, true))
+    const leaseBytes = bytes - this.#itemBytes(bytesWithoutValue(key.length, createRevision, modRevision, version, 0n))
+    this.encodedBytes += leaseBytes
+    this.#foundBytes += leaseBytes
+    this.largestBytes = Math.max(this.largestBytes, bytes)
   }
 
   #add(returnedBytes: number, keyBytes: number, storedBytes: number): void {
@@ -86,6 +96,5 @@ export class RangeSize {
 /** The size of the row that a range returns for a key. */
 export function returnedRowBytes(found: FoundKey, keysOnly: boolean): number {
   if (!keysOnly) return found.rowBytes - revisionKeyBytes
-  // As in etcd, a key without its value has a lease only if the range is sorted by value.
   return bytesWithoutValue(found.key.length, found.createRevision, found.modRevision, found.version, found.lease)
 }

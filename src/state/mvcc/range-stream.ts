@@ -87,6 +87,7 @@ class ChunkPlanner {
   async plan(keysMax: number): Promise<RangeResult> {
     const run = this.#run
     const batch = await this.#runSteps(this.#findKeys(keysMax))
+    if (run.keysOnly) await this.#runSteps(batch.fillLeases(this.#loaded))
     const { memoryBytes } = batch
     if (!run.needsSort) await this.#control?.reserve(memoryBytes, 'plan')
     const summary = this.isFinished

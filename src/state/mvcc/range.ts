@@ -7,8 +7,9 @@
 import { type KeyRange, keyRange } from '../../base/bytes.ts'
 import { goSort } from '../../base/go-sort.ts'
 import { FoundKey, fillValues } from './found-key.ts'
-import { notFound } from './key-index.ts'
+import { newestRecord, notFound } from './key-index.ts'
 import { emptyValue, type KeyValue } from './key-value.ts'
+import { fillLeases, tryFillLeases } from './past-leases.ts'
 import { RangeSize } from './range-size.ts'
 import {
   type ItemBytes,
@@ -48,6 +49,8 @@ export class RangeExecution {
   #collected = false
   /** If set, the scan adds its keys to this size instead of collecting them. */
   #measured: RangeSize | undefined = undefined
+  /** If set, the scan lists the returned keys that `#measured` has counted without their leases. */
+  #measuredWithoutLease: FoundKey[] | undefined = undefined
   /** The number of index keys visited. */
   keysVisited = 0
 
@@ -83,6 +86,7 @@ export class RangeExecution {
       if (this.#sortsByValue && this.#fill(0, this.#found.length, loaded).length > 0) return undefined
       goSort(this.#found, this.#order)
     }
+    if (this.keysOnly && !tryFillLeases(this.#found, this.limit, this.#state, loaded)) return undefined
     return this.#fill(0, this.#toFill, loaded).length === 0 ? this.#result() : undefined
   }
 
@@ -97,6 +101,7 @@ export class RangeExecution {
     while (!this.#collect()) yield yieldOnly
     if (this.#sortsByValue) yield* this.#fillInSteps(this.#found.length, loaded)
     if (this.#order !== undefined) yield* sortInSteps(this.#found, this.#order, this.#state.steps)
+    if (this.keysOnly) yield* fillLeases(this.#found, this.limit, this.#state, loaded)
   }
 
   /** True if `sortKeys` must run before `keys`. */
@@ -164,8 +169,14 @@ export class RangeExecution {
     return this.#collected && this.#measured === undefined && !this.needsSort
   }
 
-  /** Completes the index scan without creating keys. To read the result afterwards, use `restart` unless `hasAllKeys`. */
-  *measure(itemBytes?: ItemBytes): Steps<RangeSize> {
+  /**
+   * Completes the index scan without creating keys. To read the result afterwards, use `restart` unless `hasAllKeys`.
+   * @param loaded if omitted, no row is requested, and the size of a keys-only range omits the leases of past revisions
+   */
+  *measure(itemBytes?: ItemBytes, loaded?: LoadedRows): Steps<RangeSize> {
+    // A sorted range gets its exact size from `sortKeys`.
+    const needsLeases = loaded !== undefined && this.keysOnly && !this.needsSort
+    if (needsLeases) yield* fillLeases(this.#found, this.limit, this.#state, loaded)
     const size = this.#measureFound(itemBytes)
     if (this.hasAllKeys) return size
     const hasUsedStep = this.keysVisited > 0
@@ -173,8 +184,19 @@ export class RangeExecution {
     this.#collectMax -= this.#found.length
     this.#found = []
     if (hasUsedStep && !this.#collected) yield yieldOnly
-    while (!this.#collect()) yield yieldOnly
+    while (!(needsLeases ? yield* this.#measureWithLeases(size, loaded) : this.#collect())) yield yieldOnly
     return size
+  }
+
+  /** Like `#collect`, and adds the leases of past revisions to the size. */
+  *#measureWithLeases(size: RangeSize, loaded: LoadedRows): Steps<boolean> {
+    const keys: FoundKey[] = []
+    this.#measuredWithoutLease = keys
+    const isComplete = this.#collect()
+    this.#measuredWithoutLease = undefined
+    yield* fillLeases(keys, keys.length, this.#state, loaded)
+    for (const key of keys) size.addLease(key)
+    return isComplete
   }
 
   /** A method of its own, so that the suspended generator does not keep the keys alive. */
@@ -320,9 +342,13 @@ export class RangeExecution {
       )
     )
       return
-    if (this.#measured === undefined) this.#found.push(FoundKey.at(this.#state.index, slot, record))
+    const { index } = this.#state
+    if (this.#measured === undefined)
+      this.#found.push(this.keysOnly ? FoundKey.withLeaseAt(index, slot, record) : FoundKey.at(index, slot, record))
     else {
-      this.#measured.addRecord(this.#state.index, slot, record)
+      if (record !== newestRecord && this.#measured.found < this.limit)
+        this.#measuredWithoutLease?.push(FoundKey.withLeaseAt(index, slot, record))
+      this.#measured.addRecord(index, slot, record)
       this.#collectMax--
     }
   }

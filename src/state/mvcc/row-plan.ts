@@ -13,7 +13,7 @@ export interface ListSize {
   readonly encodedBytes: number
 }
 
-/** Consecutive items of one list. */
+/** Consecutive items of one list. `encodedBytes` is final only after `read`, which may add the leases of past revisions. */
 export interface RowBatch<Item> extends ListSize {
   /** The memory that the batch takes once it is read. */
   readonly memoryBytes: number
