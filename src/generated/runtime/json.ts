@@ -6,8 +6,8 @@
  */
 import { depthMax, JsonError, type JsonObject, type JsonValue } from './codec.ts'
 
-/** Longer than any valid integer literal, and short enough that a megabyte of digits is never converted to a bigint. */
-const numberCharactersMax = 400
+/** The limit of etcd's JSON parser, which also applies inside unknown fields. */
+const objectDepthMax = 10_000
 /** At least the number of digits of the largest valid integer. */
 const integerDigitsMax = 20
 const int64Max = 2n ** 63n - 1n
@@ -16,35 +16,65 @@ const uint64Max = 2n ** 64n - 1n
 
 /** Property name of the wrapper for numbers that `JSON.parse` might round. No field has this name. */
 const exactName = '\0exact'
+/** Property that lists the names that occur more than once in an object. */
+const repeatedName = '\0repeated'
 
 /**
- * Like `JSON.parse`, but without loss of precision. A number with an exponent, a fraction, or 16 or more digits keeps
- * all its digits, in a wrapper that `fromJson` accepts only for integer fields.
+ * Like `JSON.parse`, but keeps what that function loses. A number with an exponent, a fraction, or 16 or more digits keeps
+ * all its digits, in a wrapper that `fromJson` accepts only for integer fields. An object lists its repeated names.
  * @throws SyntaxError
  */
 export function parseJson(text: string): unknown {
-  return JSON.parse(/\d{16}|\d[.eE]/.test(text) ? wrapNumbers(text) : text)
+  return JSON.parse(annotate(text))
 }
 
-/** Wraps each such number outside a string in an object. */
-function wrapNumbers(text: string): string {
-  let wrapped = ''
+/** Adds `exactName` and `repeatedName` to the text, and leaves invalid syntax for `JSON.parse` to reject. */
+function annotate(text: string): string {
+  let annotated = ''
   let done = 0
-  for (let at = 0; at < text.length; at++) {
-    if (text[at] === '"') {
-      at = endOfString(text, at)
-      continue
-    }
-    if (!isNumberPart(text[at])) continue
-    const from = at
-    while (isNumberPart(text[at + 1])) at++
-    const number = text.slice(from, at + 1)
-    // Leave invalid number literals for JSON.parse to reject.
-    if (!/^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/.test(number) || /^-?\d{1,15}$/.test(number)) continue
-    wrapped += `${text.slice(done, from)}{"\\u0000exact":"${number}"}`
-    done = at + 1
+  const insert = (at: number, addition: string): void => {
+    annotated += text.slice(done, at) + addition
+    done = at
   }
-  return wrapped + text.slice(done)
+  const objects: { readonly names: Set<string>; repeated?: Set<string> }[] = []
+  for (let at = 0; at < text.length; at++) {
+    const from = at
+    if (text[at] === '{') {
+      if (objects.push({ names: new Set() }) > objectDepthMax)
+        throw new SyntaxError(`objects are nested deeper than ${objectDepthMax}`)
+    } else if (text[at] === '}') {
+      const repeated = objects.pop()?.repeated
+      if (repeated !== undefined) insert(at, `,${JSON.stringify(repeatedName)}:${JSON.stringify([...repeated])}`)
+    } else if (text[at] === '"') {
+      at = endOfString(text, at)
+      const name = readName(text, from, at)
+      const object = objects.at(-1)
+      if (name === undefined || object === undefined) continue
+      // The input must not imitate an annotation.
+      if (name === exactName || name === repeatedName) insert(at, '?')
+      if (object.names.has(name)) object.repeated = (object.repeated ?? new Set<string>()).add(name)
+      else object.names.add(name)
+    } else if (isNumberPart(text[at])) {
+      while (isNumberPart(text[at + 1])) at++
+      if (!mayBeRounded(text.slice(from, at + 1))) continue
+      insert(from, `{${JSON.stringify(exactName)}:"`)
+      insert(at + 1, '"}')
+    }
+  }
+  return annotated + text.slice(done)
+}
+
+function mayBeRounded(number: string): boolean {
+  return !/^-?\d{1,15}$/.test(number) && /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/.test(number)
+}
+
+/** Returns the string between two quotes if a colon follows it. */
+function readName(text: string, opening: number, closing: number): string | undefined {
+  let next = closing + 1
+  while (text.charCodeAt(next) <= 0x20) next++
+  if (text[next] !== ':') return undefined
+  const name = text.slice(opening + 1, closing)
+  return name.includes('\\') ? JSON.parse(`"${name}"`) : name
 }
 
 /** Returns the digits of a wrapped number. */
@@ -57,9 +87,10 @@ function exactNumber(json: unknown): string | undefined {
  * Returns the index of the closing quote of the string that starts at `at`, or the text length if it is unterminated.
  */
 function endOfString(text: string, at: number): number {
-  for (let i = at + 1; i < text.length; i++) {
-    if (text[i] === '\\') i++
-    else if (text[i] === '"') return i
+  for (let end = text.indexOf('"', at + 1); end >= 0; end = text.indexOf('"', end + 1)) {
+    let backslashes = 0
+    while (text[end - backslashes - 1] === '\\') backslashes++
+    if (backslashes % 2 === 0) return end
   }
   return text.length
 }
@@ -76,10 +107,14 @@ export function fromObject(json: unknown, typeName: string, depth: number): Read
   return json as Record<string, unknown>
 }
 
-/** Looks up a field by its proto name or its lowerCamelCase name. `null` counts as missing. */
+/** Looks up a field by its proto name or its lowerCamelCase name. `null` counts as missing, and a duplicate is rejected. */
 export function pick(from: Readonly<Record<string, unknown>>, name: string, camelName: string): unknown {
-  if (Object.hasOwn(from, name)) return from[name] ?? undefined
-  return Object.hasOwn(from, camelName) ? (from[camelName] ?? undefined) : undefined
+  const used = Object.hasOwn(from, name) ? name : camelName
+  if (!Object.hasOwn(from, used)) return undefined
+  const hasBothNames = used !== camelName && Object.hasOwn(from, camelName)
+  if (hasBothNames || (from[repeatedName] as string[] | undefined)?.includes(used))
+    throw new JsonError(`duplicate field "${name}"`)
+  return from[used] ?? undefined
 }
 
 export function optional<T>(json: unknown, parse: (json: unknown) => T): T | undefined {
@@ -123,11 +158,22 @@ export function fromText(json: unknown, where: string): string {
   return json
 }
 
-/** Accepts both base64 alphabets, with or without padding. */
+/** Accepts either base64 alphabet, with or without padding. */
 export function fromBase64(json: unknown, where: string): Buffer {
   if (json === undefined) return Buffer.alloc(0)
-  if (typeof json !== 'string' || !/^[A-Za-z0-9+/_-]*={0,2}$/.test(json)) throw typeMismatch(where, 'base64', json)
+  if (typeof json !== 'string' || !isBase64(json)) throw typeMismatch(where, 'base64', json)
   return Buffer.from(json, 'base64')
+}
+
+/**
+ * `Buffer.from` silently drops whatever it cannot decode. As in etcd, line breaks are skipped, but count toward the length
+ * that decides whether the text must be padded.
+ */
+function isBase64(text: string): boolean {
+  const joined = text.includes('\n') || text.includes('\r') ? text.replace(/[\r\n]+/g, '') : text
+  if (!/^(?:[A-Za-z0-9+/]*|[A-Za-z0-9_-]*)={0,2}$/.test(joined)) return false
+  if (text.length % 4 === 0) return joined.length % 4 === 0
+  return joined.length % 4 !== 1 && !joined.endsWith('=')
 }
 
 export function fromBase64Latin1(json: unknown, where: string): string {
@@ -140,7 +186,7 @@ export function fromEnum(json: unknown, where: string, values: Readonly<Record<s
 }
 
 function enumNumber(json: unknown, where: string, values: Readonly<Record<string, number>>): number | undefined {
-  if (typeof json === 'string') return Object.hasOwn(values, json) ? values[json] : undefined
+  if (typeof json === 'string') return Object.hasOwn(values, fromText(json, where)) ? values[json] : undefined
   return Number(integer(json, where, -(2n ** 31n), 2n ** 31n - 1n))
 }
 
@@ -181,15 +227,18 @@ function integer(json: unknown, where: string, min: bigint, max: bigint): bigint
   return value
 }
 
+/** etcd reads a quoted number up to the first separator, such as a space or a comma, and ignores the rest. */
+const leadingNumber = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+)|[eE](?!$))?(?![\w+.-])/
+
 function parseInteger(json: unknown): bigint | undefined {
   if (typeof json === 'number') return Number.isInteger(json) ? BigInt(json) : undefined
   const text = exactNumber(json) ?? json
-  if (typeof text !== 'string' || text.length > numberCharactersMax) return undefined
-  const [, sign = '', whole = '', fraction = '', exponent = '0'] =
-    /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d{1,9}))?$/.exec(text) ?? []
+  if (typeof text !== 'string' || text !== text.trimEnd()) return undefined
+  const [, sign = '', whole = '', fraction = '', exponent = '0'] = leadingNumber.exec(text) ?? []
   if (whole === '') return undefined
   const digits = (whole + fraction).replace(/^0+/, '')
-  const significant = digits.replace(/0+$/, '')
+  if (/[1-9]/.test(digits.slice(integerDigitsMax))) return undefined
+  const significant = digits.slice(0, integerDigitsMax).replace(/0+$/, '')
   if (significant === '') return 0n
   // Position of the decimal point, in digits after the last non-zero digit.
   const zeros = Number(exponent) - fraction.length + digits.length - significant.length
@@ -217,6 +266,9 @@ export function toMap<T>(entries: readonly T[], one: (entry: T) => [string, Json
 }
 
 function typeMismatch(where: string, want: string, got: unknown): JsonError {
-  const shown = exactNumber(got) ?? JSON.stringify(got) ?? String(got)
+  // Printing a deeply nested value would overflow the stack.
+  const omitNested = (_: string, value: unknown): unknown =>
+    value === got || value === null || typeof value !== 'object' ? value : '...'
+  const shown = exactNumber(got) ?? JSON.stringify(got, omitNested) ?? String(got)
   return new JsonError(`${where}: want ${want}, got ${shown.length > 80 ? `${shown.slice(0, 80)}...` : shown}`)
 }

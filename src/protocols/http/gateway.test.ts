@@ -398,7 +398,7 @@ test('a lone surrogate is rejected, because it has no UTF-8 encoding', async (t)
 
 test('JsonSplitter: rejects non-objects and oversized objects', () => {
   assert.throws(() => new JsonSplitter(100).push(Buffer.from('[1]')), JsonStreamError)
-  assert.throws(() => new JsonSplitter(100).push(Buffer.from('{} }')), JsonStreamError)
+  assert.throws(() => new JsonSplitter(100).push(Buffer.from('} {}')), JsonStreamError)
   assert.throws(() => new JsonSplitter(10).push(Buffer.from('{"a":"123456789')), JsonTooLongError)
   const latin1 = Buffer.from('{"name":"J\xf6rg"}', 'latin1')
   assert.throws(() => new JsonSplitter(100).push(latin1), /invalid UTF-8 in the JSON/)

@@ -221,9 +221,13 @@ function readStream(
   }
   transport.read(
     (chunk) => {
-      if (!stream.ended) attempt(fail, () => stream.unread.add(deliver(splitter.push(chunk))))
+      if (stream.ended || splitter.hasTrailingData) return
+      attempt(fail, () => stream.unread.add(deliver(splitter.push(chunk))))
+      if (splitter.hasTrailingData) stream.unread.add(halfClose())
     },
-    () => stream.unread.add(halfClose()),
+    () => {
+      if (!splitter.hasTrailingData) stream.unread.add(halfClose())
+    },
   )
 }
 

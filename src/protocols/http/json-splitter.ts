@@ -1,6 +1,6 @@
 /**
  * Splits a stream of concatenated JSON objects, with optional whitespace between them. This is how a gateway client
- * sends several messages in one request body.
+ * sends several messages in one request body. As in etcd, anything else that follows an object ends the input.
  */
 
 import { isUtf8 } from 'node:buffer'
@@ -33,10 +33,15 @@ export class JsonSplitter {
   #escaped = false
   /** The number of BOM bytes matched at the start of the input. */
   #bomBytes = 0
-  #begun = false
+  #phase: 'beforeFirstObject' | 'afterFirstObject' | 'trailingData' = 'beforeFirstObject'
 
   constructor(objectBytesMax: number) {
     this.#objectBytesMax = objectBytesMax
+  }
+
+  /** True once the rest of the input is ignored. */
+  get hasTrailingData(): boolean {
+    return this.#phase === 'trailingData'
   }
 
   /**
@@ -46,12 +51,12 @@ export class JsonSplitter {
   push(chunk: Buffer): string[] {
     const objects: string[] = []
     let start = 0
-    for (let at = 0; at < chunk.length; at++) {
+    for (let at = 0; at < chunk.length && !this.hasTrailingData; at++) {
       if (!this.#step(chunk[at] ?? 0)) continue
       objects.push(this.#take(chunk.subarray(start, at + 1)))
       start = at + 1
     }
-    this.#keep(chunk.subarray(start))
+    if (!this.hasTrailingData) this.#keep(chunk.subarray(start))
     return objects
   }
 
@@ -69,10 +74,11 @@ export class JsonSplitter {
 
   /**
    * Signals the end of the input.
-   * @throws JsonStreamError if an object is incomplete
+   * @throws JsonStreamError if the first object is incomplete
    */
   end(): void {
-    if (this.#depth > 0) throw new JsonStreamError('unexpected end of JSON input')
+    if (this.#depth > 0 && this.#phase === 'beforeFirstObject')
+      throw new JsonStreamError('unexpected end of JSON input')
   }
 
   /** Returns true for the last byte of an object. */
@@ -83,23 +89,25 @@ export class JsonSplitter {
       else if (byte === quote) this.#inString = false
       return false
     }
-    if (byte === open) {
-      this.#depth++
-      this.#begun = true
-    } else if (byte === close && this.#depth > 0) return --this.#depth === 0
-    else if (this.#depth === 0 && byte > 0x20) {
-      if (!this.#begun && byte === utf8Bom[this.#bomBytes]) {
-        this.#bomBytes++
-        return false
-      }
-      if (!this.#begun && utf16.includes(byte)) throw new JsonStreamError('the JSON is UTF-16: send it as UTF-8')
-      throw new JsonStreamError(`invalid character ${JSON.stringify(String.fromCharCode(byte))} looking for an object`)
-    } else if (byte === quote) this.#inString = true
+    if (byte === open) this.#depth++
+    else if (this.#depth === 0) this.#stepOutsideObject(byte)
+    else if (byte === close) return --this.#depth === 0
+    else if (byte === quote) this.#inString = true
     return false
+  }
+
+  #stepOutsideObject(byte: number): void {
+    if (isWhitespace(byte)) return
+    if (this.#phase === 'afterFirstObject') this.#phase = 'trailingData'
+    else if (byte === utf8Bom[this.#bomBytes]) this.#bomBytes++
+    else if (utf16.includes(byte)) throw new JsonStreamError('the JSON is UTF-16: send it as UTF-8')
+    else
+      throw new JsonStreamError(`invalid character ${JSON.stringify(String.fromCharCode(byte))} looking for an object`)
   }
 
   #take(last: Buffer): string {
     this.#keep(last)
+    this.#phase = 'afterFirstObject'
     const bytes = Buffer.concat(this.#buffered)
     this.#buffered = []
     this.#bufferedBytes = 0
@@ -121,5 +129,9 @@ export class JsonSplitter {
 }
 
 function isBlank(bytes: Buffer): boolean {
-  return bytes.every((byte) => byte <= 0x20)
+  return bytes.every(isWhitespace)
+}
+
+function isWhitespace(byte: number): boolean {
+  return byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09
 }
