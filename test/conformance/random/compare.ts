@@ -8,6 +8,7 @@ import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { breaksEtcdRestart, level, normalizeGatewayError } from './allowed-differences.ts'
 import { ComparedServer, type Server, type StepResult } from './compared-server.ts'
 import { limits } from './draw/basics.ts'
+import { dropKeysOnlyLeases, lowerPermission } from './etcd-bugs.ts'
 import type { Step } from './step.ts'
 
 const args = [
@@ -67,7 +68,8 @@ export async function firstDifference(
     if (watched !== undefined) return { ...watched, steps: i }
     const answers = await Promise.all([etcd.do(step), keelson.do(step)])
     if (breaksEtcdRestart(step, answers[0])) restarts = false
-    const [ours, theirs] = answers.map((answer) => normalizeResult(step, answer)).reverse()
+    await lowerPermission(etcd, step, answers[0])
+    const [ours, theirs] = answers.map((answer) => dropKeysOnlyLeases(step, normalizeResult(step, answer))).reverse()
     if (isDeepStrictEqual(ours, theirs)) continue
     const about = step.does === 'call' ? step.method.path : step.does
     return { steps: i + 1, about, etcd: theirs, keelson: ours }

@@ -9,6 +9,7 @@ const permission = fc.option(
   fc.record({ permType: weighted([9, fc.nat(2)], [1, fc.constant(7)]), key: anyKey, rangeEnd }),
   { nil: undefined, freq: 20 },
 )
+const permissionAtOneKey = fc.record({ permType: fc.nat(2), key: fc.constant('a'), rangeEnd: fc.constantFrom('', 'c') })
 const user = weighted([9, fc.constantFrom('root', 'u1', 'u2')], [1, fc.constantFrom('', 'nobody')])
 const role = weighted([9, fc.constantFrom('r1', 'r2')], [1, fc.constantFrom('', 'root', 'r3')])
 const password = fc.constantFrom('pw', 'pw', 'pw', 'other', '')
@@ -42,6 +43,17 @@ export const authentication = weighted<readonly Step[]>(
           [auth.userGrantRole, { user: name, role }],
           [auth.authenticate, { name, password: 'pw' }],
         ),
+      ),
+  ],
+  [
+    1,
+    fc
+      .tuple(role, fc.array(permissionAtOneKey, { minLength: 3, maxLength: 6 }))
+      .chain(([name, perms]) =>
+        steps(...perms.map((perm) => [auth.roleGrantPermission, { name, perm }] as const), [
+          auth.roleGet,
+          { role: name },
+        ]),
       ),
   ],
   [1, call(auth.authEnable)],

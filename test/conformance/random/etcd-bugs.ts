@@ -1,0 +1,44 @@
+/** Compensates for the bugs of etcd 3.7 that Keelson does not have, so that everything else can still be compared. */
+import { type Permission, PermissionType } from '../../../src/generated/authpb/auth.ts'
+import {
+  AuthRoleGrantPermissionRequest,
+  type AuthRoleGrantPermissionRequestInit,
+  AuthService,
+} from '../../../src/generated/etcdserverpb/auth.ts'
+import { SortTarget } from '../../../src/generated/etcdserverpb/kv.ts'
+import type { ComparedServer, StepResult } from './compared-server.ts'
+import type { Step } from './step.ts'
+
+const { roleGet, roleGrantPermission, roleRevokePermission } = AuthService.methods
+
+/** A grant on etcd may keep the range's higher permission. Revokes the range and grants it again in that case. */
+export async function lowerPermission(etcd: ComparedServer, step: Step, result: StepResult | undefined): Promise<void> {
+  if (step.does !== 'call' || step.method !== roleGrantPermission || !(result && 'messages' in result)) return
+  const { name: role, perm } = AuthRoleGrantPermissionRequest.create(step.message as AuthRoleGrantPermissionRequestInit)
+  if (perm === undefined || perm.permType === PermissionType.READWRITE) return
+  const { key, rangeEnd, permType } = perm
+  const response = await etcd.do({ ...step, method: roleGet, message: { role } })
+  const [held] = (response as { messages: readonly { perm: Permission[] }[] }).messages
+  if (!held?.perm.some((each) => each.key === key && each.rangeEnd === rangeEnd && each.permType !== permType)) return
+  await etcd.do({ ...step, method: roleRevokePermission, message: { role, key, rangeEnd } })
+  await etcd.do(step)
+}
+
+/** etcd omits the lease from a keys-only range. If the step has one, removes the lease of each key without a value. */
+export function dropKeysOnlyLeases(step: Step, result: unknown): unknown {
+  return step.does === 'call' && losesLeases(step.message) ? dropLeases(result) : result
+}
+
+function losesLeases(message: unknown): boolean {
+  if (typeof message !== 'object' || message === null || Buffer.isBuffer(message)) return false
+  const { keysOnly, sortTarget } = message as Record<string, unknown>
+  return keysOnly === true ? sortTarget !== SortTarget.VALUE : Object.values(message).some(losesLeases)
+}
+
+function dropLeases(result: unknown): unknown {
+  if (Array.isArray(result)) return result.map(dropLeases)
+  if (typeof result !== 'object' || result === null) return result
+  const hasValue = 'value' in result && result.value !== ''
+  const kept = Object.entries(result).filter(([name]) => hasValue || name !== 'lease')
+  return Object.fromEntries(kept.map(([name, field]) => [name, dropLeases(field)]))
+}
