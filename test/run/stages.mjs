@@ -154,7 +154,7 @@ export const stages = {
   upgrade: {
     summary: 'the upgrade from the previous release, and the return to it',
     tests: ['test/e2e/upgrade/'],
-    tools: ['release', 'release 0.5.0', 'release 0.4.0', 'release 0.3.0', 'release 0.2.0'],
+    tools: ['release', 'release 0.6.0', 'release 0.5.0', 'release 0.4.0', 'release 0.3.0', 'release 0.2.0'],
   },
 
   variants: {

@@ -24,7 +24,8 @@ export function diffPermissions(role: string, held: readonly Permission[], wante
     const before = heldByRange.get(range)
     if (before?.permType === perm.permType) return []
     const grant: AccessCommand = { case: 'authRoleGrantPermission', value: { name: role, perm } }
-    // As in etcd, a grant replaces only the first permission with its key. Any other must be revoked in order to narrow it.
+    // On etcd and on releases before 0.7, a grant replaces only the first permission with its key. Any other must be
+    // revoked in order to narrow it.
     const sharesKey = (countByKey.get(perm.key) ?? 0) > 2
     const mustRevoke = before !== undefined && perm.permType !== PermissionType.READWRITE && sharesKey
     return [{ text: `grant ${describePermission(perm)}`, commands: mustRevoke ? [revoke(perm), grant] : [grant] }]

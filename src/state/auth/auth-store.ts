@@ -423,6 +423,7 @@ function parseHash(base64: string): Buffer | undefined {
 /**
  * Adds a permission as etcd does, including the resulting order. Only the first existing permission with the same key
  * is examined, and it is replaced if its range is the same. Otherwise the new permission is added, and both apply.
+ * The member that serves a grant then removes the surplus access: see `permission-grants.ts`.
  */
 function withPermission(held: readonly Permission[], permission: Permission): Permission[] {
   const at = held.findIndex(({ key }) => key === permission.key)

@@ -1,7 +1,14 @@
 import { RequestError } from '../../../base/errors.ts'
+import type { AuthRoleGrantPermissionRequest } from '../../../generated/etcdserverpb/auth.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
-import type { Call, CommandRequest, CommandResults, Done } from '../../../protocols/api/member-port.ts'
+import {
+  type Call,
+  type CommandRequest,
+  type CommandResults,
+  type Done,
+  toPromise,
+} from '../../../protocols/api/member-port.ts'
 import type { Resources } from '../../../resources/resources.ts'
 import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import type { Access } from '../access/access.ts'
@@ -14,6 +21,7 @@ import { WriteAdmission } from '../loop/write-admission.ts'
 import { rulesOf } from '../state/command-table.ts'
 import { type RequestSpans, withRequestSpanEnd } from '../state/request-spans.ts'
 import type { StateMachine } from '../state/state-machine.ts'
+import { completeGrant } from './permission-grants.ts'
 import { toRequestError } from './request-errors.ts'
 import type { RequestRouter } from './request-router.ts'
 
@@ -95,7 +103,24 @@ export class ClientWrites {
 
   #proposeChecked(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
     const { auth, router } = this.#options
-    if (auth.enabled) auth.propose(request, call, finish, span)
-    else router.submit(request, finish, undefined, span, call)
+    const done = request.case === 'authRoleGrantPermission' ? this.#withGrantCompletion(request.value, finish) : finish
+    if (auth.enabled) auth.propose(request, call, done, span)
+    else router.submit(request, done, undefined, span, call)
+  }
+
+  /** The further commands are the member's own, so that no canceled call, expired token or queue separates them. */
+  #withGrantCompletion({ name, perm }: AuthRoleGrantPermissionRequest, finish: Finish): Finish {
+    const { auth, router, machine, onFatal } = this.#options
+    const propose = (request: CommandRequest): Promise<unknown> =>
+      toPromise((done) => router.submit(request, done, auth.internalCaller, undefined))
+    return (error, result) => {
+      if (error !== undefined || perm === undefined) return finish(error, result)
+      completeGrant(name, perm, machine.auth.permissionsOf(name) ?? [], propose)
+        .then(
+          () => finish(undefined, result),
+          (failure: unknown) => finish(toRequestError(failure), undefined),
+        )
+        .catch(onFatal)
+    }
   }
 }
