@@ -31,6 +31,13 @@ export const allowedDifferences: readonly AllowedDifference[] = [
     },
   },
   {
+    of: ['Maintenance/Status'],
+    why: 'etcd may be a later patch release than the one that Keelson reports',
+    level: (answer) => {
+      answer['version'] = String(answer['version']).replace(/\.\d+$/, '')
+    },
+  },
+  {
     of: ['Maintenance/Snapshot'],
     why: 'files are of different formats, and of different sizes',
     first: true,
