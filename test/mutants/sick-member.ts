@@ -18,5 +18,24 @@ export const sickMemberMutants: readonly Mutant[] = [
     'sick member: a relapse costs nothing': ['this.#outages - 1', '0'],
     'sick member: all members can be unready at once': ['peers.length === 0 ||', 'true ||'],
   }),
+  ...mutate(`${availability}/detector.ts`, {
+    'sick member: a brief outage counts as lasting': ['  lasting: 3,', '  lasting: 0,'],
+    'sick member: an isolated member closes connections early': ['lastingWithoutEvidence: 6', 'lastingWithoutEvidence: 3'],
+  }),
+  ...mutate(`${availability}/monitor.ts`, {
+    'sick member: an exited peer stays exited': ['this.#exitedMs.delete(id)', 'void id'],
+    'sick member: the readiness budget never runs out': [' || this.#readiness.isSpent', ''],
+    'sick member: a member without a quorum says that it serves': ['this.#hasQuorum && ', ''],
+  }),
+  ...mutate(`${availability}/peer-survey.ts`, {
+    'sick member: a sick peer counts as ready': [' && !isSick', ''],
+    'sick member: a response of a client port stays evidence': ['this.#clientPortStates.delete(id)', 'void id'],
+  }),
+  ...mutate('protocols/api/watch-failover.ts', {
+    'sick member: a watch ends without its progress': [' && reportPositions()', ''],
+    'sick member: the watch of any client ends': ['!isGoClient(stream)', 'false'],
+  }),
+  ...mutate('state/mvcc/watch-stream.ts', { 'sick member: the last progress skips unsent events': [': watcher.next - 1', ': publishedRevision'] }, 'src/protocols/api/watch-failover.test.ts'),
+  ...mutate('protocols/api/queue-cleanup.ts', { 'sick member: a key is deleted late although a member may not claim it': ['isSafe === true', 'true'] }),
   ...mutate(`${availability}/readiness-budget.ts`, { 'sick member: a slow member is never ready': ['this.#unreadyMs >= unreadyMsMax', 'false'] }, `src/${availability}/detector.test.ts`),
 ]

@@ -49,7 +49,10 @@ export const rows = [
     tests: below('test/sim/cluster', 'recovery/sweep.test.ts', 'repair/mutants.test.ts', 'repair/sweep.test.ts'),
   },
   {
-    paths: ['src/server/member/availability/', 'src/protocols/api/outage'],
+    paths: [
+      'src/server/member/availability/',
+      ...below('src/protocols/api', 'outage', 'watch-failover', 'lock-queue', 'queue-'),
+    ],
     tests: ['test/sim/cluster/sick/', 'test/e2e/replication/sick-member'],
   },
   { paths: ['src/server/member/history/'], tests: ['test/sim/cluster/rollback/sweep.test.ts'] },

@@ -16,7 +16,7 @@ export interface DialOptions {
   /** Includes the query string. */
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
-  readonly tls: PeerTls | undefined
+  readonly tls: Pick<PeerTls, 'client'> | undefined
   /** Replaces the DNS lookup. The certificate and the `Host` header still have the URL's host name. */
   readonly address?: string | undefined
   /** A connection pool. If undefined, the request gets its own connection. */
@@ -72,7 +72,7 @@ function tcpOptions(
     : { host: address, port, servername: host, headers: { host: formatHostPort({ host, port }) } }
 }
 
-function clientOptions(tls: PeerTls | undefined, url: PeerUrl): object {
+function clientOptions(tls: DialOptions['tls'], url: PeerUrl): object {
   if (tls === undefined) throw new Error(`${url.text} requires TLS, but no peer certificates are configured`)
   return tls.client()
 }

@@ -134,6 +134,8 @@ export interface ConditionResponse {
   readonly neverHadLeader: boolean
   /** The ID of the member's origin, if its history began with an empty bootstrap. */
   readonly emptyOriginId: string
+  /** A repeated Lock or Campaign call writes its key again. See src/protocols/api/queue-cleanup.ts. */
+  readonly claimsQueueKeys: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -148,6 +150,7 @@ export interface ConditionResponseInit {
   readonly comparedInstances?: readonly string[] | undefined
   readonly neverHadLeader?: boolean | undefined
   readonly emptyOriginId?: string | undefined
+  readonly claimsQueueKeys?: boolean | undefined
 }
 
 export const ConditionResponse: Codec<ConditionResponse, ConditionResponseInit> = {
@@ -214,6 +217,9 @@ export function sizeConditionResponse(m: ConditionResponseInit): number {
   if (m.emptyOriginId !== undefined && m.emptyOriginId !== '') {
     bytes += 1 + sizeUtf8(m.emptyOriginId)
   }
+  if (m.claimsQueueKeys !== undefined && m.claimsQueueKeys) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -261,6 +267,10 @@ export function writeConditionResponse(m: ConditionResponseInit, buffer: Buffer,
     buffer[at++] = 82
     at = writeUtf8(buffer, at, m.emptyOriginId)
   }
+  if (m.claimsQueueKeys !== undefined && m.claimsQueueKeys) {
+    buffer[at++] = 88
+    at = writeBool(buffer, at, m.claimsQueueKeys)
+  }
   return at
 }
 
@@ -275,6 +285,7 @@ const fieldsOfConditionResponse: FieldNames = {
   8: 'compared_instances',
   9: 'never_had_leader',
   10: 'empty_origin_id',
+  11: 'claims_queue_keys',
 }
 
 export function readConditionResponse(r: Reader): ConditionResponse {
@@ -288,6 +299,7 @@ export function readConditionResponse(r: Reader): ConditionResponse {
   const comparedInstances: string[] = []
   let neverHadLeader: boolean = false
   let emptyOriginId: string = ''
+  let claimsQueueKeys: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -322,6 +334,9 @@ export function readConditionResponse(r: Reader): ConditionResponse {
       case 82:
         emptyOriginId = r.utf8()
         break
+      case 88:
+        claimsQueueKeys = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.repair.ConditionResponse', fieldsOfConditionResponse)
     }
@@ -337,6 +352,7 @@ export function readConditionResponse(r: Reader): ConditionResponse {
     comparedInstances,
     neverHadLeader,
     emptyOriginId,
+    claimsQueueKeys,
   }
 }
 
@@ -352,6 +368,7 @@ export function createConditionResponse(init?: ConditionResponseInit): Condition
     comparedInstances: [...(init?.comparedInstances ?? [])],
     neverHadLeader: init?.neverHadLeader ?? false,
     emptyOriginId: init?.emptyOriginId ?? '',
+    claimsQueueKeys: init?.claimsQueueKeys ?? false,
   }
 }
 
@@ -368,6 +385,7 @@ export function toJsonConditionResponse(m: ConditionResponseInit, _lists?: Lists
     json['compared_instances'] = m.comparedInstances.map((item) => item)
   if (m.neverHadLeader !== undefined && m.neverHadLeader) json['never_had_leader'] = m.neverHadLeader
   if (m.emptyOriginId !== undefined && m.emptyOriginId !== '') json['empty_origin_id'] = m.emptyOriginId
+  if (m.claimsQueueKeys !== undefined && m.claimsQueueKeys) json['claims_queue_keys'] = m.claimsQueueKeys
   return json
 }
 
@@ -397,6 +415,10 @@ export function fromJsonConditionResponse(json: unknown, depth = 0): ConditionRe
     emptyOriginId: fromText(
       pick(from, 'empty_origin_id', 'emptyOriginId'),
       'keelson.repair.ConditionResponse.empty_origin_id',
+    ),
+    claimsQueueKeys: fromBool(
+      pick(from, 'claims_queue_keys', 'claimsQueueKeys'),
+      'keelson.repair.ConditionResponse.claims_queue_keys',
     ),
   }
 }

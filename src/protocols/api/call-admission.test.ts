@@ -86,9 +86,9 @@ const unaryRows: readonly {
     want: 'NoLeader',
   },
   {
-    name: 'a leader required while a stalled disk keeps this member behind',
+    name: 'a leader required while a stalled disk has kept this member behind for long',
     method: put,
-    backend: { isBlockedByDisk: () => true },
+    backend: { outage: { reason: 'DiskStalled', hasServingPeer: true, stage: 'prolonged' } },
     metadata: { hasleader: 'true' },
     want: 'NoLeader',
   },

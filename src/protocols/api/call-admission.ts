@@ -5,7 +5,7 @@
  * 3. The client API version is valid UTF-8.
  * 4. There is a leader, if the call requires one.
  *
- * Before step 3, a member that is stalled or cut off sends the call to another member (`outage.ts`).
+ * Before step 3, a member that is stalled or cut off may send the call to another member (`outage.ts`).
  *
  * Open streams are tracked. A stream that requires a leader is closed after three consecutive election timeouts without
  * one, and long-lived streams are closed when the member stops.
@@ -15,9 +15,10 @@ import { RequestError } from '../../base/errors.ts'
 import { rpcTable } from '../../base/rpc-table.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
 import type { MemberPort } from './member-port.ts'
-import { requiresLeader, toRetryable } from './outage.ts'
+import { followsLeader, renewalPath, requiresLeader, toRetryable } from './outage.ts'
 import { OutageAdmission } from './outage-admission.ts'
 import type { CallContext, CallInterceptor, Observer, Rejection, ResponseStream, Timer, Timers } from './service.ts'
+import { WatchFailover } from './watch-failover.ts'
 
 /** Streams that require a leader close after this many consecutive checks, one per election timeout, find no leader. */
 const maxChecksWithoutLeader = 3
@@ -27,6 +28,7 @@ type OpenStream = ResponseStream<never>
 export class CallAdmission implements CallInterceptor {
   /** True while the client ports are open only for the methods marked `withoutQuorum`. */
   awaitsQuorum = false
+  readonly watchFailover: WatchFailover
   readonly #backend: MemberPort
   readonly #observer: Pick<Observer, 'onClientRequest'>
   readonly #leaderLossMonitor: LeaderLossMonitor
@@ -43,7 +45,8 @@ export class CallAdmission implements CallInterceptor {
     this.#backend = backend
     this.#timers = timers
     this.#observer = observer
-    this.#leaderLossMonitor = new LeaderLossMonitor(backend, timers)
+    this.watchFailover = new WatchFailover(backend, timers)
+    this.#leaderLossMonitor = new LeaderLossMonitor(backend, timers, this.watchFailover)
   }
 
   unary(definition: MethodDefinition, request: unknown, call: CallContext): Rejection | undefined {
@@ -53,7 +56,7 @@ export class CallAdmission implements CallInterceptor {
     if (!this.#isCapable()) return new RequestError('NotCapable')
     if (this.#backend.isLearner && !learnerServes(definition, request))
       return new RequestError('NotSupportedForLearner')
-    return this.#checkOutage(definition, request, call) ?? this.#checkMetadata('unary', call)
+    return this.#checkOutage(definition, request, call) ?? this.#checkMetadata('unary', definition, call)
   }
 
   stream(definition: MethodDefinition, stream: OpenStream, request: unknown = {}): Rejection | undefined {
@@ -63,7 +66,8 @@ export class CallAdmission implements CallInterceptor {
     if (!this.#isCapable()) return new RequestError('NotCapable')
     if (this.#backend.isLearner && rpcTable.get(definition.path)?.onLearner !== 'always')
       return new RequestError('NotSupportedForLearner')
-    const rejection = this.#checkOutage(definition, request, stream) ?? this.#checkMetadata('stream', stream)
+    const rejection =
+      this.#checkOutage(definition, request, stream) ?? this.#checkMetadata('stream', definition, stream)
     if (rejection === undefined) this.#track(definition, stream)
     return rejection
   }
@@ -80,8 +84,9 @@ export class CallAdmission implements CallInterceptor {
       if (path !== exceptPath) stream.end(new RequestError('Stopped'))
   }
 
-  /** Call it when the member's outage may have changed. An open stream is then treated like a new one. */
+  /** Call it when the member's outage may have changed. */
   onOutage(): void {
+    this.watchFailover.onOutage()
     const { outage } = this.#backend
     if (outage === undefined) {
       this.#outageAdmission = undefined
@@ -90,7 +95,8 @@ export class CallAdmission implements CallInterceptor {
     this.#outageAdmission ??= new OutageAdmission(this.#backend, this.#timers)
     for (const [stream, definition] of this.#longLivedStreams) {
       const error = this.#outageAdmission.check(outage, definition, {}, stream)
-      if (error !== undefined) stream.end(error)
+      // A renewal stream has no position to lose, and a short lease cannot wait for the outage to last.
+      if (error !== undefined && definition.path === renewalPath) stream.end(error)
     }
   }
 
@@ -114,20 +120,20 @@ export class CallAdmission implements CallInterceptor {
   }
 
   #track(definition: MethodDefinition, stream: OpenStream): void {
-    if (requiresLeader(stream)) this.#leaderLossMonitor.add(stream)
+    if (requiresLeader(stream)) this.#leaderLossMonitor.add(stream, definition.path)
     if (rpcTable.get(definition.path)?.isFinite) return
     this.#longLivedStreams.set(stream, definition)
     stream.onEnd(() => this.#longLivedStreams.delete(stream))
   }
 
-  #checkMetadata(type: 'unary' | 'stream', call: CallContext): RequestError | undefined {
+  #checkMetadata(type: 'unary' | 'stream', { path }: MethodDefinition, call: CallContext): RequestError | undefined {
     const version = call.metadata('client-api-version')
     if (version !== undefined && version !== this.#lastValidApiVersion) {
       if (!isUtf8(Buffer.from(version, 'latin1'))) return new RequestError('InvalidClientApiVersion')
       this.#lastValidApiVersion = version
     }
     this.#observer.onClientRequest(type, version === undefined || version === '' ? 'unknown' : version)
-    return requiresLeader(call) && !isFollowingLeader(this.#backend) ? new RequestError('NoLeader') : undefined
+    return requiresLeader(call) && !followsLeader(this.#backend, path) ? new RequestError('NoLeader') : undefined
   }
 
   /** True if the cluster version is v3. Until the members agree on a version, this member's version is assumed. */
@@ -158,26 +164,24 @@ function learnerServes(definition: MethodDefinition, request: unknown): boolean 
   return onLearner === 'ifSerializable' && (request as { readonly serializable: boolean }).serializable
 }
 
-/** True if this member has a leader and keeps up with it. A lagging member could not show new writes to clients. */
-function isFollowingLeader(backend: MemberPort): boolean {
-  return backend.hasLeader() && !backend.isBlockedByDisk() && backend.outage === undefined
-}
-
 /** Closes streams that require a leader when there is none. It polls only while such a stream is open. */
 class LeaderLossMonitor {
   readonly #backend: MemberPort
   readonly #timers: Timers
-  readonly #streams = new Set<OpenStream>()
+  readonly #watchFailover: WatchFailover
+  /** The path of each stream's method. */
+  readonly #streams = new Map<OpenStream, string>()
   #timer: Timer | undefined
   #checksWithoutLeader = 0
 
-  constructor(backend: MemberPort, timers: Timers) {
+  constructor(backend: MemberPort, timers: Timers, watchFailover: WatchFailover) {
     this.#backend = backend
+    this.#watchFailover = watchFailover
     this.#timers = timers
   }
 
-  add(stream: OpenStream): void {
-    this.#streams.add(stream)
+  add(stream: OpenStream, path: string): void {
+    this.#streams.set(stream, path)
     stream.onEnd(() => this.#streams.delete(stream))
     this.#timer ??= this.#schedule()
   }
@@ -187,9 +191,11 @@ class LeaderLossMonitor {
   }
 
   #checkLeader(): void {
-    this.#checksWithoutLeader = isFollowingLeader(this.#backend) ? 0 : this.#checksWithoutLeader + 1
+    this.#checksWithoutLeader = followsLeader(this.#backend) ? 0 : this.#checksWithoutLeader + 1
     if (this.#checksWithoutLeader >= maxChecksWithoutLeader) {
-      for (const stream of this.#streams) stream.end(new RequestError('NoLeader'))
+      for (const [stream, path] of this.#streams)
+        if (!followsLeader(this.#backend, path) && !this.#watchFailover.willMove(stream))
+          stream.end(new RequestError('NoLeader'))
     }
     this.#timer = this.#streams.size === 0 ? undefined : this.#schedule()
     if (this.#timer === undefined) this.#checksWithoutLeader = 0

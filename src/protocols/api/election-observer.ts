@@ -10,9 +10,10 @@ import type { Event, KeyValue } from '../../state/mvcc/key-value.ts'
 import type { WatchStream } from '../../state/mvcc/watch-stream.ts'
 import { toConcurrencyError } from './concurrency-error.ts'
 import { header } from './header.ts'
+import { keepIdentity } from './inner-call.ts'
 import { type LockQueue, queuePrefix, watchDefaults } from './lock-queue.ts'
 import type { MemberPort } from './member-port.ts'
-import type { ResponseStream } from './service.ts'
+import type { CallContext, ResponseStream } from './service.ts'
 import { StreamAccess } from './stream-access.ts'
 
 export class ElectionObserver {
@@ -45,10 +46,12 @@ export class ElectionObserver {
   }
 
   async #run(): Promise<void> {
+    let caller: CallContext = this.#stream
     while (!this.#stream.ended) {
-      const oldest = await this.#queue.readOldest(this.#name, this.#stream)
+      const oldest = await this.#queue.readOldest(this.#name, caller)
       if (this.#stream.ended) return
       this.#access.onAuthorized()
+      caller = keepIdentity(this.#backend.auth, caller)
       let key = oldest.kv?.key
       let revision = oldest.revision
       if (key === undefined) {

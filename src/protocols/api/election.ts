@@ -61,21 +61,10 @@ async function campaign(
   { name, lease, value }: CampaignRequest,
   call: UnaryCall<CampaignResponseInit>,
 ): Promise<CampaignResponseInit> {
-  const enqueued = await queue.enqueue(name, await queue.ensureLease(lease, call), value, call)
-  const { position, previousValue, header } = enqueued
-  if (previousValue !== undefined && !value.equals(previousValue)) {
-    try {
-      await proclaim(queue, position, value, call)
-    } catch (error) {
-      await queue.leave(position, call)
-      throw error
-    }
-  }
-  if (!enqueued.isOldest) {
-    const firstHeader = await queue.waitUntilFirst(name, position, call)
-    // The candidate's key was deleted while it waited. etcd does not check this, and reports the client as leader.
-    if (firstHeader === undefined) throw failure(Code.Unknown, 'election: session is expired')
-  }
+  const acquired = await queue.acquire({ name, lease, value }, call)
+  // The candidate's key was deleted while it waited. etcd does not check this, and reports the client as leader.
+  if (acquired === undefined) throw failure(Code.Unknown, 'election: session is expired')
+  const { position, joinHeader: header } = acquired
   return { header, leader: { name, key: position.key, rev: position.revision, lease: position.lease } }
 }
 

@@ -2,6 +2,7 @@
  * Lets one service call another in the same member on behalf of its client. The same checks, quotas and permissions
  * apply as if the client had made the call.
  */
+import type { AuthPort, Identity } from './member-port.ts'
 import type { CallContext, UnaryCall, UnaryHandler } from './service.ts'
 
 /** The base class of a call that takes its deadline, identity and metadata from another call. */
@@ -45,7 +46,35 @@ export class DelegatingCall<Caller extends CallContext = CallContext> {
   }
 }
 
-class InnerCall<Response> extends DelegatingCall implements UnaryCall<Response> {
+/** The context of one step of a client's call. */
+class StepContext extends DelegatingCall implements CallContext {
+  readonly identity: Identity | undefined
+
+  constructor(caller: CallContext, identity = caller.identity) {
+    super(caller)
+    this.identity = identity
+  }
+
+  get span(): CallContext['span'] {
+    return this.caller.span
+  }
+
+  setResponseMetadata(): void {
+    // The response goes to a service, not to a client.
+  }
+}
+
+/**
+ * Returns the context for the further steps of a call that may outlive its token. Each step still needs the user's current
+ * permissions. Call it right after a step has been authorized.
+ * @throws RequestError if the token is invalid
+ */
+export function keepIdentity(auth: AuthPort, caller: CallContext): CallContext {
+  const identity = caller.identity === undefined ? auth.identify(caller) : undefined
+  return identity === undefined ? caller : new StepContext(caller, identity)
+}
+
+class InnerCall<Response> extends StepContext implements UnaryCall<Response> {
   readonly isInner = true
   readonly reply: (response: Response) => void
   readonly fail: (error: unknown) => void
@@ -56,21 +85,15 @@ class InnerCall<Response> extends DelegatingCall implements UnaryCall<Response> 
     this.fail = fail
   }
 
-  get span(): CallContext['span'] {
-    return this.caller.span
-  }
-
-  setResponseMetadata(): void {
-    // The response goes to a service, not to a client.
-  }
-
   onCancel(): void {
     // The calling service learns of cancellation from its own call.
   }
 }
 
 /** A call that ignores the client's cancellation and deadline, for cleanup after a failure. */
-class DetachedCall<Response> extends InnerCall<Response> {
+class CleanupCall<Response> extends InnerCall<Response> {
+  readonly isCleanup = true
+
   override get deadlineMs(): undefined {
     return undefined
   }
@@ -89,11 +112,11 @@ export function callHandler<Request, Response>(
   return new Promise((resolve, reject) => handler(request, new InnerCall(caller, resolve, reject)))
 }
 
-/** Like `callHandler`, but runs even if the client has gone. The member's own request timeout still applies. */
-export function callHandlerDetached<Request, Response>(
+/** Like `callHandler`, but runs even if the client has gone or has lost its permissions. The request timeout applies. */
+export function callHandlerForCleanup<Request, Response>(
   handler: UnaryHandler<Request, Response>,
   request: Request,
   caller: CallContext,
 ): Promise<Response> {
-  return new Promise((resolve, reject) => handler(request, new DetachedCall(caller, resolve, reject)))
+  return new Promise((resolve, reject) => handler(request, new CleanupCall(caller, resolve, reject)))
 }

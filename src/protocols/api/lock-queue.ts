@@ -9,15 +9,14 @@
  *   lock/2b  created at 7     waits until lock/1a is deleted
  *   lock/3c  created at 9     waits until lock/2b is deleted: each deletion wakes one waiter
  *
- * A key is deleted with its lease, so a crashed client cannot block the queue.
+ * A key is deleted with its lease, so a crashed client cannot block the queue. A waiter keeps its place through a fault
+ * of its member (`QueueWaiter`), and gives it up if its call fails (`QueueCleanup`).
  */
 import { defined } from '../../base/assert.ts'
 import { prefixEnd } from '../../base/bytes.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { ResponseHeaderInit } from '../../generated/etcdserverpb/header.ts'
 import {
-  CompareResult,
-  CompareTarget,
   type KvService,
   RangeRequest,
   type RangeRequestInit,
@@ -25,18 +24,21 @@ import {
   type ResponseOpInit,
   SortOrder,
   SortTarget,
-  TxnRequest,
   type TxnResponseInit,
 } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseGrantRequest, type LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import type { KeyValueInit } from '../../generated/mvccpb/kv.ts'
 import type { WatchStream } from '../../state/mvcc/watch-stream.ts'
-import { callHandler, callHandlerDetached } from './inner-call.ts'
+import { conditionalTxn, type KeyCondition } from './conditional-txn.ts'
+import { callHandler, keepIdentity } from './inner-call.ts'
 import type { MemberPort } from './member-port.ts'
-import type { CallContext, Handlers, UnaryCall } from './service.ts'
+import { QueueCleanup } from './queue-cleanup.ts'
+import { hasUncertainOutcome, QueueWaiter } from './queue-waiter.ts'
+import type { CallContext, Handlers, Timers, UnaryCall } from './service.ts'
 
 /** TTL of the lease created for a client that provides none. This lease is never renewed. */
 const defaultLeaseTtlSeconds = 60
+const rememberedHoldersMax = 1024
 
 /** The settings of a watch for all events of one key. */
 export const watchDefaults = {
@@ -55,10 +57,24 @@ export interface QueuePosition {
   readonly lease: bigint
 }
 
-export interface EnqueueResult {
+export interface QueueRequest {
+  readonly name: string
+  readonly lease: bigint
+  /** If undefined, a new key is empty, and an existing key keeps its value. */
+  readonly value?: Buffer
+}
+
+export interface Acquired {
   readonly position: QueuePosition
-  /** The key's previous value, or undefined if this lease was not in the queue yet. */
-  readonly previousValue: Uint8Array | undefined
+  /** The headers of the responses that found the key in the queue, and at its head. */
+  readonly joinHeader: ResponseHeaderInit | undefined
+  readonly firstHeader: ResponseHeaderInit | undefined
+}
+
+interface EnqueueResult extends QueuePosition {
+  readonly modRevision: number
+  /** False if an earlier call, or an earlier attempt, has created the key. */
+  readonly isNew: boolean
   /** True if no key is older, so the caller is already the holder. */
   readonly isOldest: boolean
   readonly header: ResponseHeaderInit | undefined
@@ -75,14 +91,27 @@ export class LockQueue {
   readonly #backend: MemberPort
   readonly #kv: Handlers<typeof KvService>
   readonly #lease: Handlers<typeof LeaseService>
-  /** Functions that abort each pending wait. */
-  readonly #waits = new Set<() => void>()
+  readonly #timers: Timers
+  readonly #cleanup: QueueCleanup
+  readonly #waiters = new Set<QueueWaiter>()
+  /**
+   * The create revisions of the latest keys that this member has reported at the head of their queues. No cleanup is due
+   * for them, so a holder that calls again needs no claim, and causes no new revision, as in etcd.
+   */
+  readonly #holders = new Set<number>()
   #open = true
 
-  constructor(backend: MemberPort, kv: Handlers<typeof KvService>, lease: Handlers<typeof LeaseService>) {
+  constructor(
+    backend: MemberPort,
+    timers: Timers,
+    kv: Handlers<typeof KvService>,
+    lease: Handlers<typeof LeaseService>,
+  ) {
     this.#backend = backend
+    this.#timers = timers
     this.#kv = kv
     this.#lease = lease
+    this.#cleanup = new QueueCleanup(backend, kv, timers)
   }
 
   /** Pass false when the member is about to stop. That aborts all waits and rejects new ones. */
@@ -91,12 +120,14 @@ export class LockQueue {
     if (!open) this.interrupt()
   }
 
-  /**
-   * Aborts all waits so that their clients retry. Needed when the member's state is replaced, which invalidates the
-   * watches.
-   */
+  stop(): void {
+    this.setOpen(false)
+    this.#cleanup.stop()
+  }
+
+  /** Aborts all waits, so that their clients can try another member. */
   interrupt(): void {
-    for (const end of [...this.#waits]) end()
+    for (const waiter of this.#waiters) waiter.abort('Stopped')
   }
 
   /** Returns the lease, or grants a new one if it is 0. */
@@ -107,71 +138,111 @@ export class LockQueue {
     return defined(id, 'a granted lease has an id')
   }
 
-  /** Joins the queue for the name, or finds this lease's existing position. */
-  async enqueue(name: string, lease: bigint, value: Buffer, caller: CallContext): Promise<EnqueueResult> {
-    const key = `${queuePrefix(name)}${lease.toString(16)}`
-    const put: RequestOpInit = { request: { case: 'requestPut', value: { key, value, lease } } }
-    const own: RequestOpInit = { request: { case: 'requestRange', value: { key } } }
-    const oldest: RequestOpInit = { request: { case: 'requestRange', value: oldestKeyRequest(name) } }
-    const isNew = { key, createRevision: 0 }
-    const { succeeded, header, responses } = await this.txn(isNew, [put, oldest], [own, oldest], caller)
-    const found = succeeded === true ? undefined : firstKv(responses?.[0])
-    const revision = found?.createRevision ?? getRevision(header)
-    return {
-      position: { key, revision, lease },
-      previousValue: found?.value,
-      isOldest: firstKv(responses?.[1])?.createRevision === revision,
-      header,
+  /**
+   * Joins the queue for the name, and waits until there is no older key.
+   * @returns undefined if the key is gone, because its lease expired or was revoked
+   * @throws RequestError, such as `Canceled` if the caller disconnects, or `Stopped` if the member stops
+   */
+  async acquire(request: QueueRequest, call: UnaryCall<never>): Promise<Acquired | undefined> {
+    const waiter = new QueueWaiter(this.#timers)
+    call.onCancel(() => waiter.abort('Canceled'))
+    if (!this.#open) waiter.abort('Stopped')
+    this.#waiters.add(waiter)
+    try {
+      const position = await this.#join(
+        { ...request, lease: await this.ensureLease(request.lease, call) },
+        call,
+        waiter,
+      )
+      const { header, isOldest } = position
+      const firstHeader = isOldest ? header : await this.#waitOrLeave(request.name, position, call, waiter)
+      if (firstHeader === undefined) return undefined
+      if (this.#holders.size >= rememberedHoldersMax) this.#holders.clear()
+      this.#holders.add(position.revision)
+      return { position, joinHeader: header, firstHeader }
+    } finally {
+      this.#waiters.delete(waiter)
     }
   }
 
-  /**
-   * Waits until there is no older key under the name.
-   * @returns the header of the read that found the key at the head of the queue, or undefined if the key is gone
-   * because its lease expired or was revoked
-   * @throws RequestError `Canceled` if the caller disconnects, or `Stopped` if the member stops; in both cases the key
-   * is deleted
-   */
-  async waitUntilFirst(
+  /** An attempt that timed out may have created the key, so the call goes on until it knows. */
+  async #join(request: QueueRequest, call: CallContext, waiter: QueueWaiter): Promise<EnqueueResult> {
+    const enqueue = (): Promise<EnqueueResult> => this.#enqueue(request, call)
+    const joined = await enqueue().catch((error: unknown) => {
+      if (call.canceled || !hasUncertainOutcome(error)) throw error
+      return waiter.retry(call, enqueue)
+    })
+    if (!call.canceled) return joined
+    // An earlier call of the same client may hold the lock by an existing key.
+    if (joined.isNew || !joined.isOldest) this.#cleanup.removeLater(joined, call)
+    throw new RequestError('Canceled')
+  }
+
+  /** Creates this lease's key, or claims the existing one. */
+  async #enqueue(request: QueueRequest, caller: CallContext): Promise<EnqueueResult> {
+    const { name, lease, value } = request
+    const key = `${queuePrefix(name)}${lease.toString(16)}`
+    const put = (ignoreValue: boolean): RequestOpInit => ({
+      request: { case: 'requestPut', value: { key, value, lease, ignoreValue } },
+    })
+    const own: RequestOpInit = { request: { case: 'requestRange', value: { key } } }
+    const oldest: RequestOpInit = { request: { case: 'requestRange', value: oldestKeyRequest(name) } }
+    const isMissing = { key, createRevision: 0 }
+    const { succeeded, header, responses } = await this.txn(isMissing, [put(false), oldest], [own, oldest], caller)
+    const found = succeeded === true ? undefined : firstKv(responses?.[0])
+    const revision = found?.createRevision ?? getRevision(header)
+    const isOldest = firstKv(responses?.[1])?.createRevision === revision
+    const modRevision = found?.modRevision ?? revision
+    const result = { key, revision, modRevision, lease, isNew: found === undefined, isOldest, header }
+    if (found === undefined) return result
+    const keepsValue = value === undefined || value.equals(found.value ?? Buffer.alloc(0))
+    if (keepsValue && this.#holders.has(revision)) return result
+    // A claim that comes late must not take the key from the client's next call.
+    if (caller.canceled) throw new RequestError('Canceled')
+    const claim = await this.txn({ key, modRevision }, [put(value === undefined)], [], caller)
+    return claim.succeeded === true
+      ? { ...result, modRevision: getRevision(claim.header) }
+      : this.#enqueue(request, caller)
+  }
+
+  async #waitOrLeave(
     name: string,
-    position: QueuePosition,
-    call: UnaryCall<never>,
+    position: EnqueueResult,
+    call: CallContext,
+    waiter: QueueWaiter,
   ): Promise<ResponseHeaderInit | undefined> {
-    const wait: Wait = { end: undefined }
-    call.onCancel(() => wait.end?.(new RequestError('Canceled')))
     try {
-      for (;;) {
-        const older = await this.#readPredecessor(name, position.revision, call)
-        const olderKey = older.kv?.key
-        if (olderKey !== undefined) {
-          if (call.canceled) throw new RequestError('Canceled')
-          const deleted = await this.#waitForDeletion([olderKey, position.key], older.revision + 1, wait)
-          if (deleted === olderKey) continue
-        }
-        // Check the caller's own key last. Otherwise the lock could be granted to a caller whose lease has expired.
-        const own = await this.#read({ key: position.key }, call)
-        if (own.kv?.createRevision !== position.revision) return undefined
-        if (olderKey === undefined) return own.header
-      }
+      const caller = keepIdentity(this.#backend.auth, call)
+      return await waiter.retry(caller, () => this.#waitUntilFirst(name, position, caller, waiter))
     } catch (error) {
-      await this.leave(position, call)
+      await this.#cleanup.remove(position, call)
       throw error
     }
   }
 
-  /** Leaves the queue, even if the caller has disconnected. On failure, the key is deleted when its lease expires. */
-  async leave({ key, revision }: QueuePosition, caller: CallContext): Promise<void> {
-    const remove: RequestOpInit = { request: { case: 'requestDeleteRange', value: { key } } }
-    try {
-      await callHandlerDetached(this.#kv.txn, conditionalTxn({ key, createRevision: revision }, [remove], []), caller)
-    } catch (error) {
-      if (!(error instanceof RequestError)) throw error
+  /** Returns the header of the read that found the key at the head of the queue, or undefined if the key is gone. */
+  async #waitUntilFirst(
+    name: string,
+    position: QueuePosition,
+    caller: CallContext,
+    waiter: QueueWaiter,
+  ): Promise<ResponseHeaderInit | undefined> {
+    for (;;) {
+      const older = await waiter.run(() => this.#readPredecessor(name, position.revision, caller))
+      const olderKey = older.kv?.key
+      if (olderKey !== undefined) {
+        const deleted = await this.#waitForDeletion([olderKey, position.key], older.revision + 1, waiter)
+        if (deleted === olderKey) continue
+      }
+      // Check the caller's own key last. Otherwise the lock could be granted to a caller whose lease has expired.
+      const own = await waiter.run(() => this.#read({ key: position.key }, caller))
+      if (own.kv?.createRevision !== position.revision) return undefined
+      if (olderKey === undefined) return own.header
     }
   }
 
-  /** Runs a transaction conditional on the key's create revision, which is 0 for a missing key. */
   txn(
-    condition: { readonly key: string; readonly createRevision: number },
+    condition: KeyCondition,
     success: readonly RequestOpInit[],
     failure: readonly RequestOpInit[],
     caller: CallContext,
@@ -200,12 +271,9 @@ export class LockQueue {
    * Resolves with the first of the keys that is deleted at or after `revision`, or with undefined if compaction cancels
    * the watch first.
    */
-  #waitForDeletion(keys: readonly string[], revision: number, wait: Wait): Promise<string | undefined> {
+  #waitForDeletion(keys: readonly string[], revision: number, waiter: QueueWaiter): Promise<string | undefined> {
     let watches: WatchStream | undefined
-    const stop = (): void => wait.end?.(new RequestError('Stopped'))
-    const deleted = new Promise<string | undefined>((resolve, reject) => {
-      wait.end = reject
-      if (!this.#open) throw new RequestError('Stopped')
+    const watch = (resolve: (key: string | undefined) => void, reject: (error: Error) => void): void => {
       watches = this.#backend.keys.openWatch({
         fail: reject,
         send: ({ canceled, events }) => {
@@ -218,19 +286,9 @@ export class LockQueue {
       })
       const deletions = { ...watchDefaults, startRevision: revision, noPut: true }
       for (const [i, key] of keys.entries()) watches.create({ ...deletions, key, watchId: i + 1 })
-      this.#waits.add(stop)
-    })
-    return deleted.finally(() => {
-      wait.end = undefined
-      this.#waits.delete(stop)
-      watches?.close()
-    })
+    }
+    return waiter.run(() => new Promise(watch)).finally(() => watches?.close())
   }
-}
-
-/** Lets other code abort a call's current wait. */
-interface Wait {
-  end: ((error: RequestError) => void) | undefined
 }
 
 export function queuePrefix(name: string): string {
@@ -245,20 +303,6 @@ function oldestKeyRequest(name: string): RangeRequestInit {
 
 function firstKv(op: ResponseOpInit | undefined): KeyValueInit | undefined {
   return op?.response?.case === 'responseRange' ? op.response.value.kvs?.[0] : undefined
-}
-
-function conditionalTxn(
-  { key, createRevision }: { readonly key: string; readonly createRevision: number },
-  success: readonly RequestOpInit[],
-  failure: readonly RequestOpInit[],
-): TxnRequest {
-  const comparison = {
-    key,
-    target: CompareTarget.CREATE,
-    result: CompareResult.EQUAL,
-    targetUnion: { case: 'createRevision', value: createRevision },
-  } as const
-  return TxnRequest.create({ compare: [comparison], success, failure })
 }
 
 function getRevision(header: ResponseHeaderInit | undefined): number {

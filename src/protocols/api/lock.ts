@@ -7,18 +7,13 @@ import { callHandler } from './inner-call.ts'
 import type { LockQueue } from './lock-queue.ts'
 import { failure, type Handlers } from './service.ts'
 
-const noValue = Buffer.alloc(0)
-
 export function lockHandlers(kv: Handlers<typeof KvService>, queue: LockQueue): Handlers<typeof LockService> {
   return {
     lock({ name, lease }, call) {
       respondAsync(call, async () => {
-        const leaseId = await queue.ensureLease(lease, call)
-        const { position, isOldest, header } = await queue.enqueue(name, leaseId, noValue, call)
-        if (isOldest) return { header, key: position.key }
-        const firstHeader = await queue.waitUntilFirst(name, position, call)
-        if (firstHeader === undefined) throw failure(Code.Unknown, 'mutex: session is expired')
-        return { header: firstHeader, key: position.key }
+        const acquired = await queue.acquire({ name, lease }, call)
+        if (acquired === undefined) throw failure(Code.Unknown, 'mutex: session is expired')
+        return { header: acquired.firstHeader, key: acquired.position.key }
       })
     },
 

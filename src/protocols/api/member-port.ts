@@ -41,6 +41,10 @@ export interface Call extends CallOrigin {
   readonly isTrusted?: true
   /** Set on one step of a call, whose earlier steps may have taken effect. */
   readonly isInner?: true
+  /** Set on a later step of a call. It replaces the call's token, which may have expired since the first step. */
+  readonly identity?: Identity | undefined
+  /** Set on a write that undoes a failed call. It needs no permission, and a stalled member forwards it too. */
+  readonly isCleanup?: true
   /** Undefined if the response must be in memory whole. See `UnaryCall`. */
   readonly replyInChunks?: unknown
   /** Set before the call is handled, if the call is traced. */
@@ -52,6 +56,22 @@ export interface Outage {
   readonly reason: 'DiskStalled' | 'CutOff'
   /** True if another member is known to serve. */
   readonly hasServingPeer: boolean
+  readonly stage: OutageStage
+}
+
+/**
+ * How long an outage has gone on. Each stage permits reactions that would do harm in the one before.
+ * - `brief`: clients that retry get an error for their calls, and everything else waits.
+ * - `lasting`: connections close gracefully, and the watches that resume move.
+ * - `prolonged`: waits for a lock fail, and so do the watches that require a leader.
+ */
+export type OutageStage = 'brief' | 'lasting' | 'prolonged'
+
+/** What a member tells a peer that can reach only its client port. */
+export interface ServingStatus {
+  /** True if the member has just confirmed its quorum, and accepts requests. */
+  readonly serves: boolean
+  readonly isReady: boolean
 }
 
 /** Receives a request's error or result. Called exactly once, and never synchronously. */
@@ -280,6 +300,7 @@ export interface MemberPort {
   /** True if damage keeps this member from serving, or if it has damage and a peer is known that has none. */
   readonly isUnfit?: boolean
   readonly outage?: Outage | undefined
+  readonly servingStatus?: ServingStatus | undefined
   /** Set while a member that serves should get no new clients. */
   readonly unreadyReason?: string | undefined
   /** Returns an error while this member serves nothing but its status. */
@@ -287,11 +308,6 @@ export interface MemberPort {
   /** True after a failed disk write: every write is rejected. */
   isReadOnly(): boolean
   hasLeader(): boolean
-  /**
-   * True if the cluster makes progress under a leader while this member's disk blocks committed entries, so requests
-   * here would hang.
-   */
-  isBlockedByDisk(): boolean
   /** Returns `NoSpace` and raises this member's alarm if the request would grow a store that is over its quota. */
   checkQuota(costBytes: number): RequestError | undefined
   /** Returns an error if an active alarm blocks this command. */
@@ -310,6 +326,9 @@ export interface MemberPort {
    * errors as writes.
    */
   linearizeWithWriteErrors(call: Call, done: Done<void>): void
+
+  /** See `QueueCleanup`. Undefined if a member does not respond. */
+  doAllMembersClaimQueueKeys(): Promise<boolean | undefined>
 
   /** `X.Y.0`, or undefined before it is decided. */
   clusterVersion(): string | undefined

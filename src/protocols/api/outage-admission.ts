@@ -1,10 +1,18 @@
 import { RequestError } from '../../base/errors.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
-import { WatchService } from '../../generated/etcdserverpb/watch.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
 import type { Call, MemberPort, Outage } from './member-port.ts'
-import { goClientAttempts, isGoClient, isSentAway, requiresLeader, staysLocal, toRetryable } from './outage.ts'
+import {
+  followsLeader,
+  goClientAttempts,
+  isGoClient,
+  isSentAway,
+  requiresLeader,
+  staysLocal,
+  toRetryable,
+  watchPath,
+} from './outage.ts'
 import type { Timers } from './service.ts'
 
 /** After this many request timeouts, a load balancer has dropped the member. Clients that still come have it listed. */
@@ -12,10 +20,7 @@ const failoverTimeouts = 3
 /** A connection lasts a second during an outage. A client that tries this often to watch has no other endpoint. */
 const watchAttemptsMax = 6
 /** The Go client logs in before it opens a stream. */
-const watchPaths: ReadonlySet<string> = new Set([
-  WatchService.methods.watch.path,
-  AuthService.methods.authenticate.path,
-])
+const watchPaths: ReadonlySet<string> = new Set([watchPath, AuthService.methods.authenticate.path])
 
 /** Applies the rules of `outage.ts` to the calls of one outage. */
 export class OutageAdmission {
@@ -34,12 +39,14 @@ export class OutageAdmission {
 
   /** Returns the error that sends the call to another member, if it should go there. */
   check(outage: Outage, definition: MethodDefinition, request: unknown, call: Call): RequestError | undefined {
-    if (staysLocal(outage, definition, request) && !requiresLeader(call) && !this.#backend.auth.isTokenAhead?.(call))
+    const lacksLeader = requiresLeader(call) && !followsLeader(this.#backend, definition.path)
+    if (staysLocal(outage, definition, request) && !lacksLeader && !this.#backend.auth.isTokenAhead?.(call))
       return undefined
     // Clients probe with the member list, including those that need nothing but serializable reads.
     if (call.connection !== undefined && definition.path !== ClusterService.methods.memberList.path)
       this.stranded.add(call.connection)
-    if (!isSentAway(outage, call) || this.#isStuckWatcher(definition, call)) return undefined
+    if (!isSentAway(outage, call, definition.responseStream && !definition.requestStream)) return undefined
+    if (lacksLeader && this.#isStuckWatcher(definition, call)) return undefined
     return toRetryable(definition, new RequestError(outage.reason))
   }
 
@@ -57,11 +64,15 @@ export class OutageAdmission {
     return this.#timers.nowMs() >= this.#failoverEndMs
   }
 
-  /** The Go client retries a watch forever, but one that requires a leader must learn that it gets no events. */
+  /**
+   * A client retries a watch forever, but one that requires a leader must learn that it gets no events. Only the Go
+   * client comes here although it knows a better member.
+   */
   #isStuckWatcher({ path }: MethodDefinition, call: Call): boolean {
     const { connection } = call
-    if (connection === undefined || !watchPaths.has(path) || !requiresLeader(call) || !this.#isFailoverOver)
-      return false
+    if (!watchPaths.has(path)) return false
+    if (!isGoClient(call)) return true
+    if (connection === undefined || !this.#isFailoverOver) return false
     const attempts = (this.#watchAttempts.get(connection) ?? 0) + 1
     this.#watchAttempts.set(connection, attempts)
     return attempts > watchAttemptsMax

@@ -60,7 +60,7 @@ export interface Services {
   interrupt(): void
   /**
    * Called when a snapshot replaces the member's state. Closes the long-lived streams except watches, which continue on
-   * the new state.
+   * the new state, as do the waits for a lock.
    */
   onSnapshotInstall(): void
   /** Call it when `MemberPort.outage` may have changed. Ends the streams and waits that belong at another member. */
@@ -80,13 +80,13 @@ export function createServices(
   const explorerCalls = { surveys: 0, searches: 0 }
   const kv = kvHandlers(backend)
   const lease = leaseHandlers(backend)
-  const lockQueue = new LockQueue(backend, kv, lease)
+  const lockQueue = new LockQueue(backend, timers, kv, lease)
   const reflection = reflectionHandlers(() =>
     hosted.map(({ name }) => name).filter((name) => !name.includes('.v1alpha.')),
   )
   const hosted: readonly HostedService[] = [
     hostService(KvService, kv, admission),
-    hostService(WatchService, watchHandlers(backend, timers, observer), admission),
+    hostService(WatchService, watchHandlers(backend, timers, observer, admission.watchFailover), admission),
     hostService(LeaseService, lease, admission),
     hostService(ClusterService, clusterHandlers(backend), admission),
     hostService(MaintenanceService, withMaintenanceAuth(backend, maintenanceHandlers(backend)), admission),
@@ -113,20 +113,18 @@ export function createServices(
     },
     stop: () => {
       health.setServing(false)
-      lockQueue.setOpen(false)
+      lockQueue.stop()
       admission.stop()
     },
     interrupt: () => {
       admission.interrupt()
       lockQueue.interrupt()
     },
-    onSnapshotInstall: () => {
-      admission.interrupt(WatchService.methods.watch.path)
-      lockQueue.interrupt()
-    },
+    onSnapshotInstall: () => admission.interrupt(WatchService.methods.watch.path),
     onOutage: () => {
       admission.onOutage()
-      if (backend.outage?.hasServingPeer) lockQueue.interrupt()
+      // A waiter's key may reach the head of its queue, where it blocks all others until this member returns.
+      if (backend.outage?.hasServingPeer && backend.outage.stage === 'prolonged') lockQueue.interrupt()
     },
     isStranded: (connection) => admission.isStranded(connection),
     setWritable: (isWritable) => health.setServing(isWritable),

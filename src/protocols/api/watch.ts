@@ -21,6 +21,7 @@ import type { MemberPort } from './member-port.ts'
 import type { BidiStream, Handlers, Observer, Timer, Timers } from './service.ts'
 import { encodeEventList, eventValueBytes, toSharedEvents } from './shared-events.ts'
 import { StreamAccess } from './stream-access.ts'
+import type { WatchFailover } from './watch-failover.ts'
 
 /** The fraction of the interval over which the progress notifications of different streams are spread. */
 const progressJitter = 0.1
@@ -43,10 +44,11 @@ export function watchHandlers(
   backend: MemberPort,
   timers: Timers,
   observer: WatchObserver = {},
+  failover?: WatchFailover,
 ): Handlers<typeof WatchService> {
   return {
     watch(stream) {
-      new WatchCall(backend, timers, stream, observer).start()
+      new WatchCall(backend, timers, stream, observer, failover).start()
     },
   }
 }
@@ -57,6 +59,7 @@ class WatchCall {
   readonly #stream: BidiStream<WatchRequest, WatchResponseInit>
   readonly #watches: WatchStream
   readonly #observer: WatchObserver
+  readonly #failover: WatchFailover | undefined
   readonly #openedMs: number
   readonly #client: Client
   /** Set while events are held back because responses have used up their memory. */
@@ -81,7 +84,9 @@ class WatchCall {
     timers: Timers,
     stream: BidiStream<WatchRequest, WatchResponseInit>,
     observer: WatchObserver,
+    failover: WatchFailover | undefined,
   ) {
+    this.#failover = failover
     this.#observer = observer
     this.#backend = backend
     this.#timers = timers
@@ -110,6 +115,7 @@ class WatchCall {
       if (this.#followers === undefined) this.#onDrained()
       else this.#transfer?.onStreamChanged()
     })
+    this.#failover?.track(this.#stream, () => this.#reportPositions())
     this.#stream.listen({
       onMessage: (request) => this.#onRequest(request),
       // Watchers continue until the client cancels the RPC.
@@ -117,11 +123,20 @@ class WatchCall {
     })
   }
 
+  /** Returns false if that is impossible. A notification cannot overtake a large message. */
+  #reportPositions(): boolean {
+    if (this.#followers !== undefined || this.#watches.reportPositions === undefined) return false
+    this.#watches.reportPositions()
+    return true
+  }
+
   /** An empty request is ignored. */
   #onRequest({ requestUnion: request }: WatchRequest): void {
     switch (request?.case) {
       case 'createRequest': {
         const { key, rangeEnd, startRevision, watchId, prevKv, fragment, progressNotify, filters } = request.value
+        this.#failover?.onCreate(this.#stream, startRevision)
+        if (this.#stream.ended) return
         if (progressNotify) this.#startProgressTimer()
         this.#create({
           key: key === '' ? firstKey : key,

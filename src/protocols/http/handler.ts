@@ -17,6 +17,7 @@ import { wantsWebSocket } from './gateway-socket.ts'
 import { type HealthPort, serveHealth, serveProbe } from './health.ts'
 import { type ProfileHandler, profilesPath } from './profiles.ts'
 import { sendJson, sendMethodNotAllowed, sendNotFound, sendText } from './reply.ts'
+import { type ProbedMember, serveServingProbe, servingProbePath } from './serving-probe.ts'
 
 /** An HTTP key-value API of another store, mounted on the paths that etcd does not use. */
 export interface PlainApi {
@@ -60,6 +61,8 @@ export interface HttpHandlerOptions {
   readonly hostWhitelist?: readonly string[]
   /** Whether the name in a client certificate identifies the user. Defaults to false. */
   readonly usesCertificateAuth?: () => boolean
+  /** The member about which peers may ask on this port. */
+  readonly member?: ProbedMember
   /** The profiling endpoints. Disabled if absent. */
   readonly profiles?: ProfileHandler
   /** The JSON gateway. Disabled if absent. */
@@ -182,13 +185,14 @@ function createRoutes(options: HttpHandlerOptions): Router<Route> {
     '/healthz': health,
     [metricsPath]: (request, response) => serveMetrics(options.metricsText, request, response),
   }
-  const { mount, profiles } = options
+  const { mount, profiles, member } = options
   if (mount === 'metrics')
     routes['/revision'] = (_request, response) =>
       sendJson(response, 200, JSON.stringify({ revision: options.revision?.() }))
   if (mount === 'client') {
     routes['/version'] = (_request, response) => sendJson(response, 200, versionsJson(options.versions()))
     routes['/debug/vars'] = (_request, response) => sendJson(response, 200, debugJson(options.debugVars()))
+    if (member) routes[servingProbePath] = (request, response) => serveServingProbe(member, request, response)
     if (profiles) routes[`${profilesPath}*`] = (request, response) => profiles.serve(pathOf(request), request, response)
   }
   return new Router(routes)

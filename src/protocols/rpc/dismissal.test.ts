@@ -10,4 +10,5 @@ test('a GOAWAY waits for the calls that a grpc-js client would lose, if the memb
   assert.deepEqual(findAwaited('grpc-node-js/1.14.0', false), ['KV/Put', 'Maintenance/Snapshot'])
   assert.deepEqual(findAwaited('grpc-node-js/1.14.0', true), ['Maintenance/Snapshot'])
   assert.deepEqual(findAwaited('grpc-go/1.75.0', false), [])
+  assert.ok(postponesGoAway({ selects: () => true, isUrgent: true }, '/v3lockpb.Lock/Lock', 'grpc-node-js/1.14.0'))
 })

@@ -11,10 +11,12 @@ export interface Dismissal {
 
 /**
  * True if a connection must get no GOAWAY while this call is open. Node.js cannot ping after a GOAWAY, so a grpc-js client
- * drops all its calls at the next keepalive. Watches and renewals resume, but a write or a backup would fail.
+ * drops all its calls at the next keepalive. Watches and renewals resume, but a write, a backup or a wait for a lock
+ * would fail.
  */
 export function postponesGoAway({ isUrgent }: Dismissal, path: string, userAgent: string | undefined): boolean {
   if (userAgent?.includes('grpc-node-js/') !== true) return false
-  const { isLocal = false, recovery } = rpcTable.get(path) ?? {}
-  return isUrgent ? isLocal : recovery !== 'resume' && path !== LeaseService.methods.leaseKeepAlive.path
+  const { isLocal = false, recovery, underOverload } = rpcTable.get(path) ?? {}
+  if (isUrgent) return isLocal || underOverload === 'blocking'
+  return recovery !== 'resume' && path !== LeaseService.methods.leaseKeepAlive.path
 }

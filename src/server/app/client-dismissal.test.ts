@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MemberCondition } from '../member/condition/member-condition.ts'
-import type { Availability, Finding } from '../member/condition/transitions.ts'
+import type { Availability, Facts, Finding } from '../member/condition/transitions.ts'
 import { ClientDismissal } from './client-dismissal.ts'
 
 const halted: Finding = { kind: 'halted', damage: { message: 'checksum', mayPass: false }, isSoleVoter: false }
 
-function becomes(availability: Availability): Finding {
-  return { kind: 'availability', availability, hasServingPeer: availability === 'stalled' || availability === 'cutOff' }
+function becomes(availability: Availability, outageStage: Facts['outageStage'] = 'lasting'): Finding {
+  return {
+    kind: 'availability',
+    availability,
+    outageStage,
+    hasServingPeer: availability === 'stalled' || availability === 'cutOff',
+  }
 }
 
 /** Counts how often each kind of connection is closed in two minutes. */
@@ -42,12 +47,22 @@ test('a member that cannot serve closes all connections every second, until it h
   assert.deepEqual(countCloses(becomes('cutOff'), becomes('available')), { stranded: 0, other: 0, idle: 0 })
 })
 
+test('no connection is closed during a brief outage, or after it', () => {
+  for (const availability of ['stalled', 'cutOff', 'isolated', 'recovering'] as const)
+    assert.deepEqual(countCloses(becomes(availability, 'brief')), { stranded: 0, other: 0, idle: 0 })
+})
+
 test('an isolated member keeps the connections that need no quorum', () => {
   assert.deepEqual(countCloses(becomes('isolated')), { stranded: 120, other: 0, idle: 0 })
 })
 
 test('a stalled member keeps all connections while no peer serves', () => {
-  const stalled = { kind: 'availability', availability: 'stalled', hasServingPeer: false } as const
+  const stalled = {
+    kind: 'availability',
+    availability: 'stalled',
+    hasServingPeer: false,
+    outageStage: 'prolonged',
+  } as const
   assert.deepEqual(countCloses(stalled), { stranded: 0, other: 0, idle: 0 })
 })
 

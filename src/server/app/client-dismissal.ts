@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../platform/io/clock.ts'
+import { isWorthLeaving } from '../../protocols/api/outage.ts'
 import type { Dismissal } from '../../protocols/rpc/dismissal.ts'
 import type { MemberCondition } from '../member/condition/member-condition.ts'
 
@@ -17,8 +18,8 @@ export interface ClientDismissalOptions {
 }
 
 /**
- * Closes connections gracefully, again and again, while a member lacks the permit `keepsClients`. A client behind a load
- * balancer has a single connection, and reaches another member only with a new one.
+ * Closes connections gracefully, again and again, while a member's clients are better off elsewhere. A client behind a
+ * load balancer has a single connection, and reaches another member only with a new one.
  */
 export class ClientDismissal {
   readonly #options: ClientDismissalOptions
@@ -42,14 +43,14 @@ export class ClientDismissal {
     this.#rounds = 0
   }
 
-  #run({ permits, outage }: MemberCondition): void {
+  #run({ permits, outage, facts }: MemberCondition): void {
     const { dismiss, isStranded } = this.#options
     const { earlyRounds, earlyEvery, lateEvery } = whileServing
-    if (!permits.reads || outage?.hasServingPeer) dismiss({ selects: () => true, isUrgent: true })
+    if (!permits.reads || isWorthLeaving(outage)) dismiss({ selects: () => true, isUrgent: true })
     // Without a quorum a Service has no endpoints, so a client that only reads locally could not connect again.
-    else if (outage?.reason === 'CutOff') dismiss({ selects: isStranded, isUrgent: true })
-    // A stalled member can ask its peers, and none of them serves.
-    else if (outage !== undefined) return
+    else if (outage?.reason === 'CutOff' && outage.stage !== 'brief') dismiss({ selects: isStranded, isUrgent: true })
+    // The outage is brief or over, or a stalled member has asked its peers and none of them serves.
+    else if (outage !== undefined || facts.slowCause === undefined) return
     else if (++this.#rounds % (this.#rounds <= earlyRounds ? earlyEvery : lateEvery) === 0)
       dismiss({ selects: () => true, isUrgent: false })
   }

@@ -178,6 +178,7 @@ function clientRoutes(
   gateway: GatewayOptions,
 ): Partial<HttpHandlerOptions> {
   return {
+    member: host,
     cors: config.cors,
     originRules: {
       isAuthDisabled: () => host.running?.auth.enabled !== true,

@@ -8,6 +8,7 @@ import { realClock } from '../../platform/io/clock.ts'
 import { connectionLimits } from '../../platform/io/connection-limit.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { metricsContentType } from '../../platform/telemetry/metrics.ts'
+import { isWorthLeaving } from '../../protocols/api/outage.ts'
 import type { Services } from '../../protocols/api/services.ts'
 import { formatHealth, isLivenessProbe } from '../../protocols/http/health.ts'
 import { sendText } from '../../protocols/http/reply.ts'
@@ -134,7 +135,7 @@ export class Listeners {
       this.#awaitsRecovery = false
       this.#context.logger.info(readyMessage)
     }
-    this.#services.setWritable(condition.isWritable && !condition.outage?.hasServingPeer)
+    this.#services.setWritable(condition.isWritable && !isWorthLeaving(condition.outage))
     this.#services.onOutage()
     if (this.#servesReads && !condition.permits.reads) this.#services.interrupt()
     this.#servesReads = condition.permits.reads

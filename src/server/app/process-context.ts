@@ -14,6 +14,7 @@ import { urlStrings } from '../config/urls.ts'
 import { serverVersion } from '../config/version.ts'
 import type { HostOptions } from '../member/host.ts'
 import { openTls, type Tls } from '../tls-policy/open-tls.ts'
+import { createAskClientPort } from './ask-client-port.ts'
 import { memoryLimits } from './heap-limit.ts'
 import { holdLastReading } from './last-reading.ts'
 import { loadAccessConfig } from './load-access-config.ts'
@@ -91,6 +92,7 @@ export function hostOptions(
     deviceReader,
     logger: logger.child('server/member/member.ts'),
     tls: tls.peer,
+    askClientPort: createAskClientPort(tls.client),
     peerSecret: readSecret(config.lifecycleSecretFile),
     access,
     tracer,

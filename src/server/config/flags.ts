@@ -153,7 +153,7 @@ export const flags = {
   'client-cert-auth': security(bool, false, 'Require and verify client certificates.', client('client-cert-auth')),
   'trusted-ca-file': security(text, '', 'CA certificates (PEM) for verifying clients.', client('trusted-ca-file')),
   'auto-tls': security(bool, false, 'Serve clients with a certificate generated at startup.', client('auto-tls')),
-  'client-cert-file': security(text, '', 'Validated but never presented, because the JSON gateway does not connect to the member as it does in etcd.', client('client-cert-file')),
+  'client-cert-file': security(text, '', 'Client certificate to present at the client ports of peers while the peer links are down. Default: --cert-file.', client('client-cert-file')),
   'client-key-file': security(text, '', 'Private key (PEM) for --client-cert-file.', client('client-key-file')),
   'client-crl-file': security(text, '', 'Certificate revocation list for clients.', { file: null }),
   'client-cert-allowed-hostname': security(list, [], 'Allowed host names. A client certificate must match one of them.', client('allowed-hostname')),

@@ -238,6 +238,10 @@ export class Host implements MemberPort {
     return this.#member?.condition.outage
   }
 
+  get servingStatus(): MemberPort['servingStatus'] {
+    return this.#member?.availability.servingStatus
+  }
+
   get unreadyReason(): string | undefined {
     return this.#member?.availability.unreadyReason
   }
@@ -248,10 +252,6 @@ export class Host implements MemberPort {
 
   hasLeader(): boolean {
     return this.#latest?.hasLeader() ?? false
-  }
-
-  isBlockedByDisk(): boolean {
-    return this.#member?.isBlockedByDisk() ?? false
   }
 
   checkQuota(costBytes: number): RequestError | undefined {
@@ -307,6 +307,10 @@ export class Host implements MemberPort {
 
   get quotas(): MemberPort['quotas'] {
     return this.member.quotas
+  }
+
+  async doAllMembersClaimQueueKeys(): Promise<boolean | undefined> {
+    return this.#member?.doAllMembersClaimQueueKeys()
   }
 
   clusterVersion(): string | undefined {

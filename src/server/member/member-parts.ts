@@ -10,6 +10,7 @@ import type { Resources } from '../../resources/resources.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import type { Wal } from '../../storage/wal/wal.ts'
 import type { AccessConfig } from './access/access.ts'
+import type { AskClientPort } from './availability/peer-survey.ts'
 import type { LogTruncator } from './background/log-truncator.ts'
 import type { MemoryBudget } from './background/memory-budget.ts'
 import type { MemoryGuard } from './background/memory-guard.ts'
@@ -60,6 +61,8 @@ export interface MemberParts {
   readonly reads: LinearizableReads
   readonly truncator: LogTruncator
   readonly peers: PeerLink
+  /** Undefined if the members have no client ports. */
+  readonly askClientPort?: AskClientPort | undefined
   /** Set only with `--enable-c-raft`. */
   readonly regions?: RegionsPort | undefined
   readonly access: AccessConfig

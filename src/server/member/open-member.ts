@@ -37,6 +37,7 @@ export interface OpenMemberOptions extends LoopOptions, ApplyMetrics {
   /** Replaces `clock` for lease expiry, in tests. */
   readonly leaseClock?: Clock
   readonly verifyFiles?: MemberParts['verifyFiles']
+  readonly askClientPort?: MemberParts['askClientPort']
   /** Returns the peer link once the member's identity is known. */
   readonly peers: (identity: MemberIdentity) => PeerLink
   /** If undefined, the member cannot follow or feed another cluster. */
@@ -107,6 +108,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
     directory: options.directory,
     leaseClock: options.leaseClock,
     verifyFiles: options.verifyFiles,
+    askClientPort: options.askClientPort,
     access: options.access,
     copies: options.copies,
     bulkJobs: options.bulkJobs,

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { Clock } from '../../platform/io/clock.ts'
 import { resolver } from '../../platform/io/dns/lookup.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import type { DialTlsOptions } from '../../platform/tls/connect.ts'
 import type { WatchedFiles } from '../../platform/tls/watched-files.ts'
 import type { ListenTls } from '../../protocols/rpc/client-port.ts'
 import type { Config } from '../config/config.ts'
@@ -27,7 +28,10 @@ export interface TlsDeps {
 
 export type ReloadStatus = Pick<WatchedFiles<Credentials>, 'isStale'>
 
-export type ClientTls = ListenTls & ReloadStatus
+export interface ClientTls extends ListenTls, ReloadStatus {
+  /** The settings for asking at another member's client port whether it serves. */
+  client(): DialTlsOptions
+}
 
 /** The TLS settings of a client port or a peer port. */
 export interface PortTls {
@@ -51,7 +55,13 @@ export function openClientTls(config: Config, deps: TlsDeps): Promise<ClientTls>
 /** @throws Error that names the flag and the unusable file */
 export async function openPortTls(port: PortTls, deps: TlsDeps): Promise<ClientTls> {
   const credentials = await openPortCredentials('client', port, deps)
-  const settings = { options: () => credentials.current.server, isStale: () => credentials.isStale() }
+  const settings = {
+    options: () => credentials.current.server,
+    // The server is not verified, because a member knows only the CA of its clients, if any. The request holds no secret,
+    // and a forged response can only make clients reconnect or stay.
+    client: () => ({ secureContext: credentials.current.client.secureContext, rejectUnauthorized: false }),
+    isStale: () => credentials.isStale(),
+  }
   if (!requiresClientCertificate(port.files)) return settings
   return { ...settings, verifyClient: (presented) => credentials.current.verifyClient(presented) }
 }

@@ -62,6 +62,11 @@ export interface WatchStream {
    * the last call.
    */
   tickProgress(): void
+  /**
+   * Tells each watcher up to which revision it has received everything, whether or not it has requested progress. Call it
+   * before the stream is ended. Absent if the stream only relays another cluster's events.
+   */
+  reportPositions?(): void
   /** Signals that the sink can accept messages again. */
   drained(): void
   close(): void
@@ -175,6 +180,15 @@ export class HubStream implements WatchStream {
       watcher.sentSinceTick = false
       if (hasSent || this.#full || !watcher.canReportProgress(revision)) continue
       this.#send({ ...blank, watchId: watcher.id, revision })
+    }
+  }
+
+  reportPositions(): void {
+    const { publishedRevision } = this.#host
+    for (const watcher of this.#watchers.values()) {
+      const revision = watcher.canReportProgress(publishedRevision) ? publishedRevision : watcher.next - 1
+      if (watcher.status !== 'compacted' && revision >= watcher.start)
+        this.#send({ ...blank, watchId: watcher.id, revision })
     }
   }
 

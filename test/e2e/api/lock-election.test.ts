@@ -172,8 +172,7 @@ test('with authentication enabled, locks and elections need permission on their 
   using theirs = new TestClient(etcd.endpoint)
   const [got, want] = await Promise.all([scriptWithAuth(ours), scriptWithAuth(theirs)])
   assert.deepEqual(got, want)
-  // A waiter that gives up deletes its key with its own token. etcd sends no token, so there the key stays until its
-  // lease expires.
+  // A waiter that gives up leaves no key. etcd's deletion has no token, so there the key stays until its lease expires.
   const { token } = await ours.call(AuthService.methods.authenticate, { name: 'user', password: 'user' })
   const options = { metadata: { token } }
   await normalizeOutcome(ours.call(lock, { name: 'l', lease: 1n }, { ...options, deadlineMs: 300 }))

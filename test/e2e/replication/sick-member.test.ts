@@ -31,7 +31,8 @@ const blockEgress: Case['inject'] = (cluster, sick) => cluster.members.map((peer
 // biome-ignore format: a table
 const cases: Record<string, Case> = {
   "a leader's disk hangs":                               { role: 'leader',   inject: hangDisk,      condition: 'stalled', isShort: true },
-  'a leader is cut from both peers':                     { role: 'leader',   inject: isolate,       condition: 'isolated' },
+  'a leader is cut from both peers':                     { role: 'leader',   inject: isolate,       condition: 'cutOff' },
+  'a leader reaches neither port of its peers':          { role: 'leader',   inject: isolate,       condition: 'isolated', args: ['--advertise-client-urls=unix://unreachable:0'] },
   'a follower on grpc-js cannot connect to its peers':   { role: 'follower', inject: blockEgress,   condition: 'cutOff', args: ['--grpc-host=grpc-js'] },
   'a follower is cut from a leader of the last release': { role: 'follower', inject: cutFromLeader, condition: 'cutOff', hasOldPeers: true },
   "a follower's disk is slow":                           { role: 'follower', inject: slowDisk,      condition: 'slow' },

@@ -179,6 +179,7 @@ export class MemberProcess extends Process {
       backup: options.config.initialClusterState === undefined ? (origin ?? site)?.backup : undefined,
       openReplica: openReplica && ((member) => openReplica(member, this, { logger, interruptStreams, onFatal })),
       openRegions: regionOpener(this.#world, this.#machine),
+      askClientPort: profile.hasClientNetwork ? (url) => this.#askClientPort(url) : undefined,
       clock: this,
       entropy: this.entropy,
       files,
@@ -203,6 +204,12 @@ export class MemberProcess extends Process {
       onRemoved: () => void this.setTimer(removedLingerMs, () => this.#onRemoved()),
       onReplaced: () => this.#onReplaced(),
     }
+  }
+
+  async #askClientPort(url: string): Promise<NonNullable<Host['servingStatus']>> {
+    await this.sleep(this.#world.profile.latencyMs)
+    const peer = this.#world.machines.find(({ address }) => address === new URL(url).hostname)
+    return peer?.process?.host?.servingStatus ?? Promise.reject(new Error('connection refused'))
   }
 
   #drawFastPath(): HostInTest['config']['fastPath'] {

@@ -37,6 +37,8 @@ export interface Profile {
   readonly fastPath: number
   /** Enables C-Raft with this many regions. A generated plan never sets it. */
   readonly regions?: number
+  /** If set, the members reach each other's client ports whatever happens to their peer links. */
+  readonly hasClientNetwork?: boolean
   readonly wal: { readonly segmentBytes: number; readonly preparedBytes: number }
   readonly config: Partial<HostOptions['config']>
 }

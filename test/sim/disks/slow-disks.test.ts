@@ -26,17 +26,17 @@ async function startGroupWithLeader(
   return { group, disks }
 }
 
-test('a leader whose disk hangs gives up leadership within three election timeouts and rejects its clients', async (t) => {
+test('a leader whose disk hangs gives up leadership within three election timeouts, and its clients time out', async (t) => {
   const { group, disks } = await startGroupWithLeader(t)
   const { leader } = group
   disks.syncMs = (member) => (member === leader ? hungMs : 1)
   const early = [leader.write(), leader.read()]
   await group.underLoad(3_000)
   assert.notEqual(group.leader, leader)
-  assert.deepEqual(await Promise.all(early), ['TimeoutDueToLeaderFail', undefined], 'the write may take effect')
   const late = [leader.write(), leader.read(), group.leader.write(), group.leader.read()]
-  await group.pass(100)
-  assert.deepEqual(await Promise.all(late), ['DiskStalled', 'DiskStalled', undefined, undefined])
+  await group.pass(8_000)
+  assert.deepEqual(await Promise.all(early), ['TimeoutDueToLeaderFail', undefined], 'the write may take effect')
+  assert.deepEqual(await Promise.all(late), ['DiskStalled', 'Timeout', undefined, undefined])
   await group.underLoad(minuteMs)
   assert.equal(group.leaders.length, 2, 'nobody hands it back')
 })

@@ -69,7 +69,6 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
     },
     isReadOnly: () => false,
     hasLeader: () => true,
-    isBlockedByDisk: () => false,
     checkQuota: () => undefined,
     checkAlarms: () => undefined,
     propose: (request, _call, done) => {
@@ -101,6 +100,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
       rolesOf: () => [],
       permissionsOf: () => [],
     },
+    doAllMembersClaimQueueKeys: async () => true,
     clusterVersion: () => '3.7.0',
     keys: {
       range: () => emptyRange,

@@ -112,9 +112,10 @@ export class Access implements AuthPort {
    */
   #identifyCaller(call: Call): Caller | undefined {
     if (!this.#auth.enabled) return undefined
+    if (call.isCleanup) return this.internalCaller
     const token = readToken(call)
     if (token !== undefined) {
-      const caller = this.#identifyByToken(token)
+      const caller = call.identity === undefined ? this.#identifyByToken(token) : this.#confirmIdentity(call.identity)
       if (caller !== undefined) return caller
       this.#options.logger.warn('invalid auth token', traceIds(call.span))
       throw new RequestError('InvalidAuthToken')
@@ -135,6 +136,12 @@ export class Access implements AuthPort {
     const caller = this.#options.tokens.identify(token, this.#now(), revision)
     if (caller !== undefined || this.#local?.revision !== revision) return caller
     return this.#local.tokens.identify(token, this.#now(), revision)
+  }
+
+  /** Like a token, an identity becomes invalid when its user is deleted or gets a new password. */
+  #confirmIdentity({ username, passwordHash }: Identity): Caller | undefined {
+    const isCurrent = this.#auth.user(username)?.password.equals(passwordHash) === true
+    return isCurrent ? { username, revision: this.#auth.revision } : undefined
   }
 
   #identifyByCertificate(call: CallOrigin): Caller | undefined {
@@ -169,10 +176,10 @@ export class Access implements AuthPort {
   recheck(identity: Identity | undefined, needs: readonly RequiredPermission[]): RequestError | undefined {
     if (!this.#auth.enabled) return undefined
     if (identity === undefined) return new RequestError('UserEmpty')
-    const { username, passwordHash } = identity
-    if (this.#auth.user(username)?.password.equals(passwordHash) !== true) return new RequestError('InvalidAuthToken')
+    const caller = this.#confirmIdentity(identity)
+    if (caller === undefined) return new RequestError('InvalidAuthToken')
     for (const need of needs) {
-      const rejection = this.#checkPermission({ username, revision: this.#auth.revision }, need)
+      const rejection = this.#checkPermission(caller, need)
       if (rejection !== undefined) return new RequestError(rejection)
     }
     return undefined

@@ -14,6 +14,7 @@
  * Time advances by ticks, so that a paused process blames neither its disk nor its peers.
  */
 import { backOffMs } from '../../../base/back-off.ts'
+import type { OutageStage } from '../../../protocols/api/member-port.ts'
 import type { Availability } from '../condition/transitions.ts'
 
 /** In election timeouts. */
@@ -31,6 +32,11 @@ const timeouts = {
   absence: 5,
   /** For how long heartbeats remain evidence. The leader closes an unanswered stream before a Service drops this member. */
   heartbeatEvidence: 20,
+  /** The stages of an outage, counted from its detection. The chart's Service drops the member after 5 to 10 seconds. */
+  lasting: 3,
+  /** After a fault of all links, the outage goes on until the members have reconnected and elected a leader. */
+  lastingWithoutEvidence: 6,
+  prolonged: 60,
 }
 /** A shorter election timeout does not make connections or the clients' retries any faster. */
 const electionTimeoutMsMin = 1_000
@@ -70,6 +76,9 @@ export interface AvailabilityOptions {
 export interface Assessment {
   readonly availability: Availability
   readonly hasServingPeer: boolean
+  readonly outageStage: OutageStage
+  /** True if a read index has arrived lately. */
+  readonly hasQuorum: boolean
   readonly needsReadIndex: boolean
   /** False discards the survey's results. */
   readonly needsSurvey: boolean
@@ -94,6 +103,9 @@ export class AvailabilityDetector {
   #confirmedMs = 0
   #outages = 0
   #lastOutageMs = 0
+  #outageSinceMs = 0
+  /** The length of all outages since the member was last `available`, so that a series of brief ones is a lasting one. */
+  #totalOutageMs = 0
 
   constructor(options: AvailabilityOptions) {
     this.#options = options
@@ -110,9 +122,12 @@ export class AvailabilityDetector {
     const availability = outage ?? (isRecovering ? 'recovering' : 'available')
     this.#availability = availability
     const isInDoubt = this.#hasLasted(this.#unconfirmedSinceMs, 'survey')
+    const hasServingPeer = outage === 'cutOff' || (outage === 'stalled' && this.#peerServesSinceMs !== undefined)
     return {
       availability,
-      hasServingPeer: outage === 'cutOff' || (outage === 'stalled' && this.#peerServesSinceMs !== undefined),
+      hasServingPeer,
+      outageStage: outage === undefined ? 'brief' : this.#findStage(hasServingPeer),
+      hasQuorum: this.#confirmedMs > 0 && !isInDoubt,
       needsReadIndex: this.#takeProbe(),
       // What the peers said during the outage does not show whether they are ready now.
       needsSurvey: isInDoubt || (!hasReturned && (availability !== 'available' || seen.diskWait >= 0.75)),
@@ -161,8 +176,20 @@ export class AvailabilityDetector {
 
   #countOutage(): void {
     if (this.#nowMs - this.#lastOutageMs >= recovery.quietMs) this.#outages = 0
-    if (!isOutage(this.#availability)) this.#outages++
+    if (!isOutage(this.#availability)) {
+      this.#outages++
+      this.#outageSinceMs = this.#nowMs
+    }
+    this.#totalOutageMs = this.#availability === 'available' ? 0 : this.#totalOutageMs + this.#options.tickMs
     this.#lastOutageMs = this.#nowMs
+  }
+
+  #findStage(hasServingPeer: boolean): OutageStage {
+    if (this.#hasLasted(this.#outageSinceMs, 'prolonged')) return 'prolonged'
+    const isLasting = hasServingPeer
+      ? this.#hasLasted(0, 'lasting', this.#totalOutageMs)
+      : this.#hasLasted(this.#outageSinceMs, 'lastingWithoutEvidence')
+    return isLasting ? 'lasting' : 'brief'
   }
 
   /** After a fault of all members, waiting would leave a Service without endpoints. */

@@ -1,4 +1,5 @@
 /** Connects `AvailabilityDetector` to the Raft loop and the peers, and reports its results to the member's condition. */
+import type { ServingStatus } from '../../../protocols/api/member-port.ts'
 import { findWaitingError } from '../../../protocols/api/outage.ts'
 import type { Availability } from '../condition/transitions.ts'
 import type { MemberParts } from '../member-parts.ts'
@@ -8,7 +9,18 @@ import { ReadinessBudget } from './readiness-budget.ts'
 
 type Parts = Pick<
   MemberParts,
-  'config' | 'memberId' | 'clock' | 'logger' | 'condition' | 'consensus' | 'reads' | 'machine' | 'peers' | 'regions'
+  | 'config'
+  | 'memberId'
+  | 'clock'
+  | 'logger'
+  | 'condition'
+  | 'consensus'
+  | 'reads'
+  | 'machine'
+  | 'peers'
+  | 'regions'
+  | 'clusterId'
+  | 'askClientPort'
 >
 
 const logLines: Readonly<Record<Availability, readonly ['info' | 'warn', string]>> = {
@@ -22,6 +34,8 @@ const logLines: Readonly<Record<Availability, readonly ['info' | 'warn', string]
 const notNeeded: Assessment = {
   availability: 'available',
   hasServingPeer: false,
+  outageStage: 'brief',
+  hasQuorum: false,
   needsReadIndex: false,
   needsSurvey: false,
 }
@@ -35,6 +49,7 @@ export class AvailabilityMonitor {
   #detector: AvailabilityDetector | undefined
   #survey: PeerSurvey | undefined
   #heartbeats = 0
+  #hasQuorum = false
 
   constructor(parts: Parts, isQuorum: (ids: readonly bigint[]) => boolean) {
     this.#parts = parts
@@ -50,16 +65,23 @@ export class AvailabilityMonitor {
       : `this member is much slower than its peers (${facts.slowCause})`
   }
 
+  get servingStatus(): ServingStatus {
+    const { permits, outage } = this.#parts.condition
+    const serves = this.#hasQuorum && permits.serves && outage === undefined
+    return { serves, isReady: serves && permits.leads && permits.keepsClients }
+  }
+
   /** Call it after each tick of the loop. */
   tick(): void {
     const { config, condition, consensus } = this.#parts
     const assessment = this.#assess()
+    this.#hasQuorum = assessment.hasQuorum
     if (assessment.needsReadIndex) consensus.probeQuorum()
-    if (assessment.needsSurvey) this.#survey ??= new PeerSurvey(this.#parts)
+    if (assessment.needsSurvey) this.#survey ??= this.#startSurvey()
     else this.stop()
     this.#report(assessment)
     const { outage, permits } = condition
-    if (outage !== undefined) consensus.withdrawRequests((call, kind) => findWaitingError(outage, call, kind))
+    if (outage !== undefined) consensus.withdrawRequests((call) => findWaitingError(outage, call))
     else if (permits.reads) this.#readiness.pass(config.heartbeatIntervalMs, permits.keepsClients)
   }
 
@@ -73,6 +95,11 @@ export class AvailabilityMonitor {
   stop(): void {
     this.#survey?.stop()
     this.#survey = undefined
+  }
+
+  #startSurvey(): PeerSurvey {
+    const { membership } = this.#parts.machine
+    return new PeerSurvey({ ...this.#parts, clientUrlsOf: (id) => membership.member(id)?.clientUrls ?? [] })
   }
 
   #assess(): Assessment {
@@ -111,17 +138,19 @@ export class AvailabilityMonitor {
     }
   }
 
+  /** A peer that seems to have exited may still serve, behind a firewall that resets connections to its peer port. */
   #readPeer(survey: PeerSurvey, id: bigint): PeerState {
-    return this.#exitedMs.has(id) ? { id, status: 'exited', isReady: false } : survey.read(id)
+    const state = survey.read(id)
+    return this.#exitedMs.has(id) && state.status !== 'serves' ? { id, status: 'exited', isReady: false } : state
   }
 
-  #report({ availability, hasServingPeer }: Assessment): void {
+  #report({ availability, hasServingPeer, outageStage }: Assessment): void {
     const { condition, logger } = this.#parts
     const { facts } = condition
     if (availability !== facts.availability) {
       const [level, message] = logLines[availability]
       logger[level](message)
-    } else if (hasServingPeer === facts.hasServingPeer) return
-    condition.report({ kind: 'availability', availability, hasServingPeer })
+    } else if (hasServingPeer === facts.hasServingPeer && outageStage === facts.outageStage) return
+    condition.report({ kind: 'availability', availability, hasServingPeer, outageStage })
   }
 }

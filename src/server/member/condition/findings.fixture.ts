@@ -31,11 +31,11 @@ export const findings = {
 
 /** The findings that say nothing about the member's data. */
 export const sickFindings = {
-  stalled: { kind: 'availability', availability: 'stalled', hasServingPeer: true },
-  cutOff: { kind: 'availability', availability: 'cutOff', hasServingPeer: true },
-  isolated: { kind: 'availability', availability: 'isolated', hasServingPeer: false },
-  recovering: { kind: 'availability', availability: 'recovering', hasServingPeer: false },
-  available: { kind: 'availability', availability: 'available', hasServingPeer: false },
+  stalled: { kind: 'availability', availability: 'stalled', hasServingPeer: true, outageStage: 'brief' },
+  cutOff: { kind: 'availability', availability: 'cutOff', hasServingPeer: true, outageStage: 'brief' },
+  isolated: { kind: 'availability', availability: 'isolated', hasServingPeer: false, outageStage: 'brief' },
+  recovering: { kind: 'availability', availability: 'recovering', hasServingPeer: false, outageStage: 'brief' },
+  available: { kind: 'availability', availability: 'available', hasServingPeer: false, outageStage: 'brief' },
   slow: { kind: 'slow', cause: 'disk' },
   fast: { kind: 'slow', cause: undefined },
 } as const satisfies Record<string, Finding>

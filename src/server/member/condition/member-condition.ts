@@ -28,9 +28,9 @@ export class MemberCondition {
   }
 
   get outage(): Outage | undefined {
-    const { availability, hasServingPeer } = this.#facts
+    const { availability, hasServingPeer, outageStage: stage } = this.#facts
     if (availability === 'available' || availability === 'recovering') return undefined
-    return { reason: availability === 'stalled' ? 'DiskStalled' : 'CutOff', hasServingPeer }
+    return { reason: availability === 'stalled' ? 'DiskStalled' : 'CutOff', hasServingPeer, stage }
   }
 
   get permits(): Permits {

@@ -10,9 +10,9 @@ export interface Permits {
   readonly leads: boolean
   /** Serves serializable reads, watches and backups. Every member with an open port serves its status. */
   readonly reads: boolean
-  /** Serves writes and linearizable reads, as far as its disk allows. */
+  /** Serves writes and linearizable reads, as far as its disk and its links allow. */
   readonly serves: boolean
-  /** Keeps its clients' connections. Without this permit, a member asks them to reconnect, and is not ready. */
+  /** Keeps its clients' connections. Without this permit, a member is not ready, and may ask them to reconnect. */
   readonly keepsClients: boolean
   /** As the leader, expires leases, compacts, and exchanges data with another cluster. */
   readonly maintains: boolean
@@ -67,8 +67,8 @@ export const conditionTable = {
   damaged:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: _, repairs: _, intact: _, error: 'StateDamaged' },
   suspect:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: _, repairs: _, intact: Y },
   uncompared:  { votes: Y, applies: Y, leads: Y, reads: _, serves: _, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: _, intact: Y },
-  stalled:     { votes: Y, applies: Y, leads: _, reads: Y, serves: _, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y, error: 'DiskStalled' },
-  cutOff:      { votes: Y, applies: Y, leads: _, reads: Y, serves: _, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y, error: 'CutOff' },
+  stalled:     { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y, error: 'DiskStalled' },
+  cutOff:      { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y, error: 'CutOff' },
   isolated:    { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y },
   slow:        { votes: Y, applies: Y, leads: _, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y },
   recovering:  { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y },

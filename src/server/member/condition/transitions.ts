@@ -6,6 +6,7 @@
  * read error that has not halted the member. `way-out.test.ts` checks that every condition has a way out.
  */
 import { assert } from '../../../base/assert.ts'
+import type { OutageStage } from '../../../protocols/api/member-port.ts'
 import { isReadError } from '../../../storage/engine/damage.ts'
 import { UnexplainedFailure } from '../../../storage/engine/storage-error.ts'
 import { allConditions, type Condition } from './permits.ts'
@@ -44,7 +45,7 @@ export type Finding =
   /** The result of a scrub's comparison. */
   | { readonly kind: 'hashCompared'; readonly differs: boolean }
   | { readonly kind: 'corruptAlarm'; readonly isActive: boolean }
-  | { readonly kind: 'availability'; readonly availability: Availability; readonly hasServingPeer: boolean }
+  | ({ readonly kind: 'availability' } & Pick<Facts, 'availability' | 'hasServingPeer' | 'outageStage'>)
   /** Without a cause, the member is no longer slow. */
   | { readonly kind: 'slow'; readonly cause: SlowCause | undefined }
 
@@ -76,6 +77,7 @@ export interface Facts {
   readonly availability: Availability
   /** True if this member cannot serve, and has evidence that another member does. */
   readonly hasServingPeer: boolean
+  readonly outageStage: OutageStage
   readonly slowCause: SlowCause | undefined
 }
 
@@ -88,6 +90,7 @@ export const initialFacts: Facts = {
   hasDiskFailed: false,
   availability: 'available',
   hasServingPeer: false,
+  outageStage: 'brief',
   slowCause: undefined,
 }
 
@@ -167,7 +170,11 @@ function changesOf(before: Facts, finding: Finding): Partial<Facts> {
     case 'corruptAlarm':
       return { hasCorruptAlarm: finding.isActive }
     case 'availability':
-      return { availability: finding.availability, hasServingPeer: finding.hasServingPeer }
+      return {
+        availability: finding.availability,
+        hasServingPeer: finding.hasServingPeer,
+        outageStage: finding.outageStage,
+      }
     case 'slow':
       return { slowCause: finding.cause }
   }

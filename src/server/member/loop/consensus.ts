@@ -148,7 +148,7 @@ export class Consensus {
 
   /**
    * True if the cluster makes progress under another leader while this member's disk blocks committed entries. Requests
-   * would hang on this member, although other members can serve them.
+   * wait on this member, although other members can serve them.
    */
   get isBlockedByDisk(): boolean {
     return this.disk.isHeldBack && this.leader !== 0n && this.leader !== this.#options.memberId
@@ -194,9 +194,9 @@ export class Consensus {
   }
 
   /** Fails those of the clients' waiting requests that have had no effect, and for which `findError` returns an error. */
-  withdrawRequests(findError: (call: Call, kind: 'read' | 'write') => RequestError | undefined): void {
-    this.proposer.withdraw((call) => findError(call, 'write'))
-    this.#options.reads.withdraw((call) => findError(call, 'read'))
+  withdrawRequests(findError: (call: Call) => RequestError | undefined): void {
+    this.proposer.withdraw(findError)
+    this.#options.reads.withdraw(findError)
   }
 
   /** Asks for a read index that no read waits for. See `LinearizableReads.takeLatestIndex`. */
@@ -490,24 +490,11 @@ export class Consensus {
 
   #checkReadable(): Reason | undefined {
     if (this.#stopped) return 'Stopped'
-    if (this.#isHalted) return this.#options.condition.check('applies')?.reason
-    return this.isBlockedByDisk ? 'DiskStalled' : undefined
+    return this.#options.condition.check('applies')?.reason
   }
 
   #checkWritable(): RequestError | undefined {
-    if (this.#stopped) return new RequestError('Stopped')
-    return (
-      this.#options.condition.checkProposal() ?? (this.isBlockedByDisk ? new RequestError('DiskStalled') : undefined)
-    )
-  }
-
-  /**
-   * Fails all pending requests, which would otherwise block until the disk responds. Writes already in flight may still
-   * take effect.
-   */
-  #failPendingRequests(): void {
-    this.proposer.failAll((wasAccepted) => new RequestError(wasAccepted ? 'TimeoutDueToLeaderFail' : 'DiskStalled'))
-    this.#options.reads.failAll('DiskStalled')
+    return this.#stopped ? new RequestError('Stopped') : this.#options.condition.checkProposal()
   }
 
   #schedule(): void {
@@ -520,7 +507,6 @@ export class Consensus {
     this.#scheduled = false
     if (this.#stopped) return
     this.#runOrFail(() => {
-      if (this.isBlockedByDisk) this.#failPendingRequests()
       for (let held = this.catchUp.take(); held !== undefined; held = this.catchUp.take()) this.#stepMessage(held)
       this.#submitProposals()
       this.#requestReadIndex()
@@ -625,6 +611,6 @@ export class Consensus {
     onDiskFailure(error)
     const { reason } = defined(condition.checkProposal(), 'the condition reflects a failure of the storage')
     if (condition.isHalted) reads.failAll('StateDamaged')
-    this.proposer.failAll(() => new RequestError(reason, { cause: error }))
+    this.proposer.failAll(new RequestError(reason, { cause: error }))
   }
 }

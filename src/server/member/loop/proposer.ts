@@ -22,7 +22,12 @@ import { ResendBudget } from './resend-budget.ts'
 const forwardBytes = 1024 * 1024
 
 export interface ProposerLoop {
-  readonly state: { readonly leader: bigint; readonly role: Role; readonly applyBacklog: number }
+  readonly state: {
+    readonly leader: bigint
+    readonly role: Role
+    readonly applyBacklog: number
+    readonly isBlockedByDisk: boolean
+  }
   /** Returns an error if the member currently accepts no writes. */
   readonly checkWritable: () => RequestError | undefined
   readonly commitTimes: CommitTimes
@@ -66,7 +71,8 @@ export class Proposer {
    */
   propose(request: CommandRequest, finish: Finish, caller?: Caller, parent?: Span, call?: Call): void {
     const { proposals, nowMs } = this.#options
-    const reason = this.#checkAdmission()
+    const skipsQueue = this.skipsQueue(call)
+    const reason = skipsQueue ? this.#loop.checkWritable() : this.#checkAdmission()
     if (reason !== undefined) {
       this.#options.soon(() => finish(reason, undefined))
       return
@@ -80,8 +86,14 @@ export class Proposer {
     const proposal = proposals.wait(data, nowMs(), finish)
     proposal.call = call
     if (parent !== undefined) this.#spans?.onProposed(proposal, parent)
-    this.#proposed.push(proposal)
+    if (skipsQueue) this.#trySubmit([proposal])
+    else this.#proposed.push(proposal)
     this.#loop.schedule()
+  }
+
+  /** True for a cleanup at a stalled member. Other clients wait for its effect, and no client needs its result. */
+  skipsQueue(call: Call | undefined): boolean {
+    return call?.isCleanup === true && this.#loop.state.isBlockedByDisk
   }
 
   /** True if `propose` would reject this command because of its size. */
@@ -117,9 +129,12 @@ export class Proposer {
     return this.#proposed.length > 0
   }
 
-  /** Without a leader, proposals wait until their timeout. */
+  /**
+   * Without a leader, proposals wait until their timeout. They also wait while the disk blocks this member: the cluster
+   * would apply them, but their clients would get a timeout.
+   */
   submitToCore(): void {
-    if (this.#loop.state.leader === 0n) return
+    if (this.#loop.state.leader === 0n || this.#loop.state.isBlockedByDisk) return
     if (this.#wasLeaderLost) this.#resendAfterLeaderLoss()
     if (this.#proposed.length === 0) return
     const batch =
@@ -227,10 +242,9 @@ export class Proposer {
     }
   }
 
-  /** Fails all pending proposals. `wasAccepted` is true if the proposal may still take effect. */
-  failAll(createError: (wasAccepted: boolean) => RequestError): void {
-    for (const proposal of this.#options.proposals.takeAll())
-      this.#fail(proposal.finish, createError(mayTakeEffect(proposal)))
+  /** Fails all pending proposals, although some may still take effect. */
+  failAll(error: RequestError): void {
+    for (const proposal of this.#options.proposals.takeAll()) this.#fail(proposal.finish, error)
   }
 
   #checkAdmission(): RequestError | undefined {
@@ -254,7 +268,7 @@ export class Proposer {
    * changed around that time, so it may be lost; or it simply took too long.
    */
   timeoutError({ sinceMs, wasAccepted }: { readonly sinceMs: number; readonly wasAccepted: boolean }): RequestError {
-    if (!wasAccepted) return new RequestError('DeadlineExceeded')
+    if (!wasAccepted) return new RequestError(this.#loop.state.isBlockedByDisk ? 'DiskStalled' : 'DeadlineExceeded')
     if (this.#loop.state.leader === 0n) return new RequestError('Timeout')
     const leaderLostAfterMs = this.#leaderLostMs - sinceMs
     const isNearLeaderLoss =

@@ -207,7 +207,7 @@ export class LinearizableReads {
   }
 
   /** Called when this member stops or cannot apply the entries that the reads need. */
-  failAll(reason: 'Stopped' | 'DiskStalled' | 'StateDamaged'): void {
+  failAll(reason: 'Stopped' | 'StateDamaged'): void {
     const confirmed = this.#confirmed.flatMap(({ waiting }) => waiting)
     const waiting = [...(this.#inFlightRound?.waiting ?? []), ...this.#queued, ...confirmed]
     this.#inFlightRound = undefined

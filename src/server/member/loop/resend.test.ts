@@ -31,7 +31,7 @@ function follower() {
   } as unknown as ConsensusOptions
   let isScheduled = false
   const proposer = new Proposer(options, {
-    state: { leader: 2n, role: 'follower', applyBacklog: 0 },
+    state: { leader: 2n, role: 'follower', applyBacklog: 0, isBlockedByDisk: false },
     commitTimes: new CommitTimes(options),
     checkWritable: () => undefined,
     position: () => ({ isLeader: false, term: node.term, lastIndex: 0 }),

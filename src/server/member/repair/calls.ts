@@ -28,7 +28,7 @@ export const legacyStatus = jsonCodec(
 )
 
 export interface PeerReport
-  extends Omit<ConditionReport, 'isSick' | 'hasCompared' | 'neverHadLeader' | 'emptyOriginId'> {
+  extends Omit<ConditionReport, 'isSick' | 'hasCompared' | 'neverHadLeader' | 'emptyOriginId' | 'claimsQueueKeys'> {
   readonly id: bigint
   /** Release 0.4 sends its state but grants no swap, and 0.3 reports nothing. */
   readonly release: 'current' | '0.4' | '0.3'

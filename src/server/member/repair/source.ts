@@ -66,6 +66,7 @@ function reportCondition(member: Member, from: bigint, { entryIndex }: Condition
   const comparedInstances = member.history.comparison.comparedPeers.get(from)
   return ConditionResponse.encode({
     condition: condition.ofData,
+    claimsQueueKeys: true,
     isSick: !condition.permits.keepsClients,
     isLeader,
     lastIndex: consensus.status().lastIndex,

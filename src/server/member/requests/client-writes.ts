@@ -73,6 +73,7 @@ export class ClientWrites {
     const denial = condition.check('serves')
     if (denial !== undefined && ['data', 'users'].includes(rulesOf(request).changes))
       setImmediate(() => finish(denial, undefined))
+    else if (consensus.proposer.skipsQueue(call)) this.#proposeChecked(request, call, finish, span)
     else this.admission.submit(request, call, finish, span)
   }
 

@@ -8,10 +8,12 @@ import { type Outcome, simulate } from '../run.ts'
 import { World } from '../world.ts'
 import { GoClient } from './go-client.ts'
 import { faults, layouts, rules, type Scenario, sicknesses } from './scenarios.ts'
+import { Story, stories } from './stories.ts'
 
 export async function runScenario(scenario: Scenario): Promise<Outcome> {
-  const { seed, layout, verbose = false } = scenario
-  const plain = { engine: 'memory', smallQueues: false, workloads: [], config: {} } as const
+  const { seed, layout, story, verbose = false } = scenario
+  const config = story?.includes('snapshot') ? { snapshotCount: 5, snapshotCatchupEntries: 1 } : {}
+  const plain = { engine: 'memory', smallQueues: false, workloads: [], config } as const
   const profile: Profile = { ...generatePlan(seed).profile, ...plain, ...layouts[layout] }
   const plan: Plan = { seed, faults: [], profile }
   const world = new World(plan, verbose)
@@ -38,12 +40,16 @@ class Run {
 
   async drive(): Promise<void> {
     const { machines, outside } = this.#world
-    const { fault, role } = this.#scenario
+    const { fault, role, story } = this.#scenario
     await this.#awaitHealth()
     await outside.sleep(2_000 + this.#inspector.random.below(1_000))
     const leader = defined(this.#world.leader, 'a healthy cluster has a leader')
     const target = role === 'leader' ? leader : this.#inspector.random.pick(machines.filter((each) => each !== leader))
     const others = machines.filter((each) => each !== target)
+    if (story !== undefined) {
+      const telling = stories[story](new Story(this.#world, target, leader, () => this.#inject(fault, target)))
+      return telling.catch((error: unknown) => this.#world.runLog.failWith(story, error))
+    }
     if (fault in sicknesses) await this.#runSickness(target, others)
     else await this.#runCommonFault(target, fault === 'power loss' ? others : machines)
     this.#world.busy = false
@@ -81,7 +87,9 @@ class Run {
     const isSick = target.member?.condition.outage !== undefined
     runLog.count(`members ${target.member?.condition.current}`)
     // A member that hears nothing has no evidence. With regions, the leader's heartbeats reach only its own region.
-    const hasEvidence = ['hung disk', 'cut from the leader', layout !== 'regions' && 'only receives'].includes(fault)
+    const hasEvidence =
+      world.profile.hasClientNetwork ||
+      ['hung disk', 'cut from the leader', layout !== 'regions' && 'only receives'].includes(fault)
     for (const seen of hasEvidence ? [plain, withLeader] : [withLeader])
       if (!seen.includes(revision)) runLog.fail(rules.watchResumes, `it is at ${seen.at(-1)}, not at ${revision}`)
     const { ttl } = await this.#inspector.call(lease.leaseTimeToLive, { id }, { at: world.leader as Machine })

@@ -6,6 +6,7 @@ import type { World } from '../world.ts'
 export const layouts = {
   three: { members: 3, fastPath: 0 },
   five: { members: 5, fastPath: 0 },
+  'three with a client network': { members: 3, fastPath: 0, hasClientNetwork: true },
   'three with the fast path': { members: 3, fastPath: 1 },
   'five with the fast path': { members: 5, fastPath: 1 },
   regions: { members: 9, fastPath: 0, regions: 3 },
@@ -40,6 +41,28 @@ export const faults = {
   'all disks hung': ({ machines }) => machines.map(({ drive }) => drive.valve.shut()),
 } satisfies Record<string, Fault>
 
+/** The faults with which each story of `stories.ts` runs. The short form uses only the first. */
+export const storyFaults = {
+  'calls and watches outlast a brief fault': ['hung disk', 'cut from the leader', 'cut from all peers'],
+  'a write that times out after the detection has no effect': ['hung disk', 'cut from all peers'],
+  'quiet watches outlive compactions before and during a long fault': ['hung disk', 'cut from all peers'],
+  'renewals go on': ['hung disk'],
+  'a waiter keeps its place': ['hung disk', 'cut from all peers'],
+  'a waiter keeps its place while a snapshot is installed': ['cut from all peers'],
+  'a call that joins the queue as the fault begins gets the lock': ['hung disk', 'only sends', 'all links cut'],
+  'a call that is canceled while it joins the queue leaves no key': ['hung disk', 'cut from all peers'],
+  'a waiter that gives up leaves no key once the member is back': ['cut from all peers', 'hung disk', 'all links cut'],
+  'a waiter that gives up and calls another member keeps the lock that it gets there': [
+    'cut from all peers',
+    'hung disk',
+  ],
+  'a member that does not return gives up its waiters, and their keys': ['hung disk'],
+  'the client ports show that the peers serve': ['cut from all peers', 'only sends', 'only receives'],
+  'the client ports show that no member is better off': ['all links cut'],
+} as const satisfies Record<string, readonly (keyof typeof faults)[]>
+
+export type StoryName = keyof typeof storyFaults
+
 export interface Scenario {
   readonly seed: number
   readonly layout: keyof typeof layouts
@@ -47,6 +70,8 @@ export interface Scenario {
   readonly role: 'leader' | 'follower'
   /** Hits another member at a random time. Requests may then fail, but every other rule holds. */
   readonly secondFault?: keyof typeof faults
+  /** Replaces the load of Go clients. Its name is the rule that it checks. */
+  readonly story?: StoryName
   readonly mutant?: string | undefined
   readonly verbose?: boolean
 }

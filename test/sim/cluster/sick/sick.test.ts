@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { fullFormOnly } from '../../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../../support/full-form.ts'
 import { type Patch, patch } from '../../../support/patch.ts'
 import { patchesOf } from '../mutants.ts'
 import type { Outcome } from '../run.ts'
 import { formatRunLog } from '../runner/report.ts'
 import { Simulator } from '../runner/simulator.ts'
-import { faults, layouts, rules, type Scenario, sicknesses } from './scenarios.ts'
+import { faults, layouts, rules, type Scenario, type StoryName, sicknesses, storyFaults } from './scenarios.ts'
 
 const outage = 'protocols/api/outage.ts'
 const availability = 'server/member/availability/detector.ts'
@@ -14,17 +14,32 @@ const always = (file: string, find: string): Patch => patch(file, find, `(BROKEN
 
 // biome-ignore format: one row per mutant
 const mutants: Record<string, readonly [Patch, Scenario['fault'], rule: string]> = {
-  'proposed-write-is-retryable': [patch('server/member/loop/consensus.ts', "'TimeoutDueToLeaderFail'", "(BROKEN ? 'Overloaded' : 'TimeoutDueToLeaderFail')"), 'hung disk', rules.atMostOnce],
-  'watch-ends-without-evidence': [patch(outage, '!outage.hasServingPeer', '!BROKEN && !outage.hasServingPeer'), 'all links cut', rules.watchStays],
+  'proposed-write-is-retryable': [patch('server/member/loop/proposer.ts', "'TimeoutDueToLeaderFail' : 'Timeout'", "'TimeoutDueToLeaderFail' : BROKEN ? 'Overloaded' : 'Timeout'"), 'hung disk', rules.atMostOnce],
+  'watch-ends-without-evidence': [always(outage, "outage?.hasServingPeer === true && outage.stage !== 'brief'"), 'all links cut', rules.watchStays],
   'local-read-is-sent-away': [patch(outage, 'serializable === true', '(!BROKEN && serializable === true)'), 'all links cut', rules.noFailure],
-  'every-client-is-sent-away': [always(outage, 'hasServingPeer || retries(call)'), 'all links cut', rules.noFailure],
-  'retries-are-not-spread': [always('protocols/api/outage-admission.ts', '!isGoClient(call)'), 'all links cut', rules.noFailure],
-  'nobody-is-sent-away': [patch(outage, 'return requiresLeader(call)', 'return BROKEN ? false : requiresLeader(call)'), 'only sends', rules.noFailure],
+  'every-client-is-sent-away': [patch(outage, 'if (!retries(call))', 'if (!BROKEN && !retries(call))'), 'all links cut', rules.noFailure],
+  'retries-are-not-spread': [always('protocols/api/outage-admission.ts', 'outage.hasServingPeer && this.#isFailoverOver'), 'all links cut', rules.noFailure],
+  'nobody-is-sent-away': [patch(outage, 'return !requiresLeader(call)', 'return BROKEN ? false : !requiresLeader(call)'), 'only sends', rules.noFailure],
   'heartbeats-are-no-evidence': [patch(availability, 'if (hasHeartbeat)', 'if (!BROKEN && hasHeartbeat)'), 'only receives', rules.watchResumes],
   'member-returns-at-once': [patch(availability, '(isRecovering ?', '(!BROKEN && isRecovering ?'), 'hung disk', rules.returnsSlowly],
 }
 
-const patches = Object.fromEntries(Object.entries(mutants).map(([name, [each]]) => [name, [each]]))
+const never = (file: string, find: string): Patch => patch(file, find, `(!BROKEN && ${find})`)
+const queue = 'protocols/api/lock-queue.ts'
+
+// biome-ignore format: one row per mutant
+const storyMutants: Record<string, readonly [Patch, StoryName]> = {
+  'stalled-member-forwards-writes': [patch('server/member/loop/proposer.ts', '0n || this.#loop.state.isBlockedByDisk', '0n || (!BROKEN && this.#loop.state.isBlockedByDisk)'), 'a write that times out after the detection has no effect'],
+  'returning-watch-is-rejected': [always('protocols/api/watch-failover.ts', 'startRevision === 0'), 'quiet watches outlive compactions before and during a long fault'],
+  'waiter-fails-after-a-timeout': [always(queue, 'call.canceled || !hasUncertainOutcome(error)'), 'a call that joins the queue as the fault begins gets the lock'],
+  'late-key-stays': [never(queue, 'joined.isNew'), 'a call that is canceled while it joins the queue leaves no key'],
+  'key-is-not-claimed': [always(queue, 'this.#holders.has(revision)'), 'a waiter that gives up and calls another member keeps the lock that it gets there'],
+  'cleanup-waits-for-the-disk': [never('server/member/loop/proposer.ts', 'call?.isCleanup === true'), 'a member that does not return gives up its waiters, and their keys'],
+}
+
+const patches = Object.fromEntries(
+  Object.entries({ ...mutants, ...storyMutants }).map(([name, [each]]) => [name, [each]]),
+)
 const worker = new URL('worker.ts', import.meta.url)
 const simulator = await Simulator.openWorker<Scenario, Outcome>(worker, patchesOf(Object.keys(patches), patches))
 after(() => simulator[Symbol.dispose]())
@@ -73,6 +88,19 @@ for (const layout of keysOf(layouts)) {
         }
       }),
     )
+  })
+}
+
+for (const story of keysOf(storyFaults)) {
+  const selected = storyFaults[story].slice(0, isFullForm ? undefined : 1)
+  test(`${story} (${selected.join(', ')})`, () =>
+    pass(selected.map((fault) => ({ layout: 'three with a client network', fault, role: 'follower', story }))))
+}
+
+for (const [mutant, [, story]] of Object.entries(storyMutants)) {
+  test(`the mutant ${mutant} breaks the rule that ${story}`, { skip: fullFormOnly }, async () => {
+    const scenario = { layout: 'three with a client network', fault: storyFaults[story][0], role: 'follower' } as const
+    assert.equal((await simulator.run({ ...scenario, seed: firstSeed, story, mutant })).violation?.rule, story)
   })
 }
 
