@@ -36,12 +36,33 @@ export async function patroniPrograms(): Promise<AsyncDisposable & { readonly pa
     const created = [true, false].some((offline) => createCondaEnvironment(path, condaPackages, { offline }))
     assert.ok(created, `cannot install PostgreSQL in ${path}: run the test with micromamba on the PATH, or not as root`)
     const notFromConda = (_: string, target: string) => target.endsWith(sitePackages) || !existsSync(target)
-    await cp(join(directory, sitePackages), join(path, sitePackages), { recursive: true, filter: notFromConda })
+    // Python ignores compiled modules whose sources have other timestamps.
+    await cp(join(directory, sitePackages), join(path, sitePackages), {
+      recursive: true,
+      preserveTimestamps: true,
+      filter: notFromConda,
+    })
+    // `nobody` cannot store compiled modules, and would compile the standard library at each start.
+    await run(join(path, 'bin', 'python'), ['-c', 'import patroni.api, patroni.dcs.etcd3, patroni.ha'], { env: {} })
   } catch (error) {
     await parent[Symbol.asyncDispose]()
     throw error
   }
   return { ...parent, path }
+}
+
+/** An empty database that nodes can copy, which is faster than an `initdb` for each. */
+export async function emptyDatabase(programs: string): Promise<AsyncDisposable & { readonly path: string }> {
+  const directory = await temporaryDirectory()
+  try {
+    if (account !== undefined) await chown(directory.path, account.uid, account.gid)
+    const args = ['--no-sync', '--auth=trust', '--username=postgres', '--wal-segsize=1', directory.path]
+    await run(join(programs, 'bin', 'initdb'), args, { cwd: directory.path, env: {}, ...account })
+  } catch (error) {
+    await directory[Symbol.asyncDispose]()
+    throw error
+  }
+  return directory
 }
 
 export interface PatroniOptions {
@@ -50,6 +71,12 @@ export interface PatroniOptions {
   readonly programs: string
   /** `host:port` of each member. */
   readonly endpoints: readonly string[]
+  /** Replaces whole sections of the configuration. */
+  readonly config?: object
+  /** From `emptyDatabase`. */
+  readonly database?: string
+  /** The `patroni` package of another release. */
+  readonly patroniPackage?: string
 }
 
 export class PatroniNode implements AsyncDisposable {
@@ -96,10 +123,20 @@ export class PatroniNode implements AsyncDisposable {
         basebackup: ['no-sync', { checkpoint: 'fast' }],
         parameters: { fsync: 'off', shared_buffers: '16MB', unix_socket_directories: home.path },
       },
+      ...options.config,
     }
     // JSON is valid YAML.
     await writeFile(join(home.path, 'patroni.yml'), JSON.stringify(config))
     if (account !== undefined) await chown(home.path, account.uid, account.gid)
+    if (options.database !== undefined) {
+      await run('cp', ['-a', options.database, join(home.path, 'data')])
+      // Patroni adopts a running primary at once, but would start a stopped one as a replica.
+      const settings = `--options=-F -B 16MB -h 127.0.0.1 -p ${postgres} -k ${home.path}`
+      const args = ['start', '--pgdata=data', '--log=postgres.log', settings]
+      await run(join(options.programs, 'bin', 'pg_ctl'), args, { cwd: home.path, env: {}, ...account })
+    }
+    // `python -m` searches the working directory first.
+    if (options.patroniPackage !== undefined) await run('cp', ['-a', options.patroniPackage, home.path])
     return new PatroniNode(options, home, { api, postgres })
   }
 
@@ -139,6 +176,15 @@ export class PatroniNode implements AsyncDisposable {
     const result = await outage()
     await this.#setPaused(false)
     return result
+  }
+
+  /** Makes Patroni run its loop now, and then at this interval. */
+  async restartLoop(intervalSeconds: number): Promise<void> {
+    const patch = { loop_wait: intervalSeconds }
+    await this.process.until(
+      'Patroni accepts the interval',
+      async () => (await this.#request('PATCH', 'config', patch)).ok,
+    )
   }
 
   async switchOverTo(candidate: PatroniNode): Promise<void> {

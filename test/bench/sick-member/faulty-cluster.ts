@@ -35,7 +35,7 @@ export class FaultyCluster implements AsyncDisposable {
     }
   }
 
-  static async create({ server: { build }, directory }: Run): Promise<FaultyCluster> {
+  static async create({ server: { build }, directory }: Pick<Run, 'server' | 'directory'>): Promise<FaultyCluster> {
     const options = { directory, proxied: true }
     return new FaultyCluster(
       await (build === undefined
@@ -62,6 +62,21 @@ export class FaultyCluster implements AsyncDisposable {
     renameSync(`${file}.new`, file)
   }
 
+  /** Blocks the member's syncs until `heal`. */
+  pauseDisk(member: Member): void {
+    this.delaySyncs(member, -1)
+  }
+
+  /** Ends the faults of disks and links. The links deliver what they have held. */
+  heal(): void {
+    this.linkDelayMs = () => 0
+    for (const member of this.members) {
+      this.delaySyncs(member, 0)
+      member.proxy?.restore()
+      this.#shapeLinksTo(member)
+    }
+  }
+
   /** Stops the member for a share of each period. */
   throttle({ running }: Member, stoppedShare: number): void {
     const enter = (isStopped: boolean): void => {
@@ -82,11 +97,16 @@ export class FaultyCluster implements AsyncDisposable {
     const callers = new Map<number, Member>()
     proxy.onAccept = (clientPort) => callers.delete(clientPort)
     const delayMs = (head: string, clientPort: number, direction: Direction): number => {
+      const delayFor = (peer: Member): number =>
+        direction === 'toTarget' ? this.linkDelayMs(peer, callee) : this.linkDelayMs(callee, peer)
+      // Finding the caller can be slow, and etcd opens a connection for each renewal that it forwards.
+      const [first = 0, ...rest] = this.members.filter((peer) => peer !== callee).map(delayFor)
+      if (rest.every((ms) => ms === first)) return first
       const caller = callers.get(clientPort) ?? this.#findCaller(head, clientPort, proxy.port)
       // The caller has already closed the connection.
       if (caller === undefined) return 0
       callers.set(clientPort, caller)
-      return direction === 'toTarget' ? this.linkDelayMs(caller, callee) : this.linkDelayMs(callee, caller)
+      return delayFor(caller)
     }
     proxy.hold('both', (head, clientPort, direction) => !Number.isFinite(delayMs(head, clientPort, direction)))
     proxy.queueMs = (head, direction, _bytes, clientPort) => delayMs(head, clientPort, direction)

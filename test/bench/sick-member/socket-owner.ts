@@ -7,6 +7,7 @@ export function findSocketOwner(pids: readonly number[], localPort: number, remo
   const portOf = (address = ''): number => Number.parseInt(address.slice(-4), 16)
   const inode = readFileSync('/proc/self/net/tcp', 'utf8')
     .split('\n')
+    .filter((line) => line.includes(localPort.toString(16).toUpperCase()))
     .map((line) => line.trim().split(/ +/))
     .find(([, local, remote]) => portOf(local) === localPort && portOf(remote) === remotePort)?.[9]
   return pids.find((pid) =>

@@ -4,6 +4,7 @@
  * As with real TCP, bytes are held or delayed, or the connection closes. Only `intercept` can drop or change them.
  * A partition is `hold('both')`: connections stay open, no data moves, and new connections hang.
  */
+import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { DelayLine } from './delay-line.ts'
 
@@ -97,6 +98,16 @@ export class TcpProxy {
   /** Changes the target for new connections. */
   retarget(target: ProxyTarget): void {
     this.#target = target
+  }
+
+  /** Refuses new connections until `listen`. Open connections stay. */
+  stopListening(): void {
+    this.#server.close()
+  }
+
+  /** Undoes `stopListening`, on a loopback port. */
+  async listen(port: number): Promise<void> {
+    if (!this.#server.listening) await once(this.#server.listen(port, '127.0.0.1'), 'listening')
   }
 
   /** Resets open connections, and resets new ones immediately until `restore`. */

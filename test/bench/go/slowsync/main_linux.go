@@ -2,7 +2,8 @@
 //
 //	slowsync DELAY PROGRAM [ARG...]
 //
-// DELAY is a duration, or @FILE for a file that holds one and may be replaced while the program runs.
+// DELAY is a duration, or @FILE for a file that holds one and may be replaced while the program runs. While the
+// duration is negative, the disk is paused.
 //
 // It delays fsync, fdatasync, and positional writes to files that were opened with O_DSYNC. A seccomp filter suspends
 // those calls until a child process lets them continue, which needs Linux 5.5. LD_PRELOAD would be simpler, but has no
@@ -28,6 +29,8 @@ const (
 	supervisorName = "slowsync-supervisor"
 	// listenerFd is the first of the supervisor's ExtraFiles.
 	listenerFd = 3
+	// pausePoll is how often a call on a paused disk reads the delay again.
+	pausePoll = 20 * time.Millisecond
 )
 
 // notification is struct seccomp_notif of seccomp_unotify(2).
@@ -133,7 +136,7 @@ func supervise(delay string) error {
 		case err != nil:
 			return err
 		case call.isSync():
-			time.AfterFunc(readDelay(delay), call.resume)
+			call.resumeAfter(delay)
 		default:
 			call.resume()
 		}
@@ -153,6 +156,14 @@ func (n notification) isSync() bool {
 		log.Fatal(err)
 	}
 	return flags&unix.O_DSYNC != 0
+}
+
+func (n notification) resumeAfter(delay string) {
+	if duration := readDelay(delay); duration >= 0 {
+		time.AfterFunc(duration, n.resume)
+	} else {
+		time.AfterFunc(pausePoll, func() { n.resumeAfter(delay) })
+	}
 }
 
 func (n notification) resume() {
