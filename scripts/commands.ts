@@ -42,6 +42,11 @@ const groups: Readonly<Record<string, Group>> = {
         'test/clients/clients-cli.ts',
         'build the Go, Python and Rust clients (needs their toolchains, protoc)',
       ],
+      generators: ['test/bench/generators-cli.ts', "build the benchmarks' Go programs (needs Go)"],
+      'client-drivers': [
+        'test/bench/sick-member/clients/install-cli.ts',
+        'install the libraries of `bench -- clients` (needs Maven, Python, and `consumers patroni`)',
+      ],
       'rpc-suites': ['test/rpc/suites-cli.ts', "build h2spec and grpc-go's interoperability client (needs Go)"],
       consumers: [
         'test/consumers/consumers-cli.ts',
@@ -115,6 +120,10 @@ const groups: Readonly<Record<string, Group>> = {
       'sick-member': [
         'test/bench/sick-member/main.ts',
         'what clients see of one sick member, compared with etcd (needs Go)',
+      ],
+      clients: [
+        'test/bench/sick-member/clients/main.ts',
+        'what each client library loses in a fault, compared with etcd and the last release',
       ],
       chart: ['test/bench/sick-member/chart-main.ts', "draws the README's chart from the results of sick-member"],
       client: ['test/bench/client.ts', 'the TypeScript client, compared with etcd3'],

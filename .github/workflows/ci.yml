@@ -92,6 +92,7 @@ jobs:
           path: /var/cache/keelson
           key: >-
             tools-${{ matrix.stage }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('test/**/go.mod', 'test/**/*.go', 'test/clients/**',
+            'test/bench/sick-member/clients/drivers/*', 'test/bench/sick-member/clients/tools.ts',
             'test/consumers/packages/*', 'test/k8s/plane/build.sh', 'test/run/stages.mjs', 'test/support/*releases.*') }}
           restore-keys: tools-${{ matrix.stage }}-${{ steps.go.outputs.go-version }}-
       - run: .ci/run --install "$STAGE"

@@ -53,7 +53,7 @@ export const rows = [
       'src/server/member/availability/',
       ...below('src/protocols/api', 'outage', 'watch-failover', 'lock-queue', 'queue-'),
     ],
-    tests: ['test/sim/cluster/sick/', 'test/e2e/replication/sick-member'],
+    tests: ['test/bench/sick-member/clients/brief-fault', 'test/sim/cluster/sick/', 'test/e2e/replication/sick-member'],
   },
   { paths: ['src/server/member/history/'], tests: ['test/sim/cluster/rollback/sweep.test.ts'] },
   { paths: ['src/consensus/raft/', 'src/server/regions/'], tests: ['test/sim/regions/availability.test.ts'] },

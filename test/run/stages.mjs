@@ -113,7 +113,7 @@ export const stages = {
       'test/e2e/',
       'test/rpc/',
     ],
-    tools: ['etcd', 'consumers moto'],
+    tools: ['etcd', 'generators', 'consumers moto'],
     packages: {
       age: 'age',
       cc: 'build-essential',
@@ -175,6 +175,13 @@ export const stages = {
     tests: ['test/clients/'],
     tools: ['clients'],
     packages: { cc: 'build-essential', protoc: 'protobuf-compiler' },
+  },
+  'client-faults': {
+    summary: 'what each client loses in a fault, compared with etcd and the last release',
+    nightly: true,
+    commands: ['bench -- clients'],
+    tools: ['etcd', 'release', 'generators', 'consumers patroni', 'client-drivers'],
+    packages: { javac: 'default-jdk-headless', mvn: 'maven' },
   },
   interop: {
     summary: 'h2spec and gRPC interoperability',

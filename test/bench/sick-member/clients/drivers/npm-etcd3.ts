@@ -1,0 +1,35 @@
+/** The driver of npm's etcd3. Its lock does not wait, so only its election is used. */
+import { once } from 'node:events'
+import { Etcd3 } from 'etcd3'
+import { ConnectionPool } from 'etcd3/lib/connection-pool.js'
+import { keyPrefix } from '../protocol.ts'
+import { serve } from './serve.ts'
+
+// The library picks a random host for each call and stream. Until the first call, it picks the last host, which is the sick member.
+ConnectionPool.deterministicOrder = true
+
+serve(({ endpoints, deadlineMs }) => {
+  const client = new Etcd3({ hosts: endpoints.toReversed() })
+  const startCall = () => {
+    ConnectionPool.deterministicOrder = false
+    return { deadline: Date.now() + deadlineMs }
+  }
+  return {
+    put: ({ key }) => client.put(key).value('value').options(startCall()).exec(),
+    get: ({ key }) => client.get(key).options(startCall()).exec(),
+    'serializable-get': ({ key }) => client.get(key).serializable(true).options(startCall()).exec(),
+    watch: ({ key }, send) => {
+      const watcher = client.watch().key(key).watcher()
+      watcher.on('put', ({ value }) => send('event', value.toString()))
+      watcher.on('disconnected', ({ message }) => send('warning', message))
+      return once(watcher, 'end')
+    },
+    lease: async ({ key, ttlSeconds }) => {
+      const lease = client.lease(ttlSeconds)
+      const [[error]] = await Promise.all([once(lease, 'lost'), lease.put(key).value('value').exec()])
+      throw error
+    },
+    election: ({ key, ttlSeconds }) =>
+      client.election(key.slice(keyPrefix.length), ttlSeconds).campaign('value').wait(),
+  }
+})
