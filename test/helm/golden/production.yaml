@@ -660,7 +660,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: keelson-backup-bind-7244f414
+  name: keelson-backup-bind-78812522
   namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.7.0
