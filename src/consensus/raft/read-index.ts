@@ -20,6 +20,16 @@ export interface ReadRequest {
   readonly context: string
 }
 
+/**
+ * Ends the context of a quorum check: a request that only asks whether a quorum follows the leader. Its response never
+ * waits for offered entries to commit, so its index must not be used to serve a read.
+ */
+export const quorumCheckSuffix = ':quorum'
+
+export function isQuorumCheck(context: string): boolean {
+  return context.endsWith(quorumCheckSuffix)
+}
+
 export interface ConfirmedRead extends ReadRequest {
   readonly index: Index
 }

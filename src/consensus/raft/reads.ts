@@ -5,7 +5,7 @@ import type { Core, LeaderState } from './core.ts'
 import { isPairQuorum } from './early-commit.ts'
 import type { Index, MemberId, Term } from './entry.ts'
 import { newMessage } from './message.ts'
-import type { ReadRequest } from './read-index.ts'
+import { isQuorumCheck, type ReadRequest } from './read-index.ts'
 import { broadcastHeartbeat } from './replication.ts'
 
 /**
@@ -57,6 +57,7 @@ export function startReadRound(core: Core): void {
  */
 export function respondToRead(core: Core, read: ReadRequest, index: Index): void {
   if (index <= core.log.committed) sendReadIndex(core, read, index)
+  else if (isQuorumCheck(read.context)) sendReadIndex(core, read, core.log.committed)
   else core.fast.offerSender?.holdUntilCommitted(index, () => sendReadIndex(core, read, index))
 }
 

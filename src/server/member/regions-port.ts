@@ -5,6 +5,7 @@
  */
 
 import { join } from 'node:path'
+import type { Entry } from '../../consensus/raft/entry.ts'
 import type { RawNode } from '../../consensus/raft/raw-node.ts'
 import type { RaftConfig } from '../../consensus/raft/ready.ts'
 import type { Fitness } from '../../consensus/raft/successors.ts'
@@ -49,8 +50,10 @@ export interface RegionsPort {
   /** The global group's election timeout, which is roughly how long a deposed leader may keep renewing leases. */
   readonly electionTimeoutMs: number
   readonly members: MemberChanger
-  /** On the leader, true if another region may have acknowledged a write that is not applied here. */
-  readonly mayHaveUnappliedWrites: () => boolean
+  /** On the leader, the highest index that another region may have applied. */
+  readonly visibleIndex: number
+  /** On the leader, an entry of the global log, which this member's own log may not have yet. */
+  entry(index: number): Entry | undefined
   /** @param consensus the loop that drives `node` */
   start(consensus: Consensus, catchUp: CatchUpPins, fitnessOf: (id: bigint) => Fitness): void
   /** True if these members are a majority in a majority of the regions. */

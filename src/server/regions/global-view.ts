@@ -187,7 +187,7 @@ export function toGlobalEntry(entry: Entry): Entry {
  * Converts a global entry for the member's own log. The global group's configuration changes become empty entries,
  * because they mean nothing to the state machine.
  */
-function toMemberEntry(entry: Entry, term: number): Entry {
+export function toMemberEntry(entry: Entry, term: number): Entry {
   const { index, data } = entry
   if (isConfChange(entry)) return { term, index, type: 'normal', data: noData }
   const type = changeTypes[data[0] ?? changeTypes.length]

@@ -1,5 +1,6 @@
 /** Connects the two tiers to a running member's disk, peers, clock and member list. */
 
+import type { Entry } from '../../consensus/raft/entry.ts'
 import { newMessage } from '../../consensus/raft/message.ts'
 import { sleep, type Timer } from '../../platform/io/clock.ts'
 import type { MemberRow } from '../../state/cluster/membership.ts'
@@ -12,7 +13,7 @@ import type { RegionsParts, RegionsPort } from '../member/regions-port.ts'
 import type { CatchUpPins, ReceiverProgress } from '../member/transfer/catch-up.ts'
 import { RegionChanges } from './changes.ts'
 import { FirstSnapshot } from './first-snapshot.ts'
-import { GlobalView, toGlobalEntry } from './global-view.ts'
+import { GlobalView, toGlobalEntry, toMemberEntry } from './global-view.ts'
 import { deriveRegions, type Region } from './layout.ts'
 import { PacketLink } from './packet-link.ts'
 import { type OpenedPlacement, toSnapshotMarker } from './start.ts'
@@ -92,8 +93,15 @@ export class RegionMember implements RegionsPort {
     return this.tiers?.fetchServer.progressOf(id)
   }
 
-  readonly mayHaveUnappliedWrites = (): boolean =>
-    (this.tiers?.regionLeader?.earlyCommitIndex ?? 0) > this.#parts.machine.appliedIndex
+  get visibleIndex(): number {
+    const leader = this.tiers?.regionLeader
+    return leader === undefined ? 0 : Math.max(leader.earlyCommitIndex, leader.node.basicStatus().commit)
+  }
+
+  entry(index: number): Entry | undefined {
+    const entry = this.tiers?.regionLeader?.node.entry(index)
+    return entry && toMemberEntry(entry, entry.term)
+  }
 
   regions(): readonly Region[] {
     const rows = this.#parts.machine.membership.members()

@@ -73,8 +73,8 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'time-to-live-misses-early-commit': [
     patch(
       'server/member/leases/lease-calls.ts',
-      '|| mayHaveUnappliedWrites()',
-      '|| (!BROKEN && mayHaveUnappliedWrites())',
+      '|| mayHaveUnappliedWrites(id, withKeys)',
+      '|| (!BROKEN && mayHaveUnappliedWrites(id, withKeys))',
     ),
   ],
   'read-misses-early-commit': [

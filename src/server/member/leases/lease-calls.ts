@@ -17,13 +17,22 @@ import type { Leadership } from '../members/leadership.ts'
 import { ForwardedRenewals, handleRenewalBatch, renewSeparatelyTtl } from './forwarded-renewals.ts'
 import type { Lessor, LessorOptions } from './lessor.ts'
 
-/** After these errors, the call is retried as soon as the leader changes, or after `retryMs`. */
-const leaderChangeReasons: ReadonlySet<Reason> = new Set(['NoLeader', 'LeaderChanged'])
+/**
+ * After these errors, the call is retried as soon as the leader changes, or after `retryMs`. The last three come from a
+ * leader that has stalled, stopped or lost its quorum during the call.
+ */
+const leaderChangeReasons: ReadonlySet<Reason> = new Set([
+  'NoLeader',
+  'LeaderChanged',
+  'DiskStalled',
+  'Stopped',
+  'Timeout',
+])
 const retryMs = 50
 
 export interface LeaseCallsOptions extends Pick<LessorOptions, 'clock' | 'leases' | 'confirmLeader' | 'source'> {
-  /** Whether clients may know of writes that this leader has not applied. */
-  readonly mayHaveUnappliedWrites: () => boolean
+  /** Whether clients may know of writes that this leader has not applied, and that change the response to a TTL query. */
+  readonly mayHaveUnappliedWrites: (id: bigint, withKeys: boolean) => boolean
   readonly lessor: Lessor
   readonly leadership: Leadership
   readonly requestTimeoutMs: number
@@ -108,7 +117,7 @@ export class LeaseCalls {
   async localTimeToLive(id: bigint, withKeys: boolean): Promise<LeaseTimeToLive | undefined> {
     const { leases, lessor, waitForLeaseAttachments, confirmLeader, mayHaveUnappliedWrites } = this.#options
     // A new leader may not have applied the grant yet, and a deposed leader misses grants and renewals.
-    if (!leases.exists(id) || lessor.isExpired(id) || mayHaveUnappliedWrites()) await confirmLeader()
+    if (!leases.exists(id) || lessor.isExpired(id) || mayHaveUnappliedWrites(id, withKeys)) await confirmLeader()
     const source = this.#options.source?.()
     if (source !== undefined) return source.timeToLive(id, withKeys)
     await waitForLeaseAttachments()

@@ -33,32 +33,35 @@ export class MemberLeases implements LeasesPort {
   readonly #auth: Access
   readonly #requestSpans: RequestSpans
   readonly #source: LeaseSource
-  readonly #catchUpAsNewLeader: () => Promise<void> | undefined
+  readonly #isNewLeader: () => boolean
+  readonly #confirmLeader: LessorOptions['confirmLeader']
 
   constructor(
     parts: LeaseParts,
     { auth, leadership, requestSpans, confirmLeader, stopping, source }: MemberLeasesOptions,
   ) {
-    const { config, clock, machine, consensus } = parts
+    const { config, clock, machine, consensus, regions } = parts
     this.#parts = parts
     this.#auth = auth
     this.#requestSpans = requestSpans
     this.#source = source
     // A new leader has its predecessor's last entries, which may have been acknowledged, before it applies them.
     const appliesEarlierTerm = (): boolean => machine.lastEmptyEntryTerm < consensus.term
-    // With early commit, a client may know of a revoke or a put that this leader has not applied yet.
-    const isBehindEarlyCommit =
-      parts.regions?.mayHaveUnappliedWrites ?? ((): boolean => consensus.earlyCommitIndex > machine.appliedIndex)
+    // Followers can acknowledge a write before the leader's disk has it, and with early commit before the leader commits it.
+    const visibleIndex = (): number =>
+      Math.max(consensus.status().commit, consensus.earlyCommitIndex, regions?.visibleIndex ?? 0)
     const revokes = new UnappliedRevokes({
       appliedIndex: () => machine.appliedIndex,
-      visibleIndex: () => Math.max(consensus.status().commit, consensus.earlyCommitIndex),
-      entry: (index) => consensus.entry(index),
+      visibleIndex,
+      entry: (index) => consensus.entry(index) ?? regions?.entry(index),
     })
-    this.#catchUpAsNewLeader = () => (leadership.isLeader && appliesEarlierTerm() ? confirmLeader() : undefined)
+    const mayBeRevoked = (id: bigint): boolean => revokes.has(id, consensus.term)
+    this.#isNewLeader = () => leadership.isLeader && appliesEarlierTerm()
+    this.#confirmLeader = confirmLeader
     this.lessor = new Lessor({
       clock: parts.leaseClock ?? clock,
       leases: machine.leases,
-      electionTimeoutMs: (parts.regions ?? config).electionTimeoutMs,
+      electionTimeoutMs: (regions ?? config).electionTimeoutMs,
       checkpoints: config.leaseCheckpoints,
       propose: (request, finish) => {
         const onFinished: Finish = (error, result) => {
@@ -71,8 +74,7 @@ export class MemberLeases implements LeasesPort {
         consensus.proposer.proposeInTerm(request, onFinished, auth.internalCaller)
       },
       confirmLeader,
-      // The entries that regions commit early are not in this member's log yet.
-      mayBeRevoked: (id) => parts.regions?.mayHaveUnappliedWrites() === true || revokes.has(id, consensus.term),
+      mayBeRevoked,
       appliesEarlierTerm,
       onExpired: () => {
         this.expired++
@@ -88,7 +90,8 @@ export class MemberLeases implements LeasesPort {
       requestTimeoutMs: memberRequestTimeoutMs(parts),
       waitForLeaseAttachments: () => machine.store.waitForLeaseAttachments(),
       confirmLeader,
-      mayHaveUnappliedWrites: () => appliesEarlierTerm() || isBehindEarlyCommit(),
+      mayHaveUnappliedWrites: (id, withKeys) =>
+        appliesEarlierTerm() || (withKeys ? visibleIndex() > machine.appliedIndex : mayBeRevoked(id)),
       stopping,
       source,
     })
@@ -123,9 +126,17 @@ export class MemberLeases implements LeasesPort {
   }
 
   async ids(call: Call): Promise<readonly bigint[]> {
-    await this.#catchUpAsNewLeader()
+    await (this.#isNewLeader() ? this.#confirmLeader() : this.#tryToCatchUp())
     const ids = (await this.#source()?.listLeases()) ?? this.lessor.listByExpiry()
     if (this.#auth.enabled) this.#auth.checkLeases(call, ids)
     return ids
+  }
+
+  /** etcd lists leases from local state, also without a quorum, so a fault may delay the list but must not fail it. */
+  #tryToCatchUp(): Promise<void> | undefined {
+    const { consensus, clock, config } = this.#parts
+    if (consensus.leader === 0n) return undefined
+    const deadlineMs = clock.monotonicMs() + config.electionTimeoutMs
+    return new Promise((resolve) => consensus.linearize(() => resolve(), { deadlineMs }))
   }
 }

@@ -129,13 +129,17 @@ test('250,000 pending reads survive a leader change and complete over many event
   assert.equal(reads.count, 0)
 })
 
-test('a read that needs only the quorum does not wait for its index to be applied', () => {
+test('a read that needs only the quorum waits neither for a round of other reads nor for its index to be applied', () => {
   const { reads, finished, add, startRound } = setUp()
   let confirmations = 0
   add('a')
+  const held = startRound()
   reads.add(() => confirmations++, 0, { quorumOnly: true })
   reads.onReadState({ context: startRound(), index: 5 })
   assert.deepEqual([confirmations, finished.length], [1, 0])
+  reads.release(5)
+  assert.equal(finished.length, 0, 'a quorum check serves no read')
+  reads.onReadState({ context: held, index: 5 })
   reads.release(5)
   assert.deepEqual([confirmations, finished.length], [1, 1])
 })

@@ -2,9 +2,12 @@
  * Linearizable reads (Raft thesis 6.4). A read can be served from local state once everything that was committed when
  * it arrived has been applied. One read index request to the leader serves all reads queued before it was sent. Reads
  * that arrive while it is in flight share the next request.
+ *
+ * Quorum checks have rounds of their own, because with early commit a round of reads can wait for a follower's disk.
  */
 import { assert } from '../../../base/assert.ts'
 import { RequestError } from '../../../base/errors.ts'
+import { quorumCheckSuffix } from '../../../consensus/raft/read-index.ts'
 import type { ReadState } from '../../../consensus/raft/ready.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call } from '../../../protocols/api/member-port.ts'
@@ -28,7 +31,6 @@ interface PendingRead {
   /** The error to report after `untilMs`. */
   readonly timeoutReason: 'Timeout' | 'DeadlineExceeded'
   readonly span: Span | undefined
-  readonly quorumOnly: boolean
   readonly call: Call | undefined
 }
 
@@ -38,6 +40,13 @@ interface Round {
   sentMs: number
   /** How many times the request was sent to the leader. */
   attempts: number
+}
+
+/** Has at most one round in flight. */
+interface Lane {
+  readonly contextSuffix: string
+  queued: PendingRead[]
+  round: Round | undefined
 }
 
 /** Reads that have their read index and are waiting for it to be applied. */
@@ -57,8 +66,9 @@ export class LinearizableReads {
   readonly #contextPrefix: string
   readonly #soon: (next: () => void) => void
   #rounds = 0
-  #queued: PendingRead[] = []
-  #inFlightRound: Round | undefined
+  readonly #reads: Lane = { contextSuffix: '', queued: [], round: undefined }
+  readonly #quorumChecks: Lane = { contextSuffix: quorumCheckSuffix, queued: [], round: undefined }
+  readonly #lanes = [this.#quorumChecks, this.#reads]
   /** Sorted by ascending index. */
   #confirmed: ConfirmedReads[] = []
   #applied = 0
@@ -76,14 +86,15 @@ export class LinearizableReads {
   }
 
   get count(): number {
-    let count = this.#queued.length + (this.#inFlightRound?.waiting.length ?? 0)
+    let count = 0
+    for (const { queued, round } of this.#lanes) count += queued.length + (round?.waiting.length ?? 0)
     for (const { waiting } of this.#confirmed) count += waiting.length
     return count
   }
 
   /** True if reads are queued, and no round is in flight. */
   get needsRound(): boolean {
-    return this.#inFlightRound === undefined && this.#queued.length > 0
+    return this.#lanes.some(needsRound)
   }
 
   add(
@@ -93,7 +104,8 @@ export class LinearizableReads {
   ): void {
     const lastMs = nowMs + this.#timeoutMs
     const timeoutReason = deadlineMs < lastMs ? 'DeadlineExceeded' : 'Timeout'
-    this.#queued.push({ finish, untilMs: Math.min(deadlineMs, lastMs), timeoutReason, span, quorumOnly, call })
+    const lane = quorumOnly ? this.#quorumChecks : this.#reads
+    lane.queued.push({ finish, untilMs: Math.min(deadlineMs, lastMs), timeoutReason, span, call })
   }
 
   /**
@@ -101,15 +113,11 @@ export class LinearizableReads {
    * queued.
    */
   nextRound(nowMs: number): string | undefined {
-    if (!this.needsRound) return undefined
-    this.#inFlightRound = {
-      context: this.newContext(),
-      waiting: this.#queued,
-      sentMs: nowMs,
-      attempts: 1,
-    }
-    this.#queued = []
-    return this.#inFlightRound.context
+    const lane = this.#lanes.find(needsRound)
+    if (lane === undefined) return undefined
+    lane.round = { context: this.newContext() + lane.contextSuffix, waiting: lane.queued, sentMs: nowMs, attempts: 1 }
+    lane.queued = []
+    return lane.round.context
   }
 
   newContext(): string {
@@ -125,18 +133,22 @@ export class LinearizableReads {
 
   onReadState(state: ReadState): void {
     this.#latestIndex = state.index
-    if (this.#inFlightRound?.context !== state.context) return
+    const check = this.#quorumChecks.round
+    if (check?.context === state.context) {
+      this.#quorumChecks.round = undefined
+      for (const { finish } of check.waiting) finish(undefined, undefined)
+    }
+    if (this.#reads.round?.context !== state.context) return
     const last = this.#confirmed.at(-1)
     assert(last === undefined || last.index <= state.index, 'the read index never decreases', last?.index, state.index)
-    const { waiting, attempts } = this.#inFlightRound
+    const { waiting, attempts } = this.#reads.round
     for (const { span } of waiting) {
       span?.set('keelson.reads', waiting.length)
       span?.set('keelson.raft.read_index', state.index)
       span?.set('keelson.rounds', attempts)
     }
-    this.#confirmed.push({ index: state.index, waiting: waiting.filter(({ quorumOnly }) => !quorumOnly) })
-    this.#inFlightRound = undefined
-    for (const { finish, quorumOnly } of waiting) if (quorumOnly) finish(undefined, undefined)
+    this.#confirmed.push({ index: state.index, waiting })
+    this.#reads.round = undefined
   }
 
   /**
@@ -172,12 +184,16 @@ export class LinearizableReads {
   /** Fails expired reads. Returns the context to resend if the response seems to be lost. */
   onTick(nowMs: number): string | undefined {
     this.#failSome(({ untilMs, timeoutReason }) => (nowMs <= untilMs ? undefined : new RequestError(timeoutReason)))
-    const round = this.#inFlightRound
+    const round = this.#findOldestRound()
     if (round === undefined || nowMs - round.sentMs < retryMs) return undefined
     round.sentMs = nowMs
     round.attempts++
     this.slow++
     return round.context
+  }
+
+  #findOldestRound(): Round | undefined {
+    return this.#lanes.flatMap(({ round }) => round ?? []).sort((a, b) => a.sentMs - b.sentMs)[0]
   }
 
   /** Fails the clients' reads for which `findError` returns an error. */
@@ -192,28 +208,36 @@ export class LinearizableReads {
       if (error !== undefined) failures.push([read.finish, error])
       return error === undefined
     }
-    this.#queued = this.#queued.filter(keep)
+    for (const lane of this.#lanes) lane.queued = lane.queued.filter(keep)
     for (const confirmed of this.#confirmed) confirmed.waiting = confirmed.waiting.filter(keep)
-    if (this.#inFlightRound !== undefined) this.#inFlightRound.waiting = this.#inFlightRound.waiting.filter(keep)
+    for (const { round } of this.#lanes) if (round !== undefined) round.waiting = round.waiting.filter(keep)
     this.failed += failures.length
     for (const [finish, error] of failures) finish(error, undefined)
   }
 
-  /** Requeues the round in flight for the next leader. It gets a new context, so late responses are ignored. */
+  /** Requeues the rounds in flight for the next leader. They get new contexts, so late responses are ignored. */
   onLeaderLost(): void {
-    if (this.#inFlightRound === undefined) return
-    this.#queued = [...this.#inFlightRound.waiting, ...this.#queued]
-    this.#inFlightRound = undefined
+    for (const lane of this.#lanes) lane.queued = takeAll(lane)
   }
 
   /** Called when this member stops or cannot apply the entries that the reads need. */
   failAll(reason: 'Stopped' | 'StateDamaged'): void {
     const confirmed = this.#confirmed.flatMap(({ waiting }) => waiting)
-    const waiting = [...(this.#inFlightRound?.waiting ?? []), ...this.#queued, ...confirmed]
-    this.#inFlightRound = undefined
-    this.#queued = []
+    const waiting = [...this.#lanes.flatMap(takeAll), ...confirmed]
     this.#confirmed = []
     this.failed += waiting.length
     for (const { finish } of waiting) finish(new RequestError(reason), undefined)
   }
+}
+
+function needsRound({ round, queued }: Lane): boolean {
+  return round === undefined && queued.length > 0
+}
+
+/** Empties the lane, and returns its reads, the oldest first. */
+function takeAll(lane: Lane): PendingRead[] {
+  const reads = [...(lane.round?.waiting ?? []), ...lane.queued]
+  lane.round = undefined
+  lane.queued = []
+  return reads
 }

@@ -6,10 +6,12 @@
  * commit in the same write that stores the entries, which saves it a second round in its local group. The Raft cores
  * are unaware of this and commit as usual.
  */
+
 import { EarlyCommitLeader } from '../../../consensus/raft/early-commit.ts'
 import { type Index, isConfChange } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
+import { isQuorumCheck } from '../../../consensus/raft/read-index.ts'
 import type { ReadState } from '../../../consensus/raft/ready.ts'
 import type { GlobalStore } from './global-store.ts'
 import type { RegionId } from './ports.ts'
@@ -65,7 +67,8 @@ export class RegionEarlyCommitLeader extends EarlyCommitLeader {
 
   /** Delays the response to a read that the core has confirmed, until the entries offered before it are committed. */
   holdReadResponse({ index, context }: ReadState, respond: (index: Index) => void): void {
-    this.holdUntilCommitted(Math.max(index, this.#reads.get(context) ?? this.lastIndex), respond)
+    if (isQuorumCheck(context)) respond(index)
+    else this.holdUntilCommitted(Math.max(index, this.#reads.get(context) ?? this.lastIndex), respond)
     this.#reads.delete(context)
   }
 }
