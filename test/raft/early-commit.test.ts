@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MemberId } from '../../src/consensus/raft/entry.ts'
 import { newMessage } from '../../src/consensus/raft/message.ts'
+import { quorumCheckSuffix } from '../../src/consensus/raft/read-index.ts'
 import type { BrokenEarlyCommitRule } from '../support/raft/broken-early-commit-rules.ts'
 import { whileBroken } from '../support/raft/broken-rules.ts'
 import { among, appendsIf, FastGroup, type Filter, fastOptions, noAppends, ofType } from './fast-group.ts'
@@ -122,6 +123,14 @@ for (const reader of [1n, 3n]) {
     assert.deepEqual(group.deliver().member(reader).reads, [{ index: 2, context: 'r' }])
   })
 }
+
+test('a quorum check needs a heartbeat round, but does not wait for an offer to commit', () => {
+  const group = groupOf(3).propose(2n, 'v').deliver(twoHops)
+  const context = `r${quorumCheckSuffix}`
+  group.member(1n).node.readIndex(context)
+  assert.deepEqual(group.deliver(ofType('MsgHeartbeat')).member(1n).reads, [])
+  assert.deepEqual(group.deliver(ofType('MsgHeartbeatResp')).member(1n).reads, [{ index: 1, context }])
+})
 
 test('a write that was committed early survives a leadership transfer and a restart of all members', () => {
   const transferred = groupOf(3).propose(2n, 'v').deliver(twoHops, among(1n, 2n))

@@ -283,6 +283,7 @@ export class Member implements MemberPort {
   }
 
   onReplicaState(): void {
+    this.leases.deadlines.onReplicaState()
     this.#updateLeaderTasks(this.isLeader)
   }
 
@@ -301,7 +302,7 @@ export class Member implements MemberPort {
   /** On a replica, only the source expires leases and compacts. */
   #updateLeaderTasks(isLeader: boolean): void {
     const mayDelete = isLeader && this.acceptsWrites && this.#maintains
-    this.leases.lessor.onLeader(mayDelete)
+    this.leases.onLeader(mayDelete)
     this.background.onLeader(mayDelete)
     this.replica?.onChange()
   }

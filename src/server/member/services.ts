@@ -57,6 +57,7 @@ export function createServices(parts: MemberParts) {
     requestTimeoutMs,
     managed: config.managed,
     fitnessOf: (id) => placement.fitnessOf(id),
+    waitForLeaseTimes: (waitMs) => leases.deadlines.waitUntilSent(waitMs),
   })
   const leavePermits = new LeavePermits(
     () => clock.monotonicMs(),
@@ -175,6 +176,17 @@ export function createServices(parts: MemberParts) {
     linearize: (done) => consensus.linearize(done),
     downgradeCheckMs: config.downgradeCheckMs,
   })
+  const leases: MemberLeases = new MemberLeases(
+    { config, clock, leaseClock, resources, machine, consensus, proposals, regions, tracer, logger },
+    {
+      auth,
+      leadership,
+      requestSpans,
+      confirmLeader: (options) => consensus.confirmLeader(options),
+      stopping: () => consensus.isStopped,
+      source,
+    },
+  )
   return {
     limits: {
       maxRequestBytes: config.maxRequestBytes,
@@ -193,17 +205,7 @@ export function createServices(parts: MemberParts) {
     background,
     versions,
     keys: new KeyReads({ machine, config, resources }, auth, requestSpans, memory),
-    leases: new MemberLeases(
-      { config, clock, leaseClock, resources, machine, consensus, proposals, regions, tracer },
-      {
-        auth,
-        leadership,
-        requestSpans,
-        confirmLeader: (options) => consensus.confirmLeader(options),
-        stopping: () => consensus.isStopped,
-        source,
-      },
-    ),
+    leases,
     cluster: new ClusterMembers(
       { config, condition, memberId, clock, logger, machine, consensus, proposals, peers, regions, tracer, onRemoved },
       auth,

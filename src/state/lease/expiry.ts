@@ -1,7 +1,7 @@
 /**
  * Tracks when each lease expires. Only the primary (the leader) does this: the deadlines are not replicated, and other
  * members track nothing. Renewals are not replicated either, so a new primary restarts the TTL of every replicated
- * lease.
+ * lease. It shortens them again if its predecessor reports their remaining times.
  *
  * A renewal only updates a deadline, and the heap is corrected when the old deadline is reached. A renewal therefore
  * costs one lookup regardless of the number of leases: one minute of 10,000 renewals per second over 100,000 leases
@@ -20,11 +20,22 @@ const retryMs = 3000
 /** A lease is checkpointed only if both its remaining time and the time since its last renewal reach this value. */
 const checkpointLeftMs = 5 * 60 * 1000
 
+/** `shorten` leaves a lease at least this long, so leases with a shorter TTL are not reported to a successor. */
+const shortenedMinMs = 60_000
+
+export interface RemainingTime {
+  readonly id: bigint
+  /** Not negative. */
+  readonly remainingMs: number
+}
+
 interface TrackedLease extends ExpiryHeapEntry {
   readonly id: bigint
   readonly ttlSeconds: number
   /** The expiry time. Never earlier than `at`, except while a revoke is pending. */
   expiresMs: number
+  /** True once this primary has renewed the lease. */
+  isRenewed: boolean
 }
 
 /** Leases that existed when this member became primary and have not been loaded yet. */
@@ -40,6 +51,8 @@ export class LeaseExpiryTracker {
   #heap = new ExpiryHeap<TrackedLease>()
   #inherited: InheritedLeases | undefined = undefined
   #primary = false
+  /** True once this primary has tracked a lease that a successor could shorten. */
+  #hasLongLeases = false
   /** Until this time, the previous primary may still grant renewals that this member never sees. */
   #overlapEndMs = 0
 
@@ -82,6 +95,7 @@ export class LeaseExpiryTracker {
   /** Stops being primary and discards all deadlines. */
   demote(): void {
     this.#primary = false
+    this.#hasLongLeases = false
     this.#inherited = undefined
     this.#tracked = new Map()
     this.#heap = new ExpiryHeap()
@@ -102,6 +116,23 @@ export class LeaseExpiryTracker {
     entry.expiresMs = Math.max(entry.expiresMs, this.#overlapEndMs + leftMs(lease))
   }
 
+  /**
+   * Returns the time that each long lease has left at `nowMs`, or undefined if there never was one. Each batch examines
+   * `batchSize` leases when it is requested, and may be empty. Call `demote` next, so that the deadlines no longer change.
+   */
+  remainingTimes(nowMs: number, batchSize: number): Generator<RemainingTime[]> | undefined {
+    return this.#hasLongLeases ? batchRemainingTimes(this.#tracked.values(), nowMs, batchSize) : undefined
+  }
+
+  /** Adopts the time that a lease had left at the previous primary, unless this primary has renewed the lease. */
+  shorten({ id, remainingMs }: RemainingTime, nowMs: number): void {
+    const entry = this.#find(id)
+    const expiresMs = nowMs + Math.max(remainingMs, shortenedMinMs)
+    if (entry === undefined || entry.isRenewed || entry.expiresMs <= expiresMs) return
+    entry.expiresMs = expiresMs
+    this.#heap.move(entry, expiresMs)
+  }
+
   /** Stops tracking a revoked lease. */
   revoked(id: bigint): void {
     const entry = this.#tracked.get(id)
@@ -120,6 +151,7 @@ export class LeaseExpiryTracker {
     if (entry.expiresMs <= nowMs) return 'expired'
     // An inherited lease keeps its extra time, because the previous primary could still grant a renewal.
     entry.expiresMs = Math.max(nowMs + entry.ttlSeconds * 1000, entry.expiresMs)
+    entry.isRenewed = true
     return { renewed: entry.ttlSeconds }
   }
 
@@ -188,6 +220,7 @@ export class LeaseExpiryTracker {
   #add(entry: TrackedLease): void {
     this.#tracked.set(entry.id, entry)
     this.#heap.push(entry)
+    this.#hasLongLeases ||= isLong(entry)
   }
 }
 
@@ -197,5 +230,23 @@ function leftMs({ ttlSeconds, remainingTtlSeconds }: Lease): number {
 }
 
 function newTrackedLease({ id, ttlSeconds }: Lease, expiresMs: number): TrackedLease {
-  return { id, ttlSeconds, expiresMs, at: expiresMs, position: -1 }
+  return { id, ttlSeconds, expiresMs, isRenewed: false, at: expiresMs, position: -1 }
+}
+
+function isLong({ ttlSeconds }: TrackedLease): boolean {
+  return ttlSeconds * 1000 > shortenedMinMs
+}
+
+function* batchRemainingTimes(
+  leases: Iterable<TrackedLease>,
+  nowMs: number,
+  batchSize: number,
+): Generator<RemainingTime[]> {
+  const batch: RemainingTime[] = []
+  let examined = 0
+  for (const lease of leases) {
+    if (isLong(lease)) batch.push({ id: lease.id, remainingMs: Math.max(0, lease.expiresMs - nowMs) })
+    if (++examined % batchSize === 0) yield batch.splice(0)
+  }
+  yield batch
 }

@@ -42,11 +42,13 @@ export function minTtlSeconds(electionTimeoutMs: number): number {
   return Math.ceil((1.5 * electionTimeoutMs) / 1000)
 }
 
-const leaseHeapBytes = 340
+const leaseHeapBytes = 356
 const largeLeaseKeys = 10_000
 
 interface LeaseEntry {
   lease: Lease
+  /** The log index of the grant, or 0 if the lease was restored or copied. It is not stored. */
+  readonly grantIndex: number
   /** Most leases have at most one key, which is stored directly because a set would dominate the lease's memory. */
   keys: LeaseKeys | string | undefined
 }
@@ -67,13 +69,13 @@ export class Leases {
   }
 
   /** Creates a lease. Fails with `LeaseTtlTooLarge`, `LeaseExist`, or, as in etcd, `LeaseNotFound` for id 0. */
-  grant({ id, ttlSeconds }: { id: bigint; ttlSeconds: number }): Outcome<Lease> {
+  grant({ id, ttlSeconds }: { id: bigint; ttlSeconds: number }, grantIndex = 0): Outcome<Lease> {
     if (id === 0n) return { failed: 'LeaseNotFound' }
     assert(BigInt.asIntN(64, id) === id, 'a lease id is signed, as on the wire', id)
     if (ttlSeconds > ttlSecondsMax) return { failed: 'LeaseTtlTooLarge' }
     if (this.#entriesById.has(id)) return { failed: 'LeaseExist' }
     const lease = { id, ttlSeconds, remainingTtlSeconds: 0 }
-    this.#entriesById.set(id, { lease, keys: undefined })
+    this.#entriesById.set(id, { lease, grantIndex, keys: undefined })
     this.grants++
     this.#counts.add('leases', 1)
     this.#write(lease)
@@ -113,6 +115,12 @@ export class Leases {
 
   exists(id: bigint): boolean {
     return this.#entriesById.has(id)
+  }
+
+  /** True if the lease exists, and was restored, copied, or granted by a log entry up to `index`. */
+  wasGrantedBy(id: bigint, index: number): boolean {
+    const entry = this.#entriesById.get(id)
+    return entry !== undefined && entry.grantIndex <= index
   }
 
   /** Attaches `key` to an existing lease. The caller must detach the key from its previous lease. */
@@ -200,7 +208,7 @@ export class Leases {
     for await (const rows of engine.scan(spaceRange('leases'))) {
       for (const { key, value } of rows) {
         const lease = decodeLease(BigInt.asIntN(64, parseIdKey('leases', key)), value)
-        this.#entriesById.set(lease.id, { lease, keys: undefined })
+        this.#entriesById.set(lease.id, { lease, grantIndex: 0, keys: undefined })
       }
       this.#counts.add('leases', rows.length)
     }

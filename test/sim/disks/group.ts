@@ -97,6 +97,7 @@ export class SimMember {
     })
     const peers: Pick<PeerLink, 'connectedSinceMs'> = { connectedSinceMs: () => 0 }
     this.leadership = new Leadership({
+      waitForLeaseTimes: () => Promise.resolve(),
       ...timing,
       memberId: id,
       clock,

@@ -17,17 +17,8 @@ import type { Leadership } from '../members/leadership.ts'
 import { ForwardedRenewals, handleRenewalBatch, renewSeparatelyTtl } from './forwarded-renewals.ts'
 import type { Lessor, LessorOptions } from './lessor.ts'
 
-/**
- * After these errors, the call is retried as soon as the leader changes, or after `retryMs`. The last three come from a
- * leader that has stalled, stopped or lost its quorum during the call.
- */
-const leaderChangeReasons: ReadonlySet<Reason> = new Set([
-  'NoLeader',
-  'LeaderChanged',
-  'DiskStalled',
-  'Stopped',
-  'Timeout',
-])
+/** After these errors, the call is retried as soon as the leader changes, or after `retryMs`. */
+const leaderChangeReasons: ReadonlySet<Reason> = new Set(['NoLeader', 'LeaderChanged', 'DiskStalled', 'Stopped'])
 const retryMs = 50
 
 export interface LeaseCallsOptions extends Pick<LessorOptions, 'clock' | 'leases' | 'confirmLeader' | 'source'> {

@@ -4,7 +4,8 @@
  *
  * A leader change must never expire a lease early. The invariants are:
  *
- * 1. A new primary gives every lease its full TTL (or its checkpointed remainder) plus one election timeout.
+ * 1. A new primary gives every lease its full TTL (or its checkpointed remainder) plus one election timeout. Only its
+ *    predecessor's final deadlines shorten that (`DeadlineTransfer`).
  * 2. The primary's proposals are bound to its term, so a deposed primary cannot revoke a lease.
  * 3. A renewal is acknowledged only if a quorum recently confirmed this leader (`RecentQuorum`).
  * 4. A renewal clears the lease's checkpoint through the log before it is acknowledged.
@@ -17,7 +18,7 @@ import { RequestError } from '../../../base/errors.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Span, Tracer } from '../../../platform/telemetry/tracing.ts'
 import { type CommandRequest, toPromise } from '../../../protocols/api/member-port.ts'
-import { LeaseExpiryTracker } from '../../../state/lease/expiry.ts'
+import { LeaseExpiryTracker, type RemainingTime } from '../../../state/lease/expiry.ts'
 import type { Lease, Leases } from '../../../state/lease/leases.ts'
 import { limits } from '../limits.ts'
 import type { ReplicaPort } from '../replica-port.ts'
@@ -105,6 +106,10 @@ export class Lessor {
   /** The number of revokes in flight for expired leases. */
   get revoking(): number {
     return this.#revoking
+  }
+
+  get isPrimary(): boolean {
+    return this.#expiry.primary
   }
 
   start(): void {
@@ -228,6 +233,17 @@ export class Lessor {
   /** Returns undefined if this member is not the primary or the lease is unknown. */
   remainingMs(id: bigint): number | undefined {
     return this.#expiry.remainingMs(id, this.#time.nowMs())
+  }
+
+  /** See `LeaseExpiryTracker.remainingTimes`. */
+  remainingTimes(batchSize: number): Generator<RemainingTime[]> | undefined {
+    return this.#expiry.remainingTimes(this.#time.nowMs(), batchSize)
+  }
+
+  /** See `LeaseExpiryTracker.shorten`. */
+  shorten(times: readonly RemainingTime[]): void {
+    const nowMs = this.#time.nowMs()
+    for (const time of times) this.#expiry.shorten(time, nowMs)
   }
 
   listByExpiry(): readonly bigint[] {

@@ -6,6 +6,7 @@ import { memberRequestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
 import type { Leadership } from '../members/leadership.ts'
 import type { RequestSpans } from '../state/request-spans.ts'
+import { DeadlineTransfer } from './deadline-transfer.ts'
 import { LeaseCalls } from './lease-calls.ts'
 import { type LeaseSource, Lessor, type LessorOptions } from './lessor.ts'
 import { UnappliedRevokes } from './unapplied-revokes.ts'
@@ -21,20 +22,29 @@ export interface MemberLeasesOptions {
 
 type LeaseParts = Pick<
   MemberParts,
-  'config' | 'clock' | 'leaseClock' | 'resources' | 'machine' | 'consensus' | 'proposals' | 'regions' | 'tracer'
+  | 'config'
+  | 'clock'
+  | 'leaseClock'
+  | 'resources'
+  | 'machine'
+  | 'consensus'
+  | 'proposals'
+  | 'regions'
+  | 'tracer'
+  | 'logger'
 >
 
 export class MemberLeases implements LeasesPort {
   readonly lessor: Lessor
   readonly calls: LeaseCalls
+  readonly deadlines: DeadlineTransfer
   /** The number of leases that expired while this member was the primary. */
   expired = 0
   readonly #parts: LeaseParts
   readonly #auth: Access
   readonly #requestSpans: RequestSpans
   readonly #source: LeaseSource
-  readonly #isNewLeader: () => boolean
-  readonly #confirmLeader: LessorOptions['confirmLeader']
+  readonly #catchUpAsNewLeader: () => Promise<void> | undefined
 
   constructor(
     parts: LeaseParts,
@@ -56,12 +66,14 @@ export class MemberLeases implements LeasesPort {
       entry: (index) => consensus.entry(index) ?? regions?.entry(index),
     })
     const mayBeRevoked = (id: bigint): boolean => revokes.has(id, consensus.term)
-    this.#isNewLeader = () => leadership.isLeader && appliesEarlierTerm()
-    this.#confirmLeader = confirmLeader
+    const { electionTimeoutMs } = regions ?? config
+    this.#catchUpAsNewLeader = () => (leadership.isLeader && appliesEarlierTerm() ? confirmLeader() : undefined)
+    // A deposed leader forwards its calls at once, instead of waiting for its own disk.
+    const confirmWhileLeader: typeof confirmLeader = (options) => leadership.untilLeaderChanges(confirmLeader(options))
     this.lessor = new Lessor({
       clock: parts.leaseClock ?? clock,
       leases: machine.leases,
-      electionTimeoutMs: (regions ?? config).electionTimeoutMs,
+      electionTimeoutMs,
       checkpoints: config.leaseCheckpoints,
       propose: (request, finish) => {
         const onFinished: Finish = (error, result) => {
@@ -73,7 +85,7 @@ export class MemberLeases implements LeasesPort {
         }
         consensus.proposer.proposeInTerm(request, onFinished, auth.internalCaller)
       },
-      confirmLeader,
+      confirmLeader: confirmWhileLeader,
       mayBeRevoked,
       appliesEarlierTerm,
       onExpired: () => {
@@ -89,12 +101,28 @@ export class MemberLeases implements LeasesPort {
       leadership,
       requestTimeoutMs: memberRequestTimeoutMs(parts),
       waitForLeaseAttachments: () => machine.store.waitForLeaseAttachments(),
-      confirmLeader,
+      confirmLeader: confirmWhileLeader,
       mayHaveUnappliedWrites: (id, withKeys) =>
         appliesEarlierTerm() || (withKeys ? visibleIndex() > machine.appliedIndex : mayBeRevoked(id)),
       stopping,
       source,
     })
+    this.deadlines = new DeadlineTransfer({
+      clock,
+      logger: parts.logger,
+      lessor: this.lessor,
+      machine,
+      consensus,
+      electionTimeoutMs,
+      callLeader: (body) => leadership.callLeader('leaseDeadlines', body),
+      catchUp: this.#catchUpAsNewLeader,
+    })
+  }
+
+  /** Call it at each change of the leader or the primary. */
+  onLeader(isPrimary: boolean): void {
+    this.deadlines.onLeader(isPrimary)
+    this.lessor.onLeader(isPrimary)
   }
 
   newId(): bigint {
@@ -126,7 +154,7 @@ export class MemberLeases implements LeasesPort {
   }
 
   async ids(call: Call): Promise<readonly bigint[]> {
-    await (this.#isNewLeader() ? this.#confirmLeader() : this.#tryToCatchUp())
+    await (this.#catchUpAsNewLeader() ?? this.#tryToCatchUp())
     const ids = (await this.#source()?.listLeases()) ?? this.lessor.listByExpiry()
     if (this.#auth.enabled) this.#auth.checkLeases(call, ids)
     return ids

@@ -29,7 +29,12 @@ export interface LeadershipOptions {
   readonly managed: boolean
   /** What the member has reported about itself. */
   readonly fitnessOf: (id: bigint) => Fitness
+  /** Resolves once this member has sent the remaining lease times to its successor, or after `waitMs`. */
+  readonly waitForLeaseTimes: (waitMs: number) => Promise<void>
 }
+
+/** How long a former leader waits for its lease times to arrive. Its successor already serves meanwhile. */
+const leaseTimesWaitMs = 3_000
 
 export class Leadership {
   readonly #options: LeadershipOptions
@@ -104,14 +109,17 @@ export class Leadership {
 
   /**
    * Transfers leadership to the best successor before this member leaves, so that the cluster does not wait for an
-   * election. Resolves even if the transfer fails.
+   * election, and sends it the remaining lease times. Resolves even if the transfer fails.
    * @param minIndex the log index that the new leader must have
    */
   async stepDown({ minIndex = 0 } = {}): Promise<void> {
-    if (!this.isLeader) return
-    const { progress } = this.#options.consensus.fullStatus()
-    const successor = this.successors().find((id) => (progress.get(id)?.match ?? 0) >= minIndex)
-    if (successor !== undefined) await this.yieldTo(successor)
+    if (this.isLeader) {
+      const { progress } = this.#options.consensus.fullStatus()
+      const successor = this.successors().find((id) => (progress.get(id)?.match ?? 0) >= minIndex)
+      if (successor !== undefined) await this.yieldTo(successor)
+    }
+    // An earlier transfer, such as that of a region's leadership, may still be sending.
+    await this.#options.waitForLeaseTimes(leaseTimesWaitMs)
   }
 
   /**
@@ -136,12 +144,15 @@ export class Leadership {
    */
   async transferTo(target: bigint, leftMs: number): Promise<void> {
     if (!this.isLeader) throw new RequestError('NotLeader')
-    const { membership, memberId, requestTimeoutMs } = this.#options
+    const { membership, memberId, requestTimeoutMs, clock, waitForLeaseTimes } = this.#options
     const member = membership.member(target)
     if (member === undefined || member.isLearner) throw new RequestError('BadLeaderTransferee')
     if (target === memberId) return
+    const untilMs = clock.monotonicMs() + leftMs
     const transferred = await this.#transfer(target, Math.min(requestTimeoutMs, leftMs))
     if (!transferred) throw new RequestError('LeaderTransferTimeout')
+    // The caller may stop this member or move the leadership again next. The response must still meet its deadline.
+    await waitForLeaseTimes(Math.min(leaseTimesWaitMs, (untilMs - clock.monotonicMs()) / 2))
   }
 
   /** Waits up to the request timeout for a leader, and returns whether there is one. */
@@ -163,19 +174,31 @@ export class Leadership {
     const { leader } = consensus
     if (leader === 0n || leader === memberId) throw new RequestError('NoLeader')
     const to = this.#routeTo(leader, name)
+    try {
+      return await this.untilLeaderChanges(peers.call(to, name, body, timeoutMs), () => this.#routeTo(leader, name) === to)
+    } catch (error) {
+      if (error instanceof RequestError) throw error
+      throw new RequestError('NoLeader', { cause: error })
+    }
+  }
+
+  /**
+   * Waits for `work`, which only the current leader makes useful.
+   * @throws RequestError LeaderChanged as soon as the leader or the route to it changes
+   */
+  async untilLeaderChanges<T>(work: Promise<T>, isSameRoute = () => true): Promise<T> {
+    const { consensus } = this.#options
+    const { leader } = consensus
     let onLeaderChange: () => void = () => undefined
     const deposed = new Promise<never>((_, reject) => {
       onLeaderChange = () => {
-        if (consensus.leader === leader && this.#routeTo(leader, name) === to) this.#waiters.add(onLeaderChange)
+        if (consensus.leader === leader && isSameRoute()) this.#waiters.add(onLeaderChange)
         else reject(new RequestError('LeaderChanged'))
       }
       this.#waiters.add(onLeaderChange)
     })
     try {
-      return await Promise.race([peers.call(to, name, body, timeoutMs), deposed])
-    } catch (error) {
-      if (error instanceof RequestError) throw error
-      throw new RequestError('NoLeader', { cause: error })
+      return await Promise.race([work, deposed])
     } finally {
       this.#waiters.delete(onLeaderChange)
     }

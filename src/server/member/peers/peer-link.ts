@@ -37,6 +37,8 @@ export type PeerCall =
   | 'leaseRenewMany'
   /** LeaseTimeToLiveRequest -> LeaseTimeToLiveResponse; to the leader. */
   | 'leaseTimeToLive'
+  /** Remaining lease times, see `deadline-transfer.ts`; to the leader. Release 0.6 does not serve it. */
+  | 'leaseDeadlines'
   /** MemberPromoteRequest -> MemberPromoteResponse; only members of release 0.1.0 send it. */
   | 'memberPromote'
   /** MemberListRequest -> MemberListResponse; also accepted from a process that is not a member yet. */

@@ -1,7 +1,7 @@
 /**
  * The recent leadership transfers of the whole cluster. No I/O.
  *
- * Each transfer pauses writes and extends all leases, so transfers back off. A back-off in the leader's memory would
+ * Each transfer pauses writes and extends short leases, so transfers back off. A back-off in the leader's memory would
  * end with the very transfer that it should remember, so members pass this history on with their reports.
  */
 import { backOffMs } from '../../../base/back-off.ts'

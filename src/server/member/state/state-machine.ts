@@ -520,7 +520,7 @@ export class StateMachine {
       case 'compaction':
         return this.store.applyCompaction(request.value.revision, request.value.physical)
       case 'leaseGrant': {
-        const granted = this.leases.grant({ id: request.value.id, ttlSeconds: request.value.ttl })
+        const granted = this.leases.grant({ id: request.value.id, ttlSeconds: request.value.ttl }, index)
         if ('failed' in granted) return granted
         this.totals.leasesGranted++
         this.#events.push({ type: 'leaseGranted', lease: granted.ok })

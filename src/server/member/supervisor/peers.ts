@@ -47,6 +47,7 @@ const idempotentCalls: ReadonlySet<PeerCall> = new Set([
   'leaseRenew',
   'leaseRenewMany',
   'leaseTimeToLive',
+  'leaseDeadlines',
   'hashKv',
   'memberList',
   'snapshotOffer',
@@ -343,6 +344,13 @@ export class Peers implements PeerLink {
         const { remainingSeconds = -1, grantedSeconds = 0, keys = [] } = found ?? {}
         return LeaseTimeToLiveResponse.encode({ id, ttl: remainingSeconds, grantedTtl: grantedSeconds, keys })
       }),
+      leaseDeadlines: {
+        from: 'members',
+        handle: async (_from, body) => {
+          await member().leases.deadlines.receive(body)
+          return Buffer.alloc(0)
+        },
+      },
       ...memberChangeHandlers(member),
       ...historyHandlers(member),
       ...repairHandlers({

@@ -17,7 +17,7 @@ const smallSizes = {
   'resources/memory-pool.ts': { tinyBytes: 300, smallBytes: 600, lightClientBytes: 1_200 },
   'protocols/api/watch.ts': { resumeBytes: 1_000 },
   'resources/work-scheduler.ts': { KiB: 16 },
-  'state/lease/expiry.ts': { checkpointLeftMs: 500 },
+  'state/lease/expiry.ts': { checkpointLeftMs: 500, shortenedMinMs: 200 },
   'state/mvcc/change.ts': {
     changesPerYield: 3,
     messageChangesMax: 12,
@@ -39,6 +39,7 @@ const smallSizes = {
   'server/member/bulk/state-copies.ts': { stateBytesMin: 4_000 },
   'server/member/transfer/file-stream.ts': { chunkBytes: 4_096, bytesPerSync: 10_000 },
   'server/member/supervisor/disk-recovery.ts': { chunkBytes: 64 },
+  'server/member/leases/deadline-transfer.ts': { leasesPerMessage: 2 },
   'server/member/leases/lessor.ts': { inheritBatchSize: 3, checkpointMs: 1_500 },
   'server/member/loop/group-commit.ts': { groupCommitBytes: 2_000 },
   'server/member/loop/write-admission.ts': { KiB: 8 },
