@@ -35,6 +35,25 @@ export const placementMutants: readonly Mutant[] = [
     'a justified transfer delays the next': ["this.history.clear('overloaded', nowMs)", ''],
   }),
   ...mutate(
+    'server/member/placement/placement.ts',
+    {
+      'a slow leader transfers to a slow member': [' || best.isSlow', ''],
+      'a slow leader transfers to a sick member': [' || best.severity !== 0', ''],
+      'a successor may reach fewer members': ['(id) => this.#isWellConnected(id)', '() => true'],
+      'priority moves a region leader': ['isRegional || ', ''],
+      'a silent peer stays fit': [' || this.#round - known.round > quietRounds + graceRounds', ''],
+    },
+    'src/server/member/placement/placement-rules.test.ts',
+  ),
+  ...mutate('server/member/placement/placement-loop.ts', {
+    'a successor may be behind': [' && !leadership.isBehind(id)', ''],
+    'a successor may be about to restart': [' && !leavePermits.isLeaving(id)', ''],
+    'transfers overlap': ['this.#isTransferring || ', ''],
+  }),
+  ...mutate('server/member/placement/transfer-history.ts', {
+    'a repeated report prolongs a back-off': ['version > (', 'version >= ('],
+  }),
+  ...mutate(
     'consensus/raft/successors.ts',
     {
       'priority outranks slowness': ['Number(a.isSlow ?? false) - Number(b.isSlow ?? false)', '0'],
