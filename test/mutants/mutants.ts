@@ -4,6 +4,7 @@
  */
 import { accessMutants } from './access.ts'
 import { backupMutants } from './backups.ts'
+import { leaseMutants } from './leases.ts'
 import { type Mutant, mutate } from './mutate.ts'
 import { placementMutants } from './placement.ts'
 import { podMutants } from './pod.ts'
@@ -17,6 +18,7 @@ function chunkIdWithout(field: string): [find: string, put: string] {
 
 export const mutants: readonly Mutant[] = [
   ...placementMutants,
+  ...leaseMutants,
   ...backupMutants,
   ...recoveryMutants,
   ...restoreMutants,

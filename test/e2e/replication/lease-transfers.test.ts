@@ -37,7 +37,8 @@ async function grantLease(cluster: TestCluster) {
   }
 }
 
-const moveTo = (to: ClusterMember) => (leader: ClusterMember) => leader.client.call(methods.moveLeader, { targetId: to.id })
+const moveTo = (to: ClusterMember) => (leader: ClusterMember) =>
+  leader.client.call(methods.moveLeader, { targetId: to.id })
 
 test('a lease keeps its remaining time across move-leader and a rolling restart', async () => {
   await using cluster = await startCluster({ args })

@@ -57,7 +57,15 @@ class Cluster {
       this.sent.push(body)
       return this.respond()
     }
-    const transfer = new DeadlineTransfer({ ...shared, logger: silentLogger, lessor, machine, consensus, callLeader, catchUp })
+    const transfer = new DeadlineTransfer({
+      ...shared,
+      logger: silentLogger,
+      lessor,
+      machine,
+      consensus,
+      callLeader,
+      catchUp,
+    })
     const setPrimary = (isPrimary: boolean): void => {
       transfer.onLeader(isPrimary)
       lessor.onLeader(isPrimary)
@@ -105,7 +113,13 @@ async function setUp({ ttlSeconds = 600, ageSeconds = 200, count = 1 } = {}): Pr
   return cluster
 }
 
-for (const [ttlSeconds, ageSeconds, leftSeconds] of [[600, 200, 400], [600, 590, 60], [600, 700, 60], [61, 30, 60], [10, 9, 11]] as const) {
+for (const [ttlSeconds, ageSeconds, leftSeconds] of [
+  [600, 200, 400],
+  [600, 590, 60],
+  [600, 700, 60],
+  [61, 30, 60],
+  [10, 9, 11],
+] as const) {
   test(`a lease of ${ttlSeconds} s that is ${ageSeconds} s old expires ${leftSeconds} s after a transfer`, async () => {
     const cluster = await setUp({ ttlSeconds, ageSeconds })
     await cluster.member(1).catchUp()
@@ -121,7 +135,11 @@ for (const [ttlSeconds, ageSeconds, leftSeconds] of [[600, 200, 400], [600, 590,
 
 test('the time passes along a chain of leaders, also those that have yet to apply the grant', async () => {
   const cluster = await setUp()
-  for (const [at, seconds] of [[1, 400], [2, 300], [0, 200]] as const) {
+  for (const [at, seconds] of [
+    [1, 400],
+    [2, 300],
+    [0, 200],
+  ] as const) {
     await cluster.elect(at)
     assert.equal(await cluster.deliver(), seconds)
     await cluster.advance(100_000)
@@ -191,7 +209,11 @@ test('many leases travel in small messages, four at a time, and a stopping membe
   cluster.respond = () => response
   await cluster.elect(1)
   const finished: number[] = []
-  for (const ms of [100, 3_000]) void cluster.member(0).transfer.waitUntilSent(ms).then(() => finished.push(ms))
+  for (const ms of [100, 3_000])
+    void cluster
+      .member(0)
+      .transfer.waitUntilSent(ms)
+      .then(() => finished.push(ms))
   await cluster.advance(100)
   assert.deepEqual([cluster.sent.length, finished], [4, [100]])
   respond()
@@ -212,7 +234,10 @@ test('a successor that rejects the call gets no further messages, and delays no 
 })
 
 test('a stopping member waits one election timeout for a successor, and only if it has long leases', async () => {
-  for (const [ttlSeconds, waitMs] of [[60, 0], [61, 1_000]] as const) {
+  for (const [ttlSeconds, waitMs] of [
+    [60, 0],
+    [61, 1_000],
+  ] as const) {
     const cluster = await setUp({ ttlSeconds, ageSeconds: 0 })
     cluster.depose()
     const finishedMs = cluster.leader.transfer.waitUntilSent(3_000).then(() => cluster.clock.monotonicMs())
@@ -250,7 +275,8 @@ test('no order of elections, renewals, grants, restarts and late or repeated mes
       if (sent.length > 0) await leader.transfer.receive(random.pick(sent.slice(-3)))
       if (leader.lessor.remainingMs(id) !== beforeMs) shortened++
       for (const [each, untilMs] of promisedMs)
-        if (untilMs > nowMs) assert.ok(nowMs + (leader.lessor.remainingMs(each) ?? 0) >= untilMs, `SEED=${seed}, step ${step}`)
+        if (untilMs > nowMs)
+          assert.ok(nowMs + (leader.lessor.remainingMs(each) ?? 0) >= untilMs, `SEED=${seed}, step ${step}`)
     }
     const restart = (): void => {
       if (cluster.member(at) !== leader) cluster.members[at] = cluster.newMember()

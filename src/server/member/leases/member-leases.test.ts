@@ -50,7 +50,13 @@ function setUp({ lastEmptyEntryTerm = 2, commit = 4, earlyCommitIndex = 0, regio
   }
   const leadership = new Leadership({ memberId: 1n, clock, consensus, peers } as unknown as LeadershipOptions)
   const parts = { config, clock, machine, consensus, regions }
-  const options = { auth: { enabled: false }, leadership, confirmLeader, source: () => undefined, stopping: () => false }
+  const options = {
+    auth: { enabled: false },
+    leadership,
+    confirmLeader,
+    source: () => undefined,
+    stopping: () => false,
+  }
   const member = new MemberLeases(parts as unknown as MemberParts, options as unknown as MemberLeasesOptions)
   member.lessor.onLeader(true)
   const follow = (leader: bigint): void => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { isQuorumCheck } from '../../../consensus/raft/read-index.ts'
 import { LinearizableReads } from './reads.ts'
 
 interface Heard {
@@ -135,7 +136,9 @@ test('a read that needs only the quorum waits neither for a round of other reads
   add('a')
   const held = startRound()
   reads.add(() => confirmations++, 0, { quorumOnly: true })
-  reads.onReadState({ context: startRound(), index: 5 })
+  const check = startRound()
+  assert.deepEqual([held, check].map(isQuorumCheck), [false, true])
+  reads.onReadState({ context: check, index: 5 })
   assert.deepEqual([confirmations, finished.length], [1, 0])
   reads.release(5)
   assert.equal(finished.length, 0, 'a quorum check serves no read')

@@ -175,7 +175,10 @@ export class Leadership {
     if (leader === 0n || leader === memberId) throw new RequestError('NoLeader')
     const to = this.#routeTo(leader, name)
     try {
-      return await this.untilLeaderChanges(peers.call(to, name, body, timeoutMs), () => this.#routeTo(leader, name) === to)
+      return await this.untilLeaderChanges(
+        peers.call(to, name, body, timeoutMs),
+        () => this.#routeTo(leader, name) === to,
+      )
     } catch (error) {
       if (error instanceof RequestError) throw error
       throw new RequestError('NoLeader', { cause: error })
