@@ -7,7 +7,12 @@ import { defined } from '../../../src/base/assert.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
 import { type ProxyTarget, TcpProxy } from '../../support/peer/proxy.ts'
-import type { Member } from './faulty-cluster.ts'
+
+interface Member {
+  readonly name: string
+  readonly clientPort: number
+  readonly clientUrl: string
+}
 
 const probe = { periodMs: 5000, timeoutMs: 5000, failureThreshold: 2 }
 

@@ -42,13 +42,14 @@ export class Application {
     for (const kind of watches) await this.#hold(store, kind, trackWatch(this.#key(kind), this.#start(kind)))
   }
 
-  async takeLeases(store: TestClient): Promise<void> {
-    await Promise.all(
-      leaseSeconds.map((seconds) => {
-        const name = `lease-${seconds}s`
-        return this.#hold(store, name, trackLease(this.#key(name), this.#start('lease', name, seconds)))
-      }),
-    )
+  /** Runs after the compaction. Takes the leases, and opens a watch whose revision is still available. */
+  async begin(store: TestClient): Promise<void> {
+    const leases = leaseSeconds.map((seconds) => {
+      const name = `lease-${seconds}s`
+      return this.#hold(store, name, trackLease(this.#key(name), this.#start('lease', name, seconds)))
+    })
+    const watch = 'recent-watch'
+    await Promise.all([...leases, this.#hold(store, watch, trackWatch(this.#key(watch), this.#start('watch', watch)))])
   }
 
   /** Starts the next call, whether or not the earlier ones have returned. */

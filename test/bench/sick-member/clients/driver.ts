@@ -59,7 +59,8 @@ export class Driver implements AsyncDisposable {
     if (kind === 'event') task.lastEvent = text
     if (kind === 'done' || kind === 'failed') task.end = { kind, atMs: Date.now() }
     if (kind !== 'warning' && kind !== 'failed') return
-    task.lastError = text
+    // The lease of a failed waiter may still report errors.
+    if (kind === 'failed' || task.end === undefined) task.lastError = text
     this.log += `${new Date().toISOString()} ${key} ${kind}: ${text}\n`
   }
 }

@@ -61,7 +61,7 @@ export class Population implements AsyncDisposable {
   /** Starts everything periodic: the renewals, Patroni's loop and the calls. */
   async begin(store: TestClient): Promise<void> {
     await Promise.all([
-      ...this.#applications.map((application) => application.takeLeases(store)),
+      ...this.#applications.map((application) => application.begin(store)),
       ...this.#primaries.map((primary) => primary.alignLoop()),
     ])
     for (const gate of this.#gates) gate.restore()

@@ -59,8 +59,8 @@ function finding({ client, connection }: Experience, topic: string, detail: stri
 
 function compareFates(ours: Experience, theirs: Experience): Finding[] {
   return lossesOf(ours).flatMap(([name, { state, reason }]) => {
-    const reference = theirs.fates[name]?.state ?? 'kept'
-    if (states.indexOf(state) <= states.indexOf(reference)) return []
+    const reference = theirs.fates[name]?.state
+    if (reference === undefined || states.indexOf(state) <= states.indexOf(reference)) return []
     return finding(ours, name, `${state} instead of ${reference} (${reason})`)
   })
 }
