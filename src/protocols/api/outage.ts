@@ -28,7 +28,7 @@ export function isGoClient(call: Call): boolean {
 }
 
 /** True for etcd's Go client and for Keelson's client, but not for generated stubs, which send no API version. */
-function retries(call: Call): boolean {
+export function retries(call: Call): boolean {
   if (call.metadata('client-api-version') === undefined) return false
   return /grpc-(?:go|node-js)\//.test(call.metadata('user-agent') ?? '')
 }

@@ -6,7 +6,7 @@ import { errorTable } from '../../base/errors.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import { WatchRequest, type WatchResponseInit, WatchService } from '../../generated/etcdserverpb/watch.ts'
 import { ElectionService } from '../../generated/v3electionpb/v3election.ts'
-import { hubOf } from '../../state/mvcc/watch.fixture.ts'
+import { WatchHub } from '../../state/mvcc/watch-hub.ts'
 import { CallAdmission } from './call-admission.ts'
 import type { Outage } from './member-port.ts'
 import { watchHandlers } from './watch.ts'
@@ -18,7 +18,11 @@ const stalled: Outage = { reason: 'DiskStalled', hasServingPeer: true, stage: 'l
 
 async function setUp() {
   const store = await TestStore.open()
-  const hub = hubOf(store)
+  const hub = new WatchHub(store.store, {
+    fragmentBytes: 2 ** 20,
+    roundBytesMax: () => 2 ** 20,
+    onFailure: assert.ifError,
+  })
   const timers = new FakeTimers()
   const backend = fakeMemberPort({ revision: 1, openWatch: (sink) => hub.open(sink) })
   const admission = new CallAdmission(backend, timers, noopObserver)

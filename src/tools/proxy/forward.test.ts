@@ -56,6 +56,26 @@ test('a call is forwarded with its payload, token and require-leader flag, and t
   assert.equal((call.response as { header: { revision: number } }).header.revision, 5)
 })
 
+test("the proxy outwaits a sick member's early errors for a client that would not retry them", async () => {
+  const outcomeOf = async (reason: 'Overloaded' | 'Timeout', metadata: Record<string, string> = {}) => {
+    let attempts = 0
+    await using proxy = await proxyOf(
+      unaryHandler(put, () => {
+        if (++attempts < 3) throw new RequestError(reason)
+        return {}
+      }),
+    )
+    const call = new FakeCall(metadata)
+    proxy.kv.put(PutRequest.create({ key }), call)
+    await call.answered
+    return [call.failure?.code, attempts]
+  }
+  assert.deepEqual(await outcomeOf('Overloaded'), [undefined, 3])
+  assert.deepEqual(await outcomeOf('Timeout'), [Code.Unavailable, 1])
+  const go = { 'user-agent': 'grpc-go/1.75.0', 'client-api-version': '3.7' }
+  assert.deepEqual(await outcomeOf('Overloaded', go), [Code.Unavailable, 2])
+})
+
 test("a client's health check lists the proxies only if a member has a leader", async () => {
   let hasLeader = false
   await using proxy = await proxyOf(

@@ -1,10 +1,13 @@
 /** Forwards calls to a member with the caller's token and deadline, and returns the member's response. */
 
+import { setTimeout as pause } from 'node:timers/promises'
 import { Code, RequestError } from '../../base/errors.ts'
-import { callError, RpcError } from '../../client/errors.ts'
+import { callError, hasReason, isInterruption, RpcError } from '../../client/errors.ts'
 import type { CallOptions } from '../../client/options.ts'
+import { recoveryOf } from '../../client/retry.ts'
 import type { Transport } from '../../client/transport.ts'
 import type { MethodDefinition, RequestOf, ResponseOf, ServiceDefinition } from '../../generated/runtime/service.ts'
+import { retries } from '../../protocols/api/outage.ts'
 import {
   type CallContext,
   failure,
@@ -12,6 +15,12 @@ import {
   type ResponseStream,
   type UnaryCall,
 } from '../../protocols/api/service.ts'
+
+/** A member's default request timeout, for which the call would have waited there. */
+const patienceMs = 7_000
+const resendMs = 200
+/** The early errors of a sick member. The call has had no effect. */
+const earlyReasons = ['Overloaded', 'DiskStalled', 'CutOff'] as const
 
 /** Transforms the requests and responses of one method. */
 export interface Rewrite {
@@ -73,16 +82,29 @@ async function forwardCall(
 ): Promise<void> {
   const cancellation = new AbortController()
   call.onCancel(() => cancellation.abort(new RequestError('Canceled')))
-  try {
-    // Allow one attempt per member, plus one. Then return the error, so that a client without a deadline does not wait
-    // forever and can apply its own retry policy.
-    const triesMax = transport.endpoints.length + 1
-    const options = { ...inheritCallOptions(call), triesMax, atOnce: true, signal: cancellation.signal }
-    const response = await transport.call(method, request as never, options)
-    call.reply(rewriteResponse(response))
-  } catch (error) {
-    call.fail(toClientError(error, call))
+  // Allow one attempt per member, plus one. Then return the error, so that a client without a deadline does not wait
+  // forever and can apply its own retry policy.
+  const triesMax = transport.endpoints.length + 1
+  const patientUntilMs = performance.now() + patienceMs
+  for (;;) {
+    try {
+      const options = { ...inheritCallOptions(call), triesMax, atOnce: true, signal: cancellation.signal }
+      return call.reply(rewriteResponse(await transport.call(method, request as never, options)))
+    } catch (error) {
+      if (!isCausedByProxy(error, method, call) || performance.now() >= patientUntilMs)
+        return call.fail(toClientError(error, call))
+    }
+    await pause(resendMs)
   }
+}
+
+/**
+ * True if the call is safe to repeat, and would not have failed without the proxy: the proxy has left the member, or the
+ * member has taken the proxy for a client that retries.
+ */
+function isCausedByProxy(error: unknown, method: MethodDefinition, call: CallContext): boolean {
+  if (isInterruption(error)) return recoveryOf(method) === 'repeat'
+  return !retries(call) && earlyReasons.some((reason) => hasReason(error, reason))
 }
 
 async function forwardStream(
