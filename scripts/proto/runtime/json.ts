@@ -226,14 +226,14 @@ function integer(json: unknown, where: string, min: bigint, max: bigint): bigint
   return value
 }
 
-/** etcd reads a quoted number up to the first separator, such as a space or a comma, and ignores the rest. */
-const leadingNumber = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+)|[eE](?!$))?(?![\w+.-])/
+/** etcd ignores what follows a separator, and so reads "1,000" as 1. Here the whole text must be a number. */
+const numberPattern = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/
 
 function parseInteger(json: unknown): bigint | undefined {
   if (typeof json === 'number') return Number.isInteger(json) ? BigInt(json) : undefined
   const text = exactNumber(json) ?? json
-  if (typeof text !== 'string' || text !== text.trimEnd()) return undefined
-  const [, sign = '', whole = '', fraction = '', exponent = '0'] = leadingNumber.exec(text) ?? []
+  if (typeof text !== 'string') return undefined
+  const [, sign = '', whole = '', fraction = '', exponent = '0'] = numberPattern.exec(text) ?? []
   if (whole === '') return undefined
   const digits = (whole + fraction).replace(/^0+/, '')
   if (/[1-9]/.test(digits.slice(integerDigitsMax))) return undefined
