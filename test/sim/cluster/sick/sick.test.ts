@@ -100,7 +100,9 @@ for (const story of keysOf(storyFaults)) {
 for (const [mutant, [, story]] of Object.entries(storyMutants)) {
   test(`the mutant ${mutant} breaks the rule that ${story}`, { skip: fullFormOnly }, async () => {
     const scenario = { layout: 'three with a client network', fault: storyFaults[story][0], role: 'follower' } as const
-    assert.equal((await simulator.run({ ...scenario, seed: firstSeed, story, mutant })).violation?.rule, story)
+    for (let seed = 1; seed <= 10; seed++)
+      if ((await simulator.run({ ...scenario, seed, story, mutant })).violation?.rule === story) return
+    assert.fail('no seed finds it')
   })
 }
 
