@@ -9,10 +9,10 @@ import { test } from 'node:test'
 import { methods, StreamReader } from '../support/client.ts'
 import type { ClusterMember } from '../support/cluster.ts'
 import { startCluster } from '../support/cluster.ts'
+import { ConsumerProcess, killLeader } from '../support/consumer-process.ts'
 import { installations } from '../support/external-programs.ts'
 import { freePorts } from '../support/free-port.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { ConsumerProcess, killLeader } from './consumer-process.ts'
 import { dashboardQueries } from './dashboard-queries.ts'
 
 const { prometheus } = installations

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { startCluster } from '../support/cluster.ts'
+import { ConsumerProcess, killLeader } from '../support/consumer-process.ts'
 import { installations } from '../support/external-programs.ts'
-import { ConsumerProcess, killLeader } from './consumer-process.ts'
 
 const { tooz } = installations
 const script = fileURLToPath(new URL('tooz_job.py', import.meta.url))

@@ -8,10 +8,10 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { TestCluster } from '../support/cluster.ts'
+import { killLeader } from '../support/consumer-process.ts'
 import { installations } from '../support/external-programs.ts'
 import { freePorts } from '../support/free-port.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { killLeader } from './consumer-process.ts'
 import { VaultServer } from './vault.ts'
 
 interface CertificateFiles {

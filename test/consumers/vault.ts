@@ -3,9 +3,9 @@
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { ConsumerProcess } from '../support/consumer-process.ts'
 import { installations } from '../support/external-programs.ts'
 import { freePorts } from '../support/free-port.ts'
-import { ConsumerProcess } from './consumer-process.ts'
 
 /** The result of initializing a storage backend. Valid for every server that shares the backend. */
 export interface VaultKeys {

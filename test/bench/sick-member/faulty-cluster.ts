@@ -5,11 +5,10 @@ import { TestCluster } from '../../support/cluster.ts'
 import { EtcdCluster } from '../../support/etcd-cluster.ts'
 import { findLeaderEndpoint } from '../../support/find-leader.ts'
 import { goProgram } from '../../support/load-generators.ts'
-import { parseCallerId } from '../../support/peer/caller.ts'
 import type { Direction } from '../../support/peer/proxy.ts'
 import type { Run } from '../go-client/run.ts'
 import { type Cluster, serverEnvironment } from '../subjects.ts'
-import { findSocketOwner } from './socket-owner.ts'
+import { Callers } from './callers.ts'
 
 export type Member = Cluster['members'][number]
 
@@ -23,6 +22,7 @@ export class FaultyCluster implements AsyncDisposable {
   linkDelayMs: (from: Member, to: Member) => number = () => 0
   readonly members: readonly Member[]
   readonly #cluster: Cluster
+  readonly #membersById = new Map<string, Member>()
   #throttling: NodeJS.Timeout | undefined
 
   private constructor(cluster: Cluster) {
@@ -45,7 +45,11 @@ export class FaultyCluster implements AsyncDisposable {
   }
 
   async start(): Promise<void> {
-    await Promise.all(this.members.map((member) => member.start()))
+    const start = async (member: Member): Promise<void> => {
+      const line = await (await member.start()).waitForLine((logged) => idField in logged)
+      this.#membersById.set(String(line[idField]), member)
+    }
+    await Promise.all(this.members.map(start))
   }
 
   async leader(): Promise<Member> {
@@ -72,8 +76,7 @@ export class FaultyCluster implements AsyncDisposable {
     this.linkDelayMs = () => 0
     for (const member of this.members) {
       this.delaySyncs(member, 0)
-      member.proxy?.restore()
-      this.#shapeLinksTo(member)
+      member.proxy?.retryHeld()
     }
   }
 
@@ -94,36 +97,19 @@ export class FaultyCluster implements AsyncDisposable {
 
   #shapeLinksTo(callee: Member): void {
     const proxy = defined(callee.proxy, 'the members are proxied')
-    const callers = new Map<number, Member>()
-    proxy.onAccept = (clientPort) => callers.delete(clientPort)
+    const callers = new Callers(proxy, this.members, this.#membersById)
     const delayMs = (head: string, clientPort: number, direction: Direction): number => {
       const delayFor = (peer: Member): number =>
         direction === 'toTarget' ? this.linkDelayMs(peer, callee) : this.linkDelayMs(callee, peer)
       // Finding the caller can be slow, and etcd opens a connection for each renewal that it forwards.
       const [first = 0, ...rest] = this.members.filter((peer) => peer !== callee).map(delayFor)
       if (rest.every((ms) => ms === first)) return first
-      const caller = callers.get(clientPort) ?? this.#findCaller(head, clientPort, proxy.port)
-      // The caller has already closed the connection.
-      if (caller === undefined) return 0
-      callers.set(clientPort, caller)
-      return delayFor(caller)
+      const caller = callers.find(head, clientPort)
+      if (caller === 'pending') return Number.POSITIVE_INFINITY
+      return caller === 'closed' ? 0 : delayFor(caller)
     }
     proxy.hold('both', (head, clientPort, direction) => !Number.isFinite(delayMs(head, clientPort, direction)))
     proxy.queueMs = (head, direction, _bytes, clientPort) => delayMs(head, clientPort, direction)
-  }
-
-  /** Searches `/proc` only for a request without a sender, because that blocks all relays for milliseconds. */
-  #findCaller(head: string, clientPort: number, proxyPort: number): Member | undefined {
-    const started = this.members.filter(({ process }) => process !== undefined)
-    const id = parseCallerId(head) || /^X-Server-From: (\w+)/im.exec(head)?.[1]
-    const named = id && started.find(({ running }) => running.lines.find((line) => idField in line)?.[idField] === id)
-    if (named) return named
-    const pid = findSocketOwner(
-      started.map(({ running }) => running.pid),
-      clientPort,
-      proxyPort,
-    )
-    return started.find(({ running }) => running.pid === pid)
   }
 }
 

@@ -134,6 +134,11 @@ export class TcpProxy {
   restore(): void {
     this.#cut = false
     this.#hold = undefined
+    this.retryHeld()
+  }
+
+  /** Delivers the held data that the condition of `hold` no longer matches. */
+  retryHeld(): void {
     for (const { held } of this.#links) {
       for (const direction of ['toTarget', 'toClient'] as const) for (const pass of held[direction].splice(0)) pass()
     }

@@ -10,8 +10,8 @@ import { type CallKind, type Connection, keyPrefix, type Operation } from './pro
 /** Has four steps, so that a round robin over three members sends every kind to every member. */
 const callCycle: readonly CallKind[] = ['put', 'get', 'put', 'serializable-get']
 const leaseSeconds = [10, 30]
-/** The default of the libraries that have sessions. */
-const sessionSeconds = 60
+/** Outlasts the long faults. With the usual 60 s, the time of the last renewal would decide whether a waiter survives. */
+const sessionSeconds = 120
 /** Calls work again once this many in a row have succeeded after the fault. */
 const recoveredCalls = 8
 

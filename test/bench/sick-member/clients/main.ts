@@ -28,6 +28,9 @@ interface Trial {
   readonly isRepeat: boolean
 }
 
+/** A longer pause causes an election, and losses on etcd that would excuse those of this build. */
+const relayPauseMsMax = 2000
+
 const options = optionsOrExit(usage, parseOptions)
 const interruption = new AbortController()
 const outcomes: Outcome[] = []
@@ -74,6 +77,8 @@ async function runTrial(trial: Trial, clients: Clients, onReady: () => Promise<u
   const startMs = Date.now()
   try {
     const run = await runSituation(server, situation, { ...clients, logs, onReady, signal: interruption.signal })
+    if (run.relayPauseMs > relayPauseMsMax)
+      throw new Error(`the peer relays paused for ${run.relayPauseMs} ms: use an idle machine, or fewer jobs`)
     const outcome = { ...run, isRepeat }
     outcomes.push(outcome)
     if (options.save !== undefined) appendFileSync(options.save, `${JSON.stringify(outcome)}\n`)

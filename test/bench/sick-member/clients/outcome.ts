@@ -37,6 +37,8 @@ export interface Outcome {
   readonly startedAt: string
   readonly healedMs: number
   readonly observedMs: number
+  /** The longest pause of the process that relays the peer links. */
+  readonly relayPauseMs: number
   /** When the Service dropped the sick member. A negative time shows that the machine was overloaded before the fault. */
   readonly dropsMs: readonly number[]
   readonly experiences: readonly Experience[]

@@ -1,7 +1,7 @@
 /** A PostgreSQL primary under Patroni, with Patroni's default timeouts. */
 import { join } from 'node:path'
-import { emptyDatabase, PatroniNode, patroniPrograms } from '../../../consumers/patroni.ts'
 import type { TestClient } from '../../../support/client.ts'
+import { emptyDatabase, PatroniNode, patroniPrograms } from '../../../support/patroni.ts'
 import type { Disposables } from './disposables.ts'
 import type { Experience, Fate } from './outcome.ts'
 import type { Connection } from './protocol.ts'

@@ -23,6 +23,7 @@ export function printSituation(situation: Situation, runs: readonly Outcome[]): 
   const titles = ['', ...runs.map(nameRun)]
   const rows = [
     ['fault over, observed, s', ...runs.map((run) => [run.healedMs, run.observedMs].map(inSeconds).join(', '))],
+    ['longest relay pause, s', ...runs.map(({ relayPauseMs }) => inSeconds(relayPauseMs))],
     ['dropped by the Service, s', ...runs.map(({ dropsMs }) => dropsMs.map(inSeconds).join(', ') || 'never')],
     ...[...clients].map(([name, client]) => [name, ...runs.map((run) => describe(findExperience(run, client)))]),
   ]

@@ -1,4 +1,5 @@
 /** Puts one fault on a new cluster, and records what each client sees. */
+import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as pause } from 'node:timers/promises'
 import { defined } from '../../../../src/base/assert.ts'
 import { methods, TestClient } from '../../../support/client.ts'
@@ -19,8 +20,10 @@ export interface RunOptions extends Clients {
   readonly onReady?: () => Promise<unknown>
 }
 
-/** Probes, renewals and Patroni's loop start this long before the fault, so each is due three seconds into it. */
+/** Renewals and Patroni's loop start this long before the fault, so each is due three seconds into it. */
 const leadInMs = 7000
+/** The same for the readiness probes. */
+const probeLeadInMs = 2000
 const inspectionIntervalMs = 1000
 
 /** How long clients get to settle after a fault. Their reconnection backoff grows with its length. */
@@ -56,10 +59,13 @@ export async function runSituation(
   await Promise.all(cluster.members.map((member) => service.readmit(member)))
   await population.open(before)
   await compactPastWatches(before)
-  service.alignProbes()
-  await Promise.all([population.begin(before), sleep(leadInMs)])
+  await Promise.all([population.begin(before), sleep(leadInMs - probeLeadInMs)])
   await restoreLeader(cluster, leader)
+  service.alignProbes()
+  await sleep(probeLeadInMs)
 
+  const loopDelay = monitorEventLoopDelay({ resolution: 50 })
+  loopDelay.enable()
   const faultAtMs = Date.now()
   const restart = async (member: Member): Promise<void> => {
     await member.start()
@@ -75,6 +81,7 @@ export async function runSituation(
   await population.onHealed(after)
   const untilMs = Date.now() + settlingMsMax(seconds)
   while (!(await population.inspect(after, healedAtMs)) && Date.now() < untilMs) await sleep(inspectionIntervalMs)
+  loopDelay.disable()
   return {
     server: server.name,
     fault: fault.name,
@@ -82,6 +89,7 @@ export async function runSituation(
     startedAt: new Date(faultAtMs).toISOString(),
     healedMs: healedAtMs - faultAtMs,
     observedMs: Date.now() - faultAtMs,
+    relayPauseMs: Math.round(loopDelay.max / 1e6),
     dropsMs: service.dropsMs.map((atMs) => atMs - faultAtMs),
     experiences: population.experiences(faultAtMs),
   }

@@ -7,7 +7,7 @@ import { brokenRequirements, latestRuns } from './verdict.ts'
 
 function run(seen: Partial<Experience> = {}, changes: Partial<Outcome> = {}): Outcome {
   const experience = { client: 'jetcd', connection: 'all', calls: 100, failures: [], fates: {}, ...seen } as const
-  const times = { startedAt: '', healedMs: 40_000, observedMs: 50_000, dropsMs: [] }
+  const times = { startedAt: '', healedMs: 40_000, observedMs: 50_000, relayPauseMs: 0, dropsMs: [] }
   return { server: 'build', fault: diskPause.name, seconds: 40, ...times, experiences: [experience], ...changes }
 }
 

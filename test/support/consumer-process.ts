@@ -2,9 +2,9 @@
  * A third-party program that runs during a test. Its output is kept, and is shown when a wait for the program fails.
  */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
-import { methods } from '../support/client.ts'
-import type { ClusterMember, TestCluster } from '../support/cluster.ts'
-import { eventually } from '../support/eventually.ts'
+import { methods } from './client.ts'
+import type { ClusterMember, TestCluster } from './cluster.ts'
+import { eventually } from './eventually.ts'
 
 const shownOutputChars = 8_000
 

@@ -8,14 +8,14 @@ import { existsSync } from 'node:fs'
 import { chmod, chown, cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { createCondaEnvironment } from '../support/conda.ts'
-import { installations } from '../support/external-programs.ts'
-import { freePorts } from '../support/free-port.ts'
-import { temporaryDirectory } from '../support/temporary-directory.ts'
+import { createCondaEnvironment } from './conda.ts'
 import { ConsumerProcess } from './consumer-process.ts'
+import { installations } from './external-programs.ts'
+import { freePorts } from './free-port.ts'
+import { temporaryDirectory } from './temporary-directory.ts'
 
 const run = promisify(execFile)
-/** Where pip installs Patroni, for the Python version in `packages/patroni.conda.txt`. */
+/** Where pip installs Patroni, for the Python version in `test/consumers/packages/patroni.conda.txt`. */
 const sitePackages = 'lib/python3.12/site-packages'
 
 /** PostgreSQL does not run as root, so root runs Patroni as `nobody`. */
