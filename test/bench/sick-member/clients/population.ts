@@ -65,10 +65,15 @@ export class Population implements AsyncDisposable {
       ...this.#primaries.map((primary) => primary.alignLoop()),
     ])
     for (const gate of this.#gates) gate.restore()
-    const timer = setInterval(() => {
+    // `setInterval` drifts on a busy machine, so that runs would differ in their number of calls.
+    let timer: NodeJS.Timeout | undefined
+    const callAll = (dueMs: number): void => {
       for (const application of this.#applications) application.call()
-    }, callIntervalMs)
-    this.#owner.defer(() => clearInterval(timer))
+      const nextMs = dueMs + callIntervalMs
+      timer = setTimeout(() => callAll(nextMs), Math.max(0, nextMs - performance.now()))
+    }
+    callAll(performance.now())
+    this.#owner.defer(() => clearTimeout(timer))
   }
 
   /** Changes the watched keys and releases the locks. */
