@@ -50,6 +50,7 @@ const refused = [
   { name: 'a key that is a number', json: { key: 5 }, text: 'RangeRequest.key: want base64' },
   { name: 'a fraction', json: { limit: 1.5 }, text: 'RangeRequest.limit: want an integer, got 1.5' },
   { name: 'a non-numeric string for an integer', json: { limit: 'many' }, text: 'want an integer, got "many"' },
+  { name: 'a thousands separator', json: { limit: '1,000' }, text: 'want an integer, got "1,000"' },
   { name: 'an integer that overflows int64', json: { limit: '9223372036854775808' }, text: 'want an integer from' },
   { name: 'a million digits', json: { limit: '9'.repeat(1_000_000) }, text: 'want an integer' },
   { name: 'a quoted bool', json: { serializable: 'true' }, text: 'RangeRequest.serializable: want true or false' },

@@ -103,20 +103,18 @@ class CleanupCall<Response> extends InnerCall<Response> {
   }
 }
 
+class PatientCall<Response> extends InnerCall<Response> {
+  readonly awaitsOutcome = true
+}
+
+const callKinds = { plain: InnerCall, cleanup: CleanupCall, patient: PatientCall }
+
 /** Calls another service's handler and returns its response or error as a promise. */
 export function callHandler<Request, Response>(
   handler: UnaryHandler<Request, Response>,
   request: Request,
   caller: CallContext,
+  kind: keyof typeof callKinds = 'plain',
 ): Promise<Response> {
-  return new Promise((resolve, reject) => handler(request, new InnerCall(caller, resolve, reject)))
-}
-
-/** Like `callHandler`, but runs even if the client has gone or has lost its permissions. The request timeout applies. */
-export function callHandlerForCleanup<Request, Response>(
-  handler: UnaryHandler<Request, Response>,
-  request: Request,
-  caller: CallContext,
-): Promise<Response> {
-  return new Promise((resolve, reject) => handler(request, new CleanupCall(caller, resolve, reject)))
+  return new Promise((resolve, reject) => handler(request, new callKinds[kind]<Response>(caller, resolve, reject)))
 }

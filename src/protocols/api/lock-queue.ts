@@ -72,7 +72,8 @@ export interface Acquired {
 }
 
 interface EnqueueResult extends QueuePosition {
-  readonly modRevision: number
+  /** As of this call's latest write of the key. */
+  modRevision: number
   /** False if an earlier call, or an earlier attempt, has created the key. */
   readonly isNew: boolean
   /** True if no key is older, so the caller is already the holder. */
@@ -95,7 +96,7 @@ export class LockQueue {
   readonly #cleanup: QueueCleanup
   readonly #waiters = new Set<QueueWaiter>()
   /**
-   * The create revisions of the latest keys that this member has reported at the head of their queues. No cleanup is due
+   * The modification revisions at which this member has lately reported keys at the head of their queues. No cleanup is due
    * for them, so a holder that calls again needs no claim, and causes no new revision, as in etcd.
    */
   readonly #holders = new Set<number>()
@@ -158,7 +159,7 @@ export class LockQueue {
       const firstHeader = isOldest ? header : await this.#waitOrLeave(request.name, position, call, waiter)
       if (firstHeader === undefined) return undefined
       if (this.#holders.size >= rememberedHoldersMax) this.#holders.clear()
-      this.#holders.add(position.revision)
+      this.#holders.add(position.modRevision)
       return { position, joinHeader: header, firstHeader }
     } finally {
       this.#waiters.delete(waiter)
@@ -167,14 +168,17 @@ export class LockQueue {
 
   /** An attempt that timed out may have created the key, so the call goes on until it knows. */
   async #join(request: QueueRequest, call: CallContext, waiter: QueueWaiter): Promise<EnqueueResult> {
+    const startMs = this.#timers.nowMs()
     const enqueue = (): Promise<EnqueueResult> => this.#enqueue(request, call)
     const joined = await enqueue().catch((error: unknown) => {
       if (call.canceled || !hasUncertainOutcome(error)) throw error
       return waiter.retry(call, enqueue)
     })
     if (!call.canceled) return joined
-    // An earlier call of the same client may hold the lock by an existing key.
-    if (joined.isNew || !joined.isOldest) this.#cleanup.removeLater(joined, call)
+    const isLate = this.#timers.nowMs() - startMs > this.#backend.limits.electionTimeoutMs
+    if (!joined.isOldest && !isLate) await this.#cleanup.remove(joined, call)
+    // An existing key at the head of the queue stays, because an earlier call of the same client may hold the lock by it.
+    else if (joined.isNew || !joined.isOldest) this.#cleanup.removeLater(joined, call)
     throw new RequestError('Canceled')
   }
 
@@ -182,13 +186,11 @@ export class LockQueue {
   async #enqueue(request: QueueRequest, caller: CallContext): Promise<EnqueueResult> {
     const { name, lease, value } = request
     const key = `${queuePrefix(name)}${lease.toString(16)}`
-    const put = (ignoreValue: boolean): RequestOpInit => ({
-      request: { case: 'requestPut', value: { key, value, lease, ignoreValue } },
-    })
+    const put: RequestOpInit = { request: { case: 'requestPut', value: { key, value, lease } } }
     const own: RequestOpInit = { request: { case: 'requestRange', value: { key } } }
     const oldest: RequestOpInit = { request: { case: 'requestRange', value: oldestKeyRequest(name) } }
-    const isMissing = { key, createRevision: 0 }
-    const { succeeded, header, responses } = await this.txn(isMissing, [put(false), oldest], [own, oldest], caller)
+    const create = conditionalTxn({ key, createRevision: 0 }, [put, oldest], [own, oldest])
+    const { succeeded, header, responses } = await callHandler(this.#kv.txn, create, caller, 'patient')
     const found = succeeded === true ? undefined : firstKv(responses?.[0])
     const revision = found?.createRevision ?? getRevision(header)
     const isOldest = firstKv(responses?.[1])?.createRevision === revision
@@ -196,13 +198,31 @@ export class LockQueue {
     const result = { key, revision, modRevision, lease, isNew: found === undefined, isOldest, header }
     if (found === undefined) return result
     const keepsValue = value === undefined || value.equals(found.value ?? Buffer.alloc(0))
-    if (keepsValue && this.#holders.has(revision)) return result
+    if (keepsValue && this.#holders.has(modRevision)) return result
+    return (await this.#claim(request, result, caller)) ?? this.#enqueue(request, caller)
+  }
+
+  /** Writes the key again, so that no other call's cleanup matches it. Returns undefined if the key has changed. */
+  async #claim(
+    { name, value }: Omit<QueueRequest, 'lease'>,
+    found: EnqueueResult,
+    caller: CallContext,
+  ): Promise<EnqueueResult | undefined> {
     // A claim that comes late must not take the key from the client's next call.
     if (caller.canceled) throw new RequestError('Canceled')
-    const claim = await this.txn({ key, modRevision }, [put(value === undefined)], [], caller)
-    return claim.succeeded === true
-      ? { ...result, modRevision: getRevision(claim.header) }
-      : this.#enqueue(request, caller)
+    const { key, lease, revision, modRevision } = found
+    const put: RequestOpInit = {
+      request: { case: 'requestPut', value: { key, value, lease, ignoreValue: value === undefined } },
+    }
+    const oldest: RequestOpInit = { request: { case: 'requestRange', value: oldestKeyRequest(name) } }
+    const claim = conditionalTxn({ key, modRevision }, [put, oldest], [])
+    const { succeeded, header, responses } = await callHandler(this.#kv.txn, claim, caller, 'patient')
+    if (succeeded !== true) return undefined
+    return {
+      ...found,
+      modRevision: getRevision(header),
+      isOldest: firstKv(responses?.[1])?.createRevision === revision,
+    }
   }
 
   async #waitOrLeave(
@@ -223,7 +243,7 @@ export class LockQueue {
   /** Returns the header of the read that found the key at the head of the queue, or undefined if the key is gone. */
   async #waitUntilFirst(
     name: string,
-    position: QueuePosition,
+    position: EnqueueResult,
     caller: CallContext,
     waiter: QueueWaiter,
   ): Promise<ResponseHeaderInit | undefined> {
@@ -237,7 +257,14 @@ export class LockQueue {
       // Check the caller's own key last. Otherwise the lock could be granted to a caller whose lease has expired.
       const own = await waiter.run(() => this.#read({ key: position.key }, caller))
       if (own.kv?.createRevision !== position.revision) return undefined
-      if (olderKey === undefined) return own.header
+      if (olderKey !== undefined) continue
+      const { modRevision = 0 } = own.kv
+      if (modRevision === position.modRevision) return own.header
+      // Another call with the same lease has claimed the key, and would delete it if it has failed.
+      const claimed = await this.#claim({ name }, { ...position, modRevision }, caller)
+      if (claimed === undefined) continue
+      position.modRevision = claimed.modRevision
+      return own.header
     }
   }
 

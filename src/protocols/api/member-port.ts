@@ -45,6 +45,8 @@ export interface Call extends CallOrigin {
   readonly identity?: Identity | undefined
   /** Set on a write that undoes a failed call. It needs no permission, and a stalled member forwards it too. */
   readonly isCleanup?: true
+  /** Set on a write whose result a cleanup would need. Once it is sent, its timeout is extended while the disk stalls. */
+  readonly awaitsOutcome?: true
   /** Undefined if the response must be in memory whole. See `UnaryCall`. */
   readonly replyInChunks?: unknown
   /** Set before the call is handled, if the call is traced. */

@@ -10,12 +10,12 @@
  *   revision 9    the client calls member B, which claims lock/2b
  *   A returns     lock/2b was modified at 9 and not at 7, so it stays
  *
- * Release 0.6 claims no keys. While a member runs it, a deletion is tried only once, at the time of the failure.
+ * Release 0.6 claims no keys. While a member runs it, a key is deleted only at the time of the failure.
  */
 import { RequestError } from '../../base/errors.ts'
 import type { KvService, RequestOpInit } from '../../generated/etcdserverpb/kv.ts'
 import { conditionalTxn } from './conditional-txn.ts'
-import { callHandlerForCleanup } from './inner-call.ts'
+import { callHandler } from './inner-call.ts'
 import type { MemberPort } from './member-port.ts'
 import type { CallContext, Handlers, Timer, Timers } from './service.ts'
 
@@ -79,7 +79,7 @@ export class QueueCleanup {
   async #tryDelete({ key, modRevision }: AbandonedKey, caller: CallContext): Promise<boolean> {
     const remove: RequestOpInit = { request: { case: 'requestDeleteRange', value: { key } } }
     try {
-      await callHandlerForCleanup(this.#kv.txn, conditionalTxn({ key, modRevision }, [remove], []), caller)
+      await callHandler(this.#kv.txn, conditionalTxn({ key, modRevision }, [remove], []), caller, 'cleanup')
       return true
     } catch (error) {
       if (error instanceof RequestError) return false

@@ -72,6 +72,14 @@ test('the last progress notification skips no event that is unsent, and does not
   assert.deepEqual([revisionsOf(slow), revisionsOf(future)], [[1, 2, 3], [1]])
 })
 
+test('a watch gets no notification for the revision of its last event, which an older client would request again', async () => {
+  const { watch, put, setOutage } = await setUp()
+  const stream = watch(go)
+  put('k')
+  setOutage(stalled)
+  assert.deepEqual([revisionsOf(stream), stream.ended], [[1, 2], true])
+})
+
 test('a watch that comes back is served until the next round, and a newer one is sent on at once', async () => {
   const { timers, watch, setOutage } = await setUp()
   setOutage(stalled)

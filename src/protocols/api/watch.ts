@@ -115,7 +115,7 @@ class WatchCall {
       if (this.#followers === undefined) this.#onDrained()
       else this.#transfer?.onStreamChanged()
     })
-    this.#failover?.track(this.#stream, () => this.#reportPositions())
+    if (this.#watches.reportPositions !== undefined) this.#failover?.track(this.#stream, () => this.#reportPositions())
     this.#stream.listen({
       onMessage: (request) => this.#onRequest(request),
       // Watchers continue until the client cancels the RPC.
@@ -123,10 +123,10 @@ class WatchCall {
     })
   }
 
-  /** Returns false if that is impossible. A notification cannot overtake a large message. */
+  /** Returns false during a large message, which a notification cannot overtake. */
   #reportPositions(): boolean {
-    if (this.#followers !== undefined || this.#watches.reportPositions === undefined) return false
-    this.#watches.reportPositions()
+    if (this.#followers !== undefined) return false
+    this.#watches.reportPositions?.()
     return true
   }
 

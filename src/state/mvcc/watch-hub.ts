@@ -52,7 +52,7 @@ const directWatchersMax = 8
 const separateRevisionsMax = 4
 
 /** Heap usage of a watcher, its group and their map entries. */
-const watcherHeapBytes = 300
+const watcherHeapBytes = 308
 
 /** Values for the metrics. */
 export interface WatchStats {

@@ -187,7 +187,8 @@ export class HubStream implements WatchStream {
     const { publishedRevision } = this.#host
     for (const watcher of this.#watchers.values()) {
       const revision = watcher.canReportProgress(publishedRevision) ? publishedRevision : watcher.next - 1
-      if (watcher.status !== 'compacted' && revision >= watcher.start)
+      // Older Go clients resume at the revision of a notification, and would get its events again.
+      if (watcher.status !== 'compacted' && revision > watcher.lastEventRevision)
         this.#send({ ...blank, watchId: watcher.id, revision })
     }
   }
@@ -245,6 +246,7 @@ export class HubStream implements WatchStream {
    */
   sendEvents(watcher: Watcher, revision: number, events: readonly Event[], lists: EventLists): number {
     watcher.sentSinceTick = true
+    watcher.lastEventRevision = events.at(-1)?.kv.modRevision ?? revision
     this.#host.countEvents(events.length)
     const lacksPrevious = watcher.prevKv && lists.lacksPrevious
     if ((lacksPrevious || isLarge(events.length)) && this.#tryDefer(watcher, revision, events, lists))

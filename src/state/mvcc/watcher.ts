@@ -45,6 +45,8 @@ export class Watcher {
   readonly start: number
   /** The first revision not yet delivered. */
   next: number
+  /** The revision of the last event that was sent, or at first the requested start revision. */
+  lastEventRevision: number
   /** The events that wait for a round. Only a synced watcher has any. */
   queued: EventBatch[] | undefined = undefined
   /** True if events were sent since the last progress tick. */
@@ -57,6 +59,7 @@ export class Watcher {
     this.id = id
     this.start = startRevision === 0 ? revision : startRevision
     this.next = startRevision === 0 ? revision + 1 : startRevision
+    this.lastEventRevision = startRevision
     this.key = request.key
     this.rangeEnd = request.rangeEnd
     this.#flags =

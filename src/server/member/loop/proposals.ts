@@ -249,13 +249,14 @@ export class Proposals {
     return waiting
   }
 
-  /** Removes and returns the proposals that started before `beforeMs`. */
-  takeOlder(beforeMs: number): Proposal[] {
+  /** Removes and returns the proposals that started before `beforeMs`, except those that it `spares`. */
+  takeOlder(beforeMs: number, spares?: (proposal: Proposal) => boolean): Proposal[] {
     const old: Proposal[] = []
     for (let position = this.#oldest; position < this.#nextPosition; position++) {
       const waiting = this.#at(position)
       if (waiting === undefined) continue
       if (waiting.sinceMs >= beforeMs) break
+      if (spares?.(waiting)) continue
       this.#remove(position, waiting)
       old.push(waiting)
     }

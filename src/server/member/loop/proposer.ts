@@ -20,6 +20,8 @@ import { ResendBudget } from './resend-budget.ts'
 
 /** Maximum size of a message that forwards proposals. The same as for the core's appends. */
 const forwardBytes = 1024 * 1024
+/** The longest timeout of a call with `awaitsOutcome`. */
+const outcomeTimeoutMs = 60_000
 
 export interface ProposerLoop {
   readonly state: {
@@ -44,6 +46,7 @@ export class Proposer {
   #proposed: Proposal[] = []
   /** On the monotonic clock. */
   #leaderLostMs = Number.NEGATIVE_INFINITY
+  #blockedByDiskMs = Number.NEGATIVE_INFINITY
   /** True from the loss of a leader until proposals are submitted again. */
   #wasLeaderLost = false
   readonly #resendBudget: ResendBudget
@@ -196,13 +199,19 @@ export class Proposer {
 
   tick(nowMs: number): void {
     const { proposals, requestTimeoutMs, electionTimeoutMs } = this.#options
-    for (const proposal of proposals.takeOlder(nowMs - requestTimeoutMs)) {
+    if (this.#loop.state.isBlockedByDisk) this.#blockedByDiskMs = nowMs
+    for (const proposal of proposals.takeOlder(nowMs - requestTimeoutMs, (each) => this.#awaitsDisk(each, nowMs))) {
       const error = this.timeoutError({ sinceMs: proposal.sinceMs, wasAccepted: mayTakeEffect(proposal) })
       this.#fail(proposal.finish, error)
     }
     // A leader's accepted proposals are in its log, but a follower's may have been lost with a connection.
     if (this.#loop.state.role === 'leader' || this.#loop.state.leader === 0n) return
     this.#retry(this.#resendBudget.select(proposals.resendable(nowMs - electionTimeoutMs), nowMs).map(prepareResend))
+  }
+
+  #awaitsDisk(proposal: Proposal, nowMs: number): boolean {
+    if (proposal.call?.awaitsOutcome !== true || !mayTakeEffect(proposal)) return false
+    return nowMs < Math.min(this.#blockedByDiskMs + this.#options.requestTimeoutMs, proposal.sinceMs + outcomeTimeoutMs)
   }
 
   /** Called after the first entry of `term` is applied. */

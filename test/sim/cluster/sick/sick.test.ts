@@ -33,7 +33,8 @@ const storyMutants: Record<string, readonly [Patch, StoryName]> = {
   'returning-watch-is-rejected': [always('protocols/api/watch-failover.ts', 'startRevision === 0'), 'quiet watches outlive compactions before and during a long fault'],
   'waiter-fails-after-a-timeout': [always(queue, 'call.canceled || !hasUncertainOutcome(error)'), 'a call that joins the queue as the fault begins gets the lock'],
   'late-key-stays': [never(queue, 'joined.isNew'), 'a call that is canceled while it joins the queue leaves no key'],
-  'key-is-not-claimed': [always(queue, 'this.#holders.has(revision)'), 'a waiter that gives up and calls another member keeps the lock that it gets there'],
+  'key-is-not-claimed': [always(queue, 'this.#holders.has(modRevision)'), 'a waiter that gives up and calls another member keeps the lock that it gets there'],
+  'holder-does-not-claim': [always(queue, 'modRevision === position.modRevision'), 'a failed call does not take the lock from an earlier call with the same lease'],
   'cleanup-waits-for-the-disk': [never('server/member/loop/proposer.ts', 'call?.isCleanup === true'), 'a member that does not return gives up its waiters, and their keys'],
 }
 

@@ -184,7 +184,7 @@ export const stories: Readonly<Record<StoryName, (story: Story) => Promise<void>
 
   'a call that is canceled while it joins the queue leaves no key': async (story) => {
     await story.grantLeases()
-    await story.during(() => story.lock(2n, story.sick, 3_000).then(() => story.sleep(1)))
+    await story.during(() => story.lock(2n, story.sick, 3_000).then(() => story.sleep(20)))
     assert.deepEqual(await story.keys('job'), [])
   },
 
@@ -204,6 +204,35 @@ export const stories: Readonly<Record<StoryName, (story: Story) => Promise<void>
       await story.sleep(15)
     })
     assert.deepEqual(await story.keys('job'), ['job/2'])
+  },
+
+  'a failed call does not take the lock from an earlier call with the same lease': async (story) => {
+    await story.grantLeases()
+    await story.lock(1n, story.healthy)
+    const first = story.lock(2n, story.healthy)
+    await story.sleep(1)
+    const second = story.lock(2n, story.sick, 3_000)
+    await story.sleep(1)
+    await story.during(async () => {
+      await second
+      await story.unlock()
+      assert.equal(await first, 'job/2')
+      await story.sleep(15)
+    })
+    assert.deepEqual(await story.keys('job'), ['job/2'])
+  },
+
+  'calls that are canceled at a healthy member leave no keys while another member is down': async (story) => {
+    await story.grantLeases()
+    await story.lock(1n, story.healthy)
+    await story.during(async () => {
+      for (let deadlineMs = 1; deadlineMs < 500; deadlineMs *= 2) {
+        const { id } = await story.client.call(lease.leaseGrant, { ttl: 600 }, { at: story.healthy })
+        await story.lock(id, story.healthy, deadlineMs)
+      }
+      await story.sleep(3)
+      assert.deepEqual(await story.keys('job'), ['job/1'])
+    })
   },
 
   'a member that does not return gives up its waiters, and their keys': async (story) => {
