@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { compiledUrl } from '../../test/support/compiled.mjs'
 import { FakeServer, streamHandler, unaryHandler } from '../../test/support/fakes/server.ts'
-import { RequestError } from '../base/errors.ts'
+import { Code, RequestError } from '../base/errors.ts'
 import { AuthService } from '../generated/etcdserverpb/auth.ts'
 import { KvService } from '../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../generated/etcdserverpb/lease.ts'
@@ -400,6 +400,20 @@ test('closing a keep-alive does not abort the lost signal', async () => {
   })
   await alive[Symbol.asyncDispose]()
   assert.equal(alive.lost.aborted, false)
+})
+
+test("a keep-alive goes on after the error of etcd's deposed leader", async () => {
+  let renewals = 0
+  await using server = await FakeServer.start(
+    streamHandler(LeaseService.methods.leaseKeepAlive, ({ send, fail }) => ({ id }) => {
+      if (++renewals === 1) fail(new RpcError(Code.Unknown, 'not a primary lessor'))
+      else send({ header, id, ttl: 60 })
+    }),
+  )
+  await using client = new Client({ endpoints: [server.endpoint] })
+  const alive: KeepAlive = client.leases.keepAlive(5n, { onRenewed: () => void alive.close() })
+  await alive.done
+  assert.deepEqual([renewals, alive.lost.aborted], [2, false])
 })
 
 test('a lease with a TTL of 100 days is neither lost nor renewed immediately', async () => {

@@ -6,6 +6,7 @@
  */
 
 import type * as grpc from '@grpc/grpc-js'
+import { errorMessage } from '../base/error-message.ts'
 import { RequestError } from '../base/errors.ts'
 import {
   type LeaseKeepAliveRequestInit,
@@ -54,6 +55,9 @@ const timerMsMax = 2 ** 31 - 1
  * leader. The timeout grows with the round trip, so that a slow link still renews.
  */
 const renewalTimeoutMsMin = 2000
+
+/** etcd gives this error, with the code Unknown, if its leader is deposed during a renewal. The lease lives on. */
+const deposedLeaderText = 'not a primary lessor'
 
 type RenewalStream = OpenStream<grpc.ClientDuplexStream<LeaseKeepAliveRequestInit, LeaseKeepAliveResponse>>
 
@@ -129,7 +133,7 @@ export class KeepAlive implements AsyncDisposable {
         }
       } catch (error) {
         if (signal.aborted) break
-        if (!isTransient(error)) {
+        if (!isTransient(error) && errorMessage(error) !== deposedLeaderText) {
           if (!this.#transport.forgetToken(error, opened) || ++rejectedTokens === rejectedTokensMax)
             this.#lost.abort(error)
           continue

@@ -1,6 +1,7 @@
 /** A scriptable gRPC server for the client's tests. */
 import * as grpc from '@grpc/grpc-js'
 import { type Reason, RequestError } from '../../../src/base/errors.ts'
+import { RpcError } from '../../../src/client/errors.ts'
 import type { MethodDefinition, RequestOf, ResponseInitOf } from '../../../src/generated/runtime/service.ts'
 
 type Stream = grpc.ServerDuplexStream<unknown, unknown>
@@ -27,7 +28,7 @@ export function streamHandler<M extends MethodDefinition>(
   method: M,
   open: (stream: {
     readonly send: (message: ResponseInitOf<M>) => void
-    readonly fail: (reason: Reason) => void
+    readonly fail: (reason: Reason | RpcError) => void
     readonly end: () => void
   }) => (request: RequestOf<M>) => void,
 ): MethodHandler {
@@ -49,7 +50,7 @@ export function streamHandler<M extends MethodDefinition>(
 
 function statusOf(error: unknown): object {
   if (typeof error === 'string') return statusOf(new RequestError(error as Reason))
-  if (error instanceof RequestError) return { code: error.code, details: error.message }
+  if (error instanceof RequestError || error instanceof RpcError) return { code: error.code, details: error.message }
   return { code: grpc.status.INTERNAL, details: String(error) }
 }
 
