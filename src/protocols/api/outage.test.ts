@@ -43,7 +43,7 @@ function setUp(outage = cutOff) {
   return { timers, admission: new OutageAdmission(backend, timers) }
 }
 
-/** The errors of the Go client at a member that is stalled, cut off and isolated, and those of Keelson's client if they differ. */
+/** The errors of the Go client at a member that is stalled, cut off and isolated, and those of Keelson's client in a lasting outage if they differ. */
 // biome-ignore format: a table
 const rows: Record<string, readonly [MethodDefinition, request: object, metadata: Record<string, string>, go: string, own?: string]> = {
   'a put':                        [put, {}, {}, 'Overloaded Overloaded Overloaded'],
@@ -73,7 +73,10 @@ for (const [name, [method, request, metadata, goErrors, ownErrors = goErrors]] o
         .map((outage) => setUp(outage).admission.check(outage, method, request, callWith({ ...client, ...metadata })))
         .map((error) => error?.reason ?? '-')
         .join(' ')
-    assert.deepEqual([errorsOf(go, 'brief'), errorsOf(own, 'brief')], [goErrors, ownErrors])
+    assert.deepEqual(
+      [errorsOf(go, 'brief'), errorsOf(own, 'brief'), errorsOf(own, 'lasting')],
+      [goErrors, '- - -', ownErrors],
+    )
     for (const client of otherClients)
       assert.deepEqual([errorsOf(client, 'brief'), errorsOf(client, 'prolonged')], ['- - -', '- - -'])
   })

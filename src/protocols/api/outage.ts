@@ -77,6 +77,8 @@ export function staysLocal(outage: Outage, { path }: MethodDefinition, request: 
 /** True if a call that the member cannot serve gets a retryable error. Otherwise it waits, or fails with `NoLeader`. */
 export function isSentAway(outage: Outage, call: Call, isServerStream: boolean): boolean {
   if (!retries(call)) return false
+  // Keelson's client finds a better member by itself. Without one, its back-off would outlast a brief fault.
+  if (!isGoClient(call) && outage.stage === 'brief') return false
   // The application gets this error, and can at best try again by itself.
   if (isServerStream && isGoClient(call)) return isWorthLeaving(outage)
   return !requiresLeader(call) || outage.reason === 'DiskStalled' || (outage.hasServingPeer && isGoClient(call))

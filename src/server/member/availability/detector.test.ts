@@ -104,6 +104,10 @@ test('the peers are asked shortly before a stall, and after a second without a r
   )
 })
 
+test('a member in a partition asks for a read index at every tick', () => {
+  assert.match(run([[9, alone]], 'needsReadIndex'), /true 2, false 3, true 3$/)
+})
+
 test('a longer election timeout delays the detection, and a shorter one does not hasten it', () => {
   assert.deepEqual(
     [100, 3_000].map((ms) => run([[12, alone]], 'availability', ms)),

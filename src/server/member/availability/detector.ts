@@ -134,6 +134,10 @@ export class AvailabilityDetector {
     }
   }
 
+  get #isPartitioned(): boolean {
+    return this.#availability === 'cutOff' || this.#availability === 'isolated'
+  }
+
   #record({ readIndex, hasHeartbeat, disconnected, peers }: Observation): void {
     const nowMs = this.#nowMs
     for (const id of this.#absentSinceMs.keys()) if (!disconnected.includes(id)) this.#absentSinceMs.delete(id)
@@ -144,8 +148,7 @@ export class AvailabilityDetector {
       this.#unconfirmedSinceMs = undefined
       this.#evidentLeaderMs = undefined
     }
-    const isPartitioned = this.#availability === 'cutOff' || this.#availability === 'isolated'
-    this.#catchUpIndex = isPartitioned ? (this.#catchUpIndex ?? readIndex) : undefined
+    this.#catchUpIndex = this.#isPartitioned ? (this.#catchUpIndex ?? readIndex) : undefined
     const hasServingPeer = peers.some(({ status }) => status === 'serves')
     this.#peerServesSinceMs = hasServingPeer ? (this.#peerServesSinceMs ?? nowMs) : undefined
     if (this.#unconfirmedSinceMs === undefined || this.#hasLasted(this.#heartbeats?.lastMs, 'evidence'))
@@ -202,7 +205,8 @@ export class AvailabilityDetector {
   }
 
   #takeProbe(): boolean {
-    if (!this.#hasLasted(this.#probedMs, 'probe')) return false
+    // Clients are sent away until a read index arrives, so the end of a partition must not wait for the next interval.
+    if (!this.#isPartitioned && !this.#hasLasted(this.#probedMs, 'probe')) return false
     this.#probedMs = this.#nowMs
     this.#unconfirmedSinceMs ??= this.#nowMs
     return true
