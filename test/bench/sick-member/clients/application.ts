@@ -22,6 +22,7 @@ export class Application {
   readonly #holdings = new Map<string, Holding>()
   readonly #fates: Record<string, Fate> = {}
   readonly #calls: { readonly kind: CallKind; readonly task: Task }[] = []
+  #isReleased = false
 
   constructor(driver: Driver, connection: Connection, endpoints: readonly string[]) {
     this.#driver = driver
@@ -65,13 +66,18 @@ export class Application {
   /** Updates the fates. Returns true if they are settled and calls work again. */
   async inspect(store: TestClient, healedAtMs: number): Promise<boolean> {
     this.#driver.throwIfExited()
+    const calls = this.#decidedCalls(healedAtMs)
+    if (!this.#isReleased && calls.some(({ task }) => errorOf(task) === undefined)) {
+      this.#isReleased = true
+      await Promise.all([...this.#holdings.values()].map((holding) => holding.release?.(store)))
+    }
     let areSettled = true
     for (const [name, holding] of this.#holdings) {
       const { isSettled, ...fate } = await holding.inspect(store)
       this.#fates[name] = fate
       areSettled &&= isSettled
     }
-    const latest = this.#decidedCalls(healedAtMs).slice(-recoveredCalls)
+    const latest = calls.slice(-recoveredCalls)
     return areSettled && latest.length === recoveredCalls && latest.every(({ task }) => errorOf(task) === undefined)
   }
 

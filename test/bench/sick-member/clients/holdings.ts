@@ -10,6 +10,8 @@ export interface Holding {
   isEstablished(store: TestClient): Promise<boolean>
   /** Makes the change that the application must notice after the fault. */
   trigger?(store: TestClient): Promise<unknown>
+  /** Releases what the application waits for. Called once its calls work again. */
+  release?(store: TestClient): Promise<unknown>
   /** Polled after `trigger`. An unsettled fate counts if it is the last one. */
   inspect(store: TestClient): Promise<Fate & { readonly isSettled: boolean }>
 }
@@ -75,18 +77,18 @@ export async function trackWaiter(
   const { id: lease } = await store.call(methods.leaseGrant, { ttl: holderTtlSeconds })
   await store.call(methods.put, { ...holder, lease })
   const task = start()
-  let wasEarly = false
+  let wasEarly: boolean | undefined
   return {
     task,
     isEstablished: async (at) => !hasQueue || (await countKeys(at)) === 2,
-    trigger: (at) => {
+    release: (at) => {
       wasEarly = task.end?.kind === 'done'
       return at.call(methods.deleteRange, holder)
     },
     inspect: async (at) => {
-      if (wasEarly) return lost(task, 'acquired before the release')
+      if (wasEarly ?? task.end?.kind === 'done') return lost(task, 'acquired before the release')
       if (task.end === undefined) return lost(task, 'still waiting')
-      const hasKey = (await countKeys(at)) > 0
+      const hasKey = (await countKeys(at)) > (wasEarly === undefined ? 1 : 0)
       if (task.end.kind === 'done') return hasKey ? kept : lost(task, 'acquired without a key')
       return { ...lost(task, 'failed'), state: hasKey ? 'blocking' : 'lost' }
     },

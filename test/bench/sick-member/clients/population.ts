@@ -76,7 +76,7 @@ export class Population implements AsyncDisposable {
     this.#owner.defer(() => clearTimeout(timer))
   }
 
-  /** Changes the watched keys and releases the locks. */
+  /** Changes the watched keys. */
   async onHealed(store: TestClient): Promise<void> {
     for (const primary of this.#primaries) primary.onHealed()
     await Promise.all(this.#applications.map((application) => application.trigger(store)))

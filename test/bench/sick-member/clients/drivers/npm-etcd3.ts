@@ -8,16 +8,17 @@ import { serve } from './serve.ts'
 // The library picks a random host for each call and stream. Until the first call, it picks the last host, which is the sick member.
 ConnectionPool.deterministicOrder = true
 
-serve(({ endpoints, deadlineMs }) => {
+serve(({ endpoints }) => {
   const client = new Etcd3({ hosts: endpoints.toReversed() })
-  const startCall = () => {
+  // A call has no deadline, as by default. The library would repeat an expired call at the healthy members, and then avoid them too.
+  const call = (request: { exec(): Promise<unknown> }) => {
     ConnectionPool.deterministicOrder = false
-    return { deadline: Date.now() + deadlineMs }
+    return request.exec()
   }
   return {
-    put: ({ key }) => client.put(key).value('value').options(startCall()).exec(),
-    get: ({ key }) => client.get(key).options(startCall()).exec(),
-    'serializable-get': ({ key }) => client.get(key).serializable(true).options(startCall()).exec(),
+    put: ({ key }) => call(client.put(key).value('value')),
+    get: ({ key }) => call(client.get(key)),
+    'serializable-get': ({ key }) => call(client.get(key).serializable(true)),
     watch: ({ key }, send) => {
       const watcher = client.watch().key(key).watcher()
       watcher.on('put', ({ value }) => send('event', value.toString()))
