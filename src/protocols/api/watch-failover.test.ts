@@ -113,8 +113,9 @@ test('a prolonged stall ends a watch that requires a leader, but only a partitio
     new FakeStream(),
     new FakeStream(go),
   ]
-  for (const stream of [renewals, otherRenewals]) admission.stream(LeaseService.methods.leaseKeepAlive, stream)
-  admission.stream(ElectionService.methods.observe, observer)
+  for (const stream of [renewals, otherRenewals])
+    assert.equal(admission.stream(LeaseService.methods.leaseKeepAlive, stream), undefined)
+  assert.equal(admission.stream(ElectionService.methods.observe, observer), undefined)
   const streams = [watch(withLeader), renewals, otherRenewals, observer]
   setOutage({ ...stalled, stage: 'prolonged' })
   timers.pass(3_000)

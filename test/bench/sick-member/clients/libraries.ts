@@ -33,6 +33,8 @@ export const libraries: readonly Library[] = [
     name: 'jetcd',
     command: [
       'java',
+      // Otherwise, a killed driver leaves a cache directory behind.
+      '-Dvertx.disableFileCPResolving=true',
       '-XX:TieredStopAtLevel=1',
       '-XX:+UseSerialGC',
       '-XX:-UsePerfData',

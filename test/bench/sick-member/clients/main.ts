@@ -76,7 +76,13 @@ async function runTrial(trial: Trial, clients: Clients, onReady: () => Promise<u
   const logs: Logs = new Map()
   const startMs = Date.now()
   try {
-    const run = await runSituation(server, situation, { ...clients, logs, onReady, signal: interruption.signal })
+    const run = await runSituation(server, situation, {
+      ...clients,
+      logs,
+      onReady,
+      isRepeat,
+      signal: interruption.signal,
+    })
     if (run.relayPauseMs > relayPauseMsMax)
       throw new Error(`the peer relays paused for ${run.relayPauseMs} ms: use an idle machine, or fewer jobs`)
     const outcome = { ...run, isRepeat }

@@ -14,6 +14,7 @@ import type { Situation } from './situations.ts'
 
 export interface RunOptions extends Clients {
   readonly signal: AbortSignal
+  readonly isRepeat?: boolean
   /** Receives the logs of the members and clients, also if the run fails. */
   readonly logs?: Logs
   /** Delays the fault until the returned promise resolves. */
@@ -62,7 +63,7 @@ export async function runSituation(
   await Promise.all([population.begin(before), sleep(leadInMs - probeLeadInMs)])
   await restoreLeader(cluster, leader)
   service.alignProbes()
-  await sleep(probeLeadInMs)
+  await sleep(probeLeadInMs + (options.isRepeat ? (fault.repeatShiftMs ?? 0) : 0))
 
   const loopDelay = monitorEventLoopDelay({ resolution: 50 })
   loopDelay.enable()

@@ -24,6 +24,8 @@ export interface TimedFault {
   readonly affects: 'one member' | 'all members'
   /** The share of the fault's length for which the sick member's process is down. */
   readonly downShare?: number
+  /** By how much a repeat begins later, relative to the clients' renewals. */
+  readonly repeatShiftMs?: number
   /** Returns when the fault is over. */
   run(scene: Scene): Promise<void>
 }
@@ -83,7 +85,14 @@ export const timedFaults: readonly TimedFault[] = [
   { name: 'cut-from-both', ...oneFollower, run: cutLinks((ends, { sick }) => ends.includes(sick)) },
   { name: 'all-links', role: 'follower', affects: 'all members', run: cutLinks(() => true) },
   { name: 'leader-killed', role: 'leader', affects: 'one member', downShare: 1, run: killSick },
-  { name: 'rolling-restart', role: 'follower', affects: 'all members', downShare: rollingShare, run: restartAll },
+  {
+    name: 'rolling-restart',
+    role: 'follower',
+    affects: 'all members',
+    downShare: rollingShare,
+    repeatShiftMs: 4000,
+    run: restartAll,
+  },
 ]
 
 export const describeSituation = ({ fault, seconds }: Situation): string => `${fault.name}, ${seconds} s`

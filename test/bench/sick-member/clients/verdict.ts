@@ -21,6 +21,8 @@ const strayCalls = 2
 const extraFailuresShare = 0.2
 /** gRPC's longest pause between two connection attempts, as a share of the time for which they have failed. */
 const backoffShare = 0.8
+/** A member's start adds about this much to its downtime. */
+const memberStartMs = 2000
 /** From this time into a fault of one member, the Go client must use the others. */
 const goDetectionMs = 10_000
 
@@ -67,7 +69,8 @@ function compareFates(ours: Experience, theirs: Experience): Finding[] {
 
 function compareCalls({ fault, seconds }: Situation, ours: Experience, theirs: Experience): Finding[] {
   const findings: Finding[] = []
-  const backoffMs = ours.connection === 'one' ? backoffShare * (fault.downShare ?? 0) * seconds * 1000 : 0
+  const downMs = fault.downShare === undefined ? 0 : fault.downShare * seconds * 1000 + memberStartMs
+  const backoffMs = ours.connection === 'one' ? backoffShare * downMs : 0
   const failuresMax = (1 + extraFailuresShare) * theirs.failures.length + strayCalls + backoffMs / callIntervalMs
   if (ours.failures.length > failuresMax)
     findings.push(finding(ours, 'failed calls', `${ours.failures.length} instead of ${theirs.failures.length}`))
