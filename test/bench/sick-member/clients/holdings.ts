@@ -86,10 +86,11 @@ export async function trackWaiter(
       return at.call(methods.deleteRange, holder)
     },
     inspect: async (at) => {
-      if (wasEarly ?? task.end?.kind === 'done') return lost(task, 'acquired before the release')
+      const isDone = task.end?.kind === 'done'
+      if (wasEarly ?? isDone) return lost(task, 'acquired before the release')
       if (task.end === undefined) return lost(task, 'still waiting')
       const hasKey = (await countKeys(at)) > (wasEarly === undefined ? 1 : 0)
-      if (task.end.kind === 'done') return hasKey ? kept : lost(task, 'acquired without a key')
+      if (isDone) return hasKey ? kept : lost(task, 'acquired without a key')
       return { ...lost(task, 'failed'), state: hasKey ? 'blocking' : 'lost' }
     },
   }
