@@ -5,6 +5,7 @@ const running = 'repair/running-target'
 const stateless = 'repair/stateless-target'
 const source = 'repair/source'
 const supervisor = 'supervisor/supervisor'
+const installer = 'supervisor/state-installer'
 const startCheck = 'history/start-check'
 const opinion = 'history/opinion'
 const promises = 'repair/promises'
@@ -14,7 +15,7 @@ const lateVolume = 'supervisor/late-volume'
 
 // biome-ignore format: one row per fault
 const faults: readonly (readonly [name: string, file: string, find: string, put: string, test: string])[] = [
-  ['rule 1: a failed transfer stops the member', 'supervisor/supervisor', '// Once step 2 has begun', 'await member?.stop() //', running],
+  ['rule 1: a failed transfer stops the member', installer, '// Once step 2 has begun', 'await member?.stop() //', running],
   ['rule 1: the member reopens without verifying its log', running, '(await member.background.scrubber.prepareLogsForReopen())', '(true)', running],
   ['rule 2: a halted member stops appending', 'loop/storage-work', '!condition.permits.votes', '!condition.permits.applies', running],
   ['rule 2: a halted member never passes its log on', 'loop/consensus', ' && !isNeeded', '', running],
@@ -31,18 +32,18 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 10: the only intact member is removed', 'members/voting-members', '!staying.some(mayBeIntact)', 'false', 'members/member-changes'],
   ['rule 5: a second snapshot follows the repair', 'loop/consensus', 'this.#node.reportStateSent(id, index)', ';', stateless],
   ['rule 6: an empty mount point counts as damage', 'host', 'await waitForVolumes(options)', '', lateVolume],
-  ['rule 7: a snapshot replaces another history', supervisor, 'await member?.history.requireSameHistory(message.from)', '', supervisor],
+  ['rule 7: a snapshot replaces another history', installer, 'await member?.history.requireSameHistory(message.from)', '', supervisor],
   ['rule 7: only one side of a hash difference is suspect', 'history/full-comparison', 'majority.length === 0', 'false', supervisor],
   ['rule 7: an outvoted member starts again', supervisor, 'await history.appeal(verdict)', 'true', supervisor],
   ['rule 7: a member joins Raft before it compares', 'member', 'status.commit > bootstrapIndex', 'false', startCheck],
   ['rule 7: empty members outvote', 'history/comparison', '(await this.#isEmpty(id))', 'false', 'history/comparison'],
   ['rule 7: a compaction lifts a verdict', opinion, 'modRevision === own.revision', 'true', opinion],
   ["rule 7: a sample lifts a scrub's verdict", startCheck, 'verdict.needsFullHash &&', 'false &&', supervisor],
-  ['rule 7: a repair lifts a verdict without proof', supervisor, 'hasCompared = this.#verdict === undefined &&', 'hasCompared =', stateless],
+  ['rule 7: a repair lifts a verdict without proof', installer, 'hasCompared = verdict === undefined &&', 'hasCompared =', stateless],
   ['rule 7: a comparison on another volume lets a repair delete the state', 'condition/markers', "instance === fields?.['instance']", 'true', stateless],
   ['rule 7: --force-new-cluster keeps the verdict', supervisor, 'await this.#markers.clearVerdict()', ';', supervisor],
   ['rule 8: a snapshot deletes a disputed state', supervisor, "case 'keepState':", "case 'keepState': break", supervisor],
-  ['rule 8: a repair deletes a state that it cannot compare', supervisor, "comparison === 'unknown' && hasFiles", 'false', stateless],
+  ['rule 8: a repair deletes a state that it cannot compare', installer, "comparison === 'unknown' && hasFiles", 'false', stateless],
   ['rule 9: clients see the member go back', 'supervisor/client-view', 'earlier?.appliedIndex ?? 0', '0', 'supervisor/client-view'],
   ['rule 9: a swap drops acknowledged entries', running, "swap(fit === 'keep')", 'swap(false)', running],
   ['rule 9: a swap drops acknowledged entries instead of waiting', running, "? 'restart' : 'wait'", "? 'restart' : 'restart'", promises],
@@ -51,7 +52,7 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 9: a swap takes the current term for a new one', running, 'senderTerm > term ?', 'senderTerm >= term ?', promises],
   ['rule 9: a swap lowers the term', running, 'Math.max(term, senderTerm)', 'Math.min(term, senderTerm)', promises],
   ['rule 9: a swap stores another vote than it has checked', running, '    hardState,\n', '    hardState: { ...hardState, vote: 0n },\n', promises],
-  ['rule 7: a reopen forgets a dispute', supervisor, 'member.history.inheritDispute(this.#reopenedHistory)', ';', readError],
+  ['rule 7: a reopen forgets a dispute', 'condition/transitions', 'finding.isSameState ?', 'false ?', readError],
   ['rule 10: the only member does not wait for its files', 'condition/transitions', 'awaitsFiles(after) &&', "awaitsFiles(after) && after.state !== 'haltedAlone' &&", wayOut],
   ['rule 10: a serving member does not wait for its files', 'condition/transitions', 'awaitsFiles(after) &&', "awaitsFiles(after) && after.state !== 'damaged' &&", wayOut],
   ['rule 10: a member resumes without verifying its tables', 'scrub/scrubber', 'this.#listTables(0)', '[]', readError],

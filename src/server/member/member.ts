@@ -357,7 +357,7 @@ export class Member implements MemberPort {
         ? 'free at least 32 MiB or repair the disk; writes then resume by themselves, and no acknowledged write is lost'
         : 'free space or replace the disk, then restart this member if it has exited; no acknowledged write is lost',
     })
-    this.condition.report({ kind: 'diskFailed', cause, isSoleVoter })
+    this.condition.report({ kind: 'diskFailed', cause, isSoleVoter, atMs: this.#clock.monotonicMs() })
   }
 
   /** True if these members can commit an entry on their own. */

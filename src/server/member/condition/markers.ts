@@ -7,20 +7,10 @@ import { hexId } from '../../../base/bytes.ts'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
 import { damageMarkerPath, divergenceMarkerPath, memberNames, stateDirectories } from '../data-files.ts'
-import type { Damage, Divergence } from './transitions.ts'
+import type { Damage, Divergence, Verdict } from './transitions.ts'
 
 /** Releases before 0.6 record only the message, with the text of Node.js, glibc or musl. */
 const legacyReadErrorPattern = /(Input\/output|I\/O) error/i
-
-/** The record of an outvoted member, with what a later comparison must cover. */
-export interface Verdict extends Divergence {
-  /** The member's commit index at the time. Release 0.5 did not record it. */
-  readonly commit: number | undefined
-  /** True if the difference may lie before the newest rows, so that no sample refutes it. */
-  readonly needsFullHash: boolean
-  /** True if an appeal has already missed the difference, as it does for users and leases. */
-  readonly isFinal: boolean
-}
 
 /** This member and its quorum have never held a key, but a peer has. */
 export class StartedEmpty extends Error {

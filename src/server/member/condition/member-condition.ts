@@ -8,10 +8,21 @@ import { type Action, conditionsOf, type Facts, type Finding, initialFacts, seek
  * findings to it and read its permits, and the supervisor performs its actions.
  */
 export class MemberCondition {
-  #facts = initialFacts
-  #conditions = conditionsOf(initialFacts)
-  #permits = permitsOf(this.#conditions)
+  #facts: Facts
+  #conditions: ReturnType<typeof conditionsOf>
+  #permits: Permits
   readonly #listeners: ((actions: readonly Action[]) => void)[] = []
+
+  constructor(facts = initialFacts) {
+    this.#facts = facts
+    this.#conditions = conditionsOf(facts)
+    this.#permits = permitsOf(this.#conditions)
+  }
+
+  /** Returns the condition for the next attempt to open a state. A closed member's late findings do not reach it. */
+  reopen(isSameState: boolean): MemberCondition {
+    return new MemberCondition(step(this.#facts, { kind: 'reopening', isSameState }).facts)
+  }
 
   get facts(): Facts {
     return this.#facts

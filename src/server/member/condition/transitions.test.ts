@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BrokenInvariant } from '../../../base/assert.ts'
+import { UnexplainedFailure } from '../../../storage/engine/storage-error.ts'
 import { findings, sickFindings } from './findings.fixture.ts'
 import { allConditions, permitsOf } from './permits.ts'
-import { conditionsOf, type Facts, initialFacts, step } from './transitions.ts'
+import { conditionsOf, type Facts, initialFacts, recheckDelayMs, step } from './transitions.ts'
 
 function run(script: string): ReturnType<typeof step> {
   let result: ReturnType<typeof step> = { facts: initialFacts, actions: [] }
@@ -63,6 +64,28 @@ for (const [script, condition, permits, actions] of [
 test('a read error does not hide lasting damage, in either order', () => {
   for (const script of ['unreadable halted', 'unreadable damaged', 'damaged unreadable', 'damaged unreadableInApply'])
     assert.equal(run(script).facts.damage?.mayPass, false, script)
+})
+
+const reopen = (facts: Facts): Facts => step(facts, { kind: 'reopening', isSameState: true }).facts
+
+test('a voter exits at its fourth unexplained failure within ten minutes', () => {
+  const cause: Error = Object.create(UnexplainedFailure.prototype)
+  let facts = initialFacts
+  const kinds = [0, 5, 9, 11, 12].map((minutes) => {
+    const result = step(facts, { ...findings.diskFailed, cause, atMs: minutes * 60_000 })
+    facts = reopen(result.facts)
+    return result.actions[0]?.kind
+  })
+  assert.deepEqual(kinds, [...Array(4).fill('reopenOrExit'), 'exit'])
+})
+
+test('the checks of unreadable files slow down across reopens, until a quiet minute has passed', () => {
+  let facts = initialFacts
+  const delays = [1, 3, 7, 15, 31, 92].map((seconds) => {
+    facts = reopen(step(facts, { kind: 'stillUnreadable', atMs: seconds * 1000 }).facts)
+    return recheckDelayMs(facts) / 1000
+  })
+  assert.deepEqual(delays, [2, 4, 8, 16, 16, 2])
 })
 
 test('an impossible finding breaks an invariant', () => {

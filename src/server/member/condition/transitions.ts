@@ -2,19 +2,43 @@
  * The state machine of a member's condition. Findings go in, and the new facts and the actions to take come out. It
  * performs no I/O.
  *
- * The facts describe one opened state. A repair or a reopen starts with new facts, so the only damage that heals here is a
- * read error that has not halted the member. `way-out.test.ts` checks that every condition has a way out.
+ * `StateFacts` describe one opened state, and a repair or a reopen resets them. `ProcessFacts` outlive both.
+ * `way-out.test.ts` checks that every condition has a way out.
  */
 import { assert } from '../../../base/assert.ts'
+import { backOffMs } from '../../../base/back-off.ts'
 import type { OutageStage } from '../../../protocols/api/member-port.ts'
+import type { KeySample } from '../../../state/mvcc/key-sample.ts'
 import { isReadError } from '../../../storage/engine/damage.ts'
 import { UnexplainedFailure } from '../../../storage/engine/storage-error.ts'
 import { allConditions, type Condition } from './permits.ts'
+
+/** The delay between the checks of unreadable files. It also grows across relapses, until a quiet period has passed. */
+const recheck = { firstMs: 2_000, maxMs: 16_000, quietMs: 60_000 }
+/** Background jobs that fail more often than this have a lasting cause, such as a merge that does not fit on the disk. */
+const unexplained = { reopensMax: 3, periodMs: 10 * 60_000 }
 
 export interface Divergence {
   readonly reason: string
   /** The members that agree with each other. Empty if only the leader's log has shown the difference. */
   readonly majority: readonly bigint[]
+}
+
+/** The record of an outvoted member, with what a later comparison must cover. */
+export interface Verdict extends Divergence {
+  /** The member's commit index at the time. Release 0.5 did not record it. */
+  readonly commit: number | undefined
+  /** True if the difference may lie before the newest rows, so that no sample refutes it. */
+  readonly needsFullHash: boolean
+  /** True if an appeal has already missed the difference, as it does for users and leases. */
+  readonly isFinal: boolean
+}
+
+export interface Dispute {
+  readonly reason: string
+  /** The voters that differ, and the sample that shows it. A reopened member needs them, because they may be unreachable by then. */
+  readonly differences?: ReadonlyMap<bigint, string>
+  readonly sample?: KeySample
 }
 
 export interface Damage {
@@ -31,16 +55,24 @@ export type Availability = 'available' | 'stalled' | 'cutOff' | 'isolated' | 're
 export type SlowCause = 'disk' | 'link' | 'cpu'
 
 export type Finding =
+  /** The state is closed, and the same one or a peer's is about to be opened. */
+  | { readonly kind: 'reopening'; readonly isSameState: boolean }
+  | { readonly kind: 'opened'; readonly hasOtherHash: boolean }
+  | { readonly kind: 'served' }
+  /** The verdict of an earlier process, and its end by an appeal or a repair. */
+  | { readonly kind: 'verdictFound'; readonly verdict: Verdict }
+  | { readonly kind: 'verdictLifted'; readonly byAppeal: boolean }
   | { readonly kind: 'stateless' | 'damaged'; readonly damage: Damage }
   | { readonly kind: 'halted'; readonly damage: Damage; readonly isSoleVoter: boolean }
   /** A read error has passed, and all files are intact. */
   | { readonly kind: 'readable' }
-  | { readonly kind: 'diskFailed'; readonly cause: Error; readonly isSoleVoter: boolean }
+  | { readonly kind: 'stillUnreadable'; readonly atMs: number }
+  | { readonly kind: 'diskFailed'; readonly cause: Error; readonly isSoleVoter: boolean; readonly atMs: number }
   /** The results of a comparison of histories. */
   | { readonly kind: 'agreed' | 'inconclusive' }
   /** The start and the end of a wait before the member joins Raft. */
   | { readonly kind: 'abstained' | 'admitted' }
-  | { readonly kind: 'disputed'; readonly reason: string }
+  | ({ readonly kind: 'disputed' } & Dispute)
   | { readonly kind: 'outvoted'; readonly divergence: Divergence }
   /** The result of a scrub's comparison. */
   | { readonly kind: 'hashCompared'; readonly differs: boolean }
@@ -66,7 +98,7 @@ export type Action =
   | { readonly kind: 'reopenOrExit'; readonly cause: Error }
   | { readonly kind: 'exit'; readonly cause: Error }
 
-export interface Facts {
+interface StateFacts {
   readonly state: 'intact' | 'damaged' | 'halted' | 'haltedAlone' | 'stateless'
   /** Undefined while the state is intact. */
   readonly damage: Damage | undefined
@@ -81,7 +113,22 @@ export interface Facts {
   readonly slowCause: SlowCause | undefined
 }
 
-export const initialFacts: Facts = {
+interface ProcessFacts {
+  /** The verdict of an earlier process, until it is lifted. */
+  readonly verdict: Verdict | undefined
+  /** True from a successful appeal until a running majority has agreed with this member. */
+  readonly isAppealUnconfirmed: boolean
+  /** Ends with an agreement, or when the state is replaced. */
+  readonly dispute: Dispute | undefined
+  readonly hasServed: boolean
+  /** The monotonic times of the recent failures of background jobs. */
+  readonly unexplainedMs: readonly number[]
+  readonly rechecks: { readonly count: number; readonly lastMs: number }
+}
+
+export interface Facts extends StateFacts, ProcessFacts {}
+
+const initialStateFacts: StateFacts = {
   state: 'intact',
   damage: undefined,
   history: 'uncompared',
@@ -92,6 +139,16 @@ export const initialFacts: Facts = {
   hasServingPeer: false,
   outageStage: 'brief',
   slowCause: undefined,
+}
+
+export const initialFacts: Facts = {
+  ...initialStateFacts,
+  verdict: undefined,
+  isAppealUnconfirmed: false,
+  dispute: undefined,
+  hasServed: false,
+  unexplainedMs: [],
+  rechecks: { count: 0, lastMs: 0 },
 }
 
 type Transitions<T extends string> = Readonly<Record<T, readonly T[]>>
@@ -126,12 +183,14 @@ export function conditionsOf(facts: Facts): readonly [Condition, ...Condition[]]
 /** @throws BrokenInvariant if the finding is impossible in this condition */
 export function step(before: Facts, finding: Finding): { readonly facts: Facts; readonly actions: readonly Action[] } {
   const facts = { ...before, ...changesOf(before, finding) }
+  if (finding.kind === 'reopening') return { facts, actions: [] }
   assertTransition(stateTransitions, before.state, facts.state)
   // Work that was under way may still report. The loop must learn of its failures, but the verdict stands.
   if (before.history === 'outvoted') return { facts: { ...facts, history: 'outvoted' }, actions: [] }
   assertTransition(historyTransitions, before.history, facts.history)
   assert(facts.state !== 'stateless' || facts.history !== 'agreed', 'only an opened state is compared')
-  return { facts, actions: actionsOf(before, facts, finding) }
+  const isAppealUnconfirmed = facts.isAppealUnconfirmed && !isConfirmed(facts)
+  return { facts: { ...facts, isAppealUnconfirmed }, actions: actionsOf(before, facts, finding) }
 }
 
 function assertTransition<T extends string>(legal: Transitions<T>, from: T, to: T): void {
@@ -140,6 +199,19 @@ function assertTransition<T extends string>(legal: Transitions<T>, from: T, to: 
 
 function changesOf(before: Facts, finding: Finding): Partial<Facts> {
   switch (finding.kind) {
+    case 'reopening':
+      return { ...initialStateFacts, dispute: finding.isSameState ? before.dispute : undefined }
+    case 'opened': {
+      // A process whose clients are connected keeps serving them during the comparison, as after a leader change.
+      const undisputed = before.hasServed ? 'unconfirmed' : 'uncompared'
+      return { history: before.dispute === undefined ? undisputed : 'disputed', hasOtherHash: finding.hasOtherHash }
+    }
+    case 'served':
+      return { hasServed: true }
+    case 'verdictFound':
+      return { verdict: finding.verdict }
+    case 'verdictLifted':
+      return { verdict: undefined, isAppealUnconfirmed: finding.byAppeal }
     case 'stateless':
       return { state: 'stateless', damage: finding.damage }
     case 'damaged':
@@ -152,8 +224,15 @@ function changesOf(before: Facts, finding: Finding): Partial<Facts> {
     case 'readable':
       assert(before.damage?.mayPass === true, 'only a read error passes', before.damage?.message)
       return { state: 'intact', damage: undefined }
-    case 'diskFailed':
-      return { hasDiskFailed: true }
+    case 'stillUnreadable': {
+      const { count, lastMs } = before.rechecks
+      return { rechecks: { count: finding.atMs - lastMs > recheck.quietMs ? 1 : count + 1, lastMs: finding.atMs } }
+    }
+    case 'diskFailed': {
+      if (before.hasDiskFailed || !(finding.cause instanceof UnexplainedFailure)) return { hasDiskFailed: true }
+      const recent = before.unexplainedMs.filter((ms) => finding.atMs - ms < unexplained.periodMs)
+      return { hasDiskFailed: true, unexplainedMs: [...recent, finding.atMs] }
+    }
     case 'inconclusive':
       // The absence of a voter changes no verdict.
       return before.history === 'uncompared' ? { history: 'unconfirmed' } : {}
@@ -162,9 +241,11 @@ function changesOf(before: Facts, finding: Finding): Partial<Facts> {
     case 'admitted':
       return { history: 'uncompared' }
     case 'agreed':
+      return { history: 'agreed', dispute: undefined }
     case 'disputed':
+      return { history: 'disputed', dispute: finding }
     case 'outvoted':
-      return { history: finding.kind }
+      return { history: 'outvoted' }
     case 'hashCompared':
       return { hasOtherHash: finding.differs }
     case 'corruptAlarm':
@@ -190,6 +271,28 @@ export function awaitsFiles({ state, damage, history, hasDiskFailed }: Facts): b
   return (state === 'stateless' || damage?.mayPass === true) && history !== 'outvoted' && !hasDiskFailed
 }
 
+/** The delay after the finding `stillUnreadable`. */
+export function recheckDelayMs({ rechecks }: Facts): number {
+  return backOffMs(rechecks.count - 1, recheck.firstMs, recheck.maxMs)
+}
+
+/** The record for the action `quarantine`. A member that fails its appeal keeps the earlier one. */
+export function toVerdict(
+  facts: Facts,
+  divergence: Divergence,
+  raft: { readonly commit: number | undefined; readonly isRunning: boolean },
+): Verdict {
+  if (facts.verdict !== undefined) return facts.verdict
+  // A running member catches up before it compares, so its newest rows and entries may be the majority's.
+  const hasJoinedMajority = raft.isRunning && divergence.majority.length > 0
+  return {
+    ...divergence,
+    commit: raft.commit,
+    needsFullHash: hasJoinedMajority || facts.hasOtherHash,
+    isFinal: hasJoinedMajority && facts.isAppealUnconfirmed,
+  }
+}
+
 /** True if the member needs its peers: for a new state, or to take over its leadership. */
 export function seeksHelp({ state, history, hasOtherHash, hasCorruptAlarm, hasDiskFailed }: Facts): boolean {
   return (state !== 'intact' || hasOtherHash || hasCorruptAlarm) && history !== 'outvoted' && !hasDiskFailed
@@ -208,7 +311,8 @@ function actionsOf(before: Facts, after: Facts, finding: Finding): Action[] {
   if (finding.kind === 'outvoted') return [{ kind: 'quarantine', divergence: finding.divergence }]
   if (finding.kind === 'diskFailed') {
     // A voter that can store neither a vote nor an entry exits, so that it cannot block an election.
-    const kind = finding.cause instanceof UnexplainedFailure ? 'reopenOrExit' : 'exit'
+    const mayPass = finding.cause instanceof UnexplainedFailure && after.unexplainedMs.length <= unexplained.reopensMax
+    const kind = mayPass ? 'reopenOrExit' : 'exit'
     return [finding.isSoleVoter ? { kind: 'waitForDisk' } : { kind, cause: finding.cause }]
   }
   if (after.state !== before.state || after.damage !== before.damage) {
@@ -221,7 +325,7 @@ function actionsOf(before: Facts, after: Facts, finding: Finding): Action[] {
     return actions
   }
   if (mayDiffer(after) && (!mayDiffer(before) || after.hasOtherHash !== before.hasOtherHash)) {
-    const reason = finding.kind === 'disputed' ? finding.reason : "this member's hash differs from a peer's"
+    const reason = after.dispute?.reason ?? "this member's hash differs from a peer's"
     return [{ kind: 'keepState', reason }]
   }
   return isConfirmed(after) && !isConfirmed(before) ? [{ kind: 'releaseState' }] : []

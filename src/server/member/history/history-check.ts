@@ -10,8 +10,8 @@ import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { sleep } from '../../../platform/io/clock.ts'
 import { type KeySample, sampleKeys } from '../../../state/mvcc/key-sample.ts'
-import { StartedEmpty, type Verdict } from '../condition/markers.ts'
-import type { Divergence } from '../condition/transitions.ts'
+import { StartedEmpty } from '../condition/markers.ts'
+import type { Divergence, Verdict } from '../condition/transitions.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { Comparison, type ComparisonOptions, describeDifferences } from './comparison.ts'
 import { isEmpty } from './evidence.ts'
@@ -39,7 +39,7 @@ export class HistoryCheck {
   readonly #options: HistoryCheckOptions
   readonly #startCheck: StartCheck
   /** An unreachable voter stays here, because its absence does not show which history is the right one. */
-  readonly #differing = new Map<bigint, string>()
+  readonly #differing: Map<bigint, string>
   /** The sample that showed a difference. It is kept until that difference is settled. */
   #suspect: KeySample | undefined
   /** Where another history would end: the revision at the start, or at the first leader change since an agreement. */
@@ -56,6 +56,9 @@ export class HistoryCheck {
     this.comparison = new Comparison(options)
     this.#startCheck = new StartCheck({ ...options, comparison: this.comparison, signal: this.#stopped.signal })
     this.#seamRevision = options.machine.store.revision
+    const { dispute } = options.condition.facts
+    this.#differing = new Map(dispute?.differences)
+    this.#suspect = dispute?.sample
   }
 
   get #isStopped(): boolean {
@@ -94,14 +97,6 @@ export class HistoryCheck {
     if (isChecking || consensus.role === 'leader') return
     const sinceMs = peers.connectedSinceMs(consensus.leader)
     if (sinceMs !== undefined && sinceMs !== this.#connectedSinceMs) this.check()
-  }
-
-  /** Continues the dispute of a member that ran on the same state, because its opponents may be unreachable by now. */
-  inheritDispute(earlier: HistoryCheck): void {
-    if (!earlier.#options.condition.is('disputed')) return
-    for (const [id, difference] of earlier.#differing) this.#differing.set(id, difference)
-    this.#suspect = earlier.#suspect
-    this.#options.condition.report({ kind: 'disputed', reason: this.#describe() })
   }
 
   stop(): void {
@@ -276,7 +271,7 @@ export class HistoryCheck {
       })
     }
     this.#suspect = sample
-    condition.report({ kind: 'disputed', reason: this.#describe() })
+    condition.report({ kind: 'disputed', reason: this.#describe(), differences: new Map(this.#differing), sample })
     const differing = [...this.#differing.keys()]
     const [majority] = await Promise.all([
       this.comparison.findOtherMajority(differing, sample),

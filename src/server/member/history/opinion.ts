@@ -1,5 +1,5 @@
 /** Judges whether a peer has the history of a member that has not yet joined Raft. Pure. */
-import type { Verdict } from '../condition/markers.ts'
+import type { Verdict } from '../condition/transitions.ts'
 import type { EntryReport } from '../peers/queries.ts'
 import { describeFork, type Evidence, isEmpty } from './evidence.ts'
 

@@ -1,5 +1,9 @@
 import type { PeerTransport } from '../../../consensus/peer/transport.ts'
 import type { FileReader } from '../../../platform/io/files.ts'
+import type { Resources } from '../../../resources/resources.ts'
+import type { BulkJobs } from '../bulk/bulk-jobs.ts'
+import type { StateCopies } from '../bulk/state-copies.ts'
+import type { LockedDataDirectory } from '../start/data-directory.ts'
 import type { StartJob } from '../bulk/jobs.ts'
 import type { MemberCondition } from '../condition/member-condition.ts'
 import type { OpenMemberOptions } from '../open-member.ts'
@@ -37,4 +41,11 @@ export interface HostOptions
   readonly createInterimTransport?: (() => PeerTransport<never>) | undefined
   /** Interrupts the wait for a volume or a repair, which makes `Host.open` reject. */
   readonly signal?: AbortSignal | undefined
+}
+
+export interface SupervisorOptions extends HostOptions {
+  readonly directory: LockedDataDirectory
+  readonly resources: Resources
+  readonly copies: StateCopies
+  readonly bulkJobs: BulkJobs
 }
