@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { hexId } from '../../base/bytes.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { PeerAuthenticator } from './authenticator.ts'
+import { type DirectoryRules, directoryMismatch } from './directory-claim.ts'
 import {
   checkHandshake,
   clusterMismatch,
@@ -12,6 +13,7 @@ import {
   type PeerIdentity,
   type PeerRejection,
   processMismatch,
+  removedMember,
 } from './handshake.ts'
 import type { PeerStats } from './peer-stats.ts'
 
@@ -21,6 +23,7 @@ export interface PeerAdmissionOptions {
   readonly log: Logger
   readonly unidentified: PeerStats
   readonly isRemoved: (id: bigint) => boolean
+  readonly directories: DirectoryRules | undefined
   readonly isThisProcess: (expected: ExpectedProcess) => boolean
 }
 
@@ -33,10 +36,16 @@ export class PeerAdmission {
 
   /** Returns the reason to reject a member, or undefined if it is admitted. */
   #checkMember(handshake: Handshake): PeerRejection | undefined {
-    const { self, log, unidentified, isRemoved, isThisProcess } = this.#options
+    const { self, log, unidentified, isRemoved, isThisProcess, directories } = this.#options
     // This is routine after a restart. It comes first, because a process of another cluster must not report a removal.
     if (handshake.expected !== undefined && !isThisProcess(handshake.expected)) return processMismatch
     const rejection = checkHandshake(handshake, self, isRemoved)
+    const { memberId, directory } = handshake
+    const isForThisMember = rejection === undefined || rejection === removedMember
+    if (isForThisMember && directory !== undefined && directories?.rejects(memberId, directory)) {
+      unidentified.receiveFailures++
+      return directoryMismatch
+    }
     if (rejection === undefined) return undefined
     unidentified.receiveFailures++
     log.warn(rejection === clusterMismatch ? 'request cluster ID mismatch' : 'rejected a peer request', {
@@ -53,7 +62,15 @@ export class PeerAdmission {
    * (`authenticator.ts`).
    */
   checkMemberRequest(handshake: Handshake, { url = '', headers }: IncomingMessage): PeerRejection | undefined {
-    return this.#checkMember(handshake) ?? this.#options.proofs.checkProof(url, headers, handshake.memberId)
+    const { proofs, directories } = this.#options
+    const { memberId, directory } = handshake
+    const rejection = this.#checkMember(handshake)
+    if (rejection !== undefined && rejection !== directoryMismatch) return rejection
+    // A mismatch can make this member exit, so it counts only with a proof.
+    const unproven = proofs.checkProof(url, headers, memberId)
+    if (unproven !== undefined) return unproven
+    if (rejection !== undefined && directory !== undefined) directories?.onRejected(memberId, directory)
+    return rejection
   }
 
   /** Returns the reason to reject a call. If `from` is 'anyone', the caller does not have to be a member yet. */

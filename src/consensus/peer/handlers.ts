@@ -1,4 +1,6 @@
 /** The callbacks that the transport needs from its member. */
+import type { DirectoryRules } from './directory-claim.ts'
+import type { Handshake } from './handshake.ts'
 
 /** Encodes and decodes messages, which are opaque to the transport. */
 export interface MessageCodec<M> {
@@ -32,10 +34,12 @@ export interface PeerHandlers<M> {
   onUnreachable(id: bigint): void
   /** The connection to `id` broke and all its addresses refuse connections, so its process has exited. */
   onGone?(id: bigint): void
+  /** Absent in a process that runs no member. */
+  readonly directories?: DirectoryRules
   /** Supplies `Handshake.isEmpty`. */
   isEmpty?(): boolean
   /** `from` has opened a stream, whose messages follow. */
-  onStream?(from: bigint, sender: { readonly isEmpty: boolean }): void
+  onStream?(from: bigint, sender: Pick<Handshake, 'isEmpty' | 'directory'>): void
   /** A peer reported that this member has been removed from the cluster. */
   onRemoved(): void
   /**

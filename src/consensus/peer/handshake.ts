@@ -10,6 +10,7 @@
  * rejected before any message is processed. Mixing the messages of two clusters would corrupt both.
  */
 import { hexId } from '../../base/bytes.ts'
+import { type DirectoryClaim, encodeClaim, parseClaim } from './directory-claim.ts'
 
 export interface PeerIdentity {
   /** 0n if not a member yet. */
@@ -36,6 +37,7 @@ export interface Handshake extends PeerIdentity {
   readonly expected?: ExpectedProcess | undefined
   /** Set on a stream whose sender has a state that has never held a key. Release 0.5 neither sends nor reads it. */
   readonly isEmpty?: boolean | undefined
+  readonly directory?: DirectoryClaim | undefined
 }
 
 /** A rejected request: an HTTP status and a message for the caller's log. */
@@ -66,7 +68,8 @@ export function encodeHandshake(
     instance,
     expected,
     isEmpty,
-  }: Pick<Handshake, 'movedUrls' | 'instance' | 'expected' | 'isEmpty'> = {},
+    directory,
+  }: Pick<Handshake, 'movedUrls' | 'instance' | 'expected' | 'isEmpty' | 'directory'> = {},
 ): string {
   const query = new URLSearchParams({ version: self.version })
   if (self.memberId !== 0n) query.set('from', hexId(self.memberId))
@@ -78,6 +81,7 @@ export function encodeHandshake(
   if (expected && 'instance' in expected) query.set('to-instance', expected.instance)
   else if (expected) query.set('to-peer-of', expected.peerOf)
   if (isEmpty) query.set('empty', '1')
+  if (directory !== undefined) query.set('directory', encodeClaim(directory))
   return query.toString()
 }
 
@@ -94,6 +98,8 @@ export function parseHandshake(query: URLSearchParams): Handshake | undefined {
   const [moved, instance] = [query.get('moved'), query.get('instance')]
   // Other members are told the instance, in a header.
   if (parseHexId(instance) === undefined) return undefined
+  const directory = parseClaim(query.get('directory') ?? '')
+  if (directory === undefined && query.has('directory')) return undefined
   const [toInstance, peerOf] = [query.get('to-instance'), query.get('to-peer-of')]
   return {
     memberId,
@@ -104,6 +110,7 @@ export function parseHandshake(query: URLSearchParams): Handshake | undefined {
     ...(moved === null ? {} : { movedUrls: moved.split(',') }),
     ...(instance === null ? {} : { instance }),
     ...(query.has('empty') ? { isEmpty: true } : {}),
+    ...(directory === undefined ? {} : { directory }),
     ...(peerOf === null ? {} : { expected: { peerOf } }),
     ...(toInstance === null ? {} : { expected: { instance: toInstance } }),
   }

@@ -11,6 +11,7 @@ import { readBody } from '../../platform/io/read-body.ts'
 import { TlsAgent } from '../../platform/tls/connect.ts'
 import type { PeerAuthenticator } from './authenticator.ts'
 import { dial } from './dial.ts'
+import type { DirectoryRules } from './directory-claim.ts'
 import {
   clusterMismatch,
   type ExpectedProcess,
@@ -69,6 +70,7 @@ export interface PeerClientOptions {
   readonly expectedAt?: (url: string) => ExpectedProcess | undefined
   /** The caller's identity. Defaults to a non-member. */
   readonly identity?: PeerIdentity
+  readonly directories?: DirectoryRules | undefined
   /** If set, each call carries a proof that the caller knows the cluster secret. */
   readonly proofs?: PeerAuthenticator
   /** Maximum size of a response body. */
@@ -107,7 +109,9 @@ export class PeerClient {
    */
   async call(url: string, name: string, body: Buffer, options: CallOptions): Promise<Buffer> {
     const expected = this.#options.expectedAt?.(url)
-    const handshake = encodeHandshake(this.#identity, options.to ?? 0n, [], { expected })
+    const { to = 0n } = options
+    const directory = this.#options.directories?.claimTo(to)
+    const handshake = encodeHandshake(this.#identity, to, [], { expected, directory })
     const path = `${callPath}${encodeURIComponent(name)}?${handshake}`
     const outgoing: OutgoingRequest = { method: 'POST', path, body, keepAlive: options.idempotent === true, options }
     const reply = await this.#send(url, outgoing)

@@ -103,6 +103,7 @@ export class PeerTransport<M> {
       log,
       unidentified,
       isRemoved: (id) => handlers.isRemoved(id),
+      directories: handlers.directories,
       isThisProcess: (expected) => this.#isThisProcess(expected),
     })
     const shared = { clusterId: self.clusterId, admission, proofs, clock, log, limits, statsTable }
@@ -118,7 +119,7 @@ export class PeerTransport<M> {
       onHandshake: (handshake, remoteAddress) => {
         this.#recordPeerMove(handshake)
         this.#dialBack(handshake, remoteAddress)
-        handlers.onStream?.(handshake.memberId, { isEmpty: handshake.isEmpty === true })
+        handlers.onStream?.(handshake.memberId, handshake)
       },
     })
     this.#client = new PeerClient({
@@ -126,6 +127,7 @@ export class PeerTransport<M> {
       tls,
       proofs,
       identity: self,
+      directories: handlers.directories,
       addressOf: (_host, url) => this.addressOf(url),
       expectedAt: (url) => this.#verifiedCandidate(url)?.expected,
       maxResponseBytes: limits.callBytesMax,
@@ -198,6 +200,12 @@ export class PeerTransport<M> {
     this.#unknownPeers.delete(id)
     this.#setPeer(id, urls)
     this.#statsTable.of(id).known = true
+  }
+
+  /** Closes the streams to and from a member, so that both sides repeat the handshake. */
+  disconnect(id: bigint, reason: string): void {
+    this.#incoming.closeFrom(id, reason)
+    this.#peers.get(id)?.reconnect(reason)
   }
 
   /** Closes the streams to and from a member and drops its queued messages. */
@@ -389,6 +397,7 @@ export class PeerTransport<M> {
     const { self, tls } = this.#options
     const handshake = encodeHandshake(self, to, self.peerUrls(), {
       isEmpty: this.#options.handlers.isEmpty?.(),
+      directory: this.#options.handlers.directories?.claimTo(to),
       movedUrls: this.#movedUrls,
       instance: this.instance,
       expected: learned?.expected,
@@ -402,7 +411,8 @@ export class PeerTransport<M> {
   #dialSnapshot(to: bigint, url: string): ReturnType<typeof dial> {
     const { self, tls } = this.#options
     const { address, expected } = this.#verifiedCandidate(url) ?? {}
-    const path = `${snapshotPath}?${encodeHandshake(self, to, [], { expected })}`
+    const directory = this.#options.handlers.directories?.claimTo(to)
+    const path = `${snapshotPath}?${encodeHandshake(self, to, [], { expected, directory })}`
     const headers = this.#proofs.requestHeaders(url, path)
     return dial(parsePeerUrl(url), { method: 'POST', path, headers, tls, address })
   }

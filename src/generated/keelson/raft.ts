@@ -252,6 +252,16 @@ import {
   writeUtf8,
 } from '../runtime/writer.ts'
 import {
+  createDirectoryAnnouncement,
+  DirectoryAnnouncement,
+  type DirectoryAnnouncementInit,
+  fromJsonDirectoryAnnouncement,
+  readDirectoryAnnouncement,
+  sizeDirectoryAnnouncement,
+  toJsonDirectoryAnnouncement,
+  writeDirectoryAnnouncement,
+} from './directory.ts'
+import {
   createOriginAnnouncement,
   fromJsonOriginAnnouncement,
   OriginAnnouncement,
@@ -2048,6 +2058,8 @@ export interface ClusterMemberAttrSetRequest {
   readonly memberAttributes: MemberAttributes | undefined
   /** Releases before 0.6 ignore it. */
   readonly originAnnouncement: OriginAnnouncement | undefined
+  /** Releases before 0.7 ignore it. */
+  readonly directoryAnnouncement: DirectoryAnnouncement | undefined
 }
 
 /** To be encoded: what is missing has its default. */
@@ -2055,6 +2067,7 @@ export interface ClusterMemberAttrSetRequestInit {
   readonly memberId?: bigint | undefined
   readonly memberAttributes?: MemberAttributesInit | undefined
   readonly originAnnouncement?: OriginAnnouncementInit | undefined
+  readonly directoryAnnouncement?: DirectoryAnnouncementInit | undefined
 }
 
 export const ClusterMemberAttrSetRequest: Codec<ClusterMemberAttrSetRequest, ClusterMemberAttrSetRequestInit> = {
@@ -2098,6 +2111,9 @@ export function sizeClusterMemberAttrSetRequest(m: ClusterMemberAttrSetRequestIn
   if (m.originAnnouncement !== undefined) {
     bytes += 2 + keep(reserve(), sizeOriginAnnouncement(m.originAnnouncement))
   }
+  if (m.directoryAnnouncement !== undefined) {
+    bytes += 2 + keep(reserve(), sizeDirectoryAnnouncement(m.directoryAnnouncement))
+  }
   return bytes
 }
 
@@ -2122,6 +2138,12 @@ export function writeClusterMemberAttrSetRequest(
     at = writeKept(buffer, at)
     at = writeOriginAnnouncement(m.originAnnouncement, buffer, at)
   }
+  if (m.directoryAnnouncement !== undefined) {
+    buffer[at++] = 170
+    buffer[at++] = 6
+    at = writeKept(buffer, at)
+    at = writeDirectoryAnnouncement(m.directoryAnnouncement, buffer, at)
+  }
   return at
 }
 
@@ -2129,6 +2151,7 @@ const fieldsOfClusterMemberAttrSetRequest: FieldNames = {
   1: 'member_ID',
   2: 'member_attributes',
   100: 'origin_announcement',
+  101: 'directory_announcement',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -2139,10 +2162,12 @@ export function readClusterMemberAttrSetRequest(
   let memberId: bigint = 0n
   let memberAttributes: MemberAttributes | undefined
   let originAnnouncement: OriginAnnouncement | undefined
+  let directoryAnnouncement: DirectoryAnnouncement | undefined
   if (earlier !== undefined) {
     memberId = earlier.memberId
     memberAttributes = earlier.memberAttributes
     originAnnouncement = earlier.originAnnouncement
+    directoryAnnouncement = earlier.directoryAnnouncement
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -2162,11 +2187,17 @@ export function readClusterMemberAttrSetRequest(
         r.leave(outer)
         break
       }
+      case 810: {
+        const outer = r.enter()
+        directoryAnnouncement = readDirectoryAnnouncement(r, directoryAnnouncement)
+        r.leave(outer)
+        break
+      }
       default:
         r.skip(tag, 'keelson.raft.ClusterMemberAttrSetRequest', fieldsOfClusterMemberAttrSetRequest)
     }
   }
-  return { memberId, memberAttributes, originAnnouncement }
+  return { memberId, memberAttributes, originAnnouncement, directoryAnnouncement }
 }
 
 export function createClusterMemberAttrSetRequest(init?: ClusterMemberAttrSetRequestInit): ClusterMemberAttrSetRequest {
@@ -2175,6 +2206,8 @@ export function createClusterMemberAttrSetRequest(init?: ClusterMemberAttrSetReq
     memberAttributes: init?.memberAttributes === undefined ? undefined : createMemberAttributes(init.memberAttributes),
     originAnnouncement:
       init?.originAnnouncement === undefined ? undefined : createOriginAnnouncement(init.originAnnouncement),
+    directoryAnnouncement:
+      init?.directoryAnnouncement === undefined ? undefined : createDirectoryAnnouncement(init.directoryAnnouncement),
   }
 }
 
@@ -2187,6 +2220,8 @@ export function toJsonClusterMemberAttrSetRequest(
   if (m.memberAttributes !== undefined) json['member_attributes'] = toJsonMemberAttributes(m.memberAttributes, lists)
   if (m.originAnnouncement !== undefined)
     json['origin_announcement'] = toJsonOriginAnnouncement(m.originAnnouncement, lists)
+  if (m.directoryAnnouncement !== undefined)
+    json['directory_announcement'] = toJsonDirectoryAnnouncement(m.directoryAnnouncement, lists)
   return json
 }
 
@@ -2200,6 +2235,9 @@ export function fromJsonClusterMemberAttrSetRequest(json: unknown, depth = 0): C
     ),
     originAnnouncement: optional(pick(from, 'origin_announcement', 'originAnnouncement'), (value) =>
       fromJsonOriginAnnouncement(value, depth + 1),
+    ),
+    directoryAnnouncement: optional(pick(from, 'directory_announcement', 'directoryAnnouncement'), (value) =>
+      fromJsonDirectoryAnnouncement(value, depth + 1),
     ),
   }
 }

@@ -9,7 +9,7 @@ import { failedStartMessage } from '../config/config-error.ts'
 import { urlStrings } from '../config/urls.ts'
 import { keelsonVersion } from '../config/version.ts'
 import { MemoryBudget, type MemoryLimits, minimumMemoryBytes } from '../member/background/memory-budget.ts'
-import { StartedEmpty } from '../member/condition/markers.ts'
+import { WrongDirectory } from '../member/identity/wrong-directory.ts'
 import { adviceFor, RepairImpossible, replacementAdvice } from '../member/repair/status.ts'
 import { exitCodeForError, isDataLost, isUnknownFormat, startupExitCodes } from '../member/start/startup-error.ts'
 import { adviseOnPermissions } from './permission-advice.ts'
@@ -67,7 +67,7 @@ export function adviseOnLostData(config: Config, error: unknown): string | undef
   const save = `save the intact data, run: keelsonctl snapshot save --data-dir ${quoteShellWord(dataDir)}${walFlag} saved.db`
   if (error instanceof RepairImpossible) return `${adviceFor(error.obstacle, name, peerUrls)}. To ${save}`
   // Its data may only be unmounted, and the error has the remedy.
-  if (error instanceof StartedEmpty) return undefined
+  if (error instanceof WrongDirectory) return undefined
   if (isDataLost(error)) return `${replacementAdvice(name, peerUrls)}. To ${save}`
   const code = exitCodeForError(error)
   if (code === startupExitCodes.removed || code === startupExitCodes.wrongCluster)

@@ -53,8 +53,8 @@ export const stateNames = {
   revisionSamples: 'revision.samples',
 } as const
 
-/** The subdirectories of the WAL's directory. */
-export const walNames = { staging: 'beginning', regionLog: 'region' } as const
+/** The entries of the WAL's directory, apart from its segments. */
+export const walNames = { staging: 'beginning', regionLog: 'region', directoryId: 'directory.id' } as const
 
 /** The state, and its names during a swap. See `transfer/incoming-state.ts`. */
 export interface StateDirectories {

@@ -44,8 +44,8 @@ export function dispatchEvent(
     case 'downgradeChanged':
       member.onDowngrade()
       break
-    case 'originMissed':
-      member.onOriginMissed()
+    case 'announced':
+      member.onAnnounced(event)
       break
     case 'leaseGranted':
       observe?.onLeaseGranted(event.lease.ttlSeconds)

@@ -17,6 +17,7 @@ import type { MemoryGuard } from './background/memory-guard.ts'
 import type { BulkJobs } from './bulk/bulk-jobs.ts'
 import type { StateCopies } from './bulk/state-copies.ts'
 import type { MemberCondition } from './condition/member-condition.ts'
+import type { OwnDirectory } from './identity/own-directory.ts'
 import type { Consensus } from './loop/consensus.ts'
 import type { Proposals } from './loop/proposals.ts'
 import type { LinearizableReads } from './loop/reads.ts'
@@ -36,6 +37,7 @@ export interface MemberParts {
   readonly directory: DataDirectory
   readonly memberId: bigint
   readonly clusterId: bigint
+  readonly ownDirectory: OwnDirectory
   readonly clock: Clock
   readonly entropy: Entropy
   readonly files: Files

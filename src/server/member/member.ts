@@ -61,6 +61,7 @@ const tokenExpiryMs = 1_000
 export class Member implements MemberPort {
   readonly clusterId: bigint
   readonly memberId: bigint
+  readonly ownDirectory: MemberParts['ownDirectory']
   readonly limits: MemberPort['limits']
   readonly resources: Resources
   readonly writes: WriteAdmission
@@ -97,8 +98,8 @@ export class Member implements MemberPort {
   /** The permit as of the last update of the leader's tasks. */
   #maintains = true
   #publishing = false
-  /** True if another member needs this member's origin record. */
-  #owesOrigin = false
+  /** True if another member needs this member's records of the origin and the directories. */
+  #owesRecords = false
   #published: (() => void) | undefined
   /** Resolves once this member has published its name and URLs, and compared its history. It serves clients from then on. */
   readonly published: Promise<void>
@@ -112,6 +113,7 @@ export class Member implements MemberPort {
     this.#logger = parts.logger
     this.clusterId = parts.clusterId
     this.memberId = parts.memberId
+    this.ownDirectory = parts.ownDirectory
     this.condition = parts.condition
     this.availability = new AvailabilityMonitor(parts, (ids) => this.isQuorum(ids))
     this.machine = machine
@@ -513,15 +515,17 @@ export class Member implements MemberPort {
 
   /**
    * A member's proposal ids need an epoch, which is the log index of the entry that publishes the member. If ids were
-   * enabled after that entry, the member publishes again to get an epoch. The entry also announces the origin.
+   * enabled after that entry, the member publishes again to get an epoch. The entry also announces the origin and the directories.
    */
   #publishIfNeeded(): void {
     const needsEpoch = this.machine.appliedProposals.idsEnabled && !this.proposals.hasEpoch
-    if (!this.#publishing && (needsEpoch || this.#owesOrigin)) this.#publish()
+    if (!this.#publishing && (needsEpoch || this.#owesRecords)) this.#publish()
   }
 
-  onOriginMissed(): void {
-    this.#owesOrigin = true
+  onAnnounced({ needsReply }: { readonly needsReply: boolean }): void {
+    this.#parts.peers.recheckDirectories?.()
+    if (!needsReply) return
+    this.#owesRecords = true
     this.#clock.setTimer(0, () => this.#publishIfNeeded())
   }
 
@@ -535,7 +539,7 @@ export class Member implements MemberPort {
       'cluster-id': hexId(this.clusterId),
       'publish-timeout': `${this.limits.requestTimeoutMs / 1000}s`,
     }
-    this.#owesOrigin = false
+    this.#owesRecords = false
     const originAnnouncement = {
       origin: this.machine.membership.origin,
       appliedIndex: this.machine.appliedIndex,
@@ -543,7 +547,8 @@ export class Member implements MemberPort {
       timeMs: Math.floor(this.#clock.wallMs()),
     }
     const memberAttributes = { name, clientUrls: [...advertiseClientUrls] }
-    const value = { memberId: this.memberId, memberAttributes, originAnnouncement }
+    const directoryAnnouncement = { directoryId: this.ownDirectory.id, records: this.machine.membership.directories }
+    const value = { memberId: this.memberId, memberAttributes, originAnnouncement, directoryAnnouncement }
     this.consensus.propose({ case: 'clusterMemberAttrSet', value }, (error) => {
       if (error === undefined) {
         this.#logger.info('published local member to cluster through raft', logFields)

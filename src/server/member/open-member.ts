@@ -14,6 +14,7 @@ import type { StateCopies } from './bulk/state-copies.ts'
 import { stateDirectories } from './data-files.ts'
 import { dispatchEvent } from './dispatch-event.ts'
 import type { Emit, MemberEvent } from './events.ts'
+import { OwnDirectory } from './identity/own-directory.ts'
 import { Member } from './member.ts'
 import type { MemberParts } from './member-parts.ts'
 import type { MemberObserver } from './observer.ts'
@@ -75,6 +76,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   const memoryBudget = createMemoryBudget(config)
   resources.memory.limitBytes = memoryBudget.boundOf('transfers')
   const machine = await openMachine(options, { engine, memoryBudget, metrics: { onApplied, onBackendCommit }, emit })
+  const ownDirectory = await OwnDirectory.open({ ...options, memberId, machine }, disk.log.entries)
   const observe = createObserver(options, machine)
   const memory = new MemoryGuard(memoryBudget, machine)
   const quotaEnforcer = new QuotaEnforcer(machine, clock)
@@ -84,6 +86,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
     config,
     memberId,
     clusterId,
+    ownDirectory,
     clock,
     files,
     logger,

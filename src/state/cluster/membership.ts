@@ -7,7 +7,8 @@
  *   cluster          id | version | downgrade   u64be | encoded version | target version, only during a downgrade
  *   cluster          replica                    keelson.replica.ReplicaState, only after cross-cluster replication
  *
- * The cluster's origin follows the eight bytes of its id. Earlier releases reject an unknown row, but keep and copy this one whole.
+ * The cluster's origin and the members' directories follow the eight bytes of its id, because earlier releases reject an unknown
+ * row. Release 0.6 drops the directories when it updates the origin, and the releases before it keep and copy the row whole.
  *
  * An invalid change (see `conf-changes.ts`) fails on every member and modifies nothing.
  */
@@ -15,6 +16,7 @@ import { createHash } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
 import type { Reason } from '../../base/errors.ts'
 import type { Member } from '../../generated/etcdserverpb/cluster.ts'
+import { type DirectoryRecord, DirectoryRecords } from '../../generated/keelson/directory.ts'
 import { Origin } from '../../generated/keelson/origin.ts'
 import { MemberRow } from '../../generated/keelson/raft.ts'
 import { ReplicaState } from '../../generated/keelson/replica.ts'
@@ -69,6 +71,7 @@ export class Membership implements Members {
   #downgradeTarget = ''
   #replica = standaloneState
   #origin = adoptedOrigin
+  #directories: readonly DirectoryRecord[] = []
   #ops: WriteOp[] = []
   #hasOnlyIds = false
 
@@ -114,11 +117,19 @@ export class Membership implements Members {
     return this.#origin
   }
 
-  setOrigin(origin: Origin): void {
+  /** See `directories.ts`. */
+  get directories(): readonly DirectoryRecord[] {
+    return this.#directories
+  }
+
+  /** An origin without an ID begins a new history, which no earlier directory record binds. */
+  setOrigin(origin: Origin, directories = origin.id === '' ? [] : this.#directories): void {
     this.#origin = origin
+    this.#directories = directories.filter(({ memberId }) => this.#members.has(memberId))
     const id = Buffer.allocUnsafe(clusterIdBytes)
     id.writeBigUInt64BE(this.#clusterId)
-    const value = origin === adoptedOrigin ? id : Buffer.concat([id, Origin.encode(origin)])
+    const records = DirectoryRecords.encode({ records: this.#directories })
+    const value = origin === adoptedOrigin ? id : Buffer.concat([id, Origin.encode(origin), records])
     this.#ops.push({ key: clusterIdKey, value })
   }
 
@@ -342,6 +353,7 @@ export class Membership implements Members {
     if (name === 'id') {
       this.#clusterId = value.readBigUInt64BE(0)
       if (value.length > clusterIdBytes) this.#origin = Origin.decode(value.subarray(clusterIdBytes))
+      this.#directories = DirectoryRecords.decode(value.subarray(clusterIdBytes)).records
     } else if (name === 'version') this.#version = decodeVersion(value.toString())
     else if (name === 'downgrade') this.#downgradeTarget = value.toString()
     else if (name === 'replica') this.#replica = ReplicaState.decode(value)

@@ -3,7 +3,6 @@
  * contents still counts. Release 0.4 reads both markers, and earlier releases ignore them.
  */
 import { join } from 'node:path'
-import { hexId } from '../../../base/bytes.ts'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
 import { damageMarkerPath, divergenceMarkerPath, memberNames, stateDirectories } from '../data-files.ts'
@@ -11,18 +10,6 @@ import type { Damage, Divergence, Verdict } from './transitions.ts'
 
 /** Releases before 0.6 record only the message, with the text of Node.js, glibc or musl. */
 const legacyReadErrorPattern = /(Input\/output|I\/O) error/i
-
-/** This member and its quorum have never held a key, but a peer has. */
-export class StartedEmpty extends Error {
-  override readonly name = 'StartedEmpty'
-
-  constructor(peer: bigint) {
-    super(
-      `this member has started without its data: it has never held a key, but member ${hexId(peer)} has. ` +
-        'Mount its volume or correct --data-dir, and start it again. If the volumes of a majority are lost, recover the quorum from that member',
-    )
-  }
-}
 
 /** This member has another history than a majority, and stays down until an operator decides or a majority has its history. */
 export class HistoryDiverged extends Error {

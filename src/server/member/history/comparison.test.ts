@@ -80,8 +80,8 @@ async function connect(...logs: string[]) {
     const comparison = new Comparison(options)
     const handlers = historyHandlers(() => ({
       machine: options.machine,
-      history: { comparison, onDoubt: () => undefined, onPeerHasKeys: () => undefined, serveTally: never },
-    }))
+      history: { comparison, onDoubt: () => undefined, serveTally: never },
+    }), () => undefined)
     return { comparison, handlers, fixture, options }
   })
   const member = (id: bigint) => members[Number(id) - 1] ?? assert.fail()

@@ -145,7 +145,7 @@ export class Comparison {
     return isEmpty(reading)
   }
 
-  /** Tells peers that this member has held keys, if it has. See `HistoryCheck.onPeerHasKeys`. */
+  /** Tells peers that this member has held keys, if it has. See `EmptyPeers.onPeerHasKeys`. */
   async warnEmptyPeers(ids: readonly bigint[]): Promise<void> {
     if (isEmpty(this.#options.machine.store)) return
     await Promise.all(

@@ -6,12 +6,12 @@ import type { HistoryCheck } from './history-check.ts'
 import { type HistoryCall, historyCalls, type RequestOf, type ResponseOf } from './messages.ts'
 
 interface Responder {
-  readonly history: Pick<HistoryCheck, 'comparison' | 'serveTally' | 'onDoubt' | 'onPeerHasKeys'>
+  readonly history: Pick<HistoryCheck, 'comparison' | 'serveTally' | 'onDoubt'>
   readonly machine: Pick<StateMachine, 'membership'>
 }
 
 /** @param member returns the running member, or throws */
-export function historyHandlers(member: () => Responder): Record<HistoryCall, PeerRpc> {
+export function historyHandlers(member: () => Responder, onPeerHasKeys: (from: bigint) => void): Record<HistoryCall, PeerRpc> {
   const serve = <Call extends HistoryCall>(
     name: Call,
     run: (history: Responder['history'], request: RequestOf<Call>, from: bigint) => Promise<ResponseOf<Call>>,
@@ -38,8 +38,8 @@ export function historyHandlers(member: () => Responder): Record<HistoryCall, Pe
       history.onDoubt(from)
       return {}
     }),
-    historyHasKeys: serve('historyHasKeys', async (history, _request, from) => {
-      history.onPeerHasKeys(from)
+    historyHasKeys: serve('historyHasKeys', async (_history, _request, from) => {
+      onPeerHasKeys(from)
       return {}
     }),
     historyEvidence: serve('historyEvidence', ({ comparison }, request) => comparison.readings.readEvidence(request)),

@@ -10,7 +10,6 @@ import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { sleep } from '../../../platform/io/clock.ts'
 import { type KeySample, sampleKeys } from '../../../state/mvcc/key-sample.ts'
-import { StartedEmpty } from '../condition/markers.ts'
 import type { Divergence, Verdict } from '../condition/transitions.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { Comparison, type ComparisonOptions, describeDifferences } from './comparison.ts'
@@ -76,9 +75,9 @@ export class HistoryCheck {
     return this.#startCheck.appeal(verdict)
   }
 
-  /** See `StartCheck.hearEmptyPeer`. */
-  hearEmptyPeer(id: bigint): ReturnType<StartCheck['hearEmptyPeer']> {
-    return this.#startCheck.hearEmptyPeer(id)
+  /** See `StartCheck.hear`. */
+  hear(id: bigint): ReturnType<StartCheck['hear']> {
+    return this.#startCheck.hear(id)
   }
 
   /** Call it whenever the member learns of a leader, because only a leader can bring another history. */
@@ -159,30 +158,6 @@ export class HistoryCheck {
   onDoubt(from: bigint): void {
     if (this.comparison.otherVoters.includes(from))
       this.#options.condition.report({ kind: 'hashCompared', differs: true })
-  }
-
-  /**
-   * A peer has applied a write. If a later linearizable read finds that this store has never held a key, this member's
-   * quorum has lost its data. The member then exits, as it would have at its start if that peer had been running.
-   */
-  onPeerHasKeys(from: bigint): void {
-    const { machine, consensus, onFatal } = this.#options
-    if (machine.membership.member(from) !== undefined && consensus.leader !== 0n) this.#exitIfEmpty(from).catch(onFatal)
-  }
-
-  async #exitIfEmpty(peer: bigint): Promise<void> {
-    const { machine, linearize, condition, config, clock } = this.#options
-    const lacksKeys = await linearize().then(
-      () => isEmpty(machine.store),
-      (error: unknown) => this.comparison.skip(error),
-    )
-    if (!lacksKeys || this.#isStopped) return
-    const failure = new StartedEmpty(peer)
-    this.stop()
-    condition.report({ kind: 'disputed', reason: failure.message })
-    // The other empty members need this one for their own read.
-    await sleep(clock, config.electionTimeoutMs)
-    throw failure
   }
 
   /** The last step of a scrub. Returns a description if this member's full hash differs and is not a majority's. */

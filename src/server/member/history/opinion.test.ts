@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Hearing, judge, judgeAppeal, judgeEmptyPeer } from './opinion.ts'
+import { type Hearing, judge, judgeAppeal } from './opinion.ts'
+import { judgeEmptyPeer } from '../identity/empty-peers.ts'
 
 type Side = Partial<Hearing['own']>
 type Change = Partial<Omit<Hearing, 'own' | 'peer'>> & { readonly own?: Side; readonly peer?: Side }

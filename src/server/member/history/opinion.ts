@@ -13,8 +13,6 @@ export interface Hearing {
   readonly peer: Evidence & EntryReport
   /** True if the peer served a linearizable read first, and so has every entry that its cluster has committed. */
   readonly isCurrent: boolean
-  /** True if the peer has bootstrapped again: it has another origin, or is still in the bootstrap term after its publication. */
-  readonly hasStartedOver: boolean
 }
 
 export type Opinion =
@@ -29,18 +27,6 @@ export function judgeAppeal(hearing: Hearing, verdict: Pick<Verdict, 'majority' 
   if (opinion.kind !== 'same') return opinion
   if (verdict.needsFullHash && hearing.peer.revision < hearing.own.revision) return { kind: 'undecided' }
   return isConclusive(hearing, verdict.majority.length === 0) ? opinion : { kind: 'unproven' }
-}
-
-/** `behind`: the peer's log ends before this member's commit index. `cleared`: Raft and the comparisons can handle it. */
-export type EmptyPeerOpinion = 'differs' | 'startedOver' | 'behind' | 'cleared'
-
-/** Like `judge` for a peer that had never held a key when it connected. */
-export function judgeEmptyPeer(hearing: Hearing): EmptyPeerOpinion {
-  const { own, peer, index, commit } = hearing
-  if (isEmpty(own) || !isEmpty(peer)) return 'cleared'
-  if (judge(hearing).kind === 'differs') return 'differs'
-  if (hearing.hasStartedOver) return 'startedOver'
-  return index < commit ? 'behind' : 'cleared'
 }
 
 export function judge(hearing: Hearing): Opinion {

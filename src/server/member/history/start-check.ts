@@ -12,11 +12,11 @@ import { sleep } from '../../../platform/io/clock.ts'
 import { sampleKeys } from '../../../state/mvcc/key-sample.ts'
 import type { Divergence, Verdict } from '../condition/transitions.ts'
 import type { MemberParts } from '../member-parts.ts'
-import { queryTimeoutMs, readCondition, readMembers, reportEntry } from '../peers/queries.ts'
+import { type ConditionReport, queryTimeoutMs, readCondition, readMembers, reportEntry } from '../peers/queries.ts'
 import { type Comparison, describeDifferences } from './comparison.ts'
 import { isEmpty } from './evidence.ts'
 import { isUnknownCall } from './messages.ts'
-import { type EmptyPeerOpinion, type Hearing, judge, judgeAppeal, judgeEmptyPeer, type Opinion } from './opinion.ts'
+import { type Hearing, judge, judgeAppeal, type Opinion } from './opinion.ts'
 import { Vote } from './vote.ts'
 
 const firstRetryMs = 100
@@ -112,13 +112,9 @@ export class StartCheck {
     return false
   }
 
-  /** The same comparison with one peer that connects later. Returns undefined if that peer cannot be compared. */
-  async hearEmptyPeer(id: bigint): Promise<EmptyPeerOpinion | undefined> {
-    const { comparison, consensus } = this.#options
-    const question = { commit: consensus.status().commit, withValues: false, isThorough: true }
-    const opinion = await this.#hear(id, question).then(judgeEmptyPeer, (error: unknown) => comparison.skip(error, id))
-    if (opinion === 'differs') await comparison.warnEmptyPeers([id])
-    return opinion
+  /** The same hearing for one peer that connects later. @throws the error of a failed call */
+  hear(id: bigint): Promise<Hearing & { readonly peer: ConditionReport }> {
+    return this.#hear(id, { commit: this.#options.consensus.status().commit, withValues: false, isThorough: true })
   }
 
   #abstain(reason: string, advice: string): void {
@@ -174,10 +170,8 @@ export class StartCheck {
     return round
   }
 
-  async #hear(id: bigint, { commit, withValues, isThorough }: Question): Promise<Hearing> {
-    const { comparison, machine, peers, signal } = this.#options
-    // Read before the peer's report, because a new member may find its leader and publish in between.
-    const hasPublished = (machine.membership.member(id)?.clientUrls.length ?? 0) > 0
+  async #hear(id: bigint, { commit, withValues, isThorough }: Question): ReturnType<StartCheck['hear']> {
+    const { comparison, peers, signal } = this.#options
     let report = await readCondition(peers, id, commit)
     const isCurrent = report.lastIndex < commit && (isThorough || report.isLeader) && (await this.#servesRead(id))
     if (isCurrent) report = await readCondition(peers, id, commit)
@@ -187,10 +181,7 @@ export class StartCheck {
     // The entry is read last, because a leader may replace it until the peer has applied it.
     const peerEntry = await readCondition(peers, id, index)
     const ownEntry = reportEntry(this.#options, index)
-    const [ownOrigin, peerOrigin] = [machine.membership.origin.id, peerEntry.emptyOriginId]
-    const hasOtherOrigin = ownOrigin !== '' && peerOrigin !== '' && ownOrigin !== peerOrigin
-    const hasStartedOver = hasOtherOrigin || (hasPublished && peerEntry.neverHadLeader)
-    return { commit, index, isCurrent, hasStartedOver, own: { ...own, ...ownEntry }, peer: { ...peer, ...peerEntry } }
+    return { commit, index, isCurrent, own: { ...own, ...ownEntry }, peer: { ...peer, ...peerEntry } }
   }
 
   async #servesRead(id: bigint): Promise<boolean> {

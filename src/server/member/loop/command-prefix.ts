@@ -11,7 +11,7 @@
  * `low` is the low watermark: the member has no pending proposal with a lower sequence. No log entry has a term with
  * all bits set, so a release without proposal ids skips such a command.
  */
-import { Command } from '../../../generated/keelson/raft.ts'
+import { type ClusterMemberAttrSetRequest, Command } from '../../../generated/keelson/raft.ts'
 
 const idTag = 0x09
 const counterAt = 1
@@ -119,6 +119,16 @@ export function readRevokedLease(data: Buffer): bigint | undefined {
   if (data[prefixBytes(data)] !== leaseRevokeTag) return undefined
   const { request } = decodeCommandBody(data)
   return request?.case === 'leaseRevoke' ? request.value.id : undefined
+}
+
+const publicationTag = [0xaa, 0x51]
+
+/** Returns the request that publishes a member, or undefined without decoding any other command. */
+export function readPublication(data: Buffer): ClusterMemberAttrSetRequest | undefined {
+  const at = prefixBytes(data)
+  if (data[at] !== publicationTag[0] || data[at + 1] !== publicationTag[1]) return undefined
+  const { request } = decodeCommandBody(data)
+  return request?.case === 'clusterMemberAttrSet' ? request.value : undefined
 }
 
 /**

@@ -16,6 +16,8 @@ export interface PeerLink {
   sendRegionPacket(to: bigint, bytes: Buffer, urgent: boolean): void
   /** Updates the member list, which includes this member. */
   setMembers(members: readonly Member[]): void
+  /** Drops the peers whose data directories contradict the current records. */
+  recheckDirectories?(): void
   /** Sends a small request to another member. Rejects with that member's error, or if it is unreachable. */
   call(to: bigint, name: PeerCall, body: Buffer, timeoutMs: number): Promise<Buffer>
   /**

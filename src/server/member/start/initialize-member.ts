@@ -18,6 +18,7 @@ import { type EngineKind, openEngine } from '../../../storage/engine/open.ts'
 import { listSegments } from '../../../storage/wal/reader.ts'
 import { Wal, type WalOptions } from '../../../storage/wal/wal.ts'
 import { walNames } from '../data-files.ts'
+import { removeDirectoryFile } from '../identity/directory-file.ts'
 import { buildNextState, moveCurrentStateAside, swapInNextState } from '../transfer/incoming-state.ts'
 import { encodeIdentity, type FirstWrite, type MemberIdentity } from './bootstrap.ts'
 
@@ -54,6 +55,7 @@ async function createInitialLog(wal: WalOptions, { firstWrite, ...identity }: In
   const { files, directory } = wal
   const stagingDirectory = join(directory, walNames.staging)
   await files.remove(stagingDirectory)
+  await removeDirectoryFile(files, directory)
   const log = await Wal.create({ ...wal, directory: stagingDirectory, metadata: encodeIdentity(identity) })
   if (firstWrite !== undefined) await log.append(firstWrite)
   await log.close()

@@ -11,10 +11,10 @@ import { createHash } from 'node:crypto'
 import { join, resolve } from 'node:path'
 import { isLockName } from '../../../platform/io/directory-lock.ts'
 import type { Files } from '../../../platform/io/files.ts'
-import { dataNames } from '../data-files.ts'
+import { dataNames, walNames } from '../data-files.ts'
 
-/** The entries that a file system puts in the root of a volume, and the certificates of `--auto-tls`. */
-const unrelatedNames = ['lost+found', '.snapshot', '.snapshots', '.zfs', dataNames.certificates]
+/** The entries that a file system puts in the root of a volume, the certificates of `--auto-tls`, and the ID of a deleted log. */
+const unrelatedNames = ['lost+found', '.snapshot', '.snapshots', '.zfs', dataNames.certificates, walNames.directoryId]
 
 export interface RestoreDirectories {
   readonly files: Files

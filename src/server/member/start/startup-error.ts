@@ -10,7 +10,8 @@ import { isCompatibleWithCluster } from '../../../state/cluster/versions.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
 import { StorageError } from '../../../storage/engine/storage-error.ts'
 import { WalCorruptError, WalFormatError } from '../../../storage/wal/errors.ts'
-import { HistoryDiverged, StartedEmpty } from '../condition/markers.ts'
+import { HistoryDiverged } from '../condition/markers.ts'
+import { WrongDirectory } from '../identity/wrong-directory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 
 export const startupExitCodes = {
@@ -69,7 +70,7 @@ export function isUnknownFormat(error: unknown): boolean {
 }
 
 export function exitCodeForError(error: unknown): number {
-  if ([LogRolledBack, LogDiverged, HistoryDiverged, StartedEmpty].some((kind) => error instanceof kind))
+  if ([LogRolledBack, LogDiverged, HistoryDiverged, WrongDirectory].some((kind) => error instanceof kind))
     return startupExitCodes.dataLost
   return error instanceof StartupError ? error.exitCode : 1
 }

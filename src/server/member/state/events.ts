@@ -16,8 +16,8 @@ export type ApplyEvent =
   | { readonly type: 'confChanged'; readonly changeId: bigint; readonly failed: Reason | undefined }
   | { readonly type: 'clusterVersionSet'; readonly from: string | undefined; readonly to: string }
   | { readonly type: 'downgradeChanged' }
-  /** A member has announced an origin that lacks an update. */
-  | { readonly type: 'originMissed' }
+  /** A member has announced its origin and its directory. It needs a reply if its records lack an update. */
+  | { readonly type: 'announced'; readonly needsReply: boolean }
   | { readonly type: 'alarmsChanged' }
   | { readonly type: 'leaseGranted'; readonly lease: Lease }
   | { readonly type: 'leaseCheckpointed'; readonly lease: Lease }

@@ -2,8 +2,8 @@ import { unreachable } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
 import type { Reason } from '../../../base/errors.ts'
 import type { ConfChangeSingle } from '../../../consensus/raft/conf-state.ts'
-import type { OriginAnnouncement } from '../../../generated/keelson/origin.ts'
-import type { MemberChange } from '../../../generated/keelson/raft.ts'
+import type { ClusterMemberAttrSetRequest, MemberChange } from '../../../generated/keelson/raft.ts'
+import { hasMissedDirectory, mergeDirectories } from '../../../state/cluster/directories.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { hasMissedUpdate, mergeOrigin } from '../../../state/cluster/origin.ts'
 import type { ApplyEvent } from './events.ts'
@@ -37,13 +37,23 @@ export function applyMemberChange(
   return undefined
 }
 
-/** Merges the origin that a starting member has announced in the entry at `index`. */
-export function applyOriginAnnouncement(
+/** Merges the origin and the directories that a starting member has announced in the entry at `index`. */
+export function applyAnnouncements(
   membership: Membership,
-  announcement: OriginAnnouncement,
+  publication: ClusterMemberAttrSetRequest,
   index: number,
   events: ApplyEvent[],
 ): void {
-  if (hasMissedUpdate(membership.origin, announcement)) events.push({ type: 'originMissed' })
-  membership.setOrigin(mergeOrigin(membership.origin, announcement, index, hexId(membership.clusterId)))
+  const { originAnnouncement: announcement, directoryAnnouncement } = publication
+  const { origin, directories, clusterId } = membership
+  if (announcement === undefined && origin.id === '') return
+  membership.setOrigin(
+    announcement === undefined ? origin : mergeOrigin(origin, announcement, index, hexId(clusterId)),
+    mergeDirectories(directories, publication, index),
+  )
+  if (announcement === undefined) return
+  const lacksDirectory =
+    directoryAnnouncement !== undefined &&
+    hasMissedDirectory(membership.directories, directoryAnnouncement.records, announcement.appliedIndex)
+  events.push({ type: 'announced', needsReply: lacksDirectory || hasMissedUpdate(origin, announcement) })
 }

@@ -50,7 +50,7 @@ import { applyAuthCommand } from './auth-commands.ts'
 import { checkCommandPermission, quotaCost, rulesOf } from './command-table.ts'
 import type { ApplyEvent, StateEvent } from './events.ts'
 import { loadIntactRecords, loadRecords } from './load-records.ts'
-import { applyMemberChange, applyOriginAnnouncement } from './member-commands.ts'
+import { applyMemberChange, applyAnnouncements } from './member-commands.ts'
 import { applySourceChanges, applyStateChange, checkReplicaPhase } from './replica-commands.ts'
 
 export interface StateMachineOptions {
@@ -565,13 +565,13 @@ export class StateMachine {
       case 'downgradeVersionTest':
         return { ok: undefined }
       case 'clusterMemberAttrSet': {
-        const { memberId, memberAttributes, originAnnouncement } = request.value
+        const { memberId, memberAttributes } = request.value
         const updated = this.membership.updateAttributes(memberId, {
           name: memberAttributes?.name ?? '',
           clientUrls: memberAttributes?.clientUrls ?? [],
         })
         if ('failed' in updated) return updated
-        if (originAnnouncement) applyOriginAnnouncement(this.membership, originAnnouncement, index, this.#events)
+        applyAnnouncements(this.membership, request.value, index, this.#events)
         return { ok: undefined }
       }
       case 'replicaStateChange':

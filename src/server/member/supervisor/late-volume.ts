@@ -8,8 +8,9 @@ import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import { lockDirectory } from '../../../platform/io/directory-lock.ts'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import { dataNames, memberDirectory, stateDirectories, walDirectory } from '../data-files.ts'
+import { dataNames, memberDirectory, stateDirectories, walDirectory, walNames } from '../data-files.ts'
 
+const ignoredNames = ['lost+found', walNames.directoryId]
 const pollMs = 500
 /** A log that stays absent is lost, and only the exit code tells an operator's tools to replace the member. */
 const logWaitMs = 20_000
@@ -63,7 +64,7 @@ export async function waitForVolumes({ config, files, clock, logger, signal }: V
 /** Returns undefined if the directory is inaccessible, which the attempt to lock it reports. */
 async function listData(files: Files, directory: string): Promise<string[] | undefined> {
   try {
-    return (await files.list(directory)).filter((name) => name !== 'lost+found' && !name.startsWith('lock.'))
+    return (await files.list(directory)).filter((name) => !ignoredNames.includes(name) && !name.startsWith('lock.'))
   } catch (error) {
     if (errorCode(error) === undefined) throw error
     return errorCode(error) === 'ENOENT' ? [] : undefined

@@ -6,7 +6,7 @@ import type { MemberIdentity } from '../start/bootstrap.ts'
 import type { HostOptions } from './options.ts'
 import { Peers, type PeersOptions } from './peers.ts'
 
-type Receivers = Pick<PeersOptions, 'member' | 'onSnapshot' | 'onSnapshotOffer' | 'onRemoved'> & {
+type Receivers = Pick<PeersOptions, 'member' | 'onSnapshot' | 'onSnapshotOffer' | 'onRemoved' | 'onWrongDirectory'> & {
   readonly clusterVersion: () => string | undefined
 }
 
@@ -67,7 +67,7 @@ export class PeerPort {
 
   #create(identity: MemberIdentity): Peers {
     const { config, clock, entropy, logger, tls, tracer, peerSecret, observePeers } = this.#options
-    const { member, clusterVersion, onSnapshot, onSnapshotOffer, onRemoved } = this.#receivers
+    const { member, clusterVersion, onSnapshot, onSnapshotOffer, onRemoved, onWrongDirectory } = this.#receivers
     return new Peers({
       identity,
       version: config.serverVersion,
@@ -94,6 +94,7 @@ export class PeerPort {
         member()?.cluster.onRemovedByOthers()
         onRemoved()
       },
+      onWrongDirectory,
       onFatal: this.#options.onFatal,
       onSnapshotOffer,
       onSnapshot,

@@ -33,7 +33,8 @@ import { repairHandlers } from '../repair/source.ts'
 import type { InitialMember, MemberIdentity } from '../start/bootstrap.ts'
 import { countChunks, startSnapshotSendSpan } from '../tracing/snapshot-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
-import { EmptyPeers } from './empty-peers.ts'
+import { EmptyPeers } from '../identity/empty-peers.ts'
+import { DirectoryCheck } from '../identity/directory-check.ts'
 import { memberChangeHandlers } from './member-change-handlers.ts'
 import { Reachability, reachabilityCheckMs } from './reachability.ts'
 
@@ -81,6 +82,7 @@ export interface PeersOptions {
   readonly member: () => Member | undefined
   readonly versions: () => unknown
   readonly onRemoved: () => void
+  readonly onWrongDirectory: (error: Error) => void
   readonly onFatal: (error: unknown) => void
   /** Returns the format in which this member wants a large snapshot. */
   readonly onSnapshotOffer: (offer: Buffer) => Promise<string>
@@ -101,6 +103,7 @@ export interface PeerObserver {
 
 export class Peers implements PeerLink {
   readonly transport: PeerTransport<PeerStreamMessage>
+  readonly directories: DirectoryCheck
   readonly #options: PeersOptions
   #known = new Set<bigint>()
   #others: readonly MemberRow[] = []
@@ -113,6 +116,7 @@ export class Peers implements PeerLink {
     const { identity, version, clock, entropy, logger, tls } = options
     this.#options = options
     this.#emptyPeers = new EmptyPeers({ ...options, peers: this })
+    this.directories = new DirectoryCheck({ ...options, disconnect: (id, why) => this.transport.disconnect(id, why) })
     this.transport = new PeerTransport<PeerStreamMessage>({
       self: { ...identity, version, peerUrls: options.peerUrls },
       codec: peerStreamCodec,
@@ -134,7 +138,11 @@ export class Peers implements PeerLink {
           })
         },
         isEmpty: () => this.#emptyPeers.isSelfEmpty,
-        onStream: (from, sender) => this.#emptyPeers.onStream(from, sender),
+        directories: this.directories,
+        onStream: (from, { directory, isEmpty = false }) => {
+          const isConfirmed = this.directories.onAccepted(from, directory)
+          this.#emptyPeers.onStream(from, { mayLackData: isEmpty && !isConfirmed })
+        },
         onUnreachable: (id) => options.member()?.consensus.reportUnreachable(id),
         onGone: (id) => {
           options.member()?.availability.onPeerExited(id)
@@ -200,6 +208,10 @@ export class Peers implements PeerLink {
     return this.#emptyPeers.mayLackData(id)
   }
 
+  recheckDirectories(): void {
+    this.directories.recheck()
+  }
+
   roundTripMs(id: bigint): number {
     return this.#roundTrips.shortestMs(id)
   }
@@ -219,6 +231,7 @@ export class Peers implements PeerLink {
       if (this.#known.has(id)) return
       this.transport.removePeer(id)
       this.#roundTrips.forget(id)
+      this.directories.forget(id)
     })
   }
 
@@ -352,7 +365,7 @@ export class Peers implements PeerLink {
         },
       },
       ...memberChangeHandlers(member),
-      ...historyHandlers(member),
+      ...historyHandlers(member, (from) => this.#emptyPeers.onPeerHasKeys(from)),
       ...repairHandlers({
         member,
         peers: this,

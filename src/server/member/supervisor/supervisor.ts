@@ -22,6 +22,7 @@ import {
   type Verdict,
 } from '../condition/transitions.ts'
 import { stateDirectories } from '../data-files.ts'
+import { readDirectoryFile } from '../identity/directory-file.ts'
 import type { Member } from '../member.ts'
 import { openMember } from '../open-member.ts'
 import { assertPromisesKept, type Promises, readPromises } from '../repair/promises.ts'
@@ -100,6 +101,7 @@ export class Supervisor {
         if (this.#verdict === undefined) options.onRemoved()
         else if (this.#phase.name === 'opening') this.#fail(new HistoryDiverged(this.#verdict))
       },
+      onWrongDirectory: (error) => this.#fail(this.#verdict === undefined ? error : new HistoryDiverged(this.#verdict)),
       clusterVersion: () => this.view.latest?.clusterVersion(),
       onSnapshotOffer: (offer) => this.#installer.onOffer(offer),
       onSnapshot: (message, chunks) => this.#installer.onSnapshot(message, chunks),
@@ -301,8 +303,9 @@ export class Supervisor {
     const peers = this.port.connect({ memberId, clusterId })
     const wasRepaired = this.#generation?.member?.condition.needsRepair === true
     const generation = this.#begin(condition, member, new RunningTarget({ member, peers, files, clock, logger }))
-    // Dial only now, because the handshake declares whether the current member is empty.
+    // Dial only now, because the handshake describes the current member's directory.
     peers.setMembers(member.machine.membership.members())
+    if (swapped !== undefined) peers.recheckDirectories()
     if (swapped !== undefined) assertPromisesKept(swapped, readPromises(member.storage))
     condition.report({ kind: 'opened', hasOtherHash })
     const { engine, store } = member.machine
@@ -339,7 +342,9 @@ export class Supervisor {
     const { files, directory, clock } = this.#options
     const { metadata, state, entries, fastPath } = await readLog(files, directory.wal)
     const identity = decodeIdentity(metadata)
-    const { transport } = this.port.connect(identity)
+    const { transport, directories } = this.port.connect(identity)
+    const file = await readDirectoryFile(files, directory.wal)
+    if (file !== undefined) directories.useFile(file)
     await this.port.listen()
     const log = { ...state, entries, needsFastPath: fastPath.anywhere }
     this.#begin(condition, undefined, new StatelessTarget(log, identity.memberId, () => transport.peerIds(), clock))
@@ -360,11 +365,13 @@ export class Supervisor {
   }
 
   #run(generation: Generation): void {
-    void generation.member?.published.then(() => {
+    const { member, closed } = generation
+    void member?.published.then(() => {
+      if (!closed.signal.aborted) this.#marks.add(() => member.ownDirectory.store())
       this.#condition.report({ kind: 'served' })
       this.#onServing()
     }) // never rejects
-    generation.member?.start()
+    member?.start()
     this.#repairIfNeeded(generation)
   }
 

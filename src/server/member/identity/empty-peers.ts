@@ -1,5 +1,6 @@
 /**
- * Keeps peers that have never held a key away from the Raft core of a member that has.
+ * The fallback for peers without a recorded directory ID, such as those of earlier releases. It keeps the ones that have never
+ * held a key away from the Raft core of a member that has.
  *
  * Such a peer is either far behind, or has bootstrapped again below an empty mount point. In the second case its log would
  * stop this member or be joined to this member's, and its vote would elect a leader that lacks committed entries.
@@ -12,6 +13,8 @@ import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { isEmpty } from '../history/evidence.ts'
 import { historyCalls } from '../history/messages.ts'
+import { type Hearing, judge } from '../history/opinion.ts'
+import { WrongDirectory } from './wrong-directory.ts'
 import type { Member } from '../member.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import type { PeerStreamMessage } from '../peers/peer-stream-codec.ts'
@@ -62,8 +65,8 @@ export class EmptyPeers {
     return this.#wasSelfEmpty
   }
 
-  onStream(from: bigint, sender: { readonly isEmpty: boolean }): void {
-    if (!sender.isEmpty) this.#doubts.delete(from)
+  onStream(from: bigint, sender: { readonly mayLackData: boolean }): void {
+    if (!sender.mayLackData) this.#doubts.delete(from)
     else if (!this.#doubts.has(from)) this.#watch(from).catch(this.#options.onFatal)
   }
 
@@ -83,6 +86,31 @@ export class EmptyPeers {
     return mayFollow && !leaderMessages.includes(type)
   }
 
+  /**
+   * A peer has applied a write. If a later linearizable read finds that this store has never held a key, this member's
+   * quorum has lost its data. The member then exits, as it would have at its start if that peer had been running.
+   */
+  onPeerHasKeys(from: bigint): void {
+    const member = this.#options.member()
+    if (member?.machine.membership.member(from) !== undefined && member.hasLeader())
+      this.#exitIfEmpty(member, from).catch(this.#options.onFatal)
+  }
+
+  async #exitIfEmpty(member: Member, peer: bigint): Promise<void> {
+    const { machine, history, condition, limits } = member
+    const lacksKeys = await member.confirmLeader().then(
+      () => isEmpty(machine.store),
+      (error: unknown) => history.comparison.skip(error),
+    )
+    if (!lacksKeys || member.stopping) return
+    const failure = new WrongDirectory(`it has never held a key, but member ${hexId(peer)} has`)
+    history.stop()
+    condition.report({ kind: 'disputed', reason: failure.message })
+    // The other empty members need this one for their own read.
+    await sleep(this.#options.clock, limits.electionTimeoutMs)
+    throw failure
+  }
+
   close(): void {
     this.#closed.abort()
   }
@@ -97,7 +125,7 @@ export class EmptyPeers {
     for (let retries = 0; isCurrent(); retries++) {
       const member = this.#options.member()
       if (member !== undefined && (isEmpty(member.machine.store) || member.machine.membership.isRemoved(id))) break
-      const opinion = await (member?.history.hearEmptyPeer(id) ?? this.#hearWithoutState(id))
+      const opinion = await (member === undefined ? this.#hearWithoutState(id) : hearEmptyPeer(member, id))
       if (opinion === 'cleared') break
       if (opinion !== undefined && opinion !== doubt.opinion && doubt.opinion !== 'differs') {
         doubt.opinion = opinion
@@ -122,4 +150,30 @@ export class EmptyPeers {
       return undefined
     }
   }
+}
+
+/** `behind`: the peer's log ends before this member's commit index. `cleared`: Raft and the comparisons can handle it. */
+type EmptyPeerOpinion = 'differs' | 'startedOver' | 'behind' | 'cleared'
+
+/** Returns undefined if the peer cannot be compared. */
+async function hearEmptyPeer({ history, machine }: Member, id: bigint): Promise<EmptyPeerOpinion | undefined> {
+  // Read before the peer's report, because a new member may find its leader and publish in between.
+  const hasPublished = (machine.membership.member(id)?.clientUrls.length ?? 0) > 0
+  const hearing = await history.hear(id).catch((error: unknown) => history.comparison.skip(error, id))
+  if (hearing === undefined) return undefined
+  const [ownOrigin, peerOrigin] = [machine.membership.origin.id, hearing.peer.emptyOriginId]
+  const hasOtherOrigin = ownOrigin !== '' && peerOrigin !== '' && ownOrigin !== peerOrigin
+  const hasStartedOver = hasOtherOrigin || (hasPublished && hearing.peer.neverHadLeader)
+  const opinion = judgeEmptyPeer({ ...hearing, hasStartedOver })
+  if (opinion === 'differs') await history.comparison.warnEmptyPeers([id])
+  return opinion
+}
+
+/** Like `judge` for a peer that had never held a key when it connected. */
+export function judgeEmptyPeer(hearing: Hearing & { readonly hasStartedOver: boolean }): EmptyPeerOpinion {
+  const { own, peer, index, commit } = hearing
+  if (isEmpty(own) || !isEmpty(peer)) return 'cleared'
+  if (judge(hearing).kind === 'differs') return 'differs'
+  if (hearing.hasStartedOver) return 'startedOver'
+  return index < commit ? 'behind' : 'cleared'
 }

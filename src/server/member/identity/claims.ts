@@ -1,0 +1,71 @@
+/**
+ * Judges two members by what they claim about their data directories in the handshake. Pure.
+ * docs/internals/directories.md has the design.
+ *
+ * Safety rests on `matchClaims` alone. The other functions only choose which side exits, so they may rely on clocks.
+ */
+import type { DirectoryClaim } from '../../../consensus/peer/directory-claim.ts'
+
+/** This member's claim to a peer, and that peer's claim to this member. */
+export interface Claims {
+  readonly own: DirectoryClaim
+  readonly peer: DirectoryClaim
+}
+
+/** `unknown`: neither side has a record of the other, as in a new or just upgraded cluster. The result is symmetric. */
+export function matchClaims({ own, peer }: Claims): 'confirmed' | 'mismatch' | 'unknown' {
+  if (contradicts(own, peer) || contradicts(peer, own)) return 'mismatch'
+  if (confirms(own, peer) || confirms(peer, own)) return 'confirmed'
+  // Members that ran release 0.5 can adopt different origins for one history.
+  const areComparable = [own, peer].every(({ origin }) => origin.id !== '' && origin.kind !== 'adopted')
+  return areComparable && own.origin.id !== peer.origin.id ? 'mismatch' : 'unknown'
+}
+
+function confirms({ recordedId }: DirectoryClaim, { id }: DirectoryClaim): boolean {
+  return recordedId !== '' && recordedId === id
+}
+
+function contradicts({ recordedId }: DirectoryClaim, { id }: DirectoryClaim): boolean {
+  return recordedId !== '' && recordedId !== id
+}
+
+/** A history that an earlier release began is older than its record. One without a record is only beginning. */
+function beginMs({ origin, hasKeys }: DirectoryClaim): number {
+  if (origin.kind === 'adopted' && hasKeys) return 0
+  return origin.id === '' ? Number.POSITIVE_INFINITY : origin.timeMs
+}
+
+/** True if `claim` looks like a bootstrap below an empty mount point, and `other` like the data that it hides. */
+export function hasStartedOver(claim: DirectoryClaim, other: DirectoryClaim): boolean {
+  return claim.origin.kind === 'empty' && beginMs(claim) > beginMs(other)
+}
+
+/** After a mismatch, true if the peer's directory is more likely to be the intended one. */
+export function isPeerPreferred({ own, peer }: Claims): boolean {
+  if (own.origin.id === peer.origin.id) return contradicts(peer, own)
+  if (hasStartedOver(peer, own) || (own.hasKeys && !peer.hasKeys)) return false
+  // An empty origin that has never seen this member may only look older, because of a wrong clock at boot.
+  return peer.origin.kind !== 'empty' || peer.recordedId !== ''
+}
+
+export interface Standing {
+  /** The peers that have recently been rejected, by member ID. */
+  readonly mismatches: ReadonlyMap<bigint, Claims>
+  readonly hasServed: boolean
+  readonly hasLeader: boolean
+  readonly isMajority: (ids: readonly bigint[]) => boolean
+}
+
+/**
+ * Returns the peers that show that this member is on the wrong directory, or none if it should keep running.
+ * A quorum that holds keys always keeps running: it may be a deliberate reinstallation, and the peer a forgotten machine.
+ */
+export function findGroundsToExit({ mismatches, hasServed, hasLeader, isMajority }: Standing): bigint[] {
+  const select = (applies: (claims: Claims) => boolean): bigint[] =>
+    [...mismatches].flatMap(([id, claims]) => (applies(claims) ? [id] : []))
+  // A member that has not served yet may lack keys only because it is behind.
+  const withKeys = select(({ own, peer }) => !own.hasKeys && peer.hasKeys && (hasServed || hasStartedOver(own, peer)))
+  if (withKeys.length > 0) return withKeys
+  const preferred = select(isPeerPreferred)
+  return !hasLeader && isMajority(preferred) ? preferred : []
+}

@@ -1,0 +1,49 @@
+/**
+ * Records which data directory each member runs on.
+ *
+ * A member announces its directory's ID in the entry that publishes it. Releases before 0.7 ignore that, so each announcement
+ * also repeats the member's records, and merging makes them equal after an upgrade, as with the origin.
+ *
+ * Invariants:
+ *  1. The result of no command depends on the records.
+ *  2. The first ID stays. Only a start on an earlier release voids it, because the cluster has then accepted an unknown directory.
+ *  3. A new origin begins without records.
+ */
+import type { DirectoryRecord } from '../../generated/keelson/directory.ts'
+import type { ClusterMemberAttrSetRequest } from '../../generated/keelson/raft.ts'
+
+export type Publication = Pick<ClusterMemberAttrSetRequest, 'memberId' | 'directoryAnnouncement'>
+
+/** Returns '' if no directory is recorded for the member. */
+export function findDirectory(records: readonly DirectoryRecord[], memberId: bigint): string {
+  return records.find((record) => record.memberId === memberId)?.directoryId ?? ''
+}
+
+/** Applies the publication in the entry at `index`. */
+export function mergeDirectories(
+  own: readonly DirectoryRecord[],
+  { memberId, directoryAnnouncement }: Publication,
+  index: number,
+): DirectoryRecord[] {
+  const { directoryId = '', records = [] } = directoryAnnouncement ?? {}
+  const all = [...own, ...records, { memberId, directoryId, index, voidedIndex: directoryId === '' ? index : 0 }]
+  const memberIds = [...new Set(all.map((record) => record.memberId))].sort((a, b) => (a < b ? -1 : 1))
+  return memberIds.map((id) => {
+    const ofMember = all.filter((record) => record.memberId === id)
+    const voidedIndex = Math.max(...ofMember.map((record) => record.voidedIndex))
+    const [first] = ofMember.filter((record) => record.index > voidedIndex).sort((a, b) => a.index - b.index)
+    return { memberId: id, directoryId: first?.directoryId ?? '', index: first?.index ?? 0, voidedIndex }
+  })
+}
+
+/** True if a member that had `announced` at `appliedIndex` ran an earlier release when one of the `merged` records was made. */
+export function hasMissedDirectory(
+  merged: readonly DirectoryRecord[],
+  announced: readonly DirectoryRecord[],
+  appliedIndex: number,
+): boolean {
+  return merged.some(
+    ({ memberId, directoryId, index, voidedIndex }) =>
+      Math.max(index, voidedIndex) <= appliedIndex && findDirectory(announced, memberId) !== directoryId,
+  )
+}
