@@ -10,6 +10,7 @@ import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import { findReportedLeader, getMemberDisplayName, type MemberView } from './cluster-view.ts'
 import { damage, scrub } from './damage.ts'
 import { disk } from './disk.ts'
+import { endpoints } from './endpoints.ts'
 import { type Evidence, groupMembersByHash } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding, type Severity } from './finding.ts'
 import { history, keptData } from './history.ts'
@@ -26,6 +27,7 @@ const dayMs = 86_400_000
 /** Each check reports its problems, or that it passed. */
 export const checks: readonly DoctorCheck[] = [
   quorum,
+  endpoints,
   size,
   leader,
   learners,

@@ -47,12 +47,16 @@ export interface MemberView {
   readonly http: ClockReading | undefined
 }
 
+export type EndpointView = Pick<MemberView, 'endpoint' | 'status' | 'trouble'>
+
 export interface ClusterView {
   /** Monotonic time. Only differences are meaningful. */
   readonly atMs: number
   readonly clusterId: bigint
   /** Sorted by name. */
   readonly members: readonly MemberView[]
+  /** The endpoints that the observer was given. */
+  readonly endpoints?: readonly EndpointView[]
   /** Undefined if the alarms could not be listed. */
   readonly alarms: readonly AlarmMember[] | undefined
   /** `succeeded` if any member served one. Undefined if no member was asked that may serve this observer. */

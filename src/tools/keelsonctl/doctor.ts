@@ -1,6 +1,7 @@
 /** `doctor`: diagnoses current and imminent cluster problems and recommends fixes. */
 
 import { checks } from '../../operations/doctor/checks.ts'
+import { findSplit } from '../../operations/doctor/endpoints.ts'
 import { type Finding, findWorstSeverity, type Severity } from '../../operations/doctor/finding.ts'
 import { badArguments, Failure } from '../../platform/command-line/failure.ts'
 import { bool } from '../../platform/command-line/flags.ts'
@@ -32,7 +33,7 @@ disk latency, damaged files, CPU load, versions, clocks, certificate expiry, ope
 it also checks that all members, and a cluster that they follow or feed, hold the same data, which reads the whole database.
 With --scrub, one member after another verifies the checksums in all of its files. One endpoint is enough: a member
 that cannot be reached from here is checked through the members that can. On Kubernetes, the plugin also checks the
-release's snapshots and archive.
+release's snapshots and archive. Every endpoint must respond, and belong to the same cluster.
 
 Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. Changes nothing, but a member repairs
 the damage that a scrub finds.`,
@@ -53,6 +54,8 @@ the damage that a scrub finds.`,
     const observer = new ClusterObserver(client, endpoints, { access, timeoutMs, asksPeers: true })
     const onProgress = (line: string): void => session.printStderr(escapeForTerminal(line))
     const before = await observer.observe()
+    const split = findSplit({ view: before })
+    if (split !== undefined) return report(session, [split])
     const scrubs = flags.scrub ? await scrubMembers(client, before, { timeoutMs, onProgress }) : undefined
     // A member that has found damage may be closed for its repair, and may be the only endpoint.
     const view =

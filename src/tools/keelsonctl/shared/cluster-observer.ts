@@ -9,6 +9,7 @@ import { causeMessage } from '../../../base/error-message.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import { hasReason, isTransient } from '../../../client/errors.ts'
 import type { Client, Member, Members, StatusResponse } from '../../../client/index.ts'
+import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { MemberReportsResponse } from '../../../generated/keelson/diagnostics.ts'
 import { type ClusterView, getMemberDisplayName, type MemberView } from '../../../operations/doctor/cluster-view.ts'
 import { isOwnPage, readPeerLinks, readRecentLoad } from '../../../operations/doctor/member-metrics.ts'
@@ -74,6 +75,7 @@ export class ClusterObserver {
       atMs,
       clusterId: (reports[0]?.header ?? listed?.header)?.clusterId ?? 0n,
       members: byName.map((view) => withReports(view, reports)),
+      endpoints: this.#endpoints.map((endpoint, i) => ({ endpoint, status: undefined, trouble: '', ...probes[i] })),
       ...read,
       regions,
       reachesNoClientUrl: !direct.some((view) => isAtOwnClientUrl(view, members)),
@@ -137,7 +139,8 @@ export class ClusterObserver {
   async #probe(endpoint: string): Promise<StatusProbe | FailedProbe> {
     const start = performance.now()
     try {
-      const status = await this.#client.maintenance.status({ endpoint, timeoutMs: this.#timeoutMs })
+      const options = { endpoint, timeoutMs: this.#timeoutMs }
+      const status = await this.#client.call(MaintenanceService.methods.status, { withOrigin: true }, options)
       return { endpoint, status, roundTripMs: performance.now() - start }
     } catch (error) {
       if (!(error instanceof Error)) throw error
