@@ -73,11 +73,7 @@ export class PeerServer {
     const { log } = this.#options
     connectionLimits.peer.applyTo(server, log)
     server.on('drop', () => this.#closeIdleConnections())
-    const onWait = (): void =>
-      log.warn('the port is in use by a local connection; waiting for it to close', { url: text })
-    await listen(server, url.address, { onWait }).catch(({ message }: Error) => {
-      throw new Error(`cannot listen on ${text}: ${message}`)
-    })
+    await listenForPeers(server, text, log)
     server.on('error', (error) => log.error('a peer listener failed', { url: text, error }))
     this.#servers.add(server)
     if ('path' in url.address) return { url: text, host: url.address.path, port: 0 }
@@ -235,4 +231,12 @@ const serverOptions: ServerOptions = {
   noDelay: true,
   keepAlive: true,
   keepAliveInitialDelay: keepAliveProbeMs,
+}
+
+/** @throws Error that names the URL */
+export async function listenForPeers(server: NetServer, url: string, log: PeerServerOptions['log']): Promise<void> {
+  const onWait = (): void => log.warn('the port is in use by a local connection; waiting for it to close', { url })
+  await listen(server, parsePeerUrl(url).address, { onWait }).catch(({ message }: Error) => {
+    throw new Error(`cannot listen on ${url}: ${message}`)
+  })
 }

@@ -86,6 +86,21 @@ export function canReusePort(version = process.versions.node): boolean {
   return major === 22 ? minor >= 12 : major > 22
 }
 
+/** @throws Error that names the address */
+export async function listenForClients(
+  server: Server,
+  address: ListenAddress,
+  options: Pick<ClientPortOptions, 'log' | 'reusePort'>,
+): Promise<void> {
+  const at = formatListenAddress(address)
+  if ('path' in address) await removeStaleSocket(address.path)
+  await listen(server, options.reusePort === true ? { ...address, ...reusePort } : address, {
+    onWait: () => options.log.warn('waiting for the port, which is in use by an outgoing connection', { address: at }),
+  }).catch(({ message }: Error) => {
+    throw new Error(`cannot listen on ${at}: ${message}`)
+  })
+}
+
 export class ClientPort {
   readonly #options: ClientPortOptions
   readonly #http: HttpServer
@@ -143,7 +158,6 @@ export class ClientPort {
    * @throws Error if the address is in use or unusable
    */
   async listen(address: ListenAddress, tls?: ListenTls): Promise<ListenAddress> {
-    if ('path' in address) await removeStaleSocket(address.path)
     const shared = this.#plaintextListeners.get(formatListenAddress(address))
     if (tls !== undefined && shared !== undefined) {
       shared.tlsServer = this.#createTlsServer(tls)
@@ -151,14 +165,9 @@ export class ClientPort {
     }
     const plaintext: PlaintextListener = { tlsServer: undefined }
     const server = tls === undefined ? this.#createPlaintextServer(plaintext) : this.#createTlsServer(tls)
-    const at = formatListenAddress(address)
     const { log, limit = connectionLimits.client } = this.#options
     limit.applyTo(server, log)
-    await listen(server, this.#options.reusePort === true ? { ...address, ...reusePort } : address, {
-      onWait: () => log.warn('waiting for the port, which is in use by an outgoing connection', { address: at }),
-    }).catch(({ message }: Error) => {
-      throw new Error(`cannot listen on ${at}: ${message}`)
-    })
+    await listenForClients(server, address, this.#options)
     server.on('error', (error) => this.#options.log.error('a client port failed', { error: error.message }))
     this.#listeners.add(server)
     const bound = 'path' in address ? address : { ...address, port: (server.address() as AddressInfo).port }

@@ -12,7 +12,7 @@ import { isWorthLeaving } from '../../protocols/api/outage.ts'
 import type { Services } from '../../protocols/api/services.ts'
 import { formatHealth, isLivenessProbe } from '../../protocols/http/health.ts'
 import { sendText } from '../../protocols/http/reply.ts'
-import { ClientPort, canReusePort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
+import { ClientPort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
 import type { Url } from '../config/urls.ts'
 import type { MemberCondition } from '../member/condition/member-condition.ts'
 import { drainMs } from '../member/limits.ts'
@@ -52,9 +52,6 @@ export class Listeners {
     const client = { ...handlers.client, http: this.#onceServing(handlers.client.http, /^\/v3(?:\/[a-z]+)+$/) }
     const plain = this.#onceServing(handlers.plain)
     const { config, logger } = context
-    if (config.socketReusePort && !canReusePort()) {
-      throw new Error(`--socket-reuse-port needs Node.js 22.12 or newer, this is ${process.versions.node}`)
-    }
     this.#context = context
     this.#services = services
     this.#dismissal = new ClientDismissal({
@@ -129,7 +126,7 @@ export class Listeners {
 
   /** Sends the clients elsewhere if the member's condition calls for it. */
   onCondition(condition: MemberCondition): void {
-    if (this.#phase === 'starting' || this.#isStopped) return
+    if (!this.servesClients) return
     if (condition.needsRepair || condition.is('diskFailed')) this.#awaitsRecovery = true
     else if (this.#awaitsRecovery && condition.ofData === 'healthy') {
       this.#awaitsRecovery = false
@@ -236,9 +233,13 @@ const respondNotFound: RequestListener = (_request, response) => {
   response.writeHead(404, { 'content-type': 'text/plain; charset=utf-8' }).end('404 page not found\n')
 }
 
+export function toListenAddress({ host, port, path }: Url): ListenAddress {
+  return path === '' ? { host, port } : { path }
+}
+
 function listen(port: ClientPort, url: Url, tls: ClientTls | undefined): Promise<ListenAddress> {
   return port.listen(
-    url.path === '' ? { host: url.host, port: url.port } : { path: url.path },
+    toListenAddress(url),
     isSecureScheme(url.scheme) ? defined(tls, 'a secure URL has a TLS configuration') : undefined,
   )
 }

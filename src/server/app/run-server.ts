@@ -108,7 +108,8 @@ async function runOnce(
     }
     if (host !== undefined) await orKill(host.recordFailure(reason.error))
     const advice = adviseOnLostData(config, reason.error)
-    const isExpected = advice !== undefined || exitCodeForError(reason.error) !== 1
+    const isExpected =
+      advice !== undefined || reason.error instanceof StartupError || exitCodeForError(reason.error) !== 1
     logger.fatal('stopping this member after a fatal error', {
       error: reason.error,
       advice,

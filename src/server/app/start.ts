@@ -1,6 +1,18 @@
+/**
+ * Starts a member in five phases:
+ *
+ *   bind      tries every listen address
+ *   prepare   reads the files that the flags name
+ *   open      locks the data directory, and creates or opens the member. Only this phase can found a cluster
+ *   compare   meets the peers, which check the member's directory and its history
+ *   serve     opens the client ports
+ */
 import type { RequestListener } from 'node:http'
 import { join } from 'node:path'
 import { hexId } from '../../base/bytes.ts'
+import { existsSync } from 'node:fs'
+import { warnOfIgnoredJoin } from './join-warning.ts'
+import { reservePorts } from './reserve-ports.ts'
 import { replaceFile } from '../../platform/io/replace-file.ts'
 import { readSecret } from '../../platform/process/secret.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -55,52 +67,93 @@ export interface Embedding {
   readonly onClientPort: (port: number) => void
 }
 
+interface Prepared {
+  readonly context: ProcessContext
+  readonly options: HostOptions
+  readonly auditOutput: ReturnType<typeof openAuditOutput>
+}
+
+interface Opened extends Prepared {
+  readonly host: Host
+  readonly activity: Activity
+  readonly handlers: Handlers
+  readonly listeners: Listeners
+  /** Aborted when the member stops. */
+  readonly signal: AbortSignal
+}
+
 /**
  * Starts a member, and resolves once it serves clients. The caller must stop every component in `started`, even if the
  * start fails.
  */
 export async function start(startOptions: StartOptions): Promise<void> {
+  let opened: Opened | undefined
+  const releasePeerPorts = await bind(startOptions)
+  const prepared = await prepare(startOptions, releasePeerPorts, () => opened)
+  opened = await open(startOptions, prepared)
+  await compare(startOptions, opened)
+  await serve(startOptions, opened)
+}
+
+/** A first start keeps its peer ports, so that of two simultaneous starts on the same ports only one founds a cluster. */
+async function bind({ config, logger, started }: StartOptions): Promise<() => void> {
+  const release = await reservePorts(config, logger)
+  started.push({ name: 'the reserved ports', stop: async () => release() })
+  if (config.managed || existsSync(memberDirectory(config.dataDir))) release()
+  return release
+}
+
+/** @param opened the result of the next phase, for the member's callbacks */
+async function prepare(
+  startOptions: StartOptions,
+  releasePeerPorts: () => void,
+  opened: () => Opened | undefined,
+): Promise<Prepared> {
   const { config, logger, started, shutdown, embedding } = startOptions
   const context = await openProcessContext(config, logger, started, { processMetrics: embedding === undefined })
   const auditOutput = openAuditOutput(config)
-  let activity: Activity | undefined
   // The audit log closes after the member, which completes the last calls and lease expiries.
   started.push({
     name: 'the audit log',
-    stop: async () => (activity === undefined ? auditOutput?.close() : activity.stop()),
+    stop: async () => (opened() === undefined ? auditOutput?.close() : opened()?.activity.stop()),
   })
-  let handlers: Handlers | undefined
-  let onCondition: Listeners['onCondition'] | undefined
-  const base = hostOptions(context, shutdown, () => handlers?.services)
-  let opened: Host | undefined
+  const base = hostOptions(context, shutdown, () => opened()?.handlers.services)
   const controllerCalls = !config.managed
     ? {}
     : accessCalls({
         signing: { secret: readSecret(config.lifecycleSecretFile), wallMs: () => base.clock.wallMs() },
         bcryptCost: config.bcryptCost,
-        member: () => opened?.running,
-        recording: () => activity?.recording('internal'),
+        member: () => opened()?.host.running,
+        recording: () => opened()?.activity.recording('internal'),
       })
   const options: HostOptions = {
     ...base,
+    releasePeerPorts,
     onStatus: (status, condition) => {
       base.onStatus?.(status, condition)
-      onCondition?.(condition)
+      opened()?.listeners.onCondition(condition)
     },
     ...embedding?.overrides,
     consoleCalls: {
-      ...consoleCalls(() => handlers?.console),
-      ...clientsPeerCalls(() => activity?.memberClients),
+      ...consoleCalls(() => opened()?.handlers.console),
+      ...clientsPeerCalls(() => opened()?.activity.memberClients),
       ...controllerCalls,
     },
   }
   await rejectEtcdVolume(options.files, { ...config, advertisePeerUrls: urlStrings(config.advertisePeerUrls) })
+  return { context, options, auditOutput }
+}
+
+async function open(startOptions: StartOptions, prepared: Prepared): Promise<Opened> {
+  const { config, logger, started } = startOptions
+  const { context, options, auditOutput } = prepared
   const host = await openHost(startOptions, context, options)
   startOptions.onOpened?.(host)
   if (config.usesBitnamiAddress) await recordListenAddress(options)
   checkFollowFlag(host, config, logger)
   const { membership } = host.member.machine
   if (!membership.hasOnlyIds) warnOfOtherMembers(config, membership.members(), logger)
+  void warnOfIgnoredJoin(host, options)
   await removeDownloads(options.files, config)
   await defragmentAtStart(host, config, logger).catch((error: unknown) => rethrowUnlessDamaged(host, error))
   logger.info('starting etcd server', {
@@ -113,12 +166,16 @@ export async function start(startOptions: StartOptions): Promise<void> {
   started.push({ name: 'the background work of the start', stop: async () => stopped.abort() })
   void measureKeptData(context.metrics, options, stopped.signal)
 
-  activity = new Activity(context, host, auditOutput)
-  opened = host
-  handlers = await openHandlers(context, host, activity, () => listeners.servesClients)
+  const activity = new Activity(context, host, auditOutput)
+  const handlers = await openHandlers(context, host, activity, () => listeners.servesClients)
   const listeners: Listeners = new Listeners(context, handlers, host.memberId)
   started.push({ name: 'the metrics listeners', stop: () => listeners.stopMetrics() })
   started.push({ name: clientListeners, stop: () => listeners.stopClients() })
+  return { ...prepared, host, activity, handlers, listeners, signal: stopped.signal }
+}
+
+async function compare(startOptions: StartOptions, { options, host, handlers, listeners }: Opened): Promise<void> {
+  const { config, started, embedding } = startOptions
   const waiting = new AbortController()
   started.push({ name: 'the wait for a quorum', stop: async () => waiting.abort() })
   startOptions.onPrepared?.(handlers.metrics)
@@ -130,24 +187,20 @@ export async function start(startOptions: StartOptions): Promise<void> {
   if (hasLostQuorum && !awaitsInitialAuth({ config, host }) && !(config.managed && isHeld(host)))
     await listeners.serveWithoutQuorum()
   await host.published
-  if (config.managed) await waitWhileHeld(host, options, stopped.signal)
+}
+
+async function serve({ config, logger, embedding }: StartOptions, opened: Opened): Promise<void> {
+  const { context, options, host, activity, listeners, signal } = opened
+  if (config.managed) await waitWhileHeld(host, options, signal)
   const recording = activity.recording('internal')
-  await enableInitialAuth({
-    ...options,
-    config,
-    host,
-    passwords: context.access.passwords,
-    recording,
-    signal: stopped.signal,
-  })
-  if (stopped.signal.aborted) return
+  await enableInitialAuth({ ...options, config, host, passwords: context.access.passwords, recording, signal })
+  if (signal.aborted) return
   if (config.featureGates.InitialCorruptCheck)
     await runInitialCorruptCheck(host, logger).catch((error: unknown) => rethrowUnlessDamaged(host, error))
   const [clientAddress] = await listeners.serveClients()
   // Testcontainers waits for this line of etcd's.
   if (listeners.servesClients) logger.info('grpc service status changed', { service: '', status: 'SERVING' })
-  onCondition = (condition) => listeners.onCondition(condition)
-  onCondition(host.condition)
+  listeners.onCondition(host.condition)
   if (clientAddress !== undefined && 'port' in clientAddress) embedding?.onClientPort(clientAddress.port)
 }
 

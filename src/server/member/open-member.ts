@@ -41,6 +41,8 @@ export interface OpenMemberOptions extends LoopOptions, ApplyMetrics {
   readonly askClientPort?: MemberParts['askClientPort']
   /** Returns the peer link once the member's identity is known. */
   readonly peers: (identity: MemberIdentity) => PeerLink
+  /** May reject the loaded data, before the member writes or dials anything. */
+  readonly checkLoaded?: ((loaded: Disk & { readonly machine: StateMachine }) => Promise<void>) | undefined
   /** If undefined, the member cannot follow or feed another cluster. */
   readonly openReplica?: ((member: Member) => ReplicaPort) | undefined
   /** Called when this member is removed from the cluster. */
@@ -76,6 +78,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   const memoryBudget = createMemoryBudget(config)
   resources.memory.limitBytes = memoryBudget.boundOf('transfers')
   const machine = await openMachine(options, { engine, memoryBudget, metrics: { onApplied, onBackendCommit }, emit })
+  await options.checkLoaded?.({ ...disk, machine })
   const ownDirectory = await OwnDirectory.open({ ...options, memberId, machine }, disk.log.entries)
   const observe = createObserver(options, machine)
   const memory = new MemoryGuard(memoryBudget, machine)

@@ -55,6 +55,7 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
   }
   const locks: DirectoryLock[] = []
   const lockMember = () => lockDirectory(files, member, realProcesses, { trustsKernelLock: true })
+  let hasMember = true
   let identity: string | undefined
   let outer: DirectoryLock | undefined
   const setOuterLock = async (isHeld: boolean): Promise<void> => {
@@ -65,12 +66,16 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
     if (!isHeld) await previous?.release()
   }
   const release = async (): Promise<void> => {
+    const hasCreatedMember = !hasMember && outer !== undefined && locks.length > 0
     for (const lock of locks.splice(0)) await lock.release()
+    // A restore would reject what a failed first start has left.
+    if (hasCreatedMember && (await files.stat(member)) && (await files.list(member)).length === 0)
+      await files.remove(member)
     await setOuterLock(false)
   }
   try {
     // The member's lock comes first, so that a second process fails before it creates any file.
-    const hasMember = (await files.stat(member))?.isDirectory === true
+    hasMember = (await files.stat(member))?.isDirectory === true
     if (hasMember) locks.push(await lockMember())
     await setOuterLock(true)
     await rejectUnfinishedRestore(files, path, walDir)

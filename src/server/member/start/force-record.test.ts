@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
 import { test } from 'node:test'
-import { startHosts, type TestHost } from '../../../../test/support/host-cluster.ts'
+import { startHosts, type TestHost, until } from '../../../../test/support/host-cluster.ts'
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
+import { realClock } from '../../../platform/io/clock.ts'
 import type { StartConfig } from './prepare-start.ts'
+
+function elsewhere(member: TestHost) {
+  const urls = [`unix://${member.path('peer')}`]
+  return { advertisePeerUrls: urls, listenPeerUrls: urls }
+}
 
 /** Returns the number of members after the restart. */
 async function restart(member: TestHost, forceNewCluster: StartConfig['forceNewCluster']): Promise<number> {
@@ -38,4 +44,27 @@ test('a flag that was there from the first start neither splits the cluster nor 
   await b.logs('it was outvoted')
   await Promise.all([a.start(), starting])
   assert.deepEqual([a.host.cluster.members().length, b.host.cluster.members().length], [2, 2])
+})
+
+test('with a used flag, a member exits at other peer URLs or without a quorum, and names the file to delete', async () => {
+  await using cluster = await startHosts(['a', 'b'], { forceNewCluster: true })
+  const { a, b } = cluster
+  const remedy = `delete ${a.path('force-new-cluster.done')}, and start with the flag again`
+  await a.stop()
+  await assert.rejects(a.spawn({ config: elsewhere(a) }), { exitCode: 2, message: new RegExp(remedy) })
+  await b.stop()
+  let skippedMs = 0
+  await a.spawn({ clock: { ...realClock, monotonicMs: () => realClock.monotonicMs() + skippedMs } })
+  skippedMs = 20_000
+  await until('a gives up', () => a.failure !== undefined)
+  assert.match(String(a.failure), new RegExp(`no quorum.*${remedy}`))
+  assert.equal(a.host.cluster.members().length, 2)
+})
+
+test('with a used flag, the only member still starts at other peer URLs', async () => {
+  await using cluster = await startHosts(['a'], { forceNewCluster: true })
+  const { a } = cluster
+  await a.stop()
+  await a.start({ config: elsewhere(a) })
+  assert.equal(a.host.revision, 2)
 })

@@ -39,6 +39,8 @@ export interface HostOptions
   readonly canBeReplaced?: (() => Promise<boolean>) | undefined
   /** Serves the controller while the log is unreadable, because a silent pod blocks a restore. */
   readonly createInterimTransport?: (() => PeerTransport<never>) | undefined
+  /** Frees the peer addresses, if the caller has reserved them. */
+  readonly releasePeerPorts?: (() => void) | undefined
   /** Interrupts the wait for a volume or a repair, which makes `Host.open` reject. */
   readonly signal?: AbortSignal | undefined
 }

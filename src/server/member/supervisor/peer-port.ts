@@ -7,6 +7,8 @@ import type { HostOptions } from './options.ts'
 import { Peers, type PeersOptions } from './peers.ts'
 
 type Receivers = Pick<PeersOptions, 'member' | 'onSnapshot' | 'onSnapshotOffer' | 'onRemoved' | 'onWrongDirectory'> & {
+  /** False if the member must not ask its peers to find it at other URLs. */
+  readonly mayMove: () => boolean
   readonly clusterVersion: () => string | undefined
 }
 
@@ -42,6 +44,7 @@ export class PeerPort {
     if (this.#bound !== undefined) return this.#bound
     const { config, logger } = this.#options
     await this.#closeInterim()
+    this.#options.releasePeerPorts?.()
     this.#bound = await defined(this.peers, 'the identity is known').transport.listen(config.listenPeerUrls)
     for (const { url, host, port } of this.#bound)
       logger.info('now serving peer', { address: url, bound: `${host}:${port}` })
@@ -81,7 +84,7 @@ export class PeerPort {
         member()
           ?.machine.membership.storedMembers()
           .find(({ id }) => id === identity.memberId)?.peerUrls ?? config.advertisePeerUrls,
-      advertisedUrls: config.advertisePeerUrls,
+      advertisedUrls: this.#receivers.mayMove() ? config.advertisePeerUrls : [],
       initialCluster: config.managed ? [] : config.initialCluster,
       member,
       versions: () => ({

@@ -32,7 +32,7 @@ import { RunningTarget } from '../repair/running-target.ts'
 import { StatelessTarget } from '../repair/stateless-target.ts'
 import { RepairImpossible, type RepairStatus } from '../repair/status.ts'
 import { decodeIdentity } from '../start/bootstrap.ts'
-import { recordForceFlag, resolveForceFlag } from '../start/force-record.ts'
+import { recordForceFlag, rejectForcedCopy, requireQuorum, resolveForceFlag } from '../start/force-record.ts'
 import { prepareStart, type StartConfig } from '../start/prepare-start.ts'
 import { ClientView } from './client-view.ts'
 import { isDiskWritable, waitForWritableDisk } from './disk-recovery.ts'
@@ -102,6 +102,7 @@ export class Supervisor {
         else if (this.#phase.name === 'opening') this.#fail(new HistoryDiverged(this.#verdict))
       },
       onWrongDirectory: (error) => this.#fail(this.#verdict === undefined ? error : new HistoryDiverged(this.#verdict)),
+      mayMove: () => !this.#ignoresForceFlag,
       clusterVersion: () => this.view.latest?.clusterVersion(),
       onSnapshotOffer: (offer) => this.#installer.onOffer(offer),
       onSnapshot: (message, chunks) => this.#installer.onSnapshot(message, chunks),
@@ -114,6 +115,10 @@ export class Supervisor {
 
   get #isStopping(): boolean {
     return this.#phase.name === 'stopping'
+  }
+
+  get #ignoresForceFlag(): boolean {
+    return this.#options.config.forceNewCluster === true && this.#forceNewCluster === false
   }
 
   get #verdict(): Verdict | undefined {
@@ -181,6 +186,7 @@ export class Supervisor {
       signal?.throwIfAborted()
       signal?.addEventListener('abort', () => this.#verdict && history.stop(), { once: true })
       await this.port.listen()
+      this.#requireQuorumIfForced()
       if (await history.appeal(verdict)) return await this.#liftVerdict(verdict, { byAppeal: true })
     } catch (error) {
       if (this.#generation === undefined && isLogUnreadable(error)) throw error
@@ -201,6 +207,7 @@ export class Supervisor {
 
   /** Runs the member, and every member that replaces it. */
   async start(): Promise<void> {
+    this.#requireQuorumIfForced()
     // A halted member may reopen its state while it waits for its peers.
     for (let prepared: Generation | undefined; prepared !== this.#current; await this.#switching) {
       prepared = this.#current
@@ -210,6 +217,11 @@ export class Supervisor {
     assert(this.#phase.name === 'opened', 'a supervisor starts once, after it has opened', this.#phase.name)
     this.#phase = { name: 'running', fail: this.#phase.fail }
     this.#run(this.#current)
+  }
+
+  #requireQuorumIfForced(): void {
+    const hasQuorum = (): boolean => this.#condition.facts.hasServed || this.#current.member?.hasLeader() === true
+    if (this.#ignoresForceFlag) requireQuorum(this.#options, hasQuorum, this.#stopped.signal).catch(this.#fail)
   }
 
   /** @throws Error if the engine cannot be closed */
@@ -295,6 +307,9 @@ export class Supervisor {
     const member: Member = await openMember({
       ...this.#options,
       condition,
+      checkLoaded: async (loaded) => {
+        if (this.#ignoresForceFlag && this.#phase.name === 'opening') await rejectForcedCopy(this.#options, loaded)
+      },
       peers: (identity) => this.port.connect(identity),
       onFatal: (error) => (isStateDamage(error) ? member.consensus.onDiskFailure(error) : onFatal(error)),
     })

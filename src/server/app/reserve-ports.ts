@@ -1,0 +1,63 @@
+/**
+ * Tries every listen address before the start touches the data directory, so that a mistyped or taken port founds no cluster.
+ *
+ * The client and metrics ports are closed again at once, because probes and clients take an open port for a serving member.
+ */
+import { createServer, type Server } from 'node:net'
+import { resolve, sep } from 'node:path'
+import { listenForPeers } from '../../consensus/peer/peer-server.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
+import { canReusePort, listenForClients } from '../../protocols/rpc/client-port.ts'
+import type { Config } from '../config/config.ts'
+import type { Url } from '../config/urls.ts'
+import { toListenAddress } from './listeners.ts'
+
+/**
+ * @returns a function that releases the peer ports
+ * @throws Error with the address and the remedy. No port is held then.
+ */
+export async function reservePorts(config: Config, log: Logger): Promise<() => void> {
+  const {
+    socketReusePort: reusePort,
+    listenMetricsUrls,
+    listenHttpUrls,
+    listenClientHttpUrls,
+    listenClientUrls,
+  } = config
+  if (reusePort && !canReusePort())
+    throw new Error(`--socket-reuse-port needs Node.js 22.12 or newer, this is ${process.versions.node}`)
+  const peerPorts: Server[] = []
+  const clientPorts: Server[] = []
+  try {
+    for (const { text } of selectUrls(config.listenPeerUrls, config))
+      await listenForPeers(addServer(peerPorts), text, log)
+    for (const urls of [listenMetricsUrls, listenHttpUrls, listenClientHttpUrls, listenClientUrls]) {
+      for (const url of selectUrls(urls, config))
+        await listenForClients(addServer(clientPorts), toListenAddress(url), { log, reusePort })
+    }
+  } catch (error) {
+    closeAll(peerPorts)
+    throw error
+  } finally {
+    closeAll(clientPorts)
+  }
+  return () => closeAll(peerPorts)
+}
+
+/** One flag may list an address with and without TLS. Port 0 is always free, and the data directory may not exist yet. */
+function selectUrls(urls: readonly Url[], { dataDir }: Config): Url[] {
+  const byAddress = new Map(urls.map((url) => [`${url.host} ${url.port} ${url.path}`, url]))
+  return [...byAddress.values()].filter(({ port, path }) =>
+    path === '' ? port !== 0 : !resolve(path).startsWith(resolve(dataDir) + sep),
+  )
+}
+
+function addServer(servers: Server[]): Server {
+  const server = createServer((socket) => socket.destroy())
+  servers.push(server)
+  return server
+}
+
+function closeAll(servers: Server[]): void {
+  for (const server of servers.splice(0)) server.close()
+}

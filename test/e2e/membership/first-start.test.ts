@@ -1,0 +1,55 @@
+/** The mistakes of a first trial: taken ports, wrong paths, and a member that has founded its own cluster. */
+import assert from 'node:assert/strict'
+import { existsSync, readdirSync } from 'node:fs'
+import { test } from 'node:test'
+import { startCluster } from '../../support/cluster.ts'
+import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
+
+test('a start that fails on a port or a file founds no cluster, and the corrected command joins', async () => {
+  await using cluster = await startCluster({ members: 1 })
+  const first = await cluster.leader()
+  await first.client.put('k', 'v')
+  const second = await cluster.newMember()
+  for (const [flag, error] of [
+    [`--listen-peer-urls=${first.peerUrl}`, /already in use/],
+    [`--listen-client-urls=${first.clientUrl}`, /already in use/],
+    [`--listen-metrics-urls=${second.clientUrl}`, /already in use/],
+    ['--audit-log=/dev/null/audit', /cannot open --audit-log/],
+    ['--wal-dir=/dev/null/wal', /ENOTDIR/],
+  ] as const) {
+    const failed = second.spawn([flag])
+    assert.equal((await second.ended()).code, 1)
+    assert.match(failed.transcript(), error)
+    assert.deepEqual(existsSync(second.dataDir) ? readdirSync(second.dataDir) : [], [], flag)
+  }
+  const joined = await second.start([`--join=${first.peerUrl}`])
+  assert.equal((await second.status()).header?.revision, 2)
+  assert.doesNotMatch(joined.transcript(), /ignoring --join/)
+})
+
+test('doctor reports two clusters, even with equal IDs, and an ignored --join gets a warning', async () => {
+  await using cluster = await startCluster({ members: 1 })
+  const first = await cluster.leader()
+  const second = await cluster.newMember()
+  const doctor = () => runKeelsonctl([`--endpoints=${first.endpoint},${second.endpoint}`, 'doctor', '--hash'])
+  assert.match((await doctor()).stdout, new RegExp(`WARNING +endpoints +${second.endpoint} returns no status`))
+
+  await second.start([
+    ...first.args,
+    `--name=${first.name}`,
+    `--initial-advertise-peer-urls=${first.peerUrl}`,
+    `--data-dir=${second.dataDir}-twin`,
+  ])
+  assert.equal(second.id, first.id)
+  const { code, stdout } = await doctor()
+  assert.equal(code, 2)
+  assert.match(stdout, /^CRITICAL +endpoints +2 separate clusters respond/)
+  assert.doesNotMatch(stdout, /same data/)
+  await second.stop()
+
+  await second.start()
+  assert.match((await doctor()).stdout, /2 separate clusters/)
+  await second.stop()
+  const restarted = await second.start([`--join=${first.peerUrl}`])
+  assert.match(restarted.transcript(), /ignoring --join.*move this data directory aside/)
+})
