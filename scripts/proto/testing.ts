@@ -56,6 +56,7 @@ const modules = [
   clients,
   diagnostics,
   etcdFiles,
+  directory,
   origin,
   peer,
   lifecycle,

@@ -7,6 +7,8 @@ const source = 'repair/source'
 const supervisor = 'supervisor/supervisor'
 const installer = 'supervisor/state-installer'
 const startCheck = 'history/start-check'
+const emptyPeers = 'supervisor/empty-peers'
+const directoryCheck = 'supervisor/directory-check'
 const opinion = 'history/opinion'
 const promises = 'repair/promises'
 const readError = 'repair/read-error'
@@ -35,7 +37,7 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 7: a snapshot replaces another history', installer, 'await member?.history.requireSameHistory(message.from)', '', supervisor],
   ['rule 7: only one side of a hash difference is suspect', 'history/full-comparison', 'majority.length === 0', 'false', supervisor],
   ['rule 7: an outvoted member starts again', supervisor, 'await history.appeal(verdict)', 'true', supervisor],
-  ['rule 7: a member joins Raft before it compares', 'member', 'status.commit > bootstrapIndex', 'false', startCheck],
+  ['rule 7: a member joins Raft before it compares', 'member', 'status.commit > bootstrapIndex', 'false', emptyPeers],
   ['rule 7: empty members outvote', 'history/comparison', '(await this.#isEmpty(id))', 'false', 'history/comparison'],
   ['rule 7: a compaction lifts a verdict', opinion, 'modRevision === own.revision', 'true', opinion],
   ["rule 7: a sample lifts a scrub's verdict", startCheck, 'verdict.needsFullHash &&', 'false &&', supervisor],
@@ -60,12 +62,19 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 10: a damaged member writes no index checkpoint', 'member', '!this.condition.isHalted })', 'false })', 'open-state'],
   ['rule 10: a member without its keys is not halted', supervisor, 'store.loadFailure !== undefined', 'false', 'open-state'],
   ['rule 8: a member without its keys shows no rows', 'history/readings', 'await readNewestRows(state.engine, withValues)', '[]', 'open-state'],
-  ['rule 7: an empty peer reaches a running member', 'identity/empty-peers', 'doubt === undefined', 'true', startCheck],
-  ['rule 7: a repair asks an empty leader for its state', 'repair/repair', 'this.#options.peers.mayLackData(plan.leader.id)', 'false', startCheck],
-  ['a member without a state doubts an empty peer for good', 'identity/empty-peers', 'isEmpty(evidence)', 'true', startCheck],
+  ['rule 7: an empty peer reaches a running member', emptyPeers, 'doubt === undefined', 'true', emptyPeers],
+  ['rule 7: a repair asks an empty leader for its state', 'repair/repair', 'this.#options.peers.mayLackData(plan.leader.id)', 'false', emptyPeers],
+  ['a member without a state doubts an empty peer for good', emptyPeers, 'isEmpty(evidence)', 'true', emptyPeers],
   ['rule 7: a lost row counts as another history', 'history/readings', 'hasLostRows(loadFailure)', 'false', 'open-state'],
   ['rule 10: an unreadable log exits the member', 'supervisor/unreadable-log', '!isLogUnreadable(error)', 'true', readError],
   ['rule 10: a damaged leader withholds its log', 'background/log-retention', '!isOnlySource?.()', 'true', running],
+  ['directories: a record is ignored', 'identity/claims', 'contradicts(own, peer) || contradicts(peer, own)', 'false', directoryCheck],
+  ['directories: a start forgets the records in the log', 'identity/own-directory', 'index > appliedIndex', 'false', directoryCheck],
+  ['directories: a damaged file counts', 'identity/directory-file', 'formatLine(file) === line', 'true', directoryCheck],
+  ['directories: a new log inherits an ID', 'start/initialize-member', 'await removeDirectoryFile(files, directory)', '', directoryCheck],
+  ['directories: a member without a state accepts any origin', supervisor, 'directories.useFile(file)', ';', directoryCheck],
+  ['directories: an empty cluster removes the member with the data', directoryCheck, ' || hasStartedOver(own, peer)', '', directoryCheck],
+  ['directories: a stream outlives the record against it', directoryCheck, '!this.rejects(id, peer)', 'true', directoryCheck],
   ['rule 7: an outvoted member votes', 'loop/storage-work', '!condition.permits.votes', "condition.is('diskFailed')", 'loop/consensus'],
 ]
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Hearing, judge, judgeAppeal } from './opinion.ts'
-import { judgeEmptyPeer } from '../identity/empty-peers.ts'
+import { judgeEmptyPeer } from '../supervisor/empty-peers.ts'
 
 type Side = Partial<Hearing['own']>
 type Change = Partial<Omit<Hearing, 'own' | 'peer'>> & { readonly own?: Side; readonly peer?: Side }
@@ -11,7 +11,7 @@ const row = { key: 'k', modRevision: 5, createRevision: 2, version: 4 }
 /** Two equal members at index 10 and revision 5, apart from `change`. */
 function hearing({ own, peer, ...change }: Change): Hearing {
   const side = { appliedIndex: 10, revision: 5, readRevision: 5, rows: [row], entryTerm: 2, entryChecksum: 7 }
-  const facts = { commit: 10, index: 10, isCurrent: false, hasStartedOver: false }
+  const facts = { commit: 10, index: 10, isCurrent: false }
   return { ...facts, ...change, own: { ...side, ...own }, peer: { ...side, ...peer } }
 }
 
@@ -43,8 +43,8 @@ for (const [name, change, want] of opinions)
 
 test('an empty peer that has started over is not merely behind', () => {
   const empty = behind({ revision: 1, rows: [] })
-  assert.equal(judgeEmptyPeer(hearing(empty)), 'behind')
-  assert.equal(judgeEmptyPeer(hearing({ ...empty, hasStartedOver: true })), 'startedOver')
+  assert.equal(judgeEmptyPeer({ ...hearing(empty), hasStartedOver: false }), 'behind')
+  assert.equal(judgeEmptyPeer({ ...hearing(empty), hasStartedOver: true }), 'startedOver')
 })
 
 const compacted = { readRevision: 9, revision: 9, appliedIndex: 14 }

@@ -1,174 +1,19 @@
-/** Two of three members start below empty mount points. A rename stands for the mount. */
 import assert from 'node:assert/strict'
-import { existsSync } from 'node:fs'
-import { readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
-import { startHosts, type TestHost, until } from '../../../../test/support/host-cluster.ts'
-import { keysOf } from '../../../../test/support/starts/member-on-disk.ts'
+import { startHosts, type TestHost } from '../../../../test/support/host-cluster.ts'
+import { assertExits } from '../../../../test/support/late-mounts.ts'
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { realClock } from '../../../platform/io/clock.ts'
 import { toPromise } from '../../../protocols/api/member-port.ts'
-import { exitCodeForError } from '../start/startup-error.ts'
 
 const waits = 'does not vote until a majority'
-
-async function startUnmounted(...members: TestHost[]): Promise<void> {
-  await Promise.all(members.map((member) => member.stop()))
-  for (const member of members) await rename(member.path(), `${member.path()}.volume`)
-  await Promise.all(members.map((member) => member.start()))
-}
-
-async function mount(member: TestHost): Promise<void> {
-  await member.stop()
-  await rm(member.path(), { recursive: true })
-  await rename(`${member.path()}.volume`, member.path())
-}
-
-async function assertExits(member: TestHost, error: RegExp): Promise<void> {
-  await until('the member has decided', () => member.failure !== undefined)
-  assert.match(String(member.failure), error)
-  assert.equal(exitCodeForError(member.failure), 7)
-}
-
-function raftPosition({ host }: TestHost): unknown {
-  const { term, vote, lastIndex } = host.member.consensus.status()
-  return { term, vote, lastIndex }
-}
 
 async function outvote(member: TestHost): Promise<void> {
   await member.host.recordFailure(new LogDiverged(7, 2, 3))
   await member.stop()
 }
-
-test('members that have never held a key exit, and the member with the data waits for their volumes', async () => {
-  await using cluster = await startHosts(['a', 'b', 'c'])
-  const { a, b, c } = cluster
-  for (let i = 0; i < 10; i++) await c.put('k')
-  await c.stop()
-  await a.put('later')
-  await startUnmounted(a, b)
-  await c.spawn()
-  const before = raftPosition(c)
-  await c.becomes('abstaining')
-  for (const member of [a, b]) {
-    await assertExits(member, /has started without its data/)
-    assert.equal(member.host.condition.permits.serves, false)
-  }
-  await Promise.all([mount(a), mount(b)])
-  assert.deepEqual([c.host.condition.current, raftPosition(c)], ['abstaining', before])
-  assert.equal(existsSync(c.path('state/DIVERGED')), false)
-  await a.start()
-  await c.becomes('healthy')
-  assert.deepEqual(await keysOf(c.host), await keysOf(a.host))
-})
-
-test('members that have never held a key change nothing on a member that meets them after its start', async () => {
-  await using cluster = await startHosts(['a', 'b', 'c'])
-  const { a, b, c } = cluster
-  const { peerUrls } = c.host.member.machine.membership.member(c.host.memberId) ?? assert.fail()
-  for (let i = 0; i < 10; i++) await c.put('k')
-  await c.stop()
-  await a.put('later')
-  await Promise.all([a.stop(), b.stop()])
-  await c.spawn({ config: { listenPeerUrls: [] } })
-  await until('c runs', () => c.host.member.consensus.role !== 'follower')
-  const before = raftPosition(c)
-  await startUnmounted(a, b)
-  for (const member of [a, b, a, b]) await member.lead()
-  await c.host.peers?.transport.listen(peerUrls)
-  await c.logs('ignoring a peer that has started without its data')
-  await assertExits(b, /has started without its data/)
-  assert.deepEqual([c.failure, raftPosition(c)], [undefined, before])
-  await Promise.all([mount(a), mount(b)])
-  await a.start()
-  await c.becomes('healthy')
-  assert.deepEqual(await keysOf(c.host), await keysOf(a.host))
-})
-
-test('a member whose log is truncated forms no quorum with a peer that has bootstrapped again', async () => {
-  await using cluster = await startHosts(['a', 'b', 'c'], { snapshotCount: 5, snapshotCatchupEntries: 1 })
-  const { a, b, c } = cluster
-  // The real store of a is empty too, so only its origin shows that its volume is back.
-  await startUnmounted(a, b, c)
-  await a.stop()
-  for (const member of [a, b]) await rm(`${member.path()}.volume`, { recursive: true })
-  while (c.host.member.logFirstIndex < 30) await c.put('k')
-  await c.stop()
-  await startUnmounted(a, b)
-  await b.stop()
-  await until('a has no leader', () => !a.host.hasLeader())
-  await c.spawn()
-  await until('c has judged a', () => c.log.includes('ignoring a peer that has started') || c.host.member.isLeader)
-  assert.equal(c.host.member.isLeader, false)
-  await mount(a)
-  await a.start()
-  assert.deepEqual(await keysOf(c.host), await keysOf(a.host))
-})
-
-test('an empty member declares itself in its first connection, to a member that already runs', async () => {
-  await using cluster = await startHosts(['a', 'b', 'c'], { storageEngine: 'rocksdb' })
-  const { a, b, c } = cluster
-  await c.stop()
-  await startUnmounted(a, b)
-  await Promise.all([a.stop(), b.stop()])
-  await c.spawn()
-  await a.spawn()
-  await until('c has judged a', () => c.log.includes('ignoring a peer that has started') || c.host.hasLeader())
-  assert.equal(c.host.hasLeader(), false)
-})
-
-test('a member that has been down since before the first write still completes a quorum', async () => {
-  await using cluster = await startHosts(['a', 'b', 'c'])
-  const { a, b, c } = cluster
-  await startUnmounted(a, b, c)
-  await c.stop()
-  await a.put('first')
-  await b.stop()
-  await until('a has no leader', () => !a.host.hasLeader())
-  await c.start()
-  assert.deepEqual(await keysOf(c.host), await keysOf(a.host))
-})
-
-test('a member without a state waits while its leader has never held a key, and is repaired afterwards', async () => {
-  await using cluster = await startHosts(['a', 'b', 'c'])
-  const { a, b, c } = cluster
-  await startUnmounted(a, b, c)
-  await c.stop()
-  await writeFile(c.path('state/state.dump'), 'damaged')
-  const starting = c.start()
-  await until('c has met the leader', () => /has never held a key|repairing the state/.test(c.log))
-  assert.doesNotMatch(c.log, /repairing the state/)
-  assert.match(c.log, /mount the other members' volumes/)
-  await a.put('first')
-  await starting
-  assert.deepEqual(await keysOf(c.host), ['first=v@2'])
-})
-
-test('a member that late mounts have outvoted keeps its log, and votes again once one of them has its volume', async () => {
-  await using cluster = await startHosts(['a', 'b', 'c'])
-  const { a, b, c } = cluster
-  await c.stop()
-  await a.put('later')
-  await startUnmounted(a, b)
-  await a.put('heartbeat')
-  await c.spawn()
-  const before = raftPosition(c)
-  await assertExits(c, /HistoryDiverged/)
-  assert.deepEqual(raftPosition(c), before)
-  await c.stop()
-  await assert.rejects(c.spawn(), { name: 'HistoryDiverged' })
-
-  await Promise.all([mount(a), mount(b)])
-  const interrupted = assert.rejects(c.start(), { name: 'AbortError' })
-  await c.logs(waits)
-  await Promise.all([c.stop(), interrupted])
-  const starting = c.start()
-  await c.logs(waits)
-  await Promise.all([a.start(), starting])
-  assert.deepEqual(await keysOf(c.host), ['k=v@2', 'later=v@3'])
-  await until('the marker is gone', () => !existsSync(c.path('state/DIVERGED')))
-})
 
 test("two outvoted members that are a majority lift each other's verdicts, also one of release 0.5", async () => {
   await using cluster = await startHosts(['a', 'b', 'c'])
@@ -240,16 +85,4 @@ test('an outvoted pod stops waiting for absent peers, so that the controller lea
   await b.logs(waits)
   skippedMs = 60_000
   await rejected
-})
-
-test('an empty member that is only behind does not exit when it hears of keys', async (t) => {
-  await using cluster = await startHosts(['a', 'b'])
-  const { a, b } = cluster
-  const { history, machine } = b.host.member
-  const { mock } = t.mock.getter(machine.store, 'revision', () => 1)
-  history.onPeerHasKeys(a.host.memberId)
-  mock.restore()
-  await b.host.member.confirmLeader()
-  await b.put('after')
-  assert.equal(b.host.condition.current, 'healthy')
 })

@@ -3,9 +3,7 @@ import { hexId } from '../../../base/bytes.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'
 import type { DirectoryRecord } from '../../../generated/keelson/directory.ts'
 import { findDirectory, mergeDirectories, type Publication } from '../../../state/cluster/directories.ts'
-import { isEmpty } from '../history/evidence.ts'
 import { readPublication } from '../loop/command-prefix.ts'
-import type { DataDirectory } from '../start/data-directory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
@@ -14,12 +12,12 @@ import { type DirectoryFile, readDirectoryFile, writeDirectoryFile } from './dir
 
 export interface DirectoryFacts extends DirectoryFile {
   readonly records: readonly DirectoryRecord[]
-  readonly hasKeys: boolean
+  readonly revision: number
 }
 
 interface Parts {
   readonly files: Files
-  readonly directory: DataDirectory
+  readonly directory: { readonly wal: string }
   readonly entropy: Entropy
   readonly logger: Logger
   readonly memberId: bigint
@@ -58,7 +56,7 @@ export class OwnDirectory {
 
   get facts(): DirectoryFacts {
     const { membership, store } = this.#parts.machine
-    return { id: this.id, origin: membership.origin, records: this.#records, hasKeys: !isEmpty(store) }
+    return { id: this.id, origin: membership.origin, records: this.#records, revision: store.revision }
   }
 
   /** Updates the file if the origin has changed. */

@@ -4,12 +4,13 @@ import { type DirectoryClaim, type DirectoryRules, directoryMismatch } from '../
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { findDirectory } from '../../../state/cluster/directories.ts'
+import { isEmpty } from '../history/evidence.ts'
 import type { Member } from '../member.ts'
 import { hasNeverParticipated } from '../start/newcomer.ts'
-import { type Claims, findGroundsToExit, hasStartedOver, matchClaims } from './claims.ts'
-import type { DirectoryFile } from './directory-file.ts'
-import type { DirectoryFacts } from './own-directory.ts'
-import { WrongDirectory } from './wrong-directory.ts'
+import { type Claims, findGroundsToExit, hasStartedOver, matchClaims } from '../identity/claims.ts'
+import type { DirectoryFile } from '../identity/directory-file.ts'
+import type { DirectoryFacts } from '../identity/own-directory.ts'
+import { WrongDirectory } from '../identity/wrong-directory.ts'
 
 /** A rejected peer redials about every second, so one that is silent for this long has stopped. */
 const rejectionLifetimeMs = 5_000
@@ -39,14 +40,14 @@ export class DirectoryCheck implements DirectoryRules {
 
   /** For a start whose state does not open. */
   useFile(file: DirectoryFile): void {
-    this.#facts ??= { ...file, records: [], hasKeys: false }
+    this.#facts ??= { ...file, records: [], revision: 0 }
   }
 
   claimTo(peerId: bigint): DirectoryClaim | undefined {
     this.#facts = this.#options.member()?.ownDirectory.facts ?? this.#facts
     if (this.#facts === undefined) return undefined
-    const { records, ...claim } = this.#facts
-    return { ...claim, recordedId: findDirectory(records, peerId) }
+    const { id, origin, records } = this.#facts
+    return { id, origin, hasKeys: !isEmpty(this.#facts), recordedId: findDirectory(records, peerId) }
   }
 
   rejects(from: bigint, peer: DirectoryClaim): boolean {

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type DirectoryClaim, encodeClaim, parseClaim } from '../../../consensus/peer/directory-claim.ts'
+import { findGroundsToExit, matchClaims } from './claims.ts'
+
+const origins = {
+  old: { id: '1', kind: 'empty', timeMs: 1_000 },
+  new: { id: '2', kind: 'empty', timeMs: 2_000 },
+  restored: { id: '3', kind: 'restored', timeMs: 3_000 },
+  adopted: { id: '4', kind: 'adopted', timeMs: 4_000 },
+  unassigned: { id: '', kind: 'empty', timeMs: 0 },
+}
+
+/** The words are an origin, whether the claim `confirms` or `contradicts` the other one, and `keyless`. */
+function claim(text: string): DirectoryClaim {
+  const [origin, ...words] = text.split(' ')
+  const recordedId = words.includes('confirms') ? 'd1' : words.includes('contradicts') ? 'd2' : ''
+  return { id: 'd1', recordedId, origin: origins[origin as keyof typeof origins], hasKeys: !words.includes('keyless') }
+}
+
+for (const [one, other, expected] of [
+  ['old confirms', 'old confirms', 'confirmed'],
+  ['old confirms', 'old contradicts', 'mismatch'],
+  ['old contradicts', 'unassigned', 'mismatch'],
+  ['old confirms', 'new', 'confirmed'],
+  ['old', 'old', 'unknown'],
+  ['old', 'unassigned', 'unknown'],
+  ['old', 'new', 'mismatch'],
+  ['old', 'restored', 'mismatch'],
+  ['old', 'adopted', 'unknown'],
+] as const) {
+  test(`the claims "${one}" and "${other}" are judged ${expected} from both sides`, () => {
+    const [own, peer] = [claim(one), claim(other)]
+    assert.deepEqual([matchClaims({ own, peer }), matchClaims({ own: peer, peer: own })], [expected, expected])
+    assert.deepEqual(parseClaim(`${encodeClaim(peer)}.later`), peer)
+  })
+}
+
+for (const [situation, own, peer, count, state, exits] of [
+  ['an empty quorum meets the data', 'new keyless', 'old contradicts', 1, 'served leader', true],
+  ['an empty quorum with a wrong clock meets the data', 'old keyless', 'new contradicts', 1, 'served leader', true],
+  ['a directory without a first entry meets the data', 'unassigned keyless', 'old contradicts', 1, '', true],
+  ['a member that is behind meets one that started over', 'old contradicts keyless', 'new contradicts', 1, '', false],
+  ['two clusters without keys meet', 'old contradicts keyless', 'new keyless', 1, 'served leader', false],
+  ['a reinstalled member meets one old machine', 'new contradicts', 'old contradicts', 1, 'served', false],
+  ['a reinstalled quorum meets two old machines', 'new contradicts', 'old contradicts', 2, 'served leader', false],
+  ['a member that started over meets the majority', 'new', 'old contradicts', 2, '', true],
+  ['the data meets a majority that started over', 'old contradicts', 'new contradicts', 2, '', false],
+  ['the data meets such a majority with a wrong clock', 'new contradicts', 'old', 2, '', false],
+  ['the data meets an older majority without keys', 'new contradicts', 'old contradicts keyless', 2, '', false],
+  ['adopted data meets a majority that started over', 'adopted', 'new contradicts', 2, '', false],
+  ['an old member meets the restored majority', 'old contradicts', 'restored', 2, '', true],
+  ['the majority has recorded another directory', 'old confirms', 'old contradicts', 2, '', true],
+  ['the majority runs on other directories', 'old contradicts', 'old confirms', 2, '', false],
+] as const) {
+  test(`a member ${exits ? 'exits' : 'keeps running'} when ${situation}`, () => {
+    const grounds = findGroundsToExit({
+      mismatches: new Map([2n, 3n].slice(0, count).map((id) => [id, { own: claim(own), peer: claim(peer) }])),
+      hasServed: state.includes('served'),
+      hasLeader: state.includes('leader'),
+      isMajority: (ids) => ids.length >= 2,
+    })
+    assert.equal(grounds.length > 0, exits)
+  })
+}

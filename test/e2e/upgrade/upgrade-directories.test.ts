@@ -1,0 +1,73 @@
+/** Directory IDs next to release 0.6, which ignores them. */
+import assert from 'node:assert/strict'
+import { readFile, rm } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { test } from 'node:test'
+import { type ClusterMember, startCluster } from '../../support/cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { builtRelease, missingRelease } from '../../support/releases.ts'
+import { commandOutput } from '../../support/run-command.ts'
+
+const old = builtRelease('0.6.0')
+const skip = old === undefined && missingRelease('0.6.0')
+
+const oldCtl = (...args: string[]) =>
+  commandOutput(process.execPath, [join(dirname(old ?? ''), 'keelsonctl.js'), ...args])
+const readId = async ({ dataDir }: ClusterMember) =>
+  (await readFile(join(dataDir, 'member/wal/directory.id'), 'utf8')).split(',')[0]
+
+test('directories stay bound through an upgrade, a return to 0.6, a restore there, and a second upgrade', {
+  skip,
+}, async () => {
+  await using cluster = await startCluster({ program: old })
+  const { members } = cluster
+  const [a = assert.fail(), b = assert.fail(), c = assert.fail()] = members
+  let writes = 0
+  const write = async (member: ClusterMember): Promise<void> => {
+    await eventually('a write succeeds', () => member.client.put(`k${writes}`, 'v'))
+    writes++
+  }
+  const roll = async (program: string | undefined): Promise<void> => {
+    for (const member of members) {
+      await member.stop()
+      member.program = program
+      await member.start()
+      await write(member)
+    }
+  }
+  const stopAll = () => Promise.all(members.map((member) => member.stop()))
+  /** Member c is upgraded last, so it knows the others' directories only from their replies. */
+  const assertBound = async (): Promise<void> => {
+    const id = await readId(a)
+    await stopAll()
+    await Promise.all([a, b].map((member) => member.start([`--data-dir=${member.dataDir}-below`])))
+    await a.client.put('stray', 'v')
+    await b.client.get('stray')
+    await c.spawn().waitForLine((line) => String(line['remote-directory']).includes(`recorded: ${id}`))
+    await Promise.all([a.stop(), b.stop()])
+    await Promise.all([a.start(), b.start()])
+    await write(c)
+  }
+
+  await roll(undefined)
+  await assertBound()
+  const [snapshot, firstId] = [`${a.dataDir}.db`, await readId(a)]
+  await oldCtl(`--endpoints=${a.endpoint}`, 'snapshot', 'save', snapshot)
+  const saved = writes
+  await roll(old)
+  await cluster.assertConsistent()
+
+  await stopAll()
+  for (const { name, dataDir, peerUrl, args } of members) {
+    await rm(dataDir, { recursive: true })
+    const identity = [`--name=${name}`, `--initial-advertise-peer-urls=${peerUrl}`, ...args]
+    await oldCtl('snapshot', 'restore', snapshot, `--data-dir=${dataDir}`, ...identity)
+  }
+  writes = saved
+  await Promise.all(members.map((member) => member.start()))
+  await roll(undefined)
+  assert.notEqual(await readId(a), firstId)
+  await assertBound()
+  await cluster.assertConsistent()
+  for (let i = 0; i < writes; i++) assert.ok(await a.client.get(`k${i}`), `k${i}`)
+})

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict'
+import { after, test } from 'node:test'
+import { isFullForm } from '../../../support/full-form.ts'
+import { patch } from '../../../support/patch.ts'
+import { patchesOf } from '../mutants.ts'
+import type { Outcome } from '../run.ts'
+import { formatRunLog } from '../runner/report.ts'
+import { Simulator } from '../runner/simulator.ts'
+import type { StoryRequest } from './run.ts'
+import { describeStory, enumerateStories, type Story } from './stories.ts'
+
+const directoryCheck = 'server/member/supervisor/directory-check.ts'
+const mutants = {
+  'no-directory-check': [patch(directoryCheck, 'if (this.#facts === undefined)', 'if (BROKEN || !this.#facts)')],
+  'used-flag-is-ignored': [
+    patch(
+      'server/member/supervisor/supervisor.ts',
+      'config.forceNewCluster === true',
+      'config.forceNewCluster && !BROKEN',
+    ),
+  ],
+}
+const worker = new URL('worker.ts', import.meta.url)
+const simulator = await Simulator.openWorker<StoryRequest, Outcome>(worker, patchesOf(Object.keys(mutants), mutants))
+after(() => simulator[Symbol.dispose]())
+
+async function assertPasses(story: Story, seed: number): Promise<void> {
+  const outcome = await simulator.run({ story, seed })
+  assert.equal(outcome.violation, undefined, `${describeStory(story)}\n${formatRunLog(outcome)}`)
+}
+
+for (const [beginning, short, full] of [
+  ['power cut', 3, 5],
+  ['running', 2, 4],
+  ['recovered', 1, 3],
+] as const) {
+  const length = isFullForm ? full : short
+  test(`no story of up to ${length} steps loses a write or stays down: ${beginning}`, {
+    timeout: 1_800_000,
+  }, async () => {
+    for (const [seed, story] of enumerateStories(beginning, length).entries()) await assertPasses(story, seed)
+  })
+}
+
+const faultsOf06: readonly [Story, keyof typeof mutants, RegExp][] = [
+  [
+    { beginning: 'power cut', steps: ['unmount a', 'unmount b', 'mount a', 'mount c', 'stop a'] },
+    'no-directory-check',
+    /lost/,
+  ],
+  [{ beginning: 'power cut', steps: ['unmount a', 'unmount b', 'write', 'mount c'] }, 'no-directory-check', /outvoted/],
+  [{ beginning: 'recovered', steps: ['stop a', 'copy a'] }, 'used-flag-is-ignored', /lost/],
+  [{ beginning: 'recovered', steps: ['stop b', 'stop c', 'force a'] }, 'used-flag-is-ignored', /serves/],
+]
+
+for (const [story, mutant, rule] of faultsOf06) {
+  test(`the story "${describeStory(story)}" passes, and finds the mutant ${mutant}`, async () => {
+    assert.ok(enumerateStories(story.beginning, 5).map(describeStory).includes(describeStory(story)))
+    for (let seed = 1; seed <= 20; seed++) {
+      await assertPasses(story, seed)
+      if (rule.test((await simulator.run({ story, seed, mutant })).violation?.rule ?? '')) return
+    }
+    assert.fail('the mutant survived')
+  })
+}
