@@ -25,7 +25,8 @@ export const directoryMismatch = {
 } as const
 
 /** A later release may append fields. */
-const claimPattern = /^([0-9a-f]{1,16})\.([0-9a-f]{0,16})\.([0-9a-f]{0,16})\.([a-z]{0,32})\.(-?\d{1,15})\.([01])(?:\.|$)/
+const claimPattern =
+  /^([0-9a-f]{1,16})\.([0-9a-f]{0,16})\.([0-9a-f]{0,16})\.([a-z]{0,32})\.(-?\d{1,15})\.([01])(?:\.|$)/
 
 export function encodeClaim({ id, recordedId, origin, hasKeys }: DirectoryClaim): string {
   return [id, recordedId, origin.id, origin.kind, origin.timeMs, Number(hasKeys)].join('.')

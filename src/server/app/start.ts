@@ -7,12 +7,11 @@
  *   compare   meets the peers, which check the member's directory and its history
  *   serve     opens the client ports
  */
+
+import { existsSync } from 'node:fs'
 import type { RequestListener } from 'node:http'
 import { join } from 'node:path'
 import { hexId } from '../../base/bytes.ts'
-import { existsSync } from 'node:fs'
-import { warnOfIgnoredJoin } from './join-warning.ts'
-import { reservePorts } from './reserve-ports.ts'
 import { replaceFile } from '../../platform/io/replace-file.ts'
 import { readSecret } from '../../platform/process/secret.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -32,12 +31,14 @@ import { consoleCalls } from './console-mount.ts'
 import { type Handlers, openHandlers } from './handlers.ts'
 import { awaitsInitialAuth, enableInitialAuth } from './initial-auth.ts'
 import { warnOfOtherMembers } from './initial-cluster-warning.ts'
+import { warnOfIgnoredJoin } from './join-warning.ts'
 import { EarlyProbes, Listeners } from './listeners.ts'
 import { connectMetrics } from './metrics/connect-metrics.ts'
 import { measureKeptData } from './metrics/kept-data-metrics.ts'
 import { hostOptions, openProcessContext, type ProcessContext, type RunningComponent } from './process-context.ts'
 import { waitForLostQuorum } from './quorum-wait.ts'
 import { checkFollowFlag, removeDownloads } from './replica.ts'
+import { reservePorts } from './reserve-ports.ts'
 import type { ShutdownSignals } from './shutdown-signals.ts'
 
 export const clientListeners = 'the client listeners'

@@ -41,8 +41,8 @@ test('doctor reports two clusters, even with equal IDs, and an ignored --join ge
     `--data-dir=${second.dataDir}-twin`,
   ])
   assert.equal(second.id, first.id)
-  const { code, stdout } = await doctor()
-  assert.equal(code, 2)
+  const { status, stdout } = await doctor()
+  assert.equal(status, 2)
   assert.match(stdout, /^CRITICAL +endpoints +2 separate clusters respond/)
   assert.doesNotMatch(stdout, /same data/)
   await second.stop()

@@ -78,10 +78,13 @@ async function connect(...logs: string[]) {
       logger: silentLogger,
     } as unknown as ComparisonOptions
     const comparison = new Comparison(options)
-    const handlers = historyHandlers(() => ({
-      machine: options.machine,
-      history: { comparison, onDoubt: () => undefined, serveTally: never },
-    }), () => undefined)
+    const handlers = historyHandlers(
+      () => ({
+        machine: options.machine,
+        history: { comparison, onDoubt: () => undefined, serveTally: never },
+      }),
+      () => undefined,
+    )
     return { comparison, handlers, fixture, options }
   })
   const member = (id: bigint) => members[Number(id) - 1] ?? assert.fail()

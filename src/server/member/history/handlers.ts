@@ -11,7 +11,10 @@ interface Responder {
 }
 
 /** @param member returns the running member, or throws */
-export function historyHandlers(member: () => Responder, onPeerHasKeys: (from: bigint) => void): Record<HistoryCall, PeerRpc> {
+export function historyHandlers(
+  member: () => Responder,
+  onPeerHasKeys: (from: bigint) => void,
+): Record<HistoryCall, PeerRpc> {
   const serve = <Call extends HistoryCall>(
     name: Call,
     run: (history: Responder['history'], request: RequestOf<Call>, from: bigint) => Promise<ResponseOf<Call>>,

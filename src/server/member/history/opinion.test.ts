@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Hearing, judge, judgeAppeal } from './opinion.ts'
 import { judgeEmptyPeer } from '../supervisor/empty-peers.ts'
+import { type Hearing, judge, judgeAppeal } from './opinion.ts'
 
 type Side = Partial<Hearing['own']>
 type Change = Partial<Omit<Hearing, 'own' | 'peer'>> & { readonly own?: Side; readonly peer?: Side }

@@ -2,12 +2,12 @@
 import { hexId } from '../../../base/bytes.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'
 import type { DirectoryRecord } from '../../../generated/keelson/directory.ts'
+import type { Entropy } from '../../../platform/io/entropy.ts'
+import type { Files } from '../../../platform/io/files.ts'
+import type { Logger } from '../../../platform/telemetry/log.ts'
 import { findDirectory, mergeDirectories, type Publication } from '../../../state/cluster/directories.ts'
 import { readPublication } from '../loop/command-prefix.ts'
 import type { StateMachine } from '../state/state-machine.ts'
-import type { Files } from '../../../platform/io/files.ts'
-import type { Entropy } from '../../../platform/io/entropy.ts'
-import type { Logger } from '../../../platform/telemetry/log.ts'
 import { type DirectoryFile, readDirectoryFile, writeDirectoryFile } from './directory-file.ts'
 
 export interface DirectoryFacts extends DirectoryFile {

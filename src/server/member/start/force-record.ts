@@ -9,15 +9,15 @@
  */
 import { join } from 'node:path'
 import { isConfChange } from '../../../consensus/raft/entry.ts'
-import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
-import type { StateMachine } from '../state/state-machine.ts'
-import { isDeliberateCopy, type OwnUrls } from './running-cluster.ts'
-import { StartupError } from './startup-error.ts'
+import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
 import { memberNames } from '../data-files.ts'
 import type { StartOptions } from '../start-options.ts'
+import type { StateMachine } from '../state/state-machine.ts'
 import type { StartConfig } from './prepare-start.ts'
+import { isDeliberateCopy, type OwnUrls } from './running-cluster.ts'
+import { StartupError } from './startup-error.ts'
 
 interface RecordOptions extends Pick<StartOptions, 'files' | 'directory' | 'logger'> {
   readonly config: Pick<StartConfig, 'forceNewCluster'> & OwnUrls

@@ -50,7 +50,7 @@ import { applyAuthCommand } from './auth-commands.ts'
 import { checkCommandPermission, quotaCost, rulesOf } from './command-table.ts'
 import type { ApplyEvent, StateEvent } from './events.ts'
 import { loadIntactRecords, loadRecords } from './load-records.ts'
-import { applyMemberChange, applyAnnouncements } from './member-commands.ts'
+import { applyAnnouncements, applyMemberChange } from './member-commands.ts'
 import { applySourceChanges, applyStateChange, checkReplicaPhase } from './replica-commands.ts'
 
 export interface StateMachineOptions {

@@ -5,12 +5,12 @@ import type { Clock } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { findDirectory } from '../../../state/cluster/directories.ts'
 import { isEmpty } from '../history/evidence.ts'
-import type { Member } from '../member.ts'
-import { hasNeverParticipated } from '../start/newcomer.ts'
 import { type Claims, findGroundsToExit, hasStartedOver, matchClaims } from '../identity/claims.ts'
 import type { DirectoryFile } from '../identity/directory-file.ts'
 import type { DirectoryFacts } from '../identity/own-directory.ts'
 import { WrongDirectory } from '../identity/wrong-directory.ts'
+import type { Member } from '../member.ts'
+import { hasNeverParticipated } from '../start/newcomer.ts'
 
 /** A rejected peer redials about every second, so one that is silent for this long has stopped. */
 const rejectionLifetimeMs = 5_000

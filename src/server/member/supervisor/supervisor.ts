@@ -39,8 +39,8 @@ import { isDiskWritable, waitForWritableDisk } from './disk-recovery.ts'
 import type { Generation } from './generation.ts'
 import { MarkerQueue } from './marker-queue.ts'
 import type { SupervisorOptions } from './options.ts'
-import { StateInstaller } from './state-installer.ts'
 import { PeerPort } from './peer-port.ts'
+import { StateInstaller } from './state-installer.ts'
 import { isLogUnreadable, retryWhileUnreadable } from './unreadable-log.ts'
 
 const replayPollMs = 10
