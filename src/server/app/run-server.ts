@@ -12,6 +12,7 @@ import type { Config } from '../config/config.ts'
 import type { ManagedPod } from '../managed/managed-pod.ts'
 import type { Quarantine } from '../managed/volume-plan.ts'
 import type { Host } from '../member/host.ts'
+import { ForceAlreadyUsed } from '../member/start/force-record.ts'
 import { exitCodeForError, StartupError, startupExitCodes } from '../member/start/startup-error.ts'
 import { checkPlatform } from './check-platform.ts'
 import { memoryLimits } from './heap-limit.ts'
@@ -109,7 +110,7 @@ async function runOnce(
     if (host !== undefined) await orKill(host.recordFailure(reason.error))
     const advice = adviseOnLostData(config, reason.error)
     const isExpected =
-      advice !== undefined || reason.error instanceof StartupError || exitCodeForError(reason.error) !== 1
+      advice !== undefined || reason.error instanceof ForceAlreadyUsed || exitCodeForError(reason.error) !== 1
     logger.fatal('stopping this member after a fatal error', {
       error: reason.error,
       advice,

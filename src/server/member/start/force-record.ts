@@ -23,6 +23,11 @@ interface RecordOptions extends Pick<StartOptions, 'files' | 'directory' | 'logg
   readonly config: Pick<StartConfig, 'forceNewCluster'> & OwnUrls
 }
 
+/** Unlike a `StartupError`, it lets a service manager restart the member, because the peers may only be late. */
+export class ForceAlreadyUsed extends Error {
+  override readonly name = 'ForceAlreadyUsed'
+}
+
 const quorumWait = { minMs: 20_000, electionTimeouts: 10 }
 
 const advice =
@@ -77,7 +82,7 @@ export async function rejectForcedCopy(
 
 /**
  * For a start that ignores the flag.
- * @throws Error unless a quorum forms in time. Its exit code lets a service manager try again, because the peers may only be late.
+ * @throws ForceAlreadyUsed unless a quorum forms in time
  */
 export async function requireQuorum(
   options: RecordOptions & { readonly clock: Clock; readonly config: { readonly electionTimeoutMs: number } },
@@ -89,8 +94,7 @@ export async function requireQuorum(
   const untilMs = clock.monotonicMs() + waitMs
   while (!hasQuorum() && !signal.aborted) {
     if (clock.monotonicMs() >= untilMs) {
-      throw new StartupError(
-        'noQuorum',
+      throw new ForceAlreadyUsed(
         `this member has already used --force-new-cluster, and no quorum has formed within ${waitMs / 1000} seconds. ` +
           `If the other members will return, remove the flag. If they are lost for good, ${forceAgain(options)}`,
       )

@@ -49,7 +49,7 @@ export async function recordParticipation(log: Log, { memberId }: MemberIdentity
 export function rejectIfDataLost(member: Pick<MemberInfo, 'id' | 'clientUrls'> | undefined): void {
   if (member === undefined || member.clientUrls.length === 0) return
   const advice =
-    'mount its volume or correct --data-dir. If the data is lost, replace it: remove the member from the cluster, add it again, ' +
+    'check --data-dir, and mount its volume. If the data is lost, replace the member: remove it from the cluster, add it again, ' +
     'then start it with --initial-cluster-state=existing'
   const text = `member ${hexId(member.id)} has already been bootstrapped, and its data is not here: ${advice}`
   throw new StartupError('dataLost', text)

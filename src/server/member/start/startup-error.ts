@@ -15,8 +15,6 @@ import { WrongDirectory } from '../identity/wrong-directory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 
 export const startupExitCodes = {
-  /** A used `--force-new-cluster` found no quorum. This is the one case in which a restart may help. */
-  noQuorum: 1,
   /** A flag contradicts the state of the cluster. Invalid command lines exit with the same code. */
   badFlags: 2,
   /** The data directory, or the id derived from the flags, belongs to a different cluster than the peers. */
