@@ -5,6 +5,10 @@ export interface DirectoryClaim {
   readonly id: string
   /** The ID that the sender's cluster has recorded for the receiver, or ''. */
   readonly recordedId: string
+  /** The log index of that record. */
+  readonly recordedIndex: number
+  /** The records of the sender up to this index are void, which a receiver that was down may not know yet. */
+  readonly voidedIndex: number
   /** The ID is '' until the sender has applied its cluster's first entries. */
   readonly origin: { readonly id: string; readonly kind: string; readonly timeMs: number }
   /** True if the sender's store has ever held a key. */
@@ -26,15 +30,17 @@ export const directoryMismatch = {
 
 /** A later release may append fields. */
 const claimPattern =
-  /^([0-9a-f]{1,16})\.([0-9a-f]{0,16})\.([0-9a-f]{0,16})\.([a-z]{0,32})\.(-?\d{1,15})\.([01])(?:\.|$)/
+  /^([\w-]{1,64})\.([\w-]{0,64})\.(\d{1,16})\.(\d{1,16})\.(\w{0,64})\.(\w{0,32})\.(-?\d{1,15})\.([01])(?:\.|$)/
 
-export function encodeClaim({ id, recordedId, origin, hasKeys }: DirectoryClaim): string {
-  return [id, recordedId, origin.id, origin.kind, origin.timeMs, Number(hasKeys)].join('.')
+export function encodeClaim({ id, recordedId, recordedIndex, voidedIndex, origin, hasKeys }: DirectoryClaim): string {
+  return [id, recordedId, recordedIndex, voidedIndex, origin.id, origin.kind, origin.timeMs, Number(hasKeys)].join('.')
 }
 
 /** Returns undefined if the text is malformed. */
 export function parseClaim(text: string): DirectoryClaim | undefined {
-  const [, id, recordedId = '', originId = '', kind = '', timeMs, hasKeys] = claimPattern.exec(text) ?? []
+  const [, id, recordedId = '', recorded, voided, originId = '', kind = '', timeMs, keys] =
+    claimPattern.exec(text) ?? []
   if (id === undefined) return undefined
-  return { id, recordedId, origin: { id: originId, kind, timeMs: Number(timeMs) }, hasKeys: hasKeys === '1' }
+  const origin = { id: originId, kind, timeMs: Number(timeMs) }
+  return { id, recordedId, recordedIndex: Number(recorded), voidedIndex: Number(voided), origin, hasKeys: keys === '1' }
 }

@@ -20,11 +20,11 @@ import {
 
 export interface DirectoryRecord {
   readonly memberId: bigint
-  /** Random, in hex. Empty if the member last started on a release without directory IDs. */
+  /** Random. Empty if the member last started on a release without directory IDs. */
   readonly directoryId: string
   /** The log index that recorded the ID. */
   readonly index: number
-  /** The log index of the member's last start without an ID, which voids all earlier records. */
+  /** The member's records up to this log index are void. */
   readonly voidedIndex: number
 }
 

@@ -1,7 +1,7 @@
 /** Accounts for each endpoint that `doctor` was given, because a client with the same list uses all of them. */
 import { hexId } from '../../base/bytes.ts'
 import type { StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
-import type { EndpointView } from './cluster-view.ts'
+import { type EndpointView, isDirectlyReachable } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding } from './finding.ts'
 
@@ -55,10 +55,12 @@ function describeCluster(group: readonly Responding[]): string {
 
 /** Reports the endpoints that no member's finding covers. */
 export function endpoints({ view: { endpoints: given = [], members } }: Evidence): readonly Finding[] {
-  const advertised = members.flatMap(({ member }) => member.clientUrls).map(withoutScheme)
+  const reported = members
+    .flatMap((view) => (isDirectlyReachable(view) ? [] : view.member.clientUrls))
+    .map(withoutScheme)
   return given.flatMap(({ endpoint, status, trouble }) => {
     if (status === undefined) {
-      if (advertised.includes(withoutScheme(endpoint))) return []
+      if (reported.includes(withoutScheme(endpoint))) return []
       const advice = 'start the member at that address, or remove the endpoint from the list'
       return clusterFinding(check, 'warning', `${endpoint} returns no status: ${trouble}`, advice)
     }

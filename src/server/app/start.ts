@@ -2,7 +2,7 @@
  * Starts a member in five phases:
  *
  *   bind      tries every listen address
- *   prepare   reads the files that the flags name
+ *   prepare   opens the files without which the start would fail
  *   open      locks the data directory, and creates or opens the member. Only this phase can found a cluster
  *   compare   meets the peers, which check the member's directory and its history
  *   serve     opens the client ports

@@ -24,6 +24,10 @@ test('a start on an earlier release voids the record, and an outdated announceme
   assert.equal(findDirectory(mergeDirectories(voided, start(1n, 'b', first), 9), 1n), 'b')
 })
 
+test('an adopted ID that gets published replaces the record', () => {
+  assert.equal(findDirectory(mergeDirectories(first, start(1n, 'adopted-b', first), 9), 1n), 'adopted-b')
+})
+
 test('only a member that has applied an announcement without recording it needs a reply', () => {
   assert.equal(hasMissedDirectory(first, [], 5), true)
   assert.equal(hasMissedDirectory(first, [], 4), false)

@@ -6,13 +6,17 @@
  *
  * Invariants:
  *  1. The result of no command depends on the records.
- *  2. The first ID stays. Only a start on an earlier release voids it, because the cluster has then accepted an unknown directory.
+ *  2. The first ID stays. Only a directory from before 0.7 voids it, by getting published: the cluster has then accepted that
+ *     directory, and cannot tell whether it is a copy of the recorded one.
  *  3. A new origin begins without records.
  */
 import type { DirectoryRecord } from '../../generated/keelson/directory.ts'
 import type { ClusterMemberAttrSetRequest } from '../../generated/keelson/raft.ts'
 
 export type Publication = Pick<ClusterMemberAttrSetRequest, 'memberId' | 'directoryAnnouncement'>
+
+/** Begins the ID of a directory that had a log before it got an ID. Each earlier copy of that directory adopts another one. */
+export const adoptedPrefix = 'adopted-'
 
 /** Returns '' if no directory is recorded for the member. */
 export function findDirectory(records: readonly DirectoryRecord[], memberId: bigint): string {
@@ -26,12 +30,15 @@ export function mergeDirectories(
   index: number,
 ): DirectoryRecord[] {
   const { directoryId = '', records = [] } = directoryAnnouncement ?? {}
-  const all = [...own, ...records, { memberId, directoryId, index, voidedIndex: directoryId === '' ? index : 0 }]
+  const predatesIds = directoryId === '' || directoryId.startsWith(adoptedPrefix)
+  const all = [...own, ...records, { memberId, directoryId, index, voidedIndex: predatesIds ? index - 1 : 0 }]
   const memberIds = [...new Set(all.map((record) => record.memberId))].sort((a, b) => (a < b ? -1 : 1))
   return memberIds.map((id) => {
     const ofMember = all.filter((record) => record.memberId === id)
     const voidedIndex = Math.max(...ofMember.map((record) => record.voidedIndex))
-    const [first] = ofMember.filter((record) => record.index > voidedIndex).sort((a, b) => a.index - b.index)
+    const [first] = ofMember
+      .filter((record) => record.directoryId !== '' && record.index > voidedIndex)
+      .sort((a, b) => a.index - b.index)
     return { memberId: id, directoryId: first?.directoryId ?? '', index: first?.index ?? 0, voidedIndex }
   })
 }

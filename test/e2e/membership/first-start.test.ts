@@ -13,7 +13,7 @@ test('a start that fails on a port or a file founds no cluster, and the correcte
   for (const [flag, error] of [
     [`--listen-peer-urls=${first.peerUrl}`, /already in use/],
     [`--listen-client-urls=${first.clientUrl}`, /already in use/],
-    [`--listen-metrics-urls=${second.clientUrl}`, /already in use/],
+    [`--listen-metrics-urls=${first.clientUrl}`, /already in use/],
     ['--audit-log=/dev/null/audit', /cannot open --audit-log/],
     ['--wal-dir=/dev/null/wal', /ENOTDIR/],
   ] as const) {

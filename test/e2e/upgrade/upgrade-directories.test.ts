@@ -1,10 +1,11 @@
 /** Directory IDs next to release 0.6, which ignores them. */
 import assert from 'node:assert/strict'
-import { readFile, rm } from 'node:fs/promises'
+import { cp, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
 import { commandOutput } from '../../support/run-command.ts'
 
@@ -70,4 +71,28 @@ test('directories stay bound through an upgrade, a return to 0.6, a restore ther
   await assertBound()
   await cluster.assertConsistent()
   for (let i = 0; i < writes; i++) assert.ok(await a.client.get(`k${i}`), `k${i}`)
+})
+
+test('a cluster keeps its quorum on disk copies that were each made just before the upgrade of their member', {
+  skip: skip || fullFormOnly,
+}, async () => {
+  await using cluster = await startCluster({ program: old })
+  for (const member of cluster.members) {
+    await eventually('a write succeeds', () => member.client.put(member.name, 'v'))
+    await member.stop()
+    await cp(member.dataDir, `${member.dataDir}-copy`, { recursive: true })
+    member.program = undefined
+    await member.start()
+  }
+  for (const member of cluster.members) {
+    await member.stop()
+    await rm(member.dataDir, { recursive: true })
+    await rename(`${member.dataDir}-copy`, member.dataDir)
+  }
+  // The last copy's log holds the ID that the first member adopted after its own copy was made.
+  const [first = assert.fail(), , last = assert.fail()] = cluster.members
+  await Promise.all([first.start(), last.start()])
+  await first.stop()
+  await first.start()
+  assert.ok(await first.client.get(last.name))
 })

@@ -8,14 +8,22 @@ const origins = {
   new: { id: '2', kind: 'empty', timeMs: 2_000 },
   restored: { id: '3', kind: 'restored', timeMs: 3_000 },
   adopted: { id: '4', kind: 'adopted', timeMs: 4_000 },
+  latest: { id: '5', kind: 'empty', timeMs: 5_000 },
   unassigned: { id: '', kind: 'empty', timeMs: 0 },
 }
 
-/** The words are an origin, whether the claim `confirms` or `contradicts` the other one, and `keyless`. */
+/** The words are an origin, whether the claim `confirms` or `contradicts` the other one, `keyless` and `voided`. */
 function claim(text: string): DirectoryClaim {
   const [origin, ...words] = text.split(' ')
   const recordedId = words.includes('confirms') ? 'd1' : words.includes('contradicts') ? 'd2' : ''
-  return { id: 'd1', recordedId, origin: origins[origin as keyof typeof origins], hasKeys: !words.includes('keyless') }
+  return {
+    id: 'd1',
+    recordedId,
+    recordedIndex: 5,
+    voidedIndex: words.includes('voided') ? 5 : 4,
+    origin: origins[origin as keyof typeof origins],
+    hasKeys: !words.includes('keyless'),
+  }
 }
 
 for (const [one, other, expected] of [
@@ -28,6 +36,9 @@ for (const [one, other, expected] of [
   ['old', 'new', 'mismatch'],
   ['old', 'restored', 'mismatch'],
   ['old', 'adopted', 'unknown'],
+  ['latest', 'adopted', 'mismatch'],
+  ['old contradicts', 'old confirms voided', 'confirmed'],
+  ['old contradicts', 'adopted voided', 'mismatch'],
 ] as const) {
   test(`the claims "${one}" and "${other}" are judged ${expected} from both sides`, () => {
     const [own, peer] = [claim(one), claim(other)]
@@ -42,10 +53,11 @@ for (const [situation, own, peer, count, state, exits] of [
   ['a directory without a first entry meets the data', 'unassigned keyless', 'old contradicts', 1, '', true],
   ['a member that is behind meets one that started over', 'old contradicts keyless', 'new contradicts', 1, '', false],
   ['two clusters without keys meet', 'old contradicts keyless', 'new keyless', 1, 'served leader', false],
-  ['a reinstalled member meets one old machine', 'new contradicts', 'old contradicts', 1, 'served', false],
-  ['a reinstalled quorum meets two old machines', 'new contradicts', 'old contradicts', 2, 'served leader', false],
+  ['a reinstalled member meets one old machine', 'new', 'old contradicts', 1, 'served', false],
+  ['a reinstalled quorum meets two old machines', 'new', 'old contradicts', 2, 'served leader', false],
+  ['an older trial lies below the mount points', 'new contradicts', 'old contradicts', 2, '', false],
   ['a member that started over meets the majority', 'new', 'old contradicts', 2, '', true],
-  ['the data meets a majority that started over', 'old contradicts', 'new contradicts', 2, '', false],
+  ['the data meets a majority that started over', 'old', 'new contradicts', 2, '', false],
   ['the data meets such a majority with a wrong clock', 'new contradicts', 'old', 2, '', false],
   ['the data meets an older majority without keys', 'new contradicts', 'old contradicts keyless', 2, '', false],
   ['adopted data meets a majority that started over', 'adopted', 'new contradicts', 2, '', false],

@@ -2,7 +2,7 @@
  * Judges two members by what they claim about their data directories in the handshake. Pure.
  * docs/internals/directories.md has the design.
  *
- * Safety rests on `matchClaims` alone. The other functions only choose which side exits, so they may rely on clocks.
+ * Safety rests on the records in `matchClaims`. The other functions only choose which side exits, so they may rely on clocks.
  */
 import type { DirectoryClaim } from '../../../consensus/peer/directory-claim.ts'
 
@@ -16,17 +16,28 @@ export interface Claims {
 export function matchClaims({ own, peer }: Claims): 'confirmed' | 'mismatch' | 'unknown' {
   if (contradicts(own, peer) || contradicts(peer, own)) return 'mismatch'
   if (confirms(own, peer) || confirms(peer, own)) return 'confirmed'
-  // Members that ran release 0.5 can adopt different origins for one history.
-  const areComparable = [own, peer].every(({ origin }) => origin.id !== '' && origin.kind !== 'adopted')
-  return areComparable && own.origin.id !== peer.origin.id ? 'mismatch' : 'unknown'
+  return hasOtherOrigin(own, peer) || hasOtherOrigin(peer, own) ? 'mismatch' : 'unknown'
+}
+
+function hasOtherOrigin({ origin }: DirectoryClaim, { origin: other }: DirectoryClaim): boolean {
+  if (origin.id === '' || other.id === '' || origin.id === other.id || origin.kind === 'adopted') return false
+  // A member that ran release 0.5 adopts its own origin for its peers' history, but never before theirs was assigned.
+  return other.kind !== 'adopted' || origin.timeMs > other.timeMs
 }
 
 function confirms({ recordedId }: DirectoryClaim, { id }: DirectoryClaim): boolean {
   return recordedId !== '' && recordedId === id
 }
 
-function contradicts({ recordedId }: DirectoryClaim, { id }: DirectoryClaim): boolean {
-  return recordedId !== '' && recordedId !== id
+function contradicts({ recordedId, recordedIndex, origin }: DirectoryClaim, other: DirectoryClaim): boolean {
+  const isVoid = origin.id === other.origin.id && recordedIndex <= other.voidedIndex
+  return recordedId !== '' && recordedId !== other.id && !isVoid
+}
+
+/** True if both sides began empty, hold keys and have run with the other member. Either may be the one below the mount points. */
+export function isAmbiguous({ own, peer }: Claims): boolean {
+  const areAlike = [own, peer].every(({ origin, hasKeys }) => origin.kind === 'empty' && hasKeys)
+  return areAlike && contradicts(own, peer) && contradicts(peer, own)
 }
 
 /** A history that an earlier release began is older than its record. One without a record is only beginning. */
@@ -41,7 +52,7 @@ export function hasStartedOver(claim: DirectoryClaim, other: DirectoryClaim): bo
 }
 
 /** After a mismatch, true if the peer's directory is more likely to be the intended one. */
-export function isPeerPreferred({ own, peer }: Claims): boolean {
+function isPeerPreferred({ own, peer }: Claims): boolean {
   if (own.origin.id === peer.origin.id) return contradicts(peer, own)
   if (hasStartedOver(peer, own) || (own.hasKeys && !peer.hasKeys)) return false
   // An empty origin that has never seen this member may only look older, because of a wrong clock at boot.
@@ -67,5 +78,5 @@ export function findGroundsToExit({ mismatches, hasServed, hasLeader, isMajority
   const withKeys = select(({ own, peer }) => !own.hasKeys && peer.hasKeys && (hasServed || hasStartedOver(own, peer)))
   if (withKeys.length > 0) return withKeys
   const preferred = select(isPeerPreferred)
-  return !hasLeader && isMajority(preferred) ? preferred : []
+  return !hasLeader && isMajority(preferred) && select(isAmbiguous).length < mismatches.size ? preferred : []
 }

@@ -3,9 +3,9 @@ import { hexId } from '../../../base/bytes.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'
 import type { DirectoryRecord } from '../../../generated/keelson/directory.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
-import type { Files } from '../../../platform/io/files.ts'
+import { type Files, isFailedRead } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import { findDirectory, mergeDirectories, type Publication } from '../../../state/cluster/directories.ts'
+import { adoptedPrefix, findDirectory, mergeDirectories, type Publication } from '../../../state/cluster/directories.ts'
 import { readPublication } from '../loop/command-prefix.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import { type DirectoryFile, readDirectoryFile, writeDirectoryFile } from './directory-file.ts'
@@ -33,7 +33,12 @@ export class OwnDirectory {
 
   /** Reads the directory's ID, or durably gives it one. @param log the entries on disk */
   static async open(parts: Parts, log: readonly Entry[]): Promise<OwnDirectory> {
-    const file = await readDirectoryFile(parts.files, parts.directory.wal)
+    const { files, directory, machine, memberId } = parts
+    const file = await readDirectoryFile(files, directory.wal).catch((error: unknown) => {
+      if (!isFailedRead(error) || findDirectory(machine.membership.directories, memberId) === '') throw error
+      parts.logger.warn("cannot read this data directory's ID, so the cluster's record replaces it", { error })
+      return undefined
+    })
     const own = new OwnDirectory(parts, log, file)
     if (file === undefined) {
       await own.store()
@@ -49,8 +54,9 @@ export class OwnDirectory {
       const publication = type === 'normal' && index > machine.appliedIndex ? readPublication(data) : undefined
       return publication === undefined ? [] : [{ ...publication, index }]
     })
+    const prefix = log.length > 0 || machine.appliedIndex > 1 ? adoptedPrefix : ''
     // A directory that holds its member's record has only lost the file, because any other has a file or voids the record.
-    this.id = file?.id ?? (findDirectory(this.#records, memberId) || hexId(entropy.u64()))
+    this.id = file?.id ?? (findDirectory(this.#records, memberId) || prefix + hexId(entropy.u64()))
     this.#storedOriginId = file?.origin.id
   }
 

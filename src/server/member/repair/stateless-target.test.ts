@@ -55,6 +55,8 @@ test('a state that does not open is kept if the leader has seen the member only 
   await until('the log is truncated', () => a.put('other').then(() => a.host.member.logFirstIndex > lastIndex + 10))
   await until('the two have compared', () => a.host.member.history.comparison.comparedPeers.has(b.host.memberId))
   await b.stop()
+  // A volume of release 0.6 has no ID, by which the peers would reject it.
+  await rm(`${b.path()}.volume/wal/directory.id`)
   await rm(b.path(), { recursive: true })
   await rename(`${b.path()}.volume`, b.path())
   await b.start()

@@ -52,6 +52,8 @@ test('with a used flag, a member exits at other peer URLs or without a quorum, a
   const remedy = `delete ${a.path('force-new-cluster.done')}, and start with the flag again`
   await a.stop()
   await assert.rejects(a.spawn({ config: elsewhere(a) }), { exitCode: 2, message: new RegExp(remedy) })
+  const unset = { ...elsewhere(a), advertisePeerUrls: ['http://localhost:2380'] }
+  await assert.rejects(a.spawn({ config: unset }), { exitCode: 2 })
   await b.stop()
   let skippedMs = 0
   await a.spawn({ clock: { ...realClock, monotonicMs: () => realClock.monotonicMs() + skippedMs } })

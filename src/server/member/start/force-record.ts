@@ -16,7 +16,7 @@ import { memberNames } from '../data-files.ts'
 import type { StartOptions } from '../start-options.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { StartConfig } from './prepare-start.ts'
-import { isDeliberateCopy, type OwnUrls } from './running-cluster.ts'
+import { type OwnUrls, usesRegisteredUrl } from './running-cluster.ts'
 import { StartupError } from './startup-error.ts'
 
 interface RecordOptions extends Pick<StartOptions, 'files' | 'directory' | 'logger'> {
@@ -49,7 +49,7 @@ export async function resolveForceFlag(options: RecordOptions): Promise<StartCon
 
 /** Call it after the flag has taken effect, and before any member can be added. A first start uses the flag up too. */
 export async function recordForceFlag({ files, directory, config }: RecordOptions): Promise<void> {
-  const text = `--force-new-cluster is ignored while this file exists: ${advice}\n`
+  const text = `--force-new-cluster removes no member while this file exists: ${advice}\n`
   if (config.forceNewCluster === true) await replaceFile(files, join(directory.member, memberNames.forceRecord), text)
 }
 
@@ -74,9 +74,9 @@ export async function rejectForcedCopy(
   })
   const mayHavePeers = membership.members().length > 1 || typeof unapplied === 'string' || unapplied.some(isConfChange)
   const registered = membership.member(memberId)?.peerUrls ?? []
-  if (!mayHavePeers || registered.length === 0 || !(await isDeliberateCopy(config, registered, logger))) return
+  if (!mayHavePeers || registered.length === 0 || (await usesRegisteredUrl(config, registered, logger))) return
   const problem = `its cluster knows it at ${registered.join()}, not at ${config.advertisePeerUrls.join()}`
-  const advice = `To run this copy as a separate cluster, ${forceAgain(options)}. Only if the member itself has moved, remove the flag`
+  const advice = `To run this copy as a separate cluster, ${forceAgain(options)}. Only if this is the member itself, remove the flag`
   throw new StartupError('badFlags', `this member has already used --force-new-cluster, and ${problem}. ${advice}`)
 }
 

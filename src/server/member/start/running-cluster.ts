@@ -86,12 +86,15 @@ export async function checkClusterIsDown(options: RunningClusterOptions): Promis
 
 /** True if the operator has given this process a peer URL, and none of its URLs is the member's under another spelling. */
 export async function isDeliberateCopy(own: OwnUrls, registered: readonly string[], logger: Logger): Promise<boolean> {
-  if (own.advertisePeerUrls.includes(unsetUrl)) return false
+  return !own.advertisePeerUrls.includes(unsetUrl) && !(await usesRegisteredUrl(own, registered, logger))
+}
+
+export async function usesRegisteredUrl(own: OwnUrls, registered: readonly string[], logger: Logger): Promise<boolean> {
   const resolveAll = async (urls: readonly string[]): Promise<string[]> =>
     (await Promise.all(urls.map((url) => resolveEndpoints(url, logger)))).flat()
   const taken = await resolveAll(registered)
   const used = await resolveAll([...own.advertisePeerUrls, ...own.listenPeerUrls])
-  return !used.some((endpoint) => taken.includes(endpoint))
+  return used.some((endpoint) => taken.includes(endpoint))
 }
 
 /** Returns the URL's socket path, or its port with its host and with each address of that host. */

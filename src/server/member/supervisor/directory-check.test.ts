@@ -105,7 +105,7 @@ test('a new log gets a new ID, even if the old file is still there', async () =>
   assert.notEqual(idOf(a), id)
 })
 
-test('a member with the same origin and data, but another ID, is rejected', async () => {
+test('a member with the same origin and data, but another ID, is rejected, and a pod then keeps its volume', async () => {
   await using cluster = await startHosts(['a', 'b', 'c'])
   const { c } = cluster
   const { facts } = c.host.member.ownDirectory
@@ -113,6 +113,12 @@ test('a member with the same origin and data, but another ID, is rejected', asyn
   await writeDirectoryFile(realFiles, c.path('wal'), { ...facts, id: 'abc' })
   await c.spawn()
   await assertExits(c, bothRemedies)
+  await c.stop()
+  assert.equal(existsSync(c.path('state/DIVERGED')), false)
+  await c.spawn({ config: { managed: true } })
+  await assertExits(c, /HistoryDiverged/)
+  await c.stop()
+  await assert.rejects(c.spawn({ config: { managed: true } }), { name: 'HistoryDiverged' })
 })
 
 test('a record that arrives later closes the streams that it contradicts, and stops the member that it names', async () => {

@@ -3,9 +3,10 @@ import { hexId } from '../../../base/bytes.ts'
 import { type DirectoryClaim, type DirectoryRules, directoryMismatch } from '../../../consensus/peer/directory-claim.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import { findDirectory } from '../../../state/cluster/directories.ts'
+import { adoptedPrefix } from '../../../state/cluster/directories.ts'
+import type { Divergence } from '../condition/transitions.ts'
 import { isEmpty } from '../history/evidence.ts'
-import { type Claims, findGroundsToExit, hasStartedOver, matchClaims } from '../identity/claims.ts'
+import { type Claims, findGroundsToExit, hasStartedOver, isAmbiguous, matchClaims } from '../identity/claims.ts'
 import type { DirectoryFile } from '../identity/directory-file.ts'
 import type { DirectoryFacts } from '../identity/own-directory.ts'
 import { WrongDirectory } from '../identity/wrong-directory.ts'
@@ -22,6 +23,7 @@ export interface DirectoryCheckOptions {
   readonly logger: Logger
   /** Closes the streams to and from a peer. */
   readonly disconnect: (id: bigint, reason: string) => void
+  readonly onOutvoted: (divergence: Divergence) => void
   readonly onWrongDirectory: (error: WrongDirectory) => void
 }
 
@@ -47,7 +49,10 @@ export class DirectoryCheck implements DirectoryRules {
     this.#facts = this.#options.member()?.ownDirectory.facts ?? this.#facts
     if (this.#facts === undefined) return undefined
     const { id, origin, records } = this.#facts
-    return { id, origin, hasKeys: !isEmpty(this.#facts), recordedId: findDirectory(records, peerId) }
+    const { directoryId: recordedId = '', index: recordedIndex = 0 } =
+      records.find(({ memberId }) => memberId === peerId) ?? {}
+    const { voidedIndex = 0 } = records.find(({ directoryId }) => directoryId === id) ?? {}
+    return { id, recordedId, recordedIndex, voidedIndex, origin, hasKeys: !isEmpty(this.#facts) }
   }
 
   rejects(from: bigint, peer: DirectoryClaim): boolean {
@@ -87,13 +92,15 @@ export class DirectoryCheck implements DirectoryRules {
     const { disconnect, member } = this.#options
     for (const [id, peer] of this.#accepted) {
       if (!this.rejects(id, peer)) continue
+      // After all members went back to copies from before the upgrade, they replay outdated records, and then publish new ones.
+      if (peer.id.startsWith(adoptedPrefix) && peer.origin.id === this.#facts?.origin.id) continue
       this.#accepted.delete(id)
       disconnect(id, directoryMismatch.text)
     }
     const running = member()
     const own = running && this.claimTo(running.memberId)
     // A leader of an earlier release admits any directory, and then replicates the record.
-    if (own !== undefined && own.recordedId !== '' && own.recordedId !== own.id)
+    if (own !== undefined && own.recordedId !== '' && own.recordedId !== own.id && !own.id.startsWith(adoptedPrefix))
       this.#giveUp(`its data directory has the ID ${own.id}, but the cluster has recorded ${own.recordedId}`)
   }
 
@@ -119,7 +126,11 @@ export class DirectoryCheck implements DirectoryRules {
     })
     if (grounds.length === 0) return
     const peers = grounds.map((id) => `member ${hexId(id)}`).join(' and ')
-    this.#giveUp(`its data directory ${member.ownDirectory.id} does not belong to the cluster of ${peers}`)
+    const isSuperseded = ({ own, peer }: Claims): boolean =>
+      own.hasKeys && peer.origin.kind === 'restored' && peer.origin.timeMs > own.origin.timeMs
+    if ([...mismatches.values()].every(isSuperseded))
+      this.#options.onOutvoted({ reason: `${peers} were restored without this member`, majority: grounds })
+    else this.#giveUp(`its data directory ${member.ownDirectory.id} does not belong to the cluster of ${peers}`)
   }
 
   #giveUp(evidence: string): void {
@@ -129,18 +140,24 @@ export class DirectoryCheck implements DirectoryRules {
   }
 
   #log(from: bigint, { own, peer }: Claims): void {
-    const [message, wrong] = hasStartedOver(peer, own)
-      ? ['ignoring a peer that has started without its data', 'that peer']
-      : hasStartedOver(own, peer)
-        ? ["this member has probably started without its data, because a peer's cluster is older", 'this member']
-        : ['ignoring a peer, because it or this member runs on the wrong data directory', 'the wrong one']
-    this.#options.logger.error(message, {
+    this.#options.logger.error(describeMismatch({ own, peer }), {
       'remote-peer-id': hexId(from),
       'remote-directory': describeDirectory(peer, own),
       'local-directory': describeDirectory(own, peer),
-      advice: `mount the volume of ${wrong} and restart it, or replace it if its volume is lost. See docs/runbooks.md#wrong-data-directory`,
+      advice:
+        'check that both members run on their volumes. Mount a missing volume and restart its member, or replace the member if the volume is lost. ' +
+        'See docs/runbooks.md#wrong-data-directory',
     })
   }
+}
+
+function describeMismatch({ own, peer }: Claims): string {
+  if (!isAmbiguous({ own, peer })) {
+    if (hasStartedOver(peer, own)) return 'ignoring a peer that has started without its data'
+    if (hasStartedOver(own, peer))
+      return "this member has probably started without its data, because a peer's cluster is older"
+  }
+  return 'ignoring a peer, because either it or this member has started without its data'
 }
 
 function describeDirectory({ id, origin }: DirectoryClaim, { recordedId }: DirectoryClaim): string {

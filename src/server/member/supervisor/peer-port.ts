@@ -6,7 +6,10 @@ import type { MemberIdentity } from '../start/bootstrap.ts'
 import type { HostOptions } from './options.ts'
 import { Peers, type PeersOptions } from './peers.ts'
 
-type Receivers = Pick<PeersOptions, 'member' | 'onSnapshot' | 'onSnapshotOffer' | 'onRemoved' | 'onWrongDirectory'> & {
+type Receivers = Pick<
+  PeersOptions,
+  'member' | 'onSnapshot' | 'onSnapshotOffer' | 'onRemoved' | 'onOutvoted' | 'onWrongDirectory'
+> & {
   /** False if the member must not ask its peers to find it at other URLs. */
   readonly mayMove: () => boolean
   readonly clusterVersion: () => string | undefined
@@ -70,7 +73,8 @@ export class PeerPort {
 
   #create(identity: MemberIdentity): Peers {
     const { config, clock, entropy, logger, tls, tracer, peerSecret, observePeers } = this.#options
-    const { member, clusterVersion, onSnapshot, onSnapshotOffer, onRemoved, onWrongDirectory } = this.#receivers
+    const { member, clusterVersion, onSnapshot, onSnapshotOffer, onRemoved, onOutvoted, onWrongDirectory } =
+      this.#receivers
     return new Peers({
       identity,
       version: config.serverVersion,
@@ -97,6 +101,7 @@ export class PeerPort {
         member()?.cluster.onRemovedByOthers()
         onRemoved()
       },
+      onOutvoted,
       onWrongDirectory,
       onFatal: this.#options.onFatal,
       onSnapshotOffer,

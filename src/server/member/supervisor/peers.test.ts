@@ -12,6 +12,7 @@ const ignore = (): undefined => undefined
 
 function peersOf(member: () => Member): Peers {
   return new Peers({
+    onOutvoted: assert.ifError,
     onWrongDirectory: assert.ifError,
     onFatal: assert.ifError,
     identity: { memberId: 1n, clusterId: 1n },

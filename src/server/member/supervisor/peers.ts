@@ -33,7 +33,7 @@ import { repairHandlers } from '../repair/source.ts'
 import type { InitialMember, MemberIdentity } from '../start/bootstrap.ts'
 import { countChunks, startSnapshotSendSpan } from '../tracing/snapshot-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
-import { DirectoryCheck } from './directory-check.ts'
+import { DirectoryCheck, type DirectoryCheckOptions } from './directory-check.ts'
 import { EmptyPeers } from './empty-peers.ts'
 import { memberChangeHandlers } from './member-change-handlers.ts'
 import { Reachability, reachabilityCheckMs } from './reachability.ts'
@@ -61,7 +61,7 @@ const idempotentCalls: ReadonlySet<PeerCall> = new Set([
   'historyEvidence',
 ])
 
-export interface PeersOptions {
+export interface PeersOptions extends Pick<DirectoryCheckOptions, 'onOutvoted' | 'onWrongDirectory'> {
   readonly identity: MemberIdentity
   readonly version: string
   /** The client request limit, which also determines the size of peer messages. */
@@ -82,7 +82,6 @@ export interface PeersOptions {
   readonly member: () => Member | undefined
   readonly versions: () => unknown
   readonly onRemoved: () => void
-  readonly onWrongDirectory: (error: Error) => void
   readonly onFatal: (error: unknown) => void
   /** Returns the format in which this member wants a large snapshot. */
   readonly onSnapshotOffer: (offer: Buffer) => Promise<string>

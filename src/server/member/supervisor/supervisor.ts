@@ -16,6 +16,7 @@ import {
   type Action,
   awaitsFiles,
   type Damage,
+  type Divergence,
   recheckDelayMs,
   toDamage,
   toVerdict,
@@ -101,7 +102,12 @@ export class Supervisor {
         if (this.#verdict === undefined) options.onRemoved()
         else if (this.#phase.name === 'opening') this.#fail(new HistoryDiverged(this.#verdict))
       },
-      onWrongDirectory: (error) => this.#fail(this.#verdict === undefined ? error : new HistoryDiverged(this.#verdict)),
+      onOutvoted: (divergence) => this.#onOutvoted(divergence),
+      // A pod cannot get another volume by restarting. Its verdict makes the controller keep this one.
+      onWrongDirectory: (error) =>
+        options.config.managed || this.#verdict !== undefined
+          ? this.#onOutvoted({ reason: error.message, majority: [] })
+          : this.#fail(error),
       mayMove: () => !this.#ignoresForceFlag,
       clusterVersion: () => this.view.latest?.clusterVersion(),
       onSnapshotOffer: (offer) => this.#installer.onOffer(offer),
@@ -199,6 +205,12 @@ export class Supervisor {
     throw new HistoryDiverged(verdict)
   }
 
+  /** Stopping the comparison also ends an appeal, which upholds the earlier verdict. */
+  #onOutvoted(divergence: Divergence): void {
+    this.#current.member?.history.stop()
+    if (this.#verdict === undefined) this.#condition.report({ kind: 'outvoted', divergence })
+  }
+
   async #liftVerdict(verdict: Verdict, how: { readonly byAppeal: boolean }): Promise<void> {
     await this.#marks.written
     await this.#markers.liftVerdict(verdict)
@@ -220,7 +232,8 @@ export class Supervisor {
   }
 
   #requireQuorumIfForced(): void {
-    const hasQuorum = (): boolean => this.#condition.facts.hasServed || this.#current.member?.hasLeader() === true
+    const hasQuorum = (): boolean =>
+      this.#condition.facts.hasServed || this.isBusy || this.#current.member?.hasLeader() === true
     if (this.#ignoresForceFlag) requireQuorum(this.#options, hasQuorum, this.#stopped.signal).catch(this.#fail)
   }
 
@@ -364,6 +377,7 @@ export class Supervisor {
     const log = { ...state, entries, needsFastPath: fastPath.anywhere }
     this.#begin(condition, undefined, new StatelessTarget(log, identity.memberId, () => transport.peerIds(), clock))
     condition.report({ kind: 'stateless', damage })
+    if (!damage.mayPass) this.#requireQuorumIfForced()
   }
 
   #begin(condition: MemberCondition, member: Member | undefined, target: Generation['target']): Generation {
