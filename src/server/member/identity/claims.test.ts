@@ -47,6 +47,14 @@ for (const [one, other, expected] of [
   })
 }
 
+test('an upgraded member holds an adopted ID against another one only once it has published its own', () => {
+  const peer = { ...claim('old'), id: 'adopted-3' }
+  const own = { ...claim('old'), id: 'adopted-1', recordedId: 'adopted-2' }
+  assert.equal(matchClaims({ own, peer }), 'mismatch')
+  assert.equal(matchClaims({ own: { ...own, voidedIndex: 0 }, peer }), 'unknown')
+  assert.equal(matchClaims({ own: { ...own, voidedIndex: 0 }, peer: claim('old') }), 'mismatch')
+})
+
 for (const [situation, own, peer, count, state, exits] of [
   ['an empty quorum meets the data', 'new keyless', 'old contradicts', 1, 'served leader', true],
   ['an empty quorum with a wrong clock meets the data', 'old keyless', 'new contradicts', 1, 'served leader', true],

@@ -5,6 +5,7 @@
  * Safety rests on the records in `matchClaims`. The other functions only choose which side exits, so they may rely on clocks.
  */
 import type { DirectoryClaim } from '../../../consensus/peer/directory-claim.ts'
+import { adoptedPrefix } from '../../../state/cluster/directories.ts'
 
 /** This member's claim to a peer, and that peer's claim to this member. */
 export interface Claims {
@@ -29,9 +30,12 @@ function confirms({ recordedId }: DirectoryClaim, { id }: DirectoryClaim): boole
   return recordedId !== '' && recordedId === id
 }
 
-function contradicts({ recordedId, recordedIndex, origin }: DirectoryClaim, other: DirectoryClaim): boolean {
+function contradicts(claim: DirectoryClaim, other: DirectoryClaim): boolean {
+  const { id, recordedId, recordedIndex, voidedIndex, origin } = claim
   const isVoid = origin.id === other.origin.id && recordedIndex <= other.voidedIndex
-  return recordedId !== '' && recordedId !== other.id && !isVoid
+  // Until it has published its own adopted ID, a member may itself be a copy from before the upgrade, with outdated records.
+  const mayBeOutdated = voidedIndex === 0 && [id, recordedId, other.id].every((each) => each.startsWith(adoptedPrefix))
+  return recordedId !== '' && recordedId !== other.id && !isVoid && !mayBeOutdated
 }
 
 /** True if both sides began empty, hold keys and have run with the other member. Either may be the one below the mount points. */

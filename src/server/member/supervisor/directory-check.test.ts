@@ -69,7 +69,7 @@ test('a member whose state does not open takes no repair from members that began
 test('after a crash, records that are only in the log count from the first handshake', async () => {
   await using cluster = await startHosts(['a', 'b'])
   const { a, b } = cluster
-  await cp(a.path(), `${a.path()}.volume`, { recursive: true, filter: (path) => !path.includes('lock.') })
+  await cp(a.path(), `${a.path()}.volume`, { recursive: true, filter: (path) => !/lock\.|\.next$/.test(path) })
   const [memberId, id] = [b.host.memberId, idOf(b)]
   await mount(a)
   await b.stop()

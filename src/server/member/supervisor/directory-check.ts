@@ -93,7 +93,7 @@ export class DirectoryCheck implements DirectoryRules {
     for (const [id, peer] of this.#accepted) {
       if (!this.rejects(id, peer)) continue
       // After all members went back to copies from before the upgrade, they replay outdated records, and then publish new ones.
-      if (peer.id.startsWith(adoptedPrefix) && peer.origin.id === this.#facts?.origin.id) continue
+      if (peer.id.startsWith(adoptedPrefix) && ['', this.#facts?.origin.id].includes(peer.origin.id)) continue
       this.#accepted.delete(id)
       disconnect(id, directoryMismatch.text)
     }

@@ -71,6 +71,7 @@ class Run {
       await this.#settle()
       await this.#writeToOriginal()
       await this.#checkVerdicts()
+      for (const server of this.#members) if (server.isMounted) await this.#checkKeys(server)
     }
     await this.#mountAll()
   }
@@ -135,11 +136,18 @@ class Run {
     for (const server of this.#servers) if (!server.isMounted || !this.#members.includes(server)) await server.stop()
     for (const server of this.#members) if (server.machine.process === undefined) await server.restart()
     for (const server of this.#members) {
-      await this.#awaitService([server])
-      const keys = await this.#readKeys(server)
-      const lost = this.#acknowledged.filter((key) => !keys?.includes(key))
-      if (lost.length > 0) this.#fail(rules.loss, `${server.machine.name} lacks ${lost.join(' ')}`)
+      const serves = await this.#until(() => this.#checkKeys(server), recoveryMs)
+      if (!serves) this.#fail(rules.outage, `${server.machine.name} does not serve`)
     }
+  }
+
+  /** Returns false if the member does not serve. */
+  async #checkKeys(server: Server): Promise<boolean> {
+    const keys = await this.#readKeys(server)
+    if (keys === undefined) return false
+    const lost = this.#acknowledged.filter((key) => !keys.includes(key))
+    if (lost.length > 0) this.#fail(rules.loss, `${server.machine.name} lacks ${lost.join(' ')}`)
+    return true
   }
 
   async #checkVerdicts(): Promise<void> {
