@@ -26,8 +26,10 @@ import { readIdentities } from '../backup/age-keys.ts'
 import {
   findObjectFault,
   isS3,
+  type ListedFile,
   openSnapshotStore,
   readSnapshotChunks,
+  type ScanHints,
   type SnapshotStore,
   type StoreFlags,
 } from '../backup/snapshot-store.ts'
@@ -38,12 +40,20 @@ export interface Generation {
   readonly id: number
   /** The numbers of the segments that are present, in ascending order. */
   readonly segments: readonly number[]
+  /** The stored size of each of `segments`, if the store lists sizes. */
+  readonly sizes?: readonly number[]
+}
+
+/** All files whose names begin with one ID. The ID 0 stands for the files that belong to no generation. */
+export interface GenerationFiles extends Generation {
+  /** The files that are not segments. */
+  readonly otherNames: readonly string[]
 }
 
 export interface Listing {
   /** In ascending order. Omits generations that are uncommitted or are being deleted. */
   readonly generations: readonly Generation[]
-  /** All file names, without the archive's location. */
+  /** The names of the files that are not segments, without the archive's location. */
   readonly names: readonly string[]
 }
 
@@ -74,6 +84,7 @@ export class StoreUnavailable extends ArchiveDamaged {
 
 const pad = (number: number): string => String(number).padStart(8, '0')
 
+export const generationPrefix = (generation: number): string => `${pad(generation)}-`
 export const segmentName = (generation: number, number: number): string => `${pad(generation)}-${pad(number)}.seg`
 export const deletionMarkerName = (generation: number): string => `${pad(generation)}-deleting`
 /** Asks the archiver to start that generation now. */
@@ -94,6 +105,21 @@ export function parseFileName(
   const match = fileNamePattern.exec(name)
   if (match === null) return undefined
   return { generation: Number(match[1]), segment: match[2] === undefined ? undefined : Number(match[2]) }
+}
+
+export function toListing(files: readonly GenerationFiles[]): Listing {
+  const generations = files.flatMap(({ otherNames, ...generation }) =>
+    generation.segments.length === 0 || otherNames.includes(deletionMarkerName(generation.id)) ? [] : [generation],
+  )
+  return { generations, names: files.flatMap(({ otherNames }) => otherNames).sort() }
+}
+
+/** A store may list names in any order. Omits the sizes unless every segment has one. */
+function sortFiles({ id, segments, sizes, otherNames }: Required<GenerationFiles>): GenerationFiles {
+  const order = [...segments.keys()].sort((a, b) => (segments[a] ?? 0) - (segments[b] ?? 0))
+  const reorder = (values: readonly number[]): number[] => order.map((index) => values[index] ?? 0)
+  const sorted = { id, segments: reorder(segments), otherNames: otherNames.toSorted() }
+  return sizes.length === segments.length ? { ...sorted, sizes: reorder(sizes) } : sorted
 }
 
 export class Archive {
@@ -141,23 +167,50 @@ export class Archive {
     if (!this.isRemote) await realFiles.makeDirectory(this.location)
   }
 
+  /** Lists every file, which takes many requests in an old archive. An `Inventory` lists only what is needed. */
   async list(): Promise<Listing> {
-    const paths = await this.store.list(this.location).catch((cause: unknown) => {
+    return toListing(await this.listFiles())
+  }
+
+  /**
+   * Lists the files whose names start with `prefix`, in ascending order. Omits the contents of subdirectories.
+   * @param after the store may omit the names up to this one
+   */
+  async listFiles(prefix = '', after?: string): Promise<GenerationFiles[]> {
+    const groups = new Map<number, { id: number; segments: number[]; sizes: number[]; otherNames: string[] }>()
+    const hints = { delimiter: '/', ...(after !== undefined && { after: this.location + after }) }
+    for await (const page of this.#scan(prefix, hints)) {
+      for (const { name, bytes } of page) {
+        if (name.includes('/')) continue
+        const { generation: id = Number(/^\d{8}(?=-)/.exec(name)?.[0] ?? 0), segment } = parseFileName(name) ?? {}
+        const group = groups.get(id) ?? { id, segments: [], sizes: [], otherNames: [] }
+        groups.set(id, group)
+        if (segment === undefined) group.otherNames.push(name)
+        else {
+          group.segments.push(segment)
+          if (bytes !== undefined) group.sizes.push(bytes)
+        }
+      }
+    }
+    return [...groups.values()].map(sortFiles).sort((a, b) => a.id - b.id)
+  }
+
+  /** Cuts each name that starts with `prefix` before the next `delimiter`, and returns the distinct results in order. */
+  async listPrefixes(prefix: string, delimiter: string): Promise<string[]> {
+    const found = new Set<string>()
+    for await (const page of this.#scan(prefix, { delimiter }))
+      for (const { name } of page) found.add(prefix + name.slice(prefix.length).split(delimiter, 1)[0])
+    return [...found].sort()
+  }
+
+  async *#scan(prefix: string, hints: ScanHints): AsyncGenerator<readonly ListedFile[]> {
+    try {
+      for await (const page of this.store.scan(this.location + prefix, hints))
+        yield page.map(({ name, bytes }) => ({ name: name.slice(this.location.length), bytes }))
+    } catch (cause) {
       const problem = errorCode(cause) === 'ENOENT' ? 'no such directory' : errorMessage(cause)
       throw new Error(`cannot list ${this.location}: ${problem}`, { cause })
-    })
-    const names = paths.map((path) => path.slice(this.location.length)).sort()
-    const segments = new Map<number, number[]>()
-    for (const name of names) {
-      const { generation = 0, segment } = parseFileName(name) ?? {}
-      if (segment === undefined) continue
-      const numbers = segments.get(generation) ?? []
-      segments.set(generation, numbers)
-      numbers.push(segment)
     }
-    const present = new Set(names)
-    const generations = [...segments].map(([id, numbers]) => ({ id, segments: numbers }))
-    return { generations: generations.filter(({ id }) => !present.has(deletionMarkerName(id))), names }
   }
 
   exists(name: string): Promise<boolean> {
@@ -185,10 +238,8 @@ export class Archive {
   }
 
   /** @throws ArchiveDamaged if the file cannot be read */
-  async read(name: string): Promise<Buffer> {
-    const chunks: Buffer[] = []
-    for await (const { chunk } of this.readChunks(name)) chunks.push(Buffer.from(chunk))
-    return Buffer.concat(chunks)
+  read(name: string): Promise<Buffer> {
+    return this.store.read(this.location + name).catch((cause: unknown) => this.#failRead(name, cause))
   }
 
   /**
@@ -208,11 +259,15 @@ export class Archive {
         await file.close()
       }
     } catch (cause) {
-      const fault = findObjectFault(cause)
-      const problem = fault === 'missing' ? 'is missing' : `cannot be read: ${errorMessage(cause)}`
-      if (fault !== undefined) throw this.damageError(name, problem, cause)
-      throw new StoreUnavailable(name, `${this.location}${name} ${problem}`, { cause })
+      this.#failRead(name, cause)
     }
+  }
+
+  #failRead(name: string, cause: unknown): never {
+    const fault = findObjectFault(cause)
+    const problem = fault === 'missing' ? 'is missing' : `cannot be read: ${errorMessage(cause)}`
+    if (fault !== undefined) throw this.damageError(name, problem, cause)
+    throw new StoreUnavailable(name, `${this.location}${name} ${problem}`, { cause })
   }
 
   /** @throws ArchiveDamaged if the segment is missing or damaged. Its `records` also throws IdentityNeeded. */

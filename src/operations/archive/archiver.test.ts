@@ -191,7 +191,7 @@ describe('an archiver', () => {
 
     const failing = await openArchive(directory)
     alterStore(failing, {
-      open: (name) => (name.includes('00000002-') ? Promise.reject(new Error('status 500')) : archive.store.open(name)),
+      read: (name) => (name.includes('00000002-') ? Promise.reject(new Error('status 500')) : archive.store.read(name)),
     })
     assert.equal((await fingerprintArchive(failing, { revision })).revision, revision)
     await assert.rejects(fingerprintArchive(failing, {}), /00000002-00000000.seg cannot be read: status 500/)

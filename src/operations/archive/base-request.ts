@@ -5,6 +5,7 @@
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import { type Archive, baseRequestName, segmentName } from './archive.ts'
 import { noArchiveError } from './chain.ts'
+import { Inventory } from './inventory.ts'
 import type { SegmentHeader } from './segment.ts'
 
 /** The longest time between two checks of an archiver for a request. */
@@ -16,7 +17,7 @@ const pollMs = 250
  * @throws Error if the generation does not exist after `timeoutMs`; the signal's reason
  */
 export async function requestBase(archive: Archive, timeoutMs: number, signal: AbortSignal): Promise<SegmentHeader> {
-  const newest = (await archive.list()).generations.at(-1)
+  const newest = await (await Inventory.take(archive)).findNewestGeneration()
   if (newest === undefined) throw noArchiveError(archive)
   const id = newest.id + 1
   const name = baseRequestName(id)

@@ -20,8 +20,8 @@ export interface Branch extends Extents {
 }
 
 export async function listBranches(root: Archive): Promise<Archive[]> {
-  const names = (await root.list()).names.flatMap((name) => /^branch-[\da-f-]+(?=\/|$)/.exec(name)?.[0] ?? [])
-  return [root, ...[...new Set(names)].map((name) => root.subdirectory(name))]
+  const names = (await root.listPrefixes('branch-', '/')).filter((name) => /^branch-[\da-f-]+$/.test(name))
+  return [root, ...names.map((name) => root.subdirectory(name))]
 }
 
 /** Returns the root, and then the other branches, the oldest first. */

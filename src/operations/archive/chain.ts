@@ -9,6 +9,7 @@ import {
   StoreUnavailable,
   segmentName,
 } from './archive.ts'
+import { SegmentPrefetcher } from './prefetch.ts'
 import { findLastIfConsecutive } from './rows.ts'
 import type { ArchiveRecord, Segment, SegmentHeader } from './segment.ts'
 
@@ -29,16 +30,17 @@ export interface ChainOptions {
 export async function* readChain(
   archive: Archive,
   generation: Generation,
-  { from = 0, read, allowEncrypted = false }: ChainOptions = {},
+  { from = 0, read = (name) => archive.read(name), allowEncrypted = false }: ChainOptions = {},
 ): AsyncGenerator<ChainLink> {
+  await using prefetcher = new SegmentPrefetcher(generation, from, read)
   let previous: Segment | undefined
   const load = async (number: number) => {
-    const segment = await archive.readSegment(generation, number, read)
+    const segment = await archive.readSegment(generation, number, prefetcher.read)
     const isOpaque = allowEncrypted && segment.header.recipients !== undefined && !archive.hasIdentities
     return { segment, records: isOpaque ? undefined : await segment.records() }
   }
   const lastNumber = generation.segments.at(-1) ?? 0
-  // The next segment loads while the caller works on this one. A load error is thrown only if the caller reaches that
+  // The next segment is decoded while the caller works on this one. A load error is thrown only if the caller reaches that
   // segment.
   let next = Promise.allSettled([load(from)])
   try {
@@ -115,8 +117,9 @@ export function noArchiveError({ location }: Archive): Error {
   return new Error(`${location} holds no archive: 'keelsonctl archive run' creates one`)
 }
 
-export async function readExtents(archive: Archive): Promise<Extents> {
-  const listing = await archive.list()
+/** @param part the generations to read, if not all */
+export async function readExtents(archive: Archive, part?: Listing): Promise<Extents> {
+  const listing = part ?? (await archive.list())
   const extents: GenerationExtent[] = []
   const damage: ArchiveDamaged[] = []
   for (const generation of listing.generations) {
@@ -134,7 +137,11 @@ export async function readExtents(archive: Archive): Promise<Extents> {
   return { extents, damage, listing }
 }
 
-async function readExtent(archive: Archive, generation: Generation, first: SegmentHeader): Promise<GenerationExtent> {
+export async function readExtent(
+  archive: Archive,
+  generation: Generation,
+  first: SegmentHeader,
+): Promise<GenerationExtent> {
   const firstMissing = generation.segments.findIndex((number, index) => number !== index)
   let damage: ArchiveDamaged | undefined
   for (let number = firstMissing < 0 ? generation.segments.length - 1 : firstMissing; ; number--) {
@@ -152,9 +159,10 @@ export async function readHeader(
   archive: Archive,
   generation: Generation,
   number: number,
+  read?: ChainOptions['read'],
 ): Promise<SegmentHeader | ArchiveDamaged> {
   try {
-    return (await archive.readSegment(generation, number)).header
+    return (await archive.readSegment(generation, number, read)).header
   } catch (error) {
     if (error instanceof ArchiveDamaged) return error
     throw error

@@ -2,7 +2,8 @@
 import { formatTime } from '../../base/human-time.ts'
 import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
 import type { Archive } from './archive.ts'
-import { type GenerationExtent, listExtents, readChain } from './chain.ts'
+import { type Extents, type GenerationExtent, listExtents, readChain } from './chain.ts'
+import { Inventory } from './inventory.ts'
 import { staleMsMax } from './outages.ts'
 import type { ArchiveRecord } from './segment.ts'
 
@@ -20,7 +21,7 @@ export interface RestorePoint {
  * @throws Error if the archive does not cover the point, or the point is ambiguous
  */
 export async function chooseGenerations(archive: Archive, point: RestorePoint): Promise<GenerationExtent[]> {
-  const { extents, damage, listing } = await listExtents(archive)
+  const { extents, damage, listing } = await readCandidates(archive, point)
   const { timeMs, revision } = point
   // If segment 0 of the newest generation is damaged, the newest archived state is unknown.
   const newest = extents.filter(
@@ -95,6 +96,15 @@ async function isAheadOf(
     if (caughtUp !== undefined) return timeMs !== undefined && caughtUp.timeMs > timeMs
   }
   return true
+}
+
+/** The newest state depends only on the last two generations. After damage, the error lists what all others can restore. */
+async function readCandidates(archive: Archive, { timeMs, revision, generation }: RestorePoint): Promise<Extents> {
+  if ((timeMs ?? revision ?? generation) !== undefined) return listExtents(archive)
+  const inventory = await Inventory.take(archive)
+  const ids = inventory.ids.slice(-2)
+  const end = await inventory.readExtents(ids)
+  return ids.length > 0 && end.extents.length === ids.length ? end : listExtents(archive)
 }
 
 function describePoint({ timeMs, revision }: RestorePoint): string {

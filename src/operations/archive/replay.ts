@@ -1,8 +1,5 @@
 /** Reads the base and the changes that lead to a point in an archive. */
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { formatTime } from '../../base/human-time.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
 import type { EtcdDatabase } from '../../state/etcd-database/database.ts'
@@ -17,6 +14,7 @@ import { chooseGenerations, type RestorePoint } from './choose-generation.ts'
 import { Completeness } from './completeness.ts'
 import { mergeOutages, staleMsMax } from './outages.ts'
 import type { ArchiveRecord, Outage } from './segment.ts'
+import { SegmentCache } from './segment-cache.ts'
 
 export interface ReplayOptions extends RestorePoint {
   /** Accepts a point whose keys are known but whose users or leases may be out of date. */
@@ -45,9 +43,7 @@ export class Replay implements AsyncDisposable {
   readonly #extent: GenerationExtent
   readonly #point: ReplayOptions
   readonly #baseCopy: LocalCopy
-  /** Holds downloaded segments, because a restore reads them three times. */
-  #cacheDirectory: string | undefined
-  readonly #cached = new Set<string>()
+  #cache: SegmentCache | undefined
 
   private constructor(
     archive: Archive,
@@ -96,8 +92,10 @@ export class Replay implements AsyncDisposable {
     let isComplete = false
     // The arrival time of the last included change to keys or users.
     let pointMs = first.timeMs
+    if (this.#archive.isRemote) this.#cache ??= await SegmentCache.open(this.#archive)
+    const source = this.#cache ?? this.#archive
     try {
-      for await (const link of readChain(this.#archive, generation, { read: (name) => this.#read(name) })) {
+      for await (const link of readChain(this.#archive, generation, { read: (name) => source.read(name) })) {
         this.throwIfAborted()
         outages.push(...(link.header.outages ?? []))
         deriveOutages(link, outages)
@@ -135,7 +133,7 @@ export class Replay implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.base[Symbol.asyncDispose]()
     await this.#baseCopy[Symbol.asyncDispose]()
-    if (this.#cacheDirectory !== undefined) await rm(this.#cacheDirectory, { recursive: true })
+    await this.#cache?.[Symbol.asyncDispose]()
   }
 
   #rejectTimeInOutage(outages: readonly Outage[], timeMs: number): void {
@@ -187,15 +185,6 @@ export class Replay implements AsyncDisposable {
       if (events.length < record.events.length) return { included, isComplete: true }
     }
     return { included, isComplete: false }
-  }
-
-  async #read(name: string): Promise<Buffer> {
-    if (!this.#archive.isRemote) return this.#archive.read(name)
-    this.#cacheDirectory ??= await mkdtemp(join(tmpdir(), 'keelson-archive-'))
-    const path = join(this.#cacheDirectory, name)
-    if (!this.#cached.has(name)) await writeFile(path, await this.#archive.read(name))
-    this.#cached.add(name)
-    return readFile(path)
   }
 }
 

@@ -4,8 +4,9 @@ import { defined } from '../../base/assert.ts'
 import { placeArchiver, type TakeOver } from '../lineage/lineage.ts'
 import type { Writer } from '../lineage/records.ts'
 import { type Archive, ArchiveDamaged, type Generation, StoreUnavailable } from './archive.ts'
-import { type Branch, nameBranch, readBranches } from './branches.ts'
+import { type Branch, listBranches, nameBranch } from './branches.ts'
 import { type GenerationExtent, readHeader } from './chain.ts'
+import { Inventory } from './inventory.ts'
 import { type SegmentHeader, UnknownFormat } from './segment.ts'
 
 /** The archive belongs to another cluster. */
@@ -36,7 +37,7 @@ export async function findOwnBranch(
   needsNewBranch = false,
 ): Promise<ArchiveState> {
   const states: ArchiveState[] = []
-  for (const branch of await readBranches(root)) states.push(await readArchiveState(branch))
+  for (const branch of await readBranchEnds(root)) states.push(await readArchiveState(branch))
   const owners = states.flatMap((state) => {
     const { owner, newest } = state
     return owner === undefined ? [] : [{ ...owner, toMs: Math.max(owner.timeMs, newest?.last.timeMs ?? 0), state }]
@@ -56,6 +57,17 @@ export async function findOwnBranch(
   if (place !== 'new branch') return place.state
   const taken = states.filter(({ nextId }) => nextId > 1).map(({ archive }) => archive)
   return { archive: nameBranch(root, cluster, taken), nextId: 1, owner: undefined, newest: undefined, damage: [] }
+}
+
+/** Like `readBranches`, but reads only the end of each branch, so that a start does not slow down as the archive grows. */
+async function readBranchEnds(root: Archive): Promise<Branch[]> {
+  const branches: (Branch & { readonly startMs: number })[] = []
+  for (const archive of await listBranches(root)) {
+    const inventory = await Inventory.take(archive)
+    const oldest = archive === root ? undefined : (await inventory.readFirsts('oldest first').next()).value
+    branches.push({ archive, startMs: oldest?.timeMs ?? 0, ...(await inventory.readNewestExtents()) })
+  }
+  return branches.sort((a, b) => a.startMs - b.startMs)
 }
 
 async function readArchiveState({ archive, extents, damage: all, listing }: Branch): Promise<ArchiveState> {

@@ -52,9 +52,9 @@ test("a failed read does not let a replaced cluster's generations expire", async
   const archive = await openArchive(testDirectory(t))
   for (const [index, clusterId] of ['old', 'old', 'new'].entries())
     await addGeneration(archive, index + 1, { clusterId })
-  const { open } = archive.store
+  const { read } = archive.store
   alterStore(archive, {
-    open: (name) => (name.includes('/00000002-') ? Promise.reject(new Error('SlowDown')) : open(name)),
+    read: (name) => (name.includes('/00000002-') ? Promise.reject(new Error('SlowDown')) : read(name)),
   })
   assert.deepEqual(await applyRetention(archive, { generations: 1 }, Date.now()), [])
   await addGeneration(archive, 4, { clusterId: 'new' })

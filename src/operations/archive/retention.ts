@@ -1,12 +1,25 @@
-/** Deletes old generations, and the files that interrupted archivers left behind. */
+/**
+ * Deletes old generations, and the files that interrupted archivers left behind. The archiver does this every ten minutes, so each
+ * rule reads only the generations that it needs.
+ */
 
 import { assert } from '../../base/assert.ts'
 import { parseLongDuration } from '../../base/human-time.ts'
-import { type ArchivedWriter, mayExpire, type TakeOver } from '../lineage/lineage.ts'
+import { mayExpire, type TakeOver } from '../lineage/lineage.ts'
 import type { Writer } from '../lineage/records.ts'
-import { type Archive, deletionMarkerName, type Listing, parseFileName } from './archive.ts'
+import {
+  type Archive,
+  ArchiveDamaged,
+  deletionMarkerName,
+  type Generation,
+  type GenerationFiles,
+  parseFileName,
+  StoreUnavailable,
+  segmentName,
+} from './archive.ts'
 import { listBranches } from './branches.ts'
-import { type GenerationExtent, readExtents } from './chain.ts'
+import type { GenerationExtent } from './chain.ts'
+import { Inventories, Inventory } from './inventory.ts'
 import type { SegmentHeader } from './segment.ts'
 import { verifyGeneration } from './verify.ts'
 
@@ -33,15 +46,10 @@ export function parseRetention(text: string): Retention {
 export interface Deletion {
   /** The expired generations, in ascending order. */
   readonly generations: readonly number[]
-  /** The files of those generations, and the leftovers in the others. */
-  readonly files: readonly ArchiveFile[]
-  /** The oldest generation that remains, if any expires. */
-  readonly oldestKept: GenerationExtent | undefined
-}
-
-interface ArchiveFile {
-  readonly name: string
-  readonly generation: number
+  /** The files in the other generations that nothing refers to. */
+  readonly leftovers: readonly string[]
+  /** Segment 0 of the oldest generation that remains, if any expires. */
+  readonly oldestKept: SegmentHeader | undefined
 }
 
 /**
@@ -49,41 +57,80 @@ interface ArchiveFile {
  * @throws Error if every generation that would remain is damaged
  */
 export async function planDeletion(
-  archive: Archive,
+  inventory: Inventory,
   retention: Retention,
   nowMs: number,
   signal?: AbortSignal,
 ): Promise<Deletion> {
-  const { extents, listing } = await readExtents(archive)
-  const { owner } = retention
-  const oldestKept = findOldestKept(extents, listing, retention, nowMs)
-  const oldestKeptId = oldestKept?.generation.id ?? 0
-  const writers = listWriters(extents)
-  const hasExpired = (id: number): boolean =>
-    id < oldestKeptId && (owner === undefined || mayExpire(owner.cluster, writers.get(id), owner))
-  if (listing.generations.some(({ id }) => hasExpired(id))) {
-    const kept = extents.filter(({ generation }) => generation.id >= oldestKeptId)
-    await requireIntactGeneration(archive, kept, signal)
+  const { ids } = inventory
+  const isWithinCount = retention.ms === undefined && ids.length <= (retention.generations ?? 0)
+  const oldestKept = isWithinCount ? undefined : await findOldestKept(inventory, retention, nowMs)
+  const oldestKeptId = oldestKept?.generation ?? 0
+  const expired: number[] = []
+  for (const id of ids.filter((id) => id < oldestKeptId)) {
+    signal?.throwIfAborted()
+    if ((await mayDelete(inventory, id, retention.owner)) && (await isPresent(inventory, id))) expired.push(id)
   }
-  const files = listFiles(listing)
-  const ids = [...new Set(files.map(({ generation }) => generation))]
-  const generations = ids.filter((id) => hasExpired(id) || listing.names.includes(deletionMarkerName(id)))
-  // Once a generation is committed, no other base can be committed for it, and a request for it is fulfilled.
-  const bases = new Map(extents.map(({ generation, first }) => [generation.id, first.base]))
-  const isLeftOver = ({ name, generation }: ArchiveFile): boolean =>
-    /-base-|-requested/.test(name) && bases.has(generation) && bases.get(generation) !== name
-  const selected = files.filter((file) => generations.includes(file.generation) || isLeftOver(file))
-  const newest = extents.at(-1)
-  assert(!selected.some(({ name }) => name === newest?.first.base), 'the newest base stays', newest?.generation.id)
-  return { generations, files: selected, oldestKept: generations.length > 0 ? oldestKept : undefined }
+  if (expired.length > 0) await requireIntactFrom(inventory, oldestKeptId, signal)
+  assert(!expired.includes(ids.at(-1) ?? 0), 'the newest generation stays', oldestKeptId)
+  const generations = [...expired, ...(await inventory.findInterruptedDeletions())].sort((a, b) => a - b)
+  const leftovers: string[] = []
+  for (const id of inventory.idsToSweep)
+    if (!generations.includes(id)) leftovers.push(...(await findLeftovers(inventory, id)))
+  return { generations, leftovers, oldestKept: generations.length > 0 ? oldestKept : undefined }
+}
+
+/** False once the deletion has begun. An ID also stays listed while it has a file that the archiver did not create. */
+async function isPresent(inventory: Inventory, id: number): Promise<boolean> {
+  if (await inventory.isBeingDeleted(id)) return false
+  return (await inventory.listOtherNames(id)).some(isOwnFile) || (await inventory.listFiles(id)).segments.length > 0
+}
+
+async function mayDelete(inventory: Inventory, id: number, owner: Owner | undefined): Promise<boolean> {
+  if (owner === undefined) return true
+  const first = await inventory.readFirst(id)
+  if (first instanceof StoreUnavailable) return false
+  if (first instanceof ArchiveDamaged) return mayExpire(owner.cluster, undefined, owner)
+  // Each further fact costs more requests, and can only forbid the deletion.
+  if (!mayExpire(owner.cluster, first, owner)) return false
+  const writer = { ...first, isAbandoned: await isAbandoned(inventory, first) }
+  if (!mayExpire(owner.cluster, writer, owner)) return false
+  return mayExpire(owner.cluster, { ...writer, logEnd: (await inventory.readLast(first)).logEnd }, owner)
+}
+
+/** Only the generations after a history can record that it was abandoned. */
+async function isAbandoned(inventory: Inventory, { history }: SegmentHeader): Promise<boolean> {
+  for await (const later of inventory.readFirsts('newest first')) {
+    if (later.abandoned?.includes(history)) return true
+    if (later.history === history) break
+  }
+  return false
+}
+
+/** Once a generation is committed, no other base can be committed for it, and a request for it is fulfilled. */
+async function findLeftovers(inventory: Inventory, id: number): Promise<string[]> {
+  const names = (await inventory.listOtherNames(id)).filter((name) => /-base-|-requested/.test(name) && isOwnFile(name))
+  if (names.length < 2) return []
+  const first = await inventory.readFirst(id)
+  return first instanceof ArchiveDamaged ? [] : names.filter((name) => name !== first.base)
+}
+
+export async function countFiles(inventory: Inventory, { generations, leftovers }: Deletion): Promise<number> {
+  let count = leftovers.length
+  for (const id of generations) count += nameOwnFiles(await inventory.listFiles(id)).length
+  return count
 }
 
 /** Needs no free space, and can be repeated after an interruption. */
-export async function executeDeletion(archive: Archive, { generations, files }: Deletion): Promise<void> {
-  for (const { name, generation } of files) if (!generations.includes(generation)) await archive.remove(name)
+export async function executeDeletion(
+  inventory: Inventory,
+  { generations, leftovers }: Omit<Deletion, 'oldestKept'>,
+): Promise<void> {
+  const { archive } = inventory
+  for (const name of leftovers) await archive.remove(name)
   for (const id of generations) {
     const marker = deletionMarkerName(id)
-    const names = files.filter(({ name, generation }) => generation === id && name !== marker).map(({ name }) => name)
+    const names = nameOwnFiles(await inventory.listFiles(id)).filter((name) => name !== marker)
     const mark = (): Promise<boolean> =>
       archive.write(marker, Buffer.alloc(0)).then(
         () => true,
@@ -106,9 +153,11 @@ export async function applyRetention(
   retention: Retention,
   nowMs: number,
   signal?: AbortSignal,
+  inventories = new Inventories(),
 ): Promise<readonly number[]> {
-  const deletion = await planDeletion(archive, retention, nowMs, signal)
-  await executeDeletion(archive, deletion)
+  const inventory = await inventories.refresh(archive)
+  const deletion = await planDeletion(inventory, retention, nowMs, signal)
+  await executeDeletion(inventory, deletion)
   return deletion.generations
 }
 
@@ -123,116 +172,140 @@ export async function* expireOtherBranches(
   retention: Retention & { readonly owner: Owner },
   nowMs: number,
   signal?: AbortSignal,
+  inventories = new Inventories(),
 ): AsyncGenerator<{ readonly location: string; readonly generations: readonly number[] }> {
   const { owner } = retention
   const others = (await listBranches(root)).filter(({ location }) => location !== own.location)
   if (others.length === 0) return
-  const kept = await readExtents(own)
-  const oldestKept = findOldestKept(kept.extents, kept.listing, retention, nowMs)
-  if (oldestKept === undefined) return
+  const kept = await inventories.refresh(own)
   for (const archive of others) {
-    const { extents, listing } = await readExtents(archive)
-    if (extents.some(({ last }) => last.timeMs > oldestKept.first.timeMs)) continue
-    const owned = [...listWriters(extents)].filter(([, writer]) => writer.clusterId === owner.takeOver)
-    const files = listFiles(listing)
-    const interrupted = files.filter(({ name, generation }) => name === deletionMarkerName(generation))
-    const generations = [...interrupted.map(({ generation }) => generation), ...owned.map(([id]) => id)]
-    if (generations.length === 0) continue
-    await requireIntactGeneration(own, kept.extents, signal)
-    const selected = files.filter(({ generation }) => generations.includes(generation))
-    await executeDeletion(archive, { generations, files: selected, oldestKept })
-    yield { location: archive.location, generations }
+    const other = await inventories.refresh(archive)
+    if (owner.takeOver === undefined && (await other.findInterruptedDeletions()).length === 0) continue
+    const oldestKept = await findOldestKept(kept, retention, nowMs)
+    if (oldestKept === undefined) return
+    if ((await selectTakenOver(other, owner, oldestKept)).length === 0) continue
+    await requireIntactFrom(kept, 0, signal)
+    // Another archiver may write to that branch, so the deletion relies on nothing that an earlier round has read.
+    const current = await Inventory.takeWhole(archive)
+    const generations = await selectTakenOver(current, owner, oldestKept)
+    await executeDeletion(current, { generations, leftovers: [] })
+    if (generations.length > 0) yield { location: archive.location, generations }
   }
 }
 
-function listWriters(extents: readonly GenerationExtent[]): Map<number, ArchivedWriter> {
-  const abandoned = new Set(extents.flatMap(({ first }) => first.abandoned ?? []))
-  return new Map(
-    extents.map(({ first, last }) => [
-      first.generation,
-      { ...first, logEnd: last.logEnd, isAbandoned: abandoned.has(first.history) },
-    ]),
-  )
+/** Selects nothing in a branch that was written after `oldestKept` began. */
+async function selectTakenOver(branch: Inventory, owner: Owner, oldestKept: SegmentHeader): Promise<number[]> {
+  const isRecent = ({ timeMs }: SegmentHeader): boolean => timeMs > oldestKept.timeMs
+  const writers: SegmentHeader[] = []
+  for await (const first of branch.readFirsts('newest first')) {
+    if (isRecent(first)) return []
+    writers.push(first)
+  }
+  const owned = writers.filter((writer) => writer.clusterId === owner.takeOver).map(({ generation }) => generation)
+  const selected = [...(await branch.findInterruptedDeletions()), ...owned.toReversed()]
+  if (selected.length === 0) return []
+  for (const first of writers) if (isRecent(await branch.readLast(first))) return []
+  return selected
 }
 
-function findOldestKept(
-  extents: readonly GenerationExtent[],
-  listing: Listing,
+async function findOldestKept(
+  inventory: Inventory,
   { generations: count, ms }: Retention,
   nowMs: number,
-): GenerationExtent | undefined {
-  const byCount = count === undefined ? undefined : findOldestByCount(extents, listing, count)
-  return byCount ?? (ms === undefined ? undefined : findOldestByAge(extents, nowMs - ms, nowMs))
+): Promise<SegmentHeader | undefined> {
+  const byCount = count === undefined ? undefined : await findOldestByCount(inventory, count)
+  return byCount ?? (ms === undefined ? undefined : findOldestByAge(inventory, nowMs - ms, nowMs))
 }
 
 /** Deletes generations that the operator has given up, and finishes any deletion that was interrupted. */
 export async function deleteGenerations(archive: Archive, ids: readonly number[]): Promise<void> {
-  const all = listFiles(await archive.list())
-  const marked = all.filter(({ name, generation }) => name === deletionMarkerName(generation))
-  const generations = [...marked.map(({ generation }) => generation), ...ids]
-  const files = all.filter(({ generation }) => generations.includes(generation))
-  await executeDeletion(archive, { generations, files, oldestKept: undefined })
+  const inventory = await Inventory.take(archive)
+  const marked: number[] = []
+  for (const id of inventory.ids) if (await inventory.isBeingDeleted(id)) marked.push(id)
+  await executeDeletion(inventory, { generations: [...marked, ...ids], leftovers: [] })
 }
 
 /** Deletes the bases that were saved for a generation that does not exist. The caller must not be saving a base. */
 export async function deleteUncommittedBases(archive: Archive): Promise<void> {
-  const listing = await archive.list()
-  const newestId = listing.generations.at(-1)?.id ?? 0
-  for (const { name, generation } of listFiles(listing))
-    if (generation > newestId && name.includes('-base-')) await archive.remove(name)
+  const inventory = await Inventory.take(archive)
+  const newestId = (await inventory.findNewestGeneration())?.id ?? 0
+  for (const id of inventory.ids.filter((id) => id > newestId))
+    for (const name of await inventory.listOtherNames(id))
+      if (name.includes('-base-') && isOwnFile(name)) await archive.remove(name)
 }
 
-function listFiles({ names }: Listing): ArchiveFile[] {
-  return names.flatMap((name) => {
-    const parsed = parseFileName(name)
-    return parsed === undefined ? [] : [{ name, generation: parsed.generation }]
-  })
+/** A file that the archiver did not create is never deleted. */
+function isOwnFile(name: string): boolean {
+  return parseFileName(name) !== undefined
+}
+
+function nameOwnFiles({ id, segments, otherNames }: GenerationFiles): string[] {
+  return [...segments.map((number) => segmentName(id, number)), ...otherNames.filter(isOwnFile)]
 }
 
 /**
  * The generations of a replaced cluster are kept until the current cluster has enough of its own, and at least two. An
  * archiver that takes over the wrong archive, or whose cluster was wiped, therefore deletes nothing at first.
  */
-function findOldestByCount(
-  extents: readonly GenerationExtent[],
-  listing: Listing,
-  count: number,
-): GenerationExtent | undefined {
-  const own = extents.slice(extents.findLastIndex(({ last }, index) => isReplaced(last, extents[index + 1]?.first)) + 1)
-  // A gap in the IDs shows that the current cluster had earlier generations, which have expired.
-  const followsDirectly = listing.generations.some(({ id }) => id + 1 === own[0]?.generation.id)
-  const isFirstOwn = own.length < 2 && own.length < extents.length && followsDirectly
-  return isFirstOwn ? undefined : own.at(-count)
+async function findOldestByCount(inventory: Inventory, count: number): Promise<SegmentHeader | undefined> {
+  const own: SegmentHeader[] = []
+  for await (const first of inventory.readFirsts('newest first')) {
+    const next = own.at(-1)
+    if (next !== undefined && (await isReplaced(inventory, first, next))) {
+      // A gap in the IDs shows that the current cluster had earlier generations, which have expired.
+      if (own.length < 2 && inventory.ids.includes(next.generation - 1)) return undefined
+      break
+    }
+    own.push(first)
+    if (own.length >= Math.max(2, count)) break
+  }
+  return own[count - 1]
 }
 
 /** A cluster that was wiped or restored can keep its ID, but starts another history at a lower revision. */
-function isReplaced(end: SegmentHeader, next: SegmentHeader | undefined): boolean {
-  if (next === undefined) return false
-  return next.clusterId !== end.clusterId || (next.history !== end.history && next.revision < end.revision)
+async function isReplaced(inventory: Inventory, first: SegmentHeader, next: SegmentHeader): Promise<boolean> {
+  if (next.clusterId !== first.clusterId) return true
+  return next.history !== first.history && next.revision < (await inventory.readLast(first)).revision
 }
 
 /**
  * Returns the last generation that began before the cutoff. The search ends at the first generation that began after
  * the cutoff, so that a later generation from a slow clock does not expire recent ones.
  */
-function findOldestByAge(
-  extents: readonly GenerationExtent[],
+async function findOldestByAge(
+  inventory: Inventory,
   cutoffMs: number,
   nowMs: number,
-): GenerationExtent | undefined {
-  const recentAt = extents.findIndex(({ first }) => cutoffMs < first.timeMs && first.timeMs <= nowMs)
-  return extents.slice(0, recentAt < 0 ? undefined : recentAt).findLast(({ first }) => first.timeMs <= cutoffMs)
+): Promise<SegmentHeader | undefined> {
+  let oldestKept: SegmentHeader | undefined
+  for await (const first of inventory.readFirsts('oldest first')) {
+    if (first.timeMs <= cutoffMs) oldestKept = first
+    else if (first.timeMs <= nowMs) break
+  }
+  return oldestKept
 }
 
 /** @throws Error unless one of these generations passes a verification */
-export async function requireIntactGeneration(
+export function requireIntactGeneration(
   archive: Archive,
   kept: readonly GenerationExtent[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
+  return requireIntact(archive, kept.map(({ generation }) => generation).reverse(), signal)
+}
+
+function requireIntactFrom(inventory: Inventory, oldestId: number, signal: AbortSignal | undefined): Promise<void> {
+  return requireIntact(inventory.archive, inventory.listNewestFirst(oldestId), signal)
+}
+
+/** @param kept the newest first, because that generation is usually the shortest */
+async function requireIntact(
+  archive: Archive,
+  kept: Iterable<Generation> | AsyncIterable<Generation>,
+  signal: AbortSignal | undefined,
+): Promise<void> {
   const problems: string[] = []
-  // The newest generation is usually the shortest.
-  for (const { generation } of kept.toReversed()) {
+  for await (const generation of kept) {
     const { damage } = await verifyGeneration(archive, generation, { signal })
     if (damage.length === 0) return
     problems.push(...damage.map(({ message }) => message))

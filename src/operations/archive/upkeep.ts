@@ -5,6 +5,7 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import type { TakeOver } from '../lineage/lineage.ts'
 import type { Writer } from '../lineage/records.ts'
 import { type Archive, type ArchiveDamaged, type Generation, StoreUnavailable } from './archive.ts'
+import { Inventories } from './inventory.ts'
 import { applyRetention, expireOtherBranches, type Retention } from './retention.ts'
 import type { SegmentHeader } from './segment.ts'
 import { type Verification, verifyArchive, verifyGeneration } from './verify.ts'
@@ -35,6 +36,7 @@ export class Upkeep {
   readonly #scope: () => UpkeepScope
   readonly #signal: AbortSignal
   readonly #deletions = new SerialQueue()
+  readonly #inventories = new Inventories()
   #damage: readonly ArchiveDamaged[] = []
 
   constructor(options: UpkeepOptions, scope: () => UpkeepScope, signal: AbortSignal) {
@@ -62,7 +64,7 @@ export class Upkeep {
       await this.#attempt('delete old files', async () => {
         const { archive, cluster } = this.#scope()
         const retention = { ...this.#options.retention, owner: { cluster, takeOver, takeOverRestored } }
-        const deleted = await applyRetention(archive, retention, nowMs, this.#signal)
+        const deleted = await applyRetention(archive, retention, nowMs, this.#signal, this.#inventories)
         for (const generation of deleted) logger.info('deleted an old base', { generation })
         this.#damage = this.#damage.filter(({ generation }) => !deleted.includes(generation))
         for await (const { location, generations } of expireOtherBranches(
@@ -71,6 +73,7 @@ export class Upkeep {
           retention,
           nowMs,
           this.#signal,
+          this.#inventories,
         ))
           logger.info('deleted old bases of another branch', { location, generations })
       })

@@ -5,12 +5,16 @@ import {
   type Archive,
   ArchiveDamaged,
   type Generation,
+  generationPrefix,
   parseFileName,
   StoreUnavailable,
   segmentName,
+  toListing,
 } from './archive.ts'
 import { verifyBase } from './base-file.ts'
 import { type GenerationExtent, readChain, readHeader, withLastRestorablePoint } from './chain.ts'
+import { Inventory } from './inventory.ts'
+import { SegmentPrefetcher } from './prefetch.ts'
 import type { SegmentHeader } from './segment.ts'
 
 export interface Verification {
@@ -25,20 +29,27 @@ export interface Verification {
  * @throws IdentityNeeded if the archive has identities, and none matches
  */
 export async function verifyArchive(archive: Archive, signal?: AbortSignal): Promise<Verification> {
-  const { generations, names } = await archive.list()
+  const inventory = await Inventory.take(archive)
   const extents: GenerationExtent[] = []
-  const damage = names
-    .filter((name) => /^\d{8}-.*\.seg/.test(name) && parseFileName(name) === undefined)
-    .map((name) =>
-      archive.damageError(name, 'is a duplicate or has been renamed, and is ignored. Remove it or restore its name'),
-    )
-  for (const [index, generation] of generations.entries()) {
-    const next = generations[index + 1]
+  const damage: ArchiveDamaged[] = []
+  async function* listWithSuccessors(): AsyncGenerator<readonly [Generation, Generation?]> {
+    let previous: Generation | undefined
+    for (const id of inventory.ids) {
+      const { generations, names } = toListing([await inventory.listFiles(id)])
+      damage.push(...findRenamedSegments(archive, names))
+      for (const generation of generations) {
+        if (previous !== undefined) yield [previous, generation]
+        previous = generation
+      }
+    }
+    if (previous !== undefined) yield [previous]
+  }
+  for await (const [generation, next] of listWithSuccessors()) {
     const options = { mustBeSealed: next !== undefined, signal }
     let result = await verifyGeneration(archive, generation, options)
     if (result.damage.length > 0) {
       // The generation may have been deleted since the listing, or sealed during it.
-      const current = (await archive.list()).generations.find(({ id }) => id === generation.id)
+      const current = await listAgain(archive, generation)
       if (current === undefined) continue
       if (current.segments.length !== generation.segments.length)
         result = await verifyGeneration(archive, current, options)
@@ -46,10 +57,24 @@ export async function verifyArchive(archive: Archive, signal?: AbortSignal): Pro
     extents.push(...result.extents)
     damage.push(...result.damage)
     if (next !== undefined && next.id !== generation.id + 1 && !(await isOtherHistory(archive, generation, next))) {
+      // Retention deletes in ascending order, and may have overtaken the verification.
+      if ((await listAgain(archive, generation)) === undefined) continue
       damage.push(archive.damageError(segmentName(generation.id + 1, 0), 'is missing, with the rest of its generation'))
     }
   }
   return { extents, damage }
+}
+
+async function listAgain(archive: Archive, { id }: Generation): Promise<Generation | undefined> {
+  return toListing(await archive.listFiles(generationPrefix(id))).generations[0]
+}
+
+function findRenamedSegments(archive: Archive, names: readonly string[]): ArchiveDamaged[] {
+  return names
+    .filter((name) => name.includes('.seg') && parseFileName(name) === undefined)
+    .map((name) =>
+      archive.damageError(name, 'is a duplicate or has been renamed, and is ignored. Remove it or restore its name'),
+    )
 }
 
 /** Retention can keep the generations of another history while later generations expire. */
@@ -88,12 +113,17 @@ export async function verifyGeneration(
     if (!(error instanceof ArchiveDamaged)) throw error
     damage.push(error)
   }
-  for (const number of unread.filter((number) => number > (last === undefined ? 0 : last.number + 1))) {
+  const from = last === undefined ? 1 : last.number + 2
+  await using prefetcher = new SegmentPrefetcher(generation, from, (name) => archive.read(name))
+  for (const number of unread.filter((number) => number >= from)) {
     signal?.throwIfAborted()
     if (damage.at(-1) instanceof StoreUnavailable) break
-    const header = await readHeader(archive, generation, number)
+    const header = await readHeader(archive, generation, number, prefetcher.read)
     if (header instanceof ArchiveDamaged) damage.push(header)
     progress.add(1)
   }
-  return { extents: first === undefined || last === undefined ? [] : [{ generation, first, last }], damage }
+  return {
+    extents: first === undefined || last === undefined ? [] : [{ generation: { id, segments }, first, last }],
+    damage,
+  }
 }

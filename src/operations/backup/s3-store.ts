@@ -1,6 +1,7 @@
 /**
  * Stores snapshots in an S3 bucket using the AWS SDK. The SDK finds credentials as all AWS tools do (environment
- * variables, profiles, pod and instance roles) and retries failed parts.
+ * variables, profiles, pod and instance roles) and retries failed parts. A request whose credentials are rejected fails, and
+ * the next request loads them again.
  */
 
 import { createHash } from 'node:crypto'
@@ -10,17 +11,23 @@ import {
   GetObjectCommand,
   type GetObjectCommandOutput,
   HeadObjectCommand,
+  type HeadObjectCommandOutput,
   PutObjectCommand,
   paginateListObjectsV2,
   S3Client,
+  type S3ClientConfig,
   S3ServiceException,
 } from '@aws-sdk/client-s3'
 import { Upload } from '@aws-sdk/lib-storage'
 import { completeUrl, localhost } from '../../base/address.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { S3Connections } from './s3-connections.ts'
+import { mayNeedNewCredentials, readMountedCredentials, rejectsCredentials } from './s3-credentials.ts'
 import {
   addressingStyles,
+  collectNames,
+  type ListedFile,
+  type ScanHints,
   type SnapshotStore,
   type StoredSnapshot,
   type StoreFlags,
@@ -39,13 +46,19 @@ interface ObjectLocation {
 }
 
 export class S3Store implements SnapshotStore {
-  readonly #client: S3Client
+  readonly #config: S3ClientConfig
+  readonly #environment: NodeJS.ProcessEnv
+  /** The SDK keeps a key for as long as its client lives, so a rejection discards the client. The connections stay. */
+  #client: S3Client | undefined
+  /** The SDK's correction for a wrong system clock, which outlives a client. */
+  #clockOffsetMs = 0
 
-  private constructor(client: S3Client) {
-    this.#client = client
+  private constructor(config: S3ClientConfig, environment: NodeJS.ProcessEnv) {
+    this.#config = config
+    this.#environment = environment
   }
 
-  /** Creates the client without sending a request. Throws a `Failure` for an invalid name or flag. */
+  /** Sends no request. Throws a `Failure` for an invalid name or flag. */
   static open(name: string, flags: StoreFlags, environment: NodeJS.ProcessEnv): S3Store {
     parseObjectName(name)
     const given = flags['s3-endpoint'] || environment['AWS_ENDPOINT_URL_S3'] || environment['AWS_ENDPOINT_URL'] || ''
@@ -57,14 +70,23 @@ export class S3Store implements SnapshotStore {
     const style = chooseAddressingStyle(flags, environment)
     // The SDK's Node.js version warning is meant for developers, not for operators running a backup.
     process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
-    const client = new S3Client({
+    const config = {
       // If no region is given, the SDK looks for one in its configuration files. Non-AWS services ignore the region,
       // but request signing needs one, so they get a placeholder.
       ...(region ? { region } : endpoint ? { region: 'us-east-1' } : {}),
       ...(endpoint ? { endpoint, ...compatibleChecksumOptions(environment) } : { followRegionRedirects: true }),
       forcePathStyle: style === 'path' || (style === 'auto' && endpoint !== ''),
       requestHandler: new S3Connections(environment),
-    })
+      // Otherwise the SDK reads the credentials file only once in a process.
+      ignoreCache: true,
+    }
+    return new S3Store(config, environment)
+  }
+
+  #currentClient(): S3Client {
+    if (this.#client !== undefined) return this.#client
+    const credentials = readMountedCredentials(this.#environment)
+    const client = new S3Client({ ...this.#config, ...credentials, systemClockOffset: this.#clockOffsetMs })
     client.middlewareStack.add(
       (next) => (args) => {
         addDigest(args.request)
@@ -72,32 +94,58 @@ export class S3Store implements SnapshotStore {
       },
       { step: 'build', priority: 'low', name: 'addDigest' },
     )
-    return new S3Store(client)
+    this.#client = client
+    return client
+  }
+
+  /** @throws Error whose cause is the SDK's error */
+  async #send<T>(request: (client: S3Client) => Promise<T>, client = this.#currentClient()): Promise<T> {
+    try {
+      return await request(client)
+    } catch (error) {
+      if (client === this.#client && mayNeedNewCredentials(error)) {
+        this.#clockOffsetMs = client.config.systemClockOffset
+        this.#client = undefined
+      }
+      rethrowS3Error(error)
+    }
   }
 
   async write(name: string, chunks: AsyncIterable<Buffer>): Promise<void> {
-    const upload = new Upload({
-      client: this.#client,
-      params: { ...parseObjectName(name), Body: Readable.from(chunks), ContentType: 'application/octet-stream' },
-      partSize: partBytes,
-      queueSize: maxPartsInFlight,
-    })
-    await upload.done().catch(rethrowS3Error)
+    const params = { ...parseObjectName(name), Body: Readable.from(chunks), ContentType: 'application/octet-stream' }
+    await this.#send((client) =>
+      new Upload({ client, params, partSize: partBytes, queueSize: maxPartsInFlight }).done(),
+    )
   }
 
   create(name: string, bytes: Buffer): Promise<boolean> {
     const put = new PutObjectCommand({ ...parseObjectName(name), Body: bytes, IfNoneMatch: '*' })
-    return succeedsUnless(this.#client.send(put), 412)
+    const response = this.#send((client) => client.send(put))
+    return succeedsUnless(response, 412)
   }
 
   exists(name: string): Promise<boolean> {
-    return succeedsUnless(this.#client.send(new HeadObjectCommand(parseObjectName(name))), 404)
+    return succeedsUnless(this.#head(parseObjectName(name)), 404)
+  }
+
+  #head(location: ObjectLocation): Promise<HeadObjectCommandOutput> {
+    return this.#send(async (client) => {
+      try {
+        return await client.send(new HeadObjectCommand(location))
+      } catch (error) {
+        if (!(error instanceof S3ServiceException && mayNeedNewCredentials(error))) throw error
+        // A failed HEAD returns only a status code. A GET with the same credentials returns the reason.
+        const reason: unknown = await client.send(new GetObjectCommand({ ...location, Range: 'bytes=0-0' })).then(
+          ({ Body: body }) => void (body as Readable).destroy(),
+          (failure: unknown) => failure,
+        )
+        throw mayNeedNewCredentials(reason) ? reason : error
+      }
+    })
   }
 
   async size(name: string): Promise<number> {
-    const { ContentLength: bytes } = await this.#client
-      .send(new HeadObjectCommand(parseObjectName(name)))
-      .catch(rethrowS3Error)
+    const { ContentLength: bytes } = await this.#head(parseObjectName(name))
     if (bytes === undefined) throw new Error(`the S3 service did not report the size of ${name}`)
     return bytes
   }
@@ -107,7 +155,7 @@ export class S3Store implements SnapshotStore {
     // Use GET instead of HEAD, because a failed HEAD returns only a status code.
     const first = await this.#get({ ...location, Range: 'bytes=0-0' }).catch((error: Error) => {
       // An empty object has no byte 0.
-      if (!hasStatus(error.cause, 416)) throw error
+      if (!hasStatus(error, 416)) throw error
     })
     if (first === undefined) return { bytes: 0, read: async () => 0, close: async () => {} }
     first.Body?.destroy()
@@ -116,6 +164,19 @@ export class S3Store implements SnapshotStore {
     // Reads fail if the object has been replaced in the meantime.
     const read = (buffer: Buffer, at: number) => this.#read({ ...location, IfMatch: first.ETag }, { buffer, at, bytes })
     return withDownload(name, { bytes, read, close: async () => {} })
+  }
+
+  async read(name: string): Promise<Buffer> {
+    const { Body: body } = await this.#get(parseObjectName(name))
+    try {
+      return Buffer.concat(await (body as Readable).toArray())
+    } catch {
+      // The connection was dropped. Ranged reads can resume, and report a failure that persists.
+      const file = await this.open(name)
+      const content = Buffer.allocUnsafe(file.bytes)
+      await file.read(content, 0).finally(() => file.close())
+      return content
+    }
   }
 
   /** Reads a byte range, resuming after a dropped connection. */
@@ -137,25 +198,57 @@ export class S3Store implements SnapshotStore {
     return wanted
   }
 
-  async #get(input: ObjectLocation & { Range: string; IfMatch?: string | undefined }): Promise<Download> {
-    return (await this.#client.send(new GetObjectCommand(input)).catch(rethrowS3Error)) as Download
+  async #get(input: ObjectLocation & { Range?: string; IfMatch?: string | undefined }): Promise<Download> {
+    return (await this.#send((client) => client.send(new GetObjectCommand(input)))) as Download
   }
 
-  async list(prefix: string): Promise<readonly string[]> {
-    const { Bucket, Key } = parseName(prefix)
-    const names: string[] = []
+  list(prefix: string): Promise<readonly string[]> {
+    return collectNames(this.scan(prefix))
+  }
+
+  async *scan(prefix: string, hints?: ScanHints): AsyncGenerator<readonly ListedFile[]> {
+    let isEmpty = true
     try {
-      for await (const page of paginateListObjectsV2({ client: this.#client }, { Bucket, Prefix: Key })) {
-        for (const { Key: key } of page.Contents ?? []) names.push(`s3://${Bucket}/${key}`)
+      for await (const page of this.#listPages(prefix, hints)) {
+        isEmpty &&= page.length === 0
+        yield page
       }
     } catch (error) {
-      rethrowS3Error(error)
+      const isUnsupported = (hasStatus(error, 400) || hasStatus(error, 501)) && !(error instanceof CredentialsRejected)
+      if (hints === undefined || !isEmpty || !isUnsupported) throw error
     }
-    return names
+    // Some services support only the delimiter `/`, or no starting point. Their bucket must not appear to be empty.
+    if (hints !== undefined && isEmpty) yield* this.#listPages(prefix)
+  }
+
+  async *#listPages(prefix: string, { delimiter, after }: ScanHints = {}): AsyncGenerator<readonly ListedFile[]> {
+    const { Bucket, Key } = parseName(prefix)
+    const client = this.#currentClient()
+    const input = { Bucket, Prefix: Key, Delimiter: delimiter, StartAfter: after && parseName(after).Key }
+    const pages = paginateListObjectsV2({ client }, input)
+    for (;;) {
+      const { done, value: page } = await this.#send(() => pages.next(), client)
+      if (done) return
+      yield [
+        ...(page.Contents ?? []).map(({ Key: key, Size: bytes }) => ({ name: `s3://${Bucket}/${key}`, bytes })),
+        ...(page.CommonPrefixes ?? []).map(({ Prefix: start }) => ({ name: `s3://${Bucket}/${start}` })),
+      ]
+    }
   }
 
   async remove(name: string): Promise<void> {
-    await this.#client.send(new DeleteObjectCommand(parseObjectName(name))).catch(rethrowS3Error)
+    const command = new DeleteObjectCommand(parseObjectName(name))
+    await this.#send((client) => client.send(command))
+  }
+}
+
+class CredentialsRejected extends Error {
+  constructor(cause: S3ServiceException) {
+    super(
+      `the credentials were rejected: S3 returned ${cause.name}: ${cause.message.replace(/\.$/, '')}. ` +
+        "Replace them: a credentials file or the chart's Secret is read again, but environment variables need a restart",
+      { cause },
+    )
   }
 }
 
@@ -163,12 +256,14 @@ export class S3Store implements SnapshotStore {
 function succeedsUnless(request: Promise<unknown>, status: number): Promise<boolean> {
   return request.then(
     () => true,
-    (error: unknown) => (hasStatus(error, status) ? false : rethrowS3Error(error)),
+    (error: unknown) => (hasStatus(error, status) ? false : Promise.reject(error)),
   )
 }
 
+/** Takes an error of `rethrowS3Error`. */
 function hasStatus(error: unknown, status: number): boolean {
-  return error instanceof S3ServiceException && error.$metadata.httpStatusCode === status
+  const cause = error instanceof Error ? error.cause : undefined
+  return cause instanceof S3ServiceException && cause.$metadata.httpStatusCode === status
 }
 
 /** In Node.js, the response body is a Readable stream. */
@@ -242,7 +337,9 @@ function addDigest(request: unknown): void {
 function rethrowS3Error(error: unknown): never {
   if (!(error instanceof Error)) throw error
   if (error instanceof S3ServiceException) {
-    throw new Error(`S3 returned ${error.name}: ${error.message}`, { cause: error })
+    if (rejectsCredentials(error)) throw new CredentialsRejected(error)
+    const hint = error.name === 'AccessDenied' ? ' (the credentials were rejected, or lack a permission)' : ''
+    throw new Error(`S3 returned ${error.name}: ${error.message}${hint}`, { cause: error })
   }
   // Errors from the source stream also arrive here. Network errors are recognized by their string code.
   const { code } = error as { readonly code?: unknown }

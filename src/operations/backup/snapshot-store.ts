@@ -1,6 +1,6 @@
 /** Snapshot storage: local files or S3 objects (`s3://BUCKET/KEY`). Names are as given on the command line. */
 import { createHash, randomBytes } from 'node:crypto'
-import { link, open, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { link, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname } from 'node:path'
 import { badArguments } from '../../platform/command-line/failure.ts'
@@ -20,6 +20,20 @@ export interface StoredSnapshot extends SizedFile {
   readonly expectScatteredReads?: () => Promise<void>
 }
 
+export interface ListedFile {
+  readonly name: string
+  /** Only S3 lists sizes. */
+  readonly bytes?: number | undefined
+}
+
+/** Lets a store shorten a listing. A store may ignore these hints, and list every name. */
+export interface ScanHints {
+  /** The names that have this character after the prefix may be cut after it, and merged. */
+  readonly delimiter?: string
+  /** The names up to this one may be omitted. */
+  readonly after?: string
+}
+
 export interface SnapshotStore {
   /** Stores all chunks under `name` atomically. Nothing is stored if the source or the store fails. */
   write(name: string, chunks: AsyncIterable<Buffer>): Promise<void>
@@ -30,8 +44,12 @@ export interface SnapshotStore {
   size(name: string): Promise<number>
   /** Throws if the snapshot does not exist. The caller must close the result. */
   open(name: string): Promise<StoredSnapshot>
+  /** Reads a whole file into memory, with one request. */
+  read(name: string): Promise<Buffer>
   /** Lists the names that start with `prefix`, in any order. The directory is `prefix` up to its last `/`. */
   list(prefix: string): Promise<readonly string[]>
+  /** Like `list`, but yields one page at a time. */
+  scan(prefix: string, hints?: ScanHints): AsyncIterable<readonly ListedFile[]>
   remove(name: string): Promise<void>
 }
 
@@ -83,7 +101,7 @@ export async function openSnapshotStore(
     (flag) => flags[flag as keyof StoreFlags] !== storeFlags[flag as keyof StoreFlags].fallback,
   )
   if (s3Flag !== undefined) throw badArguments(`--${s3Flag} is for names that begin with s3://, not for ${name}`)
-  return files
+  return fileStore
 }
 
 /** The file system's and S3's error codes that concern one file, as opposed to the whole store. */
@@ -225,7 +243,7 @@ export function withDownload(name: string, remote: SizedFile): StoredSnapshot {
       if (copy !== undefined) return
       try {
         copy = await download(name, remote, undefined)
-        source = await files.open(copy.path)
+        source = await fileStore.open(copy.path)
       } catch (error) {
         // Without a usable temporary directory, the reads only take longer.
         if (!/^(ENOSPC|EDQUOT|EROFS|EACCES|ENOENT)$/.test(errorCode(error) ?? '')) throw error
@@ -239,7 +257,7 @@ export function withDownload(name: string, remote: SizedFile): StoredSnapshot {
 }
 
 async function openDecrypted(path: string, envelope: Envelope): Promise<SizedFile> {
-  const file = await files.open(path)
+  const file = await fileStore.open(path)
   try {
     return withReadAhead(new DecryptedFile(file, envelope))
   } catch (error) {
@@ -284,7 +302,9 @@ async function writeAndSync(path: string, chunks: AsyncIterable<Buffer> | readon
   }
 }
 
-const files: SnapshotStore = {
+const pageNames = 1000
+
+export const fileStore: SnapshotStore = {
   async write(name, chunks) {
     const part = `${name}.part`
     try {
@@ -318,10 +338,20 @@ const files: SnapshotStore = {
     const { bytes = 0 } = (await realFiles.stat(name)) ?? {}
     return { bytes, read: (buffer, position) => file.read(buffer, position), close: () => file.close() }
   },
-  async list(prefix) {
+  read: (name) => readFile(name),
+  list: (prefix) => collectNames(fileStore.scan(prefix)),
+  async *scan(prefix) {
     const directory = prefix.slice(0, prefix.lastIndexOf('/') + 1)
-    const names = await readdir(directory === '' ? '.' : directory)
-    return names.map((name) => directory + name).filter((name) => name.startsWith(prefix))
+    const start = prefix.slice(directory.length)
+    const names = (await readdir(directory === '' ? '.' : directory)).filter((name) => name.startsWith(start))
+    for (let at = 0; at < names.length; at += pageNames)
+      yield names.slice(at, at + pageNames).map((name) => ({ name: directory + name }))
   },
   remove: (name) => rm(name),
+}
+
+export async function collectNames(pages: AsyncIterable<readonly ListedFile[]>): Promise<string[]> {
+  const names: string[] = []
+  for await (const page of pages) for (const { name } of page) names.push(name)
+  return names
 }

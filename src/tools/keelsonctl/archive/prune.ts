@@ -25,23 +25,27 @@ ${archiveHelp}`,
     session.rejectFormats('fields', 'protobuf', 'table')
     const location = singleArgument(args, 'archive prune expects one argument, the archive')
     if (!given.has('keep')) throw badArguments('archive prune needs --keep, such as --keep 7d or --keep 2')
-    const { executeDeletion, parseRetention, planDeletion } = await import('../../../operations/archive/retention.ts')
+    const { countFiles, executeDeletion, parseRetention, planDeletion } = await import(
+      '../../../operations/archive/retention.ts'
+    )
     const retention = parseFlag('keep', flags.keep, parseRetention)
     const archive = await openBranch(location, flags, session)
-    if ((await archive.list()).generations.length === 0)
+    const inventory = await (await import('../../../operations/archive/inventory.ts')).Inventory.takeWhole(archive)
+    if ((await inventory.findNewestGeneration()) === undefined)
       throw (await import('../../../operations/archive/chain.ts')).noArchiveError(archive)
-    const deletion = await planDeletion(archive, retention, Date.now())
-    if (!flags['dry-run']) await executeDeletion(archive, deletion)
-    const { generations, files, oldestKept } = deletion
-    const oldest = oldestKept && { revision: oldestKept.first.revision, time: formatTime(oldestKept.first.timeMs) }
+    const deletion = await planDeletion(inventory, retention, Date.now())
+    const files = await countFiles(inventory, deletion)
+    if (!flags['dry-run']) await executeDeletion(inventory, deletion)
+    const { generations, oldestKept } = deletion
+    const oldest = oldestKept && { revision: oldestKept.revision, time: formatTime(oldestKept.timeMs) }
     const verb = flags['dry-run'] ? 'Dry run: would delete' : 'Deleted'
     await session.print({
       simple: () => [
         generations.length === 0 ? 'No generation has expired.\n' : `${verb} generation ${generations.join(', ')}.\n`,
-        files.length === 0 ? '' : `Files: ${files.length}\n`,
+        files === 0 ? '' : `Files: ${files}\n`,
         oldest === undefined ? '' : `The oldest point that remains is revision ${oldest.revision}, ${oldest.time}.\n`,
       ],
-      json: () => ({ dry_run: flags['dry-run'], generations, files: files.length, ...(oldest && { oldest }) }),
+      json: () => ({ dry_run: flags['dry-run'], generations, files, ...(oldest && { oldest }) }),
     })
   },
 })
