@@ -62,6 +62,12 @@ What a pod needs to reach S3, as a JSON object with `env`, `envFrom` and `volume
 {{- $_ := set $pod "env" (merge $s3.env .env) }}
 {{- $_ := set $pod "envFrom" $s3.envFrom }}
 {{- $_ := set $pod "volumes" $s3.volumes }}
+{{- if and $s3.envFrom (eq (toString .restartPolicy) "Always") }}
+{{- /* The files follow a rotation, which a Job is too short to need. Images before 0.7 read only the variables. */}}
+{{- $mount := dict "name" "s3-credentials" "mountPath" "/s3-credentials" "readOnly" true }}
+{{- $_ := set $pod.env "S3_CREDENTIALS_DIR" $mount.mountPath }}
+{{- $_ := set $pod "volumes" (append $s3.volumes (dict "mount" $mount "source" (dict "secret" (dict "secretName" $s3.envFrom)))) }}
+{{- end }}
 {{- else }}
 {{- $mount := dict "name" "backup" "mountPath" "/backup" }}
 {{- $_ := set $pod "volumes" (list (dict "mount" $mount "source" (dict "persistentVolumeClaim" (dict "claimName" .claim)))) }}

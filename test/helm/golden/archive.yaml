@@ -391,6 +391,8 @@ spec:
               value: "true"
             - name: "KEELSONCTL_WAIT_FOR_CLUSTER"
               value: "10m"
+            - name: "S3_CREDENTIALS_DIR"
+              value: "/s3-credentials"
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -405,9 +407,11 @@ spec:
               memory: 128Mi
           volumeMounts:
             - { name: tmp, mountPath: /tmp }
+            - {"mountPath":"/s3-credentials","name":"s3-credentials","readOnly":true}
       volumes:
         - name: tmp
           emptyDir: {}
+        - {"name":"s3-credentials","secret":{"secretName":"keelson-s3"}}
 ---
 # Source: keelson/templates/controller/deployment.yaml
 apiVersion: apps/v1
