@@ -44,9 +44,13 @@ export const backupMutants: readonly Mutant[] = [
     'a cold snapshot of unknown origin is deleted': ["ownership?.is === 'own'", "ownership?.is !== 'other'"],
   }),
   ...mutate('operations/archive/retention.ts', {
-    'the last intact generation is deleted': ['await requireIntactGeneration(archive, kept, signal)', ''],
-    'a branch in use is deleted': ['last.timeMs > oldestKept.first.timeMs', 'false'],
+    'the last intact generation is deleted': ['if (expired.length > 0)', 'if (false)'],
+    'a branch in use is deleted': ['timeMs > oldestKept.timeMs', 'false'],
     "another cluster's branch is deleted": ['writer.clusterId === owner.takeOver', 'true'],
+  }),
+  ...mutate('operations/retention/full-store.ts', {
+    'a damaged snapshot stands in for the new one': ['digest === trailer', 'true'],
+    'a running save loses its partial file': ['< abandonedAfterMs', '< -abandonedAfterMs'],
   }),
   ...mutate('state/cluster/origin.ts', {
     'a later ID replaces the first': ['ours.index < theirs.index ?', 'ours.index > theirs.index ?'],

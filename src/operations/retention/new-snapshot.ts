@@ -34,6 +34,17 @@ export async function writeSnapshot(
   chunks: AsyncIterable<Buffer>,
   recipients: readonly string[],
 ): Promise<NewSnapshot> {
+  const encoded = await encodeSnapshot(name, chunks, recipients)
+  await store.write(name, encoded.chunks)
+  return encoded.describe()
+}
+
+/** Returns the bytes to store. `describe` is valid once they have all been read. */
+export async function encodeSnapshot(
+  name: string,
+  chunks: AsyncIterable<Buffer>,
+  recipients: readonly string[],
+): Promise<{ readonly chunks: AsyncIterable<Buffer>; describe(): NewSnapshot }> {
   const envelope = recipients.length === 0 ? undefined : await createEnvelope(recipients, { isVerified: true })
   let tail = Buffer.alloc(0)
   async function* plain(): AsyncGenerator<Buffer> {
@@ -42,8 +53,10 @@ export async function writeSnapshot(
       yield chunk
     }
   }
-  await store.write(name, envelope === undefined ? plain() : encryptStream(envelope, plain()))
-  return { name, digest: tail.toString('hex'), envelope }
+  return {
+    chunks: envelope === undefined ? plain() : encryptStream(envelope, plain()),
+    describe: () => ({ name, digest: tail.toString('hex'), envelope }),
+  }
 }
 
 /**

@@ -2,12 +2,14 @@ import { writeFile } from 'node:fs/promises'
 import { errorMessage, toError } from '../../base/error-message.ts'
 import { DialError, hasReason, isTransient, SnapshotDamaged } from '../../client/errors.ts'
 import {
+  isOutOfSpace,
   isS3,
   openSnapshotStore,
   snapshotFileChunks,
   storeFlags,
   storeHelp,
 } from '../../operations/backup/snapshot-store.ts'
+import type { Series } from '../../operations/retention/full-store.ts'
 import type { NewSnapshot } from '../../operations/retention/new-snapshot.ts'
 import { formatRetentionReport, type RetentionReport } from '../../operations/retention/report.ts'
 import type { RetentionStep } from '../../operations/retention/retention.ts'
@@ -23,6 +25,8 @@ import type { Session } from './shared/session.ts'
 import { directoryFlags, directoryHelp, rejectDirectoryFlags, snapshotDirectory } from './shared/snapshot-source.ts'
 
 const reportVariable = 'KEELSONCTL_REPORT_FILE'
+const fullStoreRemedy =
+  '. Enlarge the storage or lower --keep: it needs room for one snapshot more than --keep, besides those of other histories'
 
 export const snapshotSave = command({
   name: 'save',
@@ -61,7 +65,8 @@ the snapshots from before a reinstallation or a restore:
     const pattern = singleArgument(args, 'snapshot save expects one argument <filename>')
     // Imported lazily, because no other command needs these modules.
     const { hasTime, isSeries, nameSnapshot } = await import('../../operations/retention/catalog.ts')
-    const { readBack, writeSnapshot } = await import('../../operations/retention/new-snapshot.ts')
+    const fullStore = await import('../../operations/retention/full-store.ts')
+    const { writeSnapshot } = await import('../../operations/retention/new-snapshot.ts')
     const { applyRetention } = await import('../../operations/retention/retention.ts')
     const { exposeYoungCollector } = await import('../../platform/io/young-collector.ts')
     exposeYoungCollector()
@@ -85,27 +90,41 @@ the snapshots from before a reinstallation or a restore:
     const runStep = <T>(step: string, done: Promise<T>): Promise<T> =>
       done.catch((cause: Error) => {
         if (signal.aborted) throw new Failure(interrupt.exitCode, `could not ${step}: interrupted`)
-        throw saveFailure(`could not ${step}: ${cause.message}`, { cause })
+        const remedy = keep > 0 && isOutOfSpace(cause) ? fullStoreRemedy : ''
+        throw saveFailure(`could not ${step}: ${cause.message}${remedy}`, { cause })
       })
-    const write = (chunks: AsyncIterable<Buffer>) =>
-      runStep(`save ${name}`, writeSnapshot(store, name, chunks, recipients))
+    const series: Series = {
+      ...{ store, pattern, keep, signal },
+      onDeleted: (deleted) => session.out(`Deleted ${escapeForTerminal(deleted)}\n`),
+      warn: (message) => session.printStderr(`Warning: ${message}`),
+    }
 
-    let saved: NewSnapshot
     let version = ''
-    if (isOffline) saved = await snapshotDirectory(flags['data-dir'], flags, session, write)
-    else {
+    async function save(writeChunks: (chunks: AsyncIterable<Buffer>) => Promise<NewSnapshot>): Promise<NewSnapshot> {
+      const write = (chunks: AsyncIterable<Buffer>) => runStep(`save ${name}`, writeChunks(chunks))
+      if (isOffline) return snapshotDirectory(flags['data-dir'], flags, session, write)
       const snapshot = (await session.client()).maintenance.snapshot({ endpoint, timeoutMs, signal })
       using progress = showProgress({ label: `saving ${name}` })
       const source = endpoint ?? (await session.endpoints()).join()
-      saved = await write(explainTransferFailure(snapshotFileChunks(snapshot, progress), source))
+      const written = await write(explainTransferFailure(snapshotFileChunks(snapshot, progress), source))
       version = snapshot.version
+      return written
     }
+
+    await fullStore.deleteAbandonedParts(series)
+    const saved = await save((chunks) => writeSnapshot(store, name, chunks, recipients)).catch(
+      async (error: unknown) => {
+        if (!isOutOfSpace(error) || !(await fullStore.hasSurplus(series))) throw error
+        series.warn('the storage is full, so the snapshot waits in TMPDIR while --keep is applied')
+        return save((chunks) => fullStore.writeToFullStore(series, name, chunks, recipients))
+      },
+    )
     await session.out(`Snapshot saved at ${name}\n`)
     if (version !== '') await session.out(`Server version ${version}\n`)
     if (!isS3(name) && keep === 0 && !(recipients.length > 0 && hasTime(name))) return
     const fingerprint =
       recipients.length === 0 ? '' : ' and store its fingerprint, without which --keep never deletes it'
-    await using history = await runStep(`read ${name} back${fingerprint}`, readBack(store, saved, signal))
+    await using history = await runStep(`read ${name} back${fingerprint}`, fullStore.readBackMakingRoom(series, saved))
     await session.out(`Read back: SHA-256 ${saved.digest}, revision ${history.revision}\n`)
     if (isS3(name) && hasTime(name)) {
       const { writeOriginFile } = await import('../../operations/retention/origin-file.ts')
