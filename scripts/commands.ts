@@ -130,6 +130,10 @@ const groups: Readonly<Record<string, Group>> = {
       pipeline: ['test/bench/pipeline.ts', 'the write path in one process, without gRPC'],
       'test-server': ['test/bench/test-server.ts', 'the time to start, reset and stop a TestServer'],
       archive: ['test/bench/archive.ts', 'the memory and lag of the archiver, and the speed of a restore'],
+      'archive-age': [
+        'test/bench/archive-age.ts',
+        'restores and starts with an old archive in S3, against the last release',
+      ],
       snapshot: ['test/bench/snapshot.ts', 'the time and memory to save and restore 1 GB, with and without encryption'],
       replica: ['test/bench/replica.ts', 'the write pause, lag and cost of a live move from etcd and back'],
       raft: ['test/bench/raft.ts', 'the Raft core alone'],
