@@ -48,6 +48,11 @@ export const backupMutants: readonly Mutant[] = [
     'a branch in use is deleted': ['timeMs > oldestKept.timeMs', 'false'],
     "another cluster's branch is deleted": ['writer.clusterId === owner.takeOver', 'true'],
   }),
+  ...mutate(
+    'operations/archive/archive.ts',
+    { 'a shortened listing is trusted': ['await confirmEnd(highest)', 'true'] },
+    'src/operations/archive/s3-archive.test.ts',
+  ),
   ...mutate('operations/retention/full-store.ts', {
     'a damaged snapshot stands in for the new one': ['digest === trailer', 'true'],
     'a running save loses its partial file': ['< abandonedAfterMs', '< -abandonedAfterMs'],

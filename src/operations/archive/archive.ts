@@ -107,6 +107,11 @@ export function parseFileName(
   return { generation: Number(match[1]), segment: match[2] === undefined ? undefined : Number(match[2]) }
 }
 
+/** Returns the ID with which a name begins, or 0. */
+function parseId(name: string): number {
+  return Number(/^\d{8}(?=-)/.exec(name)?.[0] ?? 0)
+}
+
 export function toListing(files: readonly GenerationFiles[]): Listing {
   const generations = files.flatMap(({ otherNames, ...generation }) =>
     generation.segments.length === 0 || otherNames.includes(deletionMarkerName(generation.id)) ? [] : [generation],
@@ -182,7 +187,7 @@ export class Archive {
     for await (const page of this.#scan(prefix, hints)) {
       for (const { name, bytes } of page) {
         if (name.includes('/')) continue
-        const { generation: id = Number(/^\d{8}(?=-)/.exec(name)?.[0] ?? 0), segment } = parseFileName(name) ?? {}
+        const { generation: id = parseId(name), segment } = parseFileName(name) ?? {}
         const group = groups.get(id) ?? { id, segments: [], sizes: [], otherNames: [] }
         groups.set(id, group)
         if (segment === undefined) group.otherNames.push(name)
@@ -195,11 +200,41 @@ export class Archive {
     return [...groups.values()].map(sortFiles).sort((a, b) => a.id - b.id)
   }
 
-  /** Cuts each name that starts with `prefix` before the next `delimiter`, and returns the distinct results in order. */
-  async listPrefixes(prefix: string, delimiter: string): Promise<string[]> {
+  /**
+   * Lists the IDs that have files, in any order.
+   *
+   * With the delimiter `-`, S3 returns one name for each generation. SeaweedFS ends such a listing after 1,000 files, and reports it
+   * as complete. An ordinary listing must therefore confirm that no ID follows. If one does, that listing skips ahead again.
+   */
+  async listIds(): Promise<number[]> {
+    const ids = new Set<number>()
+    let highest = 0
+    const add = (page: readonly ListedFile[]): void => {
+      for (const id of page.map(({ name }) => parseId(name))) {
+        if (id > 0) ids.add(id)
+        highest = Math.max(highest, id)
+      }
+    }
+    const confirmEnd = async (last: number): Promise<boolean> => {
+      const after = `${generationPrefix(last)}z`
+      let maySkip = true
+      for await (const page of this.#scan('', { delimiter: '/', after: this.location + after })) {
+        add(page)
+        maySkip &&= page.every(({ name }) => name > after)
+        if (maySkip && highest > last) return false
+      }
+      return true
+    }
+    for await (const page of this.#scan('', { delimiter: '-' })) add(page)
+    while (!(await confirmEnd(highest)));
+    return [...ids]
+  }
+
+  /** Lists the files and subdirectories whose names start with `prefix`, in ascending order. */
+  async listEntries(prefix: string): Promise<string[]> {
     const found = new Set<string>()
-    for await (const page of this.#scan(prefix, { delimiter }))
-      for (const { name } of page) found.add(prefix + name.slice(prefix.length).split(delimiter, 1)[0])
+    for await (const page of this.#scan(prefix, { delimiter: '/' }))
+      for (const { name } of page) found.add(name.replace(/\/.*/, ''))
     return [...found].sort()
   }
 

@@ -20,7 +20,7 @@ export interface Branch extends Extents {
 }
 
 export async function listBranches(root: Archive): Promise<Archive[]> {
-  const names = (await root.listPrefixes('branch-', '/')).filter((name) => /^branch-[\da-f-]+$/.test(name))
+  const names = (await root.listEntries('branch-')).filter((name) => /^branch-[\da-f-]+$/.test(name))
   return [root, ...names.map((name) => root.subdirectory(name))]
 }
 

@@ -32,9 +32,7 @@ export class Inventory {
   }
 
   static async take(archive: Archive): Promise<Inventory> {
-    if (!archive.isRemote) return Inventory.takeWhole(archive)
-    const prefixes = (await archive.listPrefixes('', '-')).filter((prefix) => /^\d{8}$/.test(prefix))
-    return new Inventory(archive, prefixes.map(Number))
+    return archive.isRemote ? new Inventory(archive, await archive.listIds()) : Inventory.takeWhole(archive)
   }
 
   /** Lists every file at once. */

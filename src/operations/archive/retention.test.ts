@@ -116,6 +116,7 @@ test("another cluster's branch expires only once it is named, and older than eve
       assert.equal(location, root.location)
     return (await root.list()).generations.length
   }
+  assert.equal(await countRemaining(1, 'unrelated'), 1)
   assert.deepEqual([await countRemaining(1), await countRemaining(2, 'old'), await countRemaining(1, 'old')], [1, 1, 0])
 })
 

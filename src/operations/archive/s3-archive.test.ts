@@ -34,7 +34,8 @@ beforeEach(() => {
   bucket.intercept = () => undefined
 })
 
-let archives = 0
+/** The prefixes ascend, because the bucket adds keys fastest at its end. */
+let archives = 100
 async function createArchive(age: ArchiveAge): Promise<Archive> {
   const location = await fillArchive(bucket, `archive-${++archives}`, client, age)
   Object.assign(bucket, { requests: [], connections: 0 })
@@ -135,7 +136,9 @@ test("a replaced cluster's generations are not read again in each round", () =>
 const listings: Record<string, MemoryBucket['intercept']> = {
   supports: () => undefined,
   rejects: (_, response) => respondWithError(response, 501, 'NotImplemented'),
-  'finds nothing with': (_, response) => response.end('<ListBucketResult></ListBucketResult>'),
+  'stops early with': (request) =>
+    request.url?.includes('delimiter=-') &&
+    Object.assign(request, { url: request.url.replace(/prefix=[^&]*/, '$&00000001') }),
   ignores: (request) => Object.assign(request, { url: request.url?.replace(/delimiter|start-after/g, 'unknown') }),
 }
 for (const [behavior, respond] of Object.entries(listings)) {

@@ -216,9 +216,9 @@ export class S3Store implements SnapshotStore {
     } catch (error) {
       const isUnsupported = (hasStatus(error, 400) || hasStatus(error, 501)) && !(error instanceof CredentialsRejected)
       if (hints === undefined || !isEmpty || !isUnsupported) throw error
+      // Some services support only the delimiter `/`, or no starting point.
+      yield* this.#listPages(prefix)
     }
-    // Some services support only the delimiter `/`, or no starting point. Their bucket must not appear to be empty.
-    if (hints !== undefined && isEmpty) yield* this.#listPages(prefix)
   }
 
   async *#listPages(prefix: string, { delimiter, after }: ScanHints = {}): AsyncGenerator<readonly ListedFile[]> {

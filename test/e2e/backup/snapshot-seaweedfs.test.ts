@@ -1,4 +1,4 @@
-/** Encrypted snapshots and retention in the buckets of a real S3 server. */
+/** Encrypted snapshots, retention and an archive's listings in the buckets of a real S3 server. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
@@ -11,6 +11,9 @@ import {
   PutObjectLockConfigurationCommand,
 } from '@aws-sdk/client-s3'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
+import { Archive, segmentName } from '../../../src/operations/archive/archive.ts'
+import { Inventory } from '../../../src/operations/archive/inventory.ts'
+import { defaultStoreFlags } from '../../../src/operations/backup/snapshot-store.ts'
 import { TestClient } from '../../support/client.ts'
 import { installations } from '../../support/external-programs.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
@@ -88,3 +91,29 @@ test('encrypted snapshots work with SeaweedFS', installations.seaweedfs.testOpti
     assert.deepEqual(await other.get('k/33'), await client.get('k/33'))
   })
 })
+
+test(
+  "SeaweedFS lists an archive's generations beyond one page, and rejects a wrong key",
+  installations.seaweedfs.testOptions,
+  async (t) => {
+    await using s3 = await SeaweedFs.start({ directory: join(testDirectory(t), 's3') })
+    await s3.createBucket('archives')
+    Object.assign(process.env, s3.environment, { AWS_ACCESS_KEY_ID: 'retired' })
+    const archive = await Archive.open('s3://archives/my-shop/k-archive', defaultStoreFlags, process.env)
+    await assert.rejects(archive.exists('any'), /the credentials were rejected/)
+    Object.assign(process.env, s3.environment)
+    const segments = Array.from({ length: 1100 }, (_, number) => segmentName(1, number))
+    const base = '00000001-base-ab.snap'
+    for (const name of [...segments, base, segmentName(2, 0), segmentName(3, 0), `branch-1/${segmentName(4, 0)}`])
+      await archive.create(name, Buffer.of(1))
+    const inventory = await Inventory.take(archive)
+    assert.deepEqual(inventory.ids, [1, 2, 3])
+    assert.deepEqual(await inventory.listOtherNames(1), [base])
+    assert.equal((await inventory.listFiles(1)).sizes?.length, segments.length)
+    assert.deepEqual(await archive.listEntries('branch-'), ['branch-1'])
+    assert.deepEqual(
+      (await archive.list()).generations.map(({ id }) => id),
+      [1, 2, 3],
+    )
+  },
+)
