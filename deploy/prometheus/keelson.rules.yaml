@@ -445,7 +445,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: This cluster does not continue the backups in its target.
-          description: '{{ $labels.job }}: {{ $value }} snapshots are from another history. Unless the cluster was restored, it may have lost its data.'
+          description: '{{ $labels.job }}: {{ $value }} snapshots are from a history that this cluster has not replaced. It may have lost its data, or share its target.'
           runbook_url: docs/runbooks.md#backups-not-continued
       - alert: KeelsonScaleHeld
         expr: >-

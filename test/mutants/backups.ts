@@ -1,39 +1,65 @@
 /** One fault for each rule by which backups are deleted, chosen or continued. */
 import { type Mutant, mutate } from './mutate.ts'
 
+const lineageTest = 'src/operations/lineage/lineage.test.ts'
+
 export const backupMutants: readonly Mutant[] = [
   ...mutate('operations/lineage/lineage.ts', {
-    'another origin is pruned': ["if (origins === 'other')", 'if (false)'],
-    'a rolled-back disk prunes what it has lost': ['lastStart.index < index &&', 'false &&'],
-    'a clone prunes its original': ['if (lacksStart(later.origin, lastStart))', 'if (false)'],
-    'a recovery by 0.5 prunes what it has lost': ['if (suggestsRestore(newer, older))', 'if (false)'],
-    'an origin proves no ownership': ["if (origins === 'same')", 'if (false)'],
-    'a copy supersedes later writes': ['revision <= record.revision && ', ''],
-    'a copy supersedes an idle source': [' && toMs <= record.timeMs', ''],
-    'a source wins over a newer copy': ['one.toMs + slackMs > other.toMs', 'true'],
-    'the newest history wins without a record': [' && seesAsCopy(one, other)', ''],
-    'a running copy wins over a recreated cluster': ['({ isSource }) => isSource', '() => true'],
-    'latest ignores a fork': ['if (haveForked(furthest, other))', 'if (false)'],
-    'latest passes over a newer backup of its history': ['if (other.toMs <= furthest.toMs)', 'if (true)'],
+    'a running copy wins over a recreated cluster': ['isCopyOf(copy, source) &&', ''],
     'latest ignores a newer unreadable file': ['toMs >= best.toMs || ', ''],
     'an old cold file blocks latest': ['isCold !== true && ', ''],
-    'a copy takes over a branch': ['each.timeMs === unbounded && ', ''],
-    'a later backup disproves no stop': ['toMs <= stoppedMs', 'true'],
-    'a fenced source passes for running': ['revision < record.revision', 'true'],
-    'a clone takes over a branch': [' && !isForkOf(cluster, owner)', ''],
-    'a fork after a base is missed': ['index <= end.appliedIndex', 'false'],
-    'a restore in place gets a new branch': [' || hasStopped(cluster, owner, owners)', ''],
-    'an empty cluster shares the archive': ["!isKind(cluster.origin, 'empty')", 'true'],
-    'an abandoned generation expires': ['writer.isAbandoned !== true && ', ''],
-    "another cluster's generation expires": ['options.takeOverRestored !== true && ', ''],
+    'an overlap is ignored': ['earlier.toMs >= later.fromMs', 'false'],
+    'a first backup needs no record': ['later.fromMs < later.toMs', 'true'],
+    'an idle source wins over its copy': ['source.furthest.revision > revision', 'true'],
+    'an empty reinstallation wins': ['!isRelated(later, earlier)', 'false'],
+    'a reinstallation wins after a restore of its own': ['&& isReinstallation(each)', '&& false'],
+    'a restore in place passes over later backups': [' && earlier.toMs <= source.timeMs', ''],
   }),
+  ...mutate(
+    'operations/lineage/timelines.ts',
+    {
+      'a copy supersedes later writes': ['revision <= record.revision && ', ''],
+      'a copy supersedes an idle source': [' && toMs <= record.timeMs', ''],
+      'a later backup disproves no stop': ['toMs <= stoppedMs', 'true'],
+      'a fenced source passes for running': ['revision < record.revision', 'true'],
+      'latest ignores a fork': ['if (haveForked(ahead, behind))', 'if (false)'],
+      'latest passes over a newer backup of its history': ['if (behind.toMs <= ahead.toMs)', 'if (true)'],
+      'a wiped etcd wins once it has caught up': ['behind.isAbandoned === true', 'false'],
+    },
+    lineageTest,
+  ),
+  ...mutate(
+    'operations/lineage/forks.ts',
+    {
+      'a rolled-back disk prunes what it has lost': ['lastStart.index < index &&', 'false &&'],
+      'a clone prunes its original': ['if (lacksStart(later.origin, lastStart))', 'if (false)'],
+      'a fork after a base is missed': ['index <= end.appliedIndex', 'false'],
+    },
+    lineageTest,
+  ),
+  ...mutate(
+    'operations/lineage/ownership.ts',
+    {
+      'another origin is pruned': ["if (origins === 'other')", 'if (false)'],
+      'a recovery by 0.5 prunes what it has lost': ['if (suggestsRestore(newer, older))', 'if (false)'],
+      'an origin proves no ownership': ["if (origins === 'same')", 'if (false)'],
+      'a copy takes over a branch': ['each.timeMs === unbounded && ', ''],
+      'a clone takes over a branch': [' && !isForkOf(cluster, owner)', ''],
+      'a restore in place gets a new branch': [' || hasStopped(cluster, owner, owners)', ''],
+      'an empty cluster shares the archive': ["!isKind(cluster.origin, 'empty')", 'true'],
+      'an abandoned generation expires': ['writer.isAbandoned !== true && ', ''],
+      "another cluster's generation expires": ['options.takeOverRestored !== true && ', ''],
+      'a second adoption prunes the first': ['!knowsLastStart(newer, older)', 'false'],
+    },
+    lineageTest,
+  ),
   ...mutate(
     'operations/lineage/inference.ts',
     {
       'a new cluster prunes older snapshots without an origin': ['if (predates(olderMs, newer.origin))', 'if (false)'],
       'other members do not matter': ['!sharesMember(newer, older)', 'false'],
     },
-    'src/operations/lineage/lineage.test.ts',
+    lineageTest,
   ),
   ...mutate('operations/retention/continuity.ts', {
     'the first pass accepts another value': [' && this.#isEqual(next, change)', ''],

@@ -7,10 +7,10 @@ import { silentLogger } from '../../platform/telemetry/log.ts'
 import { BackupMonitor } from './backup-monitor.ts'
 import type { KubeBackupPod } from './kube.ts'
 
-const podOf = (finishedMs: number, notContinued: number): KubeBackupPod => ({
+const podOf = (finishedMs: number, notContinued: number, replaced = 0): KubeBackupPod => ({
   name: `backup-${finishedMs}`,
   finishedMs,
-  message: formatRetentionReport({ notContinued, example: 'old.db', reason: 'it differs' }),
+  message: formatRetentionReport({ notContinued, replaced, example: 'old.db', reason: 'it differs' }),
 })
 
 test("the leader reports the newest backup's result once, and outlasts a failure of the API server", async () => {
@@ -47,6 +47,8 @@ test("the leader reports the newest backup's result once, and outlasts a failure
   for (const listed of [[podOf(4, 0), ...first], first]) assert.deepEqual(await poll(listed), { count: 0, events: 1 })
   assert.deepEqual(await poll([podOf(5, 1)]), { count: 1, events: 2 })
   assert.deepEqual(await poll([]), { count: 0, events: 2 })
+  assert.deepEqual(await poll([podOf(6, 3, 3)]), { count: 0, events: 3 }, 'a restore raises no alert')
+  assert.match(events.at(-1) ?? '', /^Normal .* need no action/)
   stop.abort()
   await running
 })

@@ -14,7 +14,7 @@ export interface BackupMonitorOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly isLeading: () => boolean
-  /** Receives the number of snapshots that the cluster does not continue. */
+  /** Receives the number of snapshots that the cluster neither continues nor has replaced. */
   readonly onCount: (count: number) => void
 }
 
@@ -49,16 +49,19 @@ export class BackupMonitor {
     })
     const [newest] = reports.sort((a, b) => b.finishedMs - a.finishedMs)
     if (newest === undefined) return onCount(0)
-    const { name, finishedMs, notContinued, example, reason } = newest
+    const { name, finishedMs, notContinued, replaced = 0, example, reason } = newest
     if (finishedMs <= this.#reportedMs) return
     this.#reportedMs = finishedMs
-    onCount(notContinued)
+    onCount(notContinued - replaced)
     if (notContinued === 0) return
+    const isExpected = replaced === notContinued
+    const meaning = isExpected
+      ? 'They are earlier recovery points, and need no action'
+      : "The cluster may have lost its data, or share its target: compare it with 'kubectl keelson backups'"
     const message =
-      `this cluster does not continue ${notContinued} of the backups in its target, so they are kept. That is expected after a ` +
-      "restore. Otherwise the cluster may have lost its data: compare it with 'kubectl keelson backups'. " +
+      `this cluster does not continue ${notContinued} of the backups in its target, so they are kept. ${meaning}. ` +
       `Pod ${name} kept ${example}, because ${reason}`
-    logger.warn(message, { reason: 'BackupsNotContinued' })
-    kube.postEvent({ type: 'Warning', reason: 'BackupsNotContinued', message })
+    logger[isExpected ? 'info' : 'warn'](message, { reason: 'BackupsNotContinued' })
+    kube.postEvent({ type: isExpected ? 'Normal' : 'Warning', reason: 'BackupsNotContinued', message })
   }
 }

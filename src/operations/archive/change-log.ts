@@ -91,7 +91,7 @@ async function findStart(archive: Archive, { generation, last }: GenerationExten
   return low
 }
 
-type Point = Required<Omit<RestorePoint, 'generation'>>
+type Point = Required<Pick<RestorePoint, 'timeMs' | 'revision'>>
 
 function lastArrival({ revision, timeMs, receivedMs = timeMs }: SegmentHeader): Point {
   return { revision, timeMs: receivedMs }

@@ -13,6 +13,8 @@ export interface RestorePoint {
   readonly revision?: number
   /** Without a time or a revision, selects the end of this generation instead of the newest one. */
   readonly generation?: number
+  /** The generations to use if several histories have the revision. */
+  readonly preferred?: readonly number[] | undefined
 }
 
 /**
@@ -28,7 +30,11 @@ export async function chooseGenerations(archive: Archive, point: RestorePoint): 
     ({ generation }) => generation.id === (point.generation ?? listing.generations.at(-1)?.id),
   )
   const covering =
-    revision !== undefined ? findRevision(extents, revision) : timeMs !== undefined ? findTime(extents, timeMs) : newest
+    revision !== undefined
+      ? findRevision(extents, revision, point.preferred)
+      : timeMs !== undefined
+        ? findTime(extents, timeMs)
+        : newest
   const [best] = covering
   if (best === undefined) {
     const spans = extents.map(describeExtent).join('; ') || 'nothing'
@@ -42,9 +48,15 @@ export async function chooseGenerations(archive: Archive, point: RestorePoint): 
   return isAhead ? [previous] : covering
 }
 
-function findRevision(extents: readonly GenerationExtent[], revision: number): GenerationExtent[] {
+function findRevision(
+  extents: readonly GenerationExtent[],
+  revision: number,
+  preferred: readonly number[] = [],
+): GenerationExtent[] {
   const covering = extents.filter(({ first, last }) => first.revision <= revision && revision <= last.revision)
   if (!hasSeveralHistories(covering)) return covering
+  const own = covering.filter(({ generation }) => preferred.includes(generation.id))
+  if (own.length > 0 && !hasSeveralHistories(own)) return own
   const spans = covering.map(describeExtent).join('; ')
   throw new Error(
     `revision ${revision} is ambiguous, because the cluster was replaced or restored (${spans}): give a time instead`,

@@ -1,7 +1,7 @@
 /** Decides whether a starting archiver may write to an archive, and where it continues. */
 
 import { defined } from '../../base/assert.ts'
-import { placeArchiver, type TakeOver } from '../lineage/lineage.ts'
+import { placeArchiver, type TakeOver } from '../lineage/ownership.ts'
 import type { Writer } from '../lineage/records.ts'
 import { type Archive, ArchiveDamaged, type Generation, StoreUnavailable } from './archive.ts'
 import { type Branch, listBranches, nameBranch } from './branches.ts'

@@ -9,9 +9,9 @@ import { TestServer } from '../../testing/index.ts'
 import type { Archive } from './archive.ts'
 import { saveBase } from './base.ts'
 import { requestBase } from './base-request.ts'
-import { selectBranch } from './branches.ts'
 import { applyRetention, expireOtherBranches } from './retention.ts'
 import type { SegmentHeader } from './segment.ts'
+import { selectState } from './select-state.ts'
 import { verifyArchive } from './verify.ts'
 
 const server = await TestServer.start()
@@ -141,5 +141,5 @@ test('a starting archiver neither seals nor expires an open generation that its 
     assert.equal(running.archiver.totals.baseSnapshots, bases)
     assert.deepEqual((await archive.list()).generations, [{ id: 1, segments: [0] }])
   }
-  assert.match((await selectBranch(archive)).location, /branch-/)
+  await assert.rejects(selectState(archive, {}), /as after a rollback.*revision 500.*branch-/)
 })

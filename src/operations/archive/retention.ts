@@ -5,7 +5,7 @@
 
 import { assert } from '../../base/assert.ts'
 import { parseLongDuration } from '../../base/human-time.ts'
-import { mayExpire, type TakeOver } from '../lineage/lineage.ts'
+import { mayExpire, type TakeOver } from '../lineage/ownership.ts'
 import type { Writer } from '../lineage/records.ts'
 import {
   type Archive,

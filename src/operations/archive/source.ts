@@ -30,7 +30,7 @@ export async function readStatus(client: Client, signal: AbortSignal): Promise<S
 }
 
 /** Identifies the cluster at the endpoints. etcd and releases before 0.6 report no origin. */
-export async function readWriter(client: Client, signal: AbortSignal): Promise<Writer> {
+export async function readWriter(client: Client, signal?: AbortSignal): Promise<Writer> {
   const { header, origin, raftAppliedIndex } = await client.call(
     MaintenanceService.methods.status,
     { withOrigin: true },

@@ -13,3 +13,8 @@ export const archiverStatus = shape.object({
   lastFailure: shape.optional(shape.object({ message: shape.string, ageMs: shape.number })),
 })
 export type ArchiverStatus = ShapeOf<typeof archiverStatus>
+
+export const archiverForecastPath = '/forecast'
+
+/** `doubt` says why a restore of the latest backup would refuse: a key of `doubts`, possibly of a later release. */
+export const archiverForecast = shape.object({ doubt: shape.optional(shape.string) })

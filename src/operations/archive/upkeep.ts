@@ -2,7 +2,7 @@
 import { SerialQueue } from '../../base/serial-queue.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import type { TakeOver } from '../lineage/lineage.ts'
+import type { TakeOver } from '../lineage/ownership.ts'
 import type { Writer } from '../lineage/records.ts'
 import { type Archive, type ArchiveDamaged, type Generation, StoreUnavailable } from './archive.ts'
 import { Inventories } from './inventory.ts'

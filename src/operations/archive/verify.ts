@@ -1,6 +1,6 @@
 /** Reads a whole archive, and reports what can be restored and what is damaged. */
 import { showProgress } from '../../platform/command-line/progress.ts'
-import { ownsGeneration } from '../lineage/lineage.ts'
+import { ownsGeneration } from '../lineage/ownership.ts'
 import {
   type Archive,
   ArchiveDamaged,

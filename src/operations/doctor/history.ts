@@ -32,7 +32,7 @@ export function keptData({ view: { members } }: Evidence): readonly Finding[] {
     const finding = `keeps ${count} ${count === 1 ? 'directory' : 'directories'} (${size}) that may hold writes that the cluster lacks`
     const advice =
       'on that member, run keelsonctl kept list --data-dir DIR, save what you need, and then run keelsonctl kept remove. ' +
-      'After a restore on Kubernetes, run kubectl keelson cleanup'
+      'After a restore on Kubernetes, run kubectl keelson cleanup --keep-backups'
     return [memberFinding('kept', 'warning', member, finding, advice)]
   })
 }

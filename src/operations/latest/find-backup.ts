@@ -7,10 +7,12 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { defaultRevisionBump } from '../../state/mvcc/revision-bump.ts'
 import { Archive } from '../archive/archive.ts'
-import { type Branch, describeGeneration, nameGeneration, readBranches } from '../archive/branches.ts'
+import { type Branch, dateDamage, describeGeneration, readBranches } from '../archive/branches.ts'
 import type { GenerationExtent } from '../archive/chain.ts'
-import { defaultStoreFlags, isCold, openSnapshotStore } from '../backup/snapshot-store.ts'
-import { AmbiguousBackups, type Choice, chooseLatest, descendsFrom } from '../lineage/lineage.ts'
+import { IdentityNeeded } from '../backup/age-file.ts'
+import { defaultStoreFlags, isCold, openSnapshotStore, type StoreFlags } from '../backup/snapshot-store.ts'
+import { listChoices, type SelectableBackup } from '../lineage/choices.ts'
+import { AmbiguousBackups, type Choice, chooseLatest, type Doubt } from '../lineage/lineage.ts'
 import type { Backup, Standing, UnreadableBackup } from '../lineage/records.ts'
 import { describeSnapshot, listSnapshots } from '../retention/catalog.ts'
 
@@ -21,9 +23,10 @@ export interface SearchOptions {
   readonly archive: string
   readonly identityFiles: readonly string[]
   readonly environment: NodeJS.ProcessEnv
+  readonly storeFlags?: StoreFlags
 }
 
-export interface FoundBackup extends Backup {
+export interface FoundBackup extends SelectableBackup {
   /** Set if the backup is the end of this generation of an archive's branch. Otherwise `name` is a snapshot. */
   readonly generation?: { readonly location: string; readonly id: number }
 }
@@ -35,14 +38,14 @@ export interface Target {
   readonly minRevision: number
 }
 
-type Found = FoundBackup | (UnreadableBackup & { readonly revision: number })
+type Found = FoundBackup | (UnreadableBackup & { readonly revision?: number })
 
 /**
  * Returns undefined only if the target has no backup.
  * @throws Error if the choice is in doubt
  */
-export function findLatestBackup(target: Target, logger: Logger): FoundBackup | undefined {
-  const choice = chooseOrAdvise(target)
+export async function findLatestBackup(target: Target, logger: Logger): Promise<FoundBackup | undefined> {
+  const choice = await chooseOrAdvise(target)
   if (choice === undefined) {
     assert(target.backups.length + target.unreadable.length === 0, 'only an empty target has no latest backup')
     return undefined
@@ -51,18 +54,41 @@ export function findLatestBackup(target: Target, logger: Logger): FoundBackup | 
   for (const { name, problem } of target.unreadable)
     logger.warn('an older backup cannot be read', { backup: name, error: problem })
   for (const backup of choice.others)
-    logger.info('passing over a cluster that was replaced, was a copy, or never had keys', toFields(backup))
+    logger.info('passing over a cluster that has stopped saving backups, or never had keys', toFields(backup))
   logger.info('restoring the latest backup', toFields(choice.chosen))
   return choice.chosen
 }
 
-function chooseOrAdvise({ backups, unreadable }: Target): Choice<FoundBackup> | undefined {
+async function chooseOrAdvise({ backups, unreadable }: Target): Promise<Choice<FoundBackup> | undefined> {
   try {
     return chooseLatest(backups, unreadable)
-  } catch (cause) {
-    if (!(cause instanceof AmbiguousBackups)) throw cause
-    const advice = 'Set restore.from to one snapshot, or to ARCHIVE#ID with restore.toTime=latest'
-    throw new Error(`${cause.message}. ${advice}`, { cause })
+  } catch (error) {
+    if (!(error instanceof AmbiguousBackups)) throw error
+    throw await listChoices(error, backups, ({ name, generation }, id) =>
+      generation === undefined ? `--set restore.from=${name}` : formatArchiveValues(generation.location, id),
+    )
+  }
+}
+
+/** Returns Helm's flag for one history of an archive. The chart mounts a claim at /archive only for `latest`, and otherwise at /backup. */
+export function formatArchiveValues(location: string, id: string | undefined, toTime = 'latest'): string {
+  const root = location.replace(/(\/branch-[\da-f-]+)?\/$/, '')
+  const [, claim] = /^\/archive\/([^/]+)$/.exec(root) ?? []
+  const from = claim === undefined ? `${root}#${id}` : `/backup/${claim}#${id},restore.existingClaim=${claim}`
+  return `--set restore.from=${from},restore.toTime=${toTime}`
+}
+
+/** Returns why a restore of the latest backup would refuse. That restore will have the private keys, which the caller may lack. */
+export function predictDoubt({ backups, unreadable }: Target): Doubt | undefined {
+  try {
+    chooseLatest(
+      backups,
+      unreadable.filter(({ needsKey }) => needsKey !== true),
+    )
+    return undefined
+  } catch (error) {
+    if (error instanceof AmbiguousBackups) return error.doubt
+    throw error
   }
 }
 
@@ -77,72 +103,50 @@ export function locateTarget(name: string): Pick<SearchOptions, 'snapshots' | 'a
  * @throws Error if the target cannot be listed
  */
 export async function searchTarget(options: SearchOptions): Promise<Target> {
-  try {
-    const found = [...(await searchSnapshots(options)), ...(await searchArchive(options))]
-    return {
-      backups: found.filter((each): each is FoundBackup => !('problem' in each)),
-      unreadable: found.filter((each) => 'problem' in each),
-      minRevision: Math.max(0, ...found.map(({ revision }) => revision)) + defaultRevisionBump,
-    }
-  } catch (cause) {
-    const target = [options.snapshots, options.archive].filter((name) => name !== '').join(' and ')
-    throw new Error(
-      `the search of ${target} failed: ${errorMessage(cause)}. The cluster starts once the bucket or directory exists, ` +
-        'and members may list and read it. To start empty instead, unset restore.from',
-      { cause },
-    )
+  const found = [...(await searchSnapshots(options)), ...(await searchArchive(options))]
+  return {
+    backups: found.filter((each): each is FoundBackup => !('problem' in each)),
+    unreadable: found.filter((each) => 'problem' in each),
+    minRevision: Math.max(0, ...found.map(({ revision = 0 }) => revision)) + defaultRevisionBump,
   }
 }
 
-async function searchSnapshots({ snapshots, identityFiles, environment }: SearchOptions): Promise<Found[]> {
+async function searchSnapshots({
+  snapshots,
+  identityFiles,
+  environment,
+  storeFlags = defaultStoreFlags,
+}: SearchOptions): Promise<Found[]> {
   if (snapshots === '') return []
-  const store = await openSnapshotStore(snapshots, defaultStoreFlags, environment)
+  const store = await openSnapshotStore(snapshots, storeFlags, environment)
   const found: Found[] = []
   for (const { name, timeMs } of await listSnapshots(store, snapshots)) {
     const listed = { name, fromMs: timeMs, toMs: timeMs }
     try {
       const description = await describeSnapshot(store, name, identityFiles)
-      found.push({ ...listed, ...description })
+      found.push({ ...listed, ...description, readBytes: async () => description.bytes })
     } catch (error) {
-      found.push({ ...listed, revision: 0, problem: errorMessage(error), isCold: isCold(error) })
+      found.push({ ...listed, ...describeFailure(error) })
     }
   }
   return found
 }
 
 /** Returns one backup for each generation, and the generations whose damage hides how far a cluster got. */
-async function searchArchive({ archive: location, identityFiles, environment }: SearchOptions): Promise<Found[]> {
+async function searchArchive({
+  archive: location,
+  identityFiles,
+  environment,
+  storeFlags = defaultStoreFlags,
+}: SearchOptions): Promise<Found[]> {
   if (location === '') return []
-  const archive = await Archive.open(location, defaultStoreFlags, environment, identityFiles)
+  const archive = await Archive.open(location, storeFlags, environment, identityFiles)
   if (await isUnusedDirectory(archive)) return []
   const branches = await readBranches(archive)
   const found: Found[] = []
   for (const branch of branches)
     found.push(...(await describeBranch(branch, identityFiles)), ...dateDamage(branch, branches))
   return found
-}
-
-/** A damaged generation can reach up to the next one, or else to the first generation of a cluster that took its place. */
-function dateDamage({ archive, extents, damage }: Branch, branches: readonly Branch[]): Found[] {
-  const elsewhere = branches.flatMap((each) => (each.archive === archive ? [] : each.extents.slice(0, 1)))
-  return damage.map((error) => {
-    const id = error.generation
-    const before = extents.findLast(({ generation }) => generation.id <= id)
-    const isSuccessor = ({ first }: GenerationExtent): boolean =>
-      before === undefined
-        ? archive === branches[0]?.archive && isCold(error)
-        : descendsFrom(first, before.first) && first.timeMs > before.last.timeMs
-    const after = extents.find(({ generation }) => generation.id > id) ?? elsewhere.find(isSuccessor)
-    const [fromMs, toMs] = [before?.first.timeMs ?? 0, (after?.first.timeMs ?? Number.POSITIVE_INFINITY) - 1]
-    return {
-      name: nameGeneration(archive, id),
-      fromMs,
-      toMs,
-      revision: 0,
-      problem: error.message,
-      isCold: isCold(error),
-    }
-  })
 }
 
 /** The archiver creates its directory. A missing parent is a missing volume, and must not pass for an empty one. */
@@ -152,13 +156,14 @@ async function isUnusedDirectory({ isRemote, location }: Archive): Promise<boole
 }
 
 /** The headers of releases before 0.6 name no members. Such a generation takes them from its cluster's newest base. */
-async function describeBranch({ archive, extents }: Branch, identityFiles: readonly string[]): Promise<Found[]> {
+async function describeBranch(branch: Branch, identityFiles: readonly string[]): Promise<Found[]> {
+  const { archive, extents } = branch
   const found: Found[] = []
   const byCluster = new Map<string, Pick<Backup, 'memberIds' | 'appliedIndex'>>()
   for (const extent of extents.toReversed()) {
     const { generation, first } = extent
     const backup = {
-      ...describeGeneration(archive, extent),
+      ...describeGeneration(branch, extent),
       generation: { location: archive.location, id: generation.id },
     }
     try {
@@ -167,7 +172,7 @@ async function describeBranch({ archive, extents }: Branch, identityFiles: reado
       byCluster.set(first.clusterId, { memberIds, appliedIndex })
       found.push({ ...backup, memberIds, appliedIndex })
     } catch (error) {
-      found.push({ ...backup, problem: errorMessage(error), isCold: isCold(error) })
+      found.push({ ...backup, ...describeFailure(error) })
     }
   }
   return found.reverse()
@@ -181,4 +186,8 @@ async function describeBase(
   // Unlike the base, segment 0 names the key that is needed.
   await (await archive.readSegment(generation, 0)).records()
   return describeSnapshot(archive.store, archive.location + first.base, identityFiles)
+}
+
+function describeFailure(error: unknown): Pick<UnreadableBackup, 'problem' | 'isCold' | 'needsKey'> {
+  return { problem: errorMessage(error), isCold: isCold(error), needsKey: error instanceof IdentityNeeded }
 }

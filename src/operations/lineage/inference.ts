@@ -1,6 +1,6 @@
 /**
  * Infers what etcd and releases before 0.6 did not record: which backups belong to one cluster, and whether that cluster was
- * restored. Only `lineage.ts` calls these functions.
+ * restored.
  */
 import { hexId } from '../../base/bytes.ts'
 import type { Origin, Predecessor } from '../../generated/keelson/origin.ts'
@@ -47,6 +47,10 @@ function sharesMember(one: Standing, other: Standing): boolean {
   return one.memberIds.some((id) => other.memberIds.includes(id))
 }
 
+function sharesId(one: Backup, other: Backup): boolean {
+  return sharesMember(one, other) || (one.clusterId !== undefined && one.clusterId === other.clusterId)
+}
+
 /** The controller bootstraps a cluster with one member, from whose ID the cluster ID is derived. */
 export function inferClusterIds({ memberIds }: Standing): string[] {
   return memberIds.filter((id) => /^[\da-f]{1,16}$/.test(id)).map((id) => hexId(computeClusterId([BigInt(`0x${id}`)])))
@@ -55,7 +59,7 @@ export function inferClusterIds({ memberIds }: Standing): string[] {
 /** Returns the origin that a backup's cluster had, if the cluster made the backup after a return to an earlier release. */
 export function inferOrigin(backup: Backup, all: readonly Backup[]): Origin | undefined {
   return all
-    .filter((each) => !hasUnknownBeginning(each) && sharesMember(each, backup) && !predates(backup.toMs, each.origin))
+    .filter((each) => !hasUnknownBeginning(each) && sharesId(each, backup) && !predates(backup.toMs, each.origin))
     .flatMap(({ origin }) => origin ?? [])
     .sort((a, b) => b.timeMs - a.timeMs)[0]
 }
@@ -64,9 +68,7 @@ export function inferOrigin(backup: Backup, all: readonly Backup[]): Origin | un
 export function groupByMembers<B extends Backup>(backups: readonly B[]): B[][] {
   let groups: B[][] = []
   for (const backup of backups) {
-    const isLinked = (other: B): boolean =>
-      sharesMember(backup, other) || (backup.clusterId !== undefined && backup.clusterId === other.clusterId)
-    const linked = groups.filter((group) => group.some(isLinked))
+    const linked = groups.filter((group) => group.some((other) => sharesId(backup, other)))
     groups = [...groups.filter((group) => !linked.includes(group)), [backup].concat(...linked)]
   }
   return groups

@@ -4,7 +4,9 @@ import { test } from 'node:test'
 import { Origin, type OriginInit } from '../../generated/keelson/origin.ts'
 import { unbounded } from '../../state/cluster/origin.ts'
 import { defaultRevisionBump } from '../../state/mvcc/revision-bump.ts'
-import { chooseBranch, chooseLatest, findSuperseded, judgeSnapshot, mayExpire, placeArchiver } from './lineage.ts'
+import { type AmbiguousBackups, chooseLatest, classifyOthers } from './lineage.ts'
+import { judgeSnapshot, mayExpire, placeArchiver } from './ownership.ts'
+import { findSuperseded } from './timelines.ts'
 
 const minuteMs = 60_000
 const start = { index: 2, nonce: 'first' }
@@ -27,9 +29,23 @@ const origins: Readonly<Record<string, OriginInit>> = {
   S: { id: 'S', kind: 'restored', predecessors: [{ id: 'P', revision: 5, timeMs: 1 }] },
   // Promoted after P was fenced at revision 5.
   F: { ...restored('F', 5, unbounded), kind: 'promoted' },
-  // Upgraded.
-  U: { id: 'U', kind: 'adopted' },
-  V: { id: 'V', kind: 'adopted' },
+  // Restored in place from P's revision 5, replacing a cluster without backups.
+  I: {
+    id: 'I',
+    kind: 'restored',
+    timeMs: 1.5 * minuteMs,
+    predecessors: [
+      { id: 'P', revision: 5, isSource: true },
+      { id: 'gone', revision: unbounded, timeMs: unbounded },
+    ],
+  },
+  // Restored with etcdutl, and restored from E.
+  T: { id: 'T', kind: 'restored', timeMs: 1.5 * minuteMs },
+  G: { id: 'G', kind: 'restored', timeMs: 1.5 * minuteMs, predecessors: [{ id: 'E', revision: 9, isSource: true }] },
+  // One log that was adopted under two IDs, and another log.
+  U: { id: 'U', kind: 'adopted', starts: [start] },
+  V: { id: 'V', kind: 'adopted', starts: [start] },
+  W: { id: 'W', kind: 'adopted', starts: [{ index: 2, nonce: 'other' }] },
 }
 
 /** A capital is an origin, small letters are members, and the number is the revision. `^` raises the revision. */
@@ -75,19 +91,59 @@ for (const [behavior, words, expected] of [
   ['an upgrade continues a history', 'a5 Ua6 Va7', 'Va7'],
   ['without records, members link a history', 'ab5 bc6 cd7', 'cd7'],
   ['without records, a raised revision shows a restore', 'a9^ b1 c3^', 'c3^'],
-  ['without records, a cluster wins over a copy that it has outlived', 'a5 b5^ a6', 'a6'],
+  ['a second backup ends the doubt about a restore to an earlier point', 'P5 P9 D6 D7', 'D7'],
+  ['a restore in place to an earlier backup wins at once', 'P5 P9 I6', 'I6'],
+  ['a restore after an empty reinstallation wins', 'P5 E9 T6 T7', 'T7'],
+  ['the backups of a sibling that has stopped are passed over', 'P5 P5 D6 I6 I7', 'I7'],
   ["a cluster's own unreadable older file is ignored", '? P5 ? P6', 'P6'],
   ['an old cold file is ignored', '* a6', 'a6'],
   ['an unreadable file before a restore is ignored', '? b5^', 'b5^'],
 ] as const)
   test(behavior, () => assert.equal(choose(words), expected))
 
-test('latest lists the choices if no record decides', () => {
-  for (const words of ['P9 D6', 'D6 P5', 'S6 P9', 'P5 E9', 'P9 B6', 'P6 B9', 'B6 C9', 'a5 b9', 'b5^ a9', 'a7 a6']) {
-    const namesAll = ({ message }: Error) => words.split(' ').every((name) => message.includes(`${name} (revision`))
-    assert.throws(() => choose(words), namesAll, words)
+for (const [doubt, targets] of Object.entries({
+  overlap: ['P5 D6 P9', 'P8 D6 P9 D7', 'D6 P8 D7 P9', 'a5 b5^ a6'],
+  firstBackup: ['P9 D6', 'P5 P5 D6', 'D6 P9', 'P5 T6', 'P5 P8 P9 I6'],
+  contradiction: ['D6 P5 P5', 'S6 P8 P9', 'R6 P8 P9'],
+  unrelated: ['P5 E8 E9', 'E5 P8 P9', 'a5 b8 b9', 'b5^ a9', 'P5 E9 G10 G11', 'E1 E1 P5 T6 T7'],
+  rollback: ['P9 B6', 'P6 B8 B9', 'B6 C9', 'a7 a6'],
+})) {
+  test(`latest refuses with two choices: ${doubt}`, () => {
+    for (const words of targets)
+      assert.throws(
+        () => choose(words),
+        (error: AmbiguousBackups) => error.doubt === doubt && error.choices.length === 2,
+        words,
+      )
+  })
+}
+
+test("an archiver's observations show a rollback that no start has recorded", () => {
+  const chooseEnd = (older: string, newer: string, chain: string, isAbandoned = false) =>
+    chooseLatest(
+      [
+        { ...backup(older), chain: '1', isAbandoned },
+        { ...backup(newer, 1), chain },
+      ],
+      [],
+    )?.chosen.name
+  assert.throws(() => chooseEnd('P9', 'P8', '2'), { doubt: 'rollback' })
+  assert.throws(() => chooseEnd('a5', 'a9', '2', true), { doubt: 'rollback' })
+  assert.equal(chooseEnd('a9', 'a8', '1'), 'a9', 'a base can be older than the end of the previous generation')
+  assert.deepEqual([chooseEnd('a5', 'a1', '2', true), chooseEnd('a5', 'a3^', '2', true)], ['a5', 'a3^'])
+})
+
+test('a cluster tells the backups that it has replaced from its rivals', () => {
+  for (const [words, expected] of [
+    ['P5 D6', 'P5/'],
+    ['P5 D6 P9', '/D6'],
+    ['P5 E9', '/P5'],
+    ['P3 P9 B6', '/P9'],
+  ] as const) {
+    const all = series(words)
+    const { replaced, rivals } = classifyOthers(all.at(-1) ?? assert.fail(), all)
+    assert.equal([replaced, rivals].map((each) => each.map(({ name }) => name)).join('/'), expected)
   }
-  assert.throws(() => choose('P5 P5 D6'), /The choices are/, 'an idle source was backed up after the restore')
 })
 
 test('an unreadable file that could change the choice is an error', () => {
@@ -99,7 +155,7 @@ test('a cluster owns only the earlier snapshots of its own log', () => {
   const cases = {
     own: ['P9 P5', 'B9 P3'],
     unproven: ['Ua9 a5', 'Ua9 Va5', 'Pa9 a5'],
-    other: ['D9 P5', 'P9 D5', 'P5 P9', 'B9 P5', 'C9 B5', 'P9^ P5', 'a9 b5', 'Ea9 a5'],
+    other: ['D9 P5', 'P9 D5', 'P5 P9', 'B9 P5', 'C9 B5', 'P9^ P5', 'a9 b5', 'Ea9 a5', 'Wa9 Ua5'],
   }
   for (const [expected, pairs] of Object.entries(cases)) {
     for (const [newer = '', older = ''] of pairs.map((pair) => pair.split(' ')))
@@ -110,13 +166,6 @@ test('a cluster owns only the earlier snapshots of its own log', () => {
 test('a copy supersedes none of the backups of a source that went on', () => {
   const find = (words: string) => findSuperseded(Origin.create(restored('D', 5)), series(words)).map(({ name }) => name)
   assert.deepEqual([find('P5 D6 E7'), find('P5 D6 P9')], [['P5'], []])
-})
-
-test("commands read production's branch while a copy runs, but not long after production has stopped", () => {
-  const read = (copyMinutes: number) =>
-    chooseBranch([backup('P5', 10), { ...backup('D6', 1), toMs: copyMinutes * minuteMs }])
-  assert.equal(read(11)?.name, 'P5')
-  assert.throws(() => read(20), /The choices are/)
 })
 
 test('an archiver continues a branch only if its owner is known to have stopped', () => {
@@ -137,7 +186,7 @@ test('an archiver continues a branch only if its owner is known to have stopped'
 })
 
 test('a later backup disproves that a restore in place has stopped its cluster', () => {
-  assert.throws(() => choose('P5 R6 P9'), /The choices are/)
+  assert.throws(() => choose('P5 R6 P9'), { doubt: 'overlap' })
   const running = { ...writer('P9', '1'), toMs: minuteMs }
   for (const owners of [[running], [running, writer('C5', '1')]])
     assert.equal(placeArchiver(writer('R6', '2'), owners, { takeOverRestored: true }), 'new branch')

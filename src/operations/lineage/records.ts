@@ -1,4 +1,4 @@
-/** The facts about backups from which `lineage.ts` decides. None of them needs a private key. */
+/** The facts about backups from which this module decides. None of them needs a private key. */
 import type { MemberStart, Origin } from '../../generated/keelson/origin.ts'
 
 /** Where a snapshot stands in its cluster's history. */
@@ -23,15 +23,21 @@ export interface Backup extends Standing {
   /** The times of its oldest and its newest state, by the clock of the machine that saved it. */
   readonly fromMs: number
   readonly toMs: number
-  /** Only an archive has these two. */
-  readonly clusterId?: string
+  /** Only an archive has the remaining fields. */
+  readonly clusterId?: string | undefined
   readonly logEnd?: LogEnd | undefined
+  /** Equal for the generations that an archiver has recorded without a gap. */
+  readonly chain?: string | undefined
+  /** True if the archiver has seen the cluster lose changes of this chain. */
+  readonly isAbandoned?: boolean | undefined
 }
 
 export interface UnreadableBackup extends Pick<Backup, 'name' | 'fromMs' | 'toMs'> {
   readonly problem: string
   /** True if the file is in an archival storage class. */
   readonly isCold?: boolean
+  /** True if only a private key is missing. */
+  readonly needsKey?: boolean
 }
 
 /** A running cluster, or the cluster that wrote a generation. */

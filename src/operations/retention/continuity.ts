@@ -1,5 +1,5 @@
 /** Checks that a snapshot is a later state of another snapshot's history: first by their records, then by their contents. */
-import { judgeSnapshot } from '../lineage/lineage.ts'
+import { judgeSnapshot } from '../lineage/ownership.ts'
 import type { Change, History } from './history.ts'
 
 export interface ContinuityOptions {

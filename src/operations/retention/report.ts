@@ -7,17 +7,21 @@ export interface RetentionReport {
   readonly example: string
   /** Why `example` was kept, as a clause such as "it has the higher revision 5", or empty. */
   readonly reason: string
+  /** How many of them are of histories that this cluster has replaced. They are recovery points, and no sign of a fault. */
+  readonly replaced?: number | undefined
+  /** Why a restore of the latest snapshot would refuse: a key of `doubts`, possibly of a later release. */
+  readonly doubt?: string | undefined
 }
 
 const fieldBytesMax = 900
 
 /** Returns less than 2 KB of JSON. A long name loses its start, and a long reason its end. */
-export function formatRetentionReport({ notContinued, example, reason }: RetentionReport): string {
+export function formatRetentionReport({ notContinued, example, reason, replaced, doubt }: RetentionReport): string {
   const fits = (text: string): boolean => Buffer.byteLength(JSON.stringify(text)) <= fieldBytesMax
   const short = { notContinued, example: example.slice(-fieldBytesMax), reason: reason.slice(0, fieldBytesMax) }
   while (!fits(short.example)) short.example = short.example.slice(1)
   while (!fits(short.reason)) short.reason = short.reason.slice(0, -1)
-  return `${JSON.stringify(short)}\n`
+  return `${JSON.stringify({ ...short, replaced, doubt })}\n`
 }
 
 /** Returns undefined for any other text, such as the end of a failed container's log. Ignores unknown fields. */
@@ -29,11 +33,13 @@ export function parseRetentionReport(text: string | undefined): RetentionReport 
     if (error instanceof SyntaxError) return undefined
     throw error
   }
-  const { notContinued, example, reason } = (parsed ?? {}) as Record<string, unknown>
+  const { notContinued, example, reason, replaced, doubt } = (parsed ?? {}) as Record<string, unknown>
   if (typeof notContinued !== 'number' || !Number.isSafeInteger(notContinued) || notContinued < 0) return undefined
   return {
     notContinued,
     example: typeof example === 'string' ? example : '',
     reason: typeof reason === 'string' ? reason : '',
+    ...(typeof replaced === 'number' && replaced >= 0 && replaced <= notContinued && { replaced }),
+    ...(typeof doubt === 'string' && { doubt }),
   }
 }

@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { findObjectFault, isCold, isDenied, type SnapshotStore } from '../backup/snapshot-store.ts'
-import { judgeSnapshot } from '../lineage/lineage.ts'
+import { judgeSnapshot } from '../lineage/ownership.ts'
 import { type ListedSnapshot, listOrphanedFingerprints, listSnapshots, openHistory } from './catalog.ts'
 import { findDiscontinuity } from './continuity.ts'
 import type { History } from './history.ts'

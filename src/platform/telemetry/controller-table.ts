@@ -60,7 +60,7 @@ export const controllerMetricTable = {
   ),
   backupsNotContinued: gauge(
     'keelson_controller_backups_not_continued',
-    'Snapshots in the backup target that this cluster does not continue, according to the latest backup Job.',
+    'Snapshots in the backup target that this cluster neither continues nor has replaced, according to the latest backup Job.',
   ),
   splitBrain: gauge('keelson_controller_split_brain', 'Whether more than one cluster ID is observed: 1 or 0.'),
   quorumMargin: gauge('keelson_controller_quorum_margin', 'Active voters beyond a quorum; -1 if there is no quorum.'),

@@ -3,17 +3,23 @@
 import { errorMessage } from '../../base/error-message.ts'
 import { formatTime, parseTime } from '../../base/human-time.ts'
 import { Archive } from '../../operations/archive/archive.ts'
-import { endAtCluster, selectBranch } from '../../operations/archive/branches.ts'
 import type { RestorePoint } from '../../operations/archive/choose-generation.ts'
 import { Replay } from '../../operations/archive/replay.ts'
 import { buildSnapshot } from '../../operations/archive/restore.ts'
+import { selectState } from '../../operations/archive/select-state.ts'
 import {
   defaultStoreFlags,
   type LocalCopy,
   openLocalCopy,
   writeTemporaryCopy,
 } from '../../operations/backup/snapshot-store.ts'
-import { findLatestBackup, locateTarget, searchTarget, type Target } from '../../operations/latest/find-backup.ts'
+import {
+  findLatestBackup,
+  formatArchiveValues,
+  locateTarget,
+  searchTarget,
+  type Target,
+} from '../../operations/latest/find-backup.ts'
 import { listPredecessors } from '../../operations/lineage/lineage.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { type Logger, silentLogger } from '../../platform/telemetry/log.ts'
@@ -62,13 +68,19 @@ async function openConfigured(config: RestoreConfig, options: ReadOptions): Prom
   } = config
   const point = toTime === '' || toTime === 'latest' ? {} : { timeMs: parseTime(toTime, Date.now()) }
   if (snapshots === '' && archive === '') return openNamed(restoreFrom, toTime === '' ? undefined : point, options)
-  const target = await searchTarget({ snapshots, archive, environment: process.env, ...options })
+  const searched = [snapshots, archive].filter((each) => each !== '')
+  const target = await searchTarget({ snapshots, archive, environment: process.env, ...options }).catch((cause) => {
+    throw new Error(
+      `the search of ${searched.join(' and ')} failed: ${errorMessage(cause)}. The cluster starts once the bucket or directory exists, ` +
+        'and members may list and read it. To start empty instead, unset restore.from',
+      { cause },
+    )
+  })
   if (point.timeMs !== undefined) return succeed(target, archive, await openArchive(archive, point, options))
-  const latest = findLatestBackup(target, options.logger)
+  const latest = await findLatestBackup(target, options.logger)
   if (latest === undefined) {
-    const searched = [snapshots, archive].filter((each) => each !== '').join(' or ')
     if (config.restoreRequired)
-      throw new Error(`there is no backup in ${searched}: correct restore.source, or back up that release`)
+      throw new Error(`there is no backup in ${searched.join(' or ')}: correct restore.source, or back up that release`)
     options.logger.warn('the target has no backup; starting an empty cluster', { snapshots, archive })
     return undefined
   }
@@ -99,7 +111,7 @@ async function openNamed(name: string, point: RestorePoint | undefined, options:
     neighbors &&
     (await searchTarget({ ...neighbors, environment: process.env, ...options }).catch((error: Error) => {
       options.logger.warn('cannot list the other backups, so a later restore of the latest may ask which to use', {
-        error: error.cause,
+        error,
       })
       return undefined
     }))
@@ -120,8 +132,11 @@ async function openArchive(
   cluster = '',
 ): Promise<BackupState> {
   const root = await Archive.open(location, defaultStoreFlags, process.env, identityFiles)
-  const archive = point.generation === undefined ? await selectBranch(root, point, cluster) : root
-  return openSnapshotCopy(await restoreArchive(archive, await endAtCluster(archive, point, cluster), logger))
+  const toTime = point.timeMs === undefined ? undefined : formatTime(point.timeMs)
+  const formatFlag = (id: string | undefined): string => formatArchiveValues(root.location, id, toTime)
+  const state =
+    point.generation === undefined ? await selectState(root, point, { cluster, formatFlag }) : { archive: root, point }
+  return openSnapshotCopy(await restoreArchive(state.archive, state.point, logger))
 }
 
 /** Writes a snapshot of the archive into a temporary file. */

@@ -7,7 +7,7 @@ import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { formatSeconds } from '../../platform/command-line/progress.ts'
 import { qualifyCommands } from './kubernetes/advice.ts'
 import type { KubeNamespace } from './kubernetes/namespace.ts'
-import { type BackupHealth, describeHealth } from './restore/health.ts'
+import { type BackupHealth, describeHealth, warnOfDoubts } from './restore/health.ts'
 import { command } from './shared/command.ts'
 import { kubernetesFlags } from './shared/global-flags.ts'
 import type { Session } from './shared/session.ts'
@@ -19,6 +19,7 @@ interface StatefulSetReport extends MembershipStatus {
   /** A description of the active controller. */
   readonly controller: string
   readonly backups: BackupHealth
+  readonly warnings: readonly string[]
 }
 
 const { pod: _pod, ...selectionFlags } = kubernetesFlags
@@ -62,6 +63,7 @@ function qualifyReport(session: Session, namespace: KubeNamespace, report: State
   const prefixes = session.commandPrefixes(namespace, report.name)
   return {
     ...report,
+    warnings: report.warnings.map((each) => qualifyCommands(each, prefixes)),
     summary: qualifyCommands(report.summary, prefixes),
     conditions: report.conditions.map((each) => ({ ...each, message: qualifyCommands(each.message, prefixes) })),
   }
@@ -110,7 +112,8 @@ async function fetchStatuses(
         },
       )
       const backups = await readBackupHealth({ namespace, statefulSet: set })
-      return { namespace: namespace.name, name: set, controller, ...status, backups }
+      const warnings = warnOfDoubts(backups).map(({ finding, advice }) => `${finding}; ${advice}`)
+      return { namespace: namespace.name, name: set, controller, ...status, backups, warnings }
     }),
   )
 }
@@ -140,5 +143,6 @@ function formatStatus(report: StatefulSetReport): string {
   const backups = Object.entries(report.backups).map(
     ([kind, health]) => `${kind}: ${escapeForTerminal(describeHealth(health, Date.now()))}\n`,
   )
-  return [head, formatColumns(members), formatColumns(states), backups.join('')].join('\n')
+  const warnings = report.warnings.map((each) => `WARNING: ${escapeForTerminal(each)}\n`)
+  return [head, formatColumns(members), formatColumns(states), [...backups, ...warnings].join('')].join('\n')
 }

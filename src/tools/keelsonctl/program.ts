@@ -40,7 +40,7 @@ import { put } from './put.ts'
 import { quota } from './quota.ts'
 import { regionCommands } from './region.ts'
 import { replica } from './replica/commands.ts'
-import { backup, backups, cleanup, k8sAgent, restore } from './restore/commands.ts'
+import { backup, backups, cleanup, k8sAgent, restore, setAside } from './restore/commands.ts'
 import { revert } from './revert.ts'
 import { role } from './role.ts'
 import { search } from './search.ts'
@@ -85,6 +85,7 @@ export const program: Program = {
         backup,
         backups,
         cleanup,
+        setAside,
         clients,
         webConsole,
         defrag,

@@ -11,7 +11,7 @@ import {
 } from '../../operations/backup/snapshot-store.ts'
 import type { Series } from '../../operations/retention/full-store.ts'
 import type { NewSnapshot } from '../../operations/retention/new-snapshot.ts'
-import { formatRetentionReport, type RetentionReport } from '../../operations/retention/report.ts'
+import { formatRetentionReport } from '../../operations/retention/report.ts'
 import type { RetentionStep } from '../../operations/retention/retention.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { integer, text } from '../../platform/command-line/flags.ts'
@@ -23,6 +23,7 @@ import { readRecipients, recipientFlag } from './shared/encryption-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import type { Session } from './shared/session.ts'
 import { directoryFlags, directoryHelp, rejectDirectoryFlags, snapshotDirectory } from './shared/snapshot-source.ts'
+import type { KeptStep } from './snapshot-report.ts'
 
 const reportVariable = 'KEELSONCTL_REPORT_FILE'
 const fullStoreRemedy =
@@ -136,7 +137,8 @@ the snapshots from before a reinstallation or a restore:
     }
     if (keep === 0) return
     const steps = applyRetention(store, { pattern, newest: name, history, keep, signal })
-    const report = await runStep('delete older snapshots', printRetention(steps, session))
+    const kept = await runStep('delete older snapshots', printRetention(steps, session))
+    const report = await (await import('./snapshot-report.ts')).reportKept(session, kept, { pattern, name, flags })
     const reportFile = flags['report-file'] || session.environment[reportVariable]
     if (!reportFile) return
     // Written in place, because a container's termination log is a mount point. The backup is good even without it.
@@ -175,20 +177,14 @@ function saveFailure(message: string, options?: ErrorOptions): Failure {
   return new Failure(ExitCode.Interrupted, message, options)
 }
 
-async function printRetention(steps: AsyncIterable<RetentionStep>, session: Session): Promise<RetentionReport> {
-  let report: RetentionReport = { notContinued: 0, example: '', reason: '' }
+/** Returns the steps that have left a snapshot in place. */
+async function printRetention(steps: AsyncIterable<RetentionStep>, session: Session): Promise<KeptStep[]> {
+  const kept: KeptStep[] = []
   for await (const step of steps) {
     if (step.outcome === 'deleted') await session.out(`Deleted ${escapeForTerminal(step.name)}\n`)
     else if (step.outcome !== 'kept') session.printStderr(`Warning: could not delete ${step.name}: ${step.reason}`)
-    else {
-      await session.out(`Kept ${escapeForTerminal(step.name)}, because ${escapeForTerminal(step.reason)}\n`)
-      const newest = step.name > report.example ? { example: step.name, reason: step.reason } : report
-      report = { ...newest, notContinued: report.notContinued + 1 }
-    }
+    else await session.out(`Kept ${escapeForTerminal(step.name)}, because ${escapeForTerminal(step.reason)}\n`)
+    if (step.outcome !== 'deleted') kept.push(step)
   }
-  if (report.notContinued > 0)
-    session.printStderr(
-      'Warning: this cluster is not known to continue the snapshots that were kept. They may hold the only copy of other data, and stay until you delete them',
-    )
-  return report
+  return kept
 }

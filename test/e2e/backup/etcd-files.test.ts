@@ -8,8 +8,10 @@ import { execFile, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
+import { Client } from '../../../src/client/index.ts'
 import { PermissionType } from '../../../src/generated/authpb/auth.ts'
 import { AuthService } from '../../../src/generated/etcdserverpb/auth.ts'
+import { readWriter } from '../../../src/operations/archive/source.ts'
 import { methods as others, TestClient } from '../../support/client.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
@@ -182,6 +184,13 @@ test('three directories restored by etcdutl from one snapshot form one cluster',
   for (const { client } of cluster.members) assert.deepEqual(await seen(client), before)
   await cluster.member(2).client.put('new', 'x')
   await cluster.assertConsistent()
+  const origins = new Set<string>()
+  for (const { endpoint } of cluster.members) {
+    await using client = new Client({ endpoints: endpoint, requestTimeoutMs: 60_000 })
+    const { origin } = await readWriter(client)
+    origins.add(`${origin?.kind} ${origin?.id}`)
+  }
+  assert.match([...origins].join(), /^restored \w+$/)
 })
 
 test('data from one member of a larger cluster, or from a killed etcd, is rejected with a remedy and left unchanged', async (t) => {

@@ -1,6 +1,6 @@
 /** `--restore-from=latest` and the archiver's take-over, with the backups of real members that replace each other. */
 import assert from 'node:assert/strict'
-import { cp, mkdir, readdir, truncate, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3'
@@ -8,11 +8,15 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { Client } from '../../../src/client/index.ts'
 import { Archive } from '../../../src/operations/archive/archive.ts'
 import { requestBase } from '../../../src/operations/archive/base-request.ts'
-import { selectBranch } from '../../../src/operations/archive/branches.ts'
 import { readExtents } from '../../../src/operations/archive/chain.ts'
 import { applyRetention } from '../../../src/operations/archive/retention.ts'
+import { selectState } from '../../../src/operations/archive/select-state.ts'
+import { readWriter } from '../../../src/operations/archive/source.ts'
 import { verifyArchive } from '../../../src/operations/archive/verify.ts'
 import { defaultStoreFlags } from '../../../src/operations/backup/snapshot-store.ts'
+import { searchTarget } from '../../../src/operations/latest/find-backup.ts'
+import { forecastArchive } from '../../../src/operations/latest/forecast.ts'
+import { findRivals, moveBackups } from '../../../src/operations/latest/set-aside.ts'
 import { openBackup, type RestoreConfig } from '../../../src/server/app/open-backup.ts'
 import { defaultRevisionBump as bump } from '../../../src/state/mvcc/revision-bump.ts'
 import { fingerprintArchive, openArchive, startArchiver } from '../../support/archive.ts'
@@ -49,9 +53,9 @@ async function snapshot(...words: string[]): Promise<void> {
 let installations = 0
 
 /** Starts a cluster with IDs of its own, as the controller does. */
-async function install({ from = '', disk = '', port = 0 } = {}) {
+async function install({ from = '', disk = '', port = 0, name = '' } = {}) {
   const dataDir = join(folder, `cluster-${++installations}`)
-  const token = `--initial-cluster-token=${installations}`
+  const token = `--initial-cluster-token=${name || installations}`
   if (from !== '')
     await snapshot('restore', from, `--data-dir=${dataDir}`, token, `--bump-revision=${bump}`, '--mark-compacted')
   if (disk !== '') await cp(disk, dataDir, { recursive: true, filter: (path) => !path.includes('/lock.') })
@@ -83,6 +87,30 @@ async function openLatest(target: string, config: Partial<RestoreConfig> = {}) {
     ...config,
   })
   return state && [await state.revision(), state.minRevision]
+}
+
+async function restoreRevision(root: Archive, wanted = {}, cluster = ''): Promise<number> {
+  const { archive, point } = await selectState(root, wanted, { cluster })
+  return (await fingerprintArchive(archive, point)).revision
+}
+
+/** Returns the revision that each flag in the refusal restores. */
+async function restoreChoices(archive: Archive): Promise<number[]> {
+  const refusal = await selectState(archive, {}).then(() => '', String)
+  const flags = refusal.matchAll(/--cluster=(\w+) for generation [^(]+\(revision \d+ at \S+Z, \d+ kB;/g)
+  const revisions = await Promise.all([...flags].map(([, id]) => restoreRevision(archive, {}, id)))
+  return revisions.sort((a, b) => a - b)
+}
+
+async function previewRevert(
+  archive: Archive,
+  { endpoints }: { endpoints: string[] },
+  revision: number,
+): Promise<string> {
+  const flags = [`--endpoints=${endpoints}`, `--to-revision=${revision}`, '--dry-run']
+  const { status, stdout, stderr } = await runKeelsonctl(['archive', 'revert', archive.location, 'key', ...flags])
+  assert.equal(status, 0, stderr)
+  return stdout + stderr
 }
 
 async function checkLatest(target: string, createTarget: () => Promise<unknown>): Promise<void> {
@@ -128,6 +156,26 @@ async function checkLatest(target: string, createTarget: () => Promise<unknown>)
   })
   const { revision, predecessors = [] } = (await named?.provenance()) ?? assert.fail()
   assert.deepEqual([revision, new Set(predecessors.map(({ id }) => id)).size], [4, 2], 'the choice is recorded')
+
+  await takingOver.stop()
+  const search = { snapshots: `${target}/k-{time}.db`, archive: archive.location, identityFiles: [], environment: env }
+  assert.equal(await forecastArchive(archive.location, search), 'unrelated')
+  const { origin = assert.fail() } = await readWriter(reinstalled.client)
+  const { backups } = await searchTarget(search)
+  assert.throws(() => findRivals(origin, backups, Date.parse(restoreToTime)), /stop its archiver/)
+  const { rivals } = findRivals(origin, backups, Date.now() + 3_600_000)
+  const stale = rivals.map((each) => ({ ...each, toMs: 0 }))
+  await assert.rejects(moveBackups({ ...search, snapshots: '' }, stale, 0).next(), /written since the preview/)
+  for (const only of [{ snapshots: '' }, { archive: '' }])
+    for await (const { to } of moveBackups({ ...search, ...only }, rivals, 0)) assert.match(to, /set-aside/)
+  assert.equal(await forecastArchive(archive.location, search), undefined)
+  const aside = `${target}/set-aside-19700101T000000Z`
+  const restored = [await openLatest(target), await openLatest(aside), await openLatest(aside, { restoreArchive: '' })]
+  assert.deepEqual(
+    restored.map((each) => each?.[0]),
+    [10, 4, 3],
+    'what was set aside can be restored',
+  )
 }
 
 test('latest finds the newest data of the right installation in a directory', () =>
@@ -199,8 +247,7 @@ test("a copy writes next to production's silent archiver, and is the latest only
     await cluster.put(1)
     return { timeMs: await running.markTime(), ...running.archiver.totals }
   }
-  const readRevision = async (point = {}, cluster = '') =>
-    (await fingerprintArchive(await selectBranch(archive, point, cluster), point)).revision
+  const readRevision = (point = {}, cluster = '') => restoreRevision(archive, point, cluster)
   await using original = await install()
   const { timeMs } = await putAndArchive(original)
   await original.save(from)
@@ -211,7 +258,13 @@ test("a copy writes next to production's silent archiver, and is the latest only
   assert.deepEqual([await readRevision(), await readRevision({ timeMs })], [bump + 3, 2])
 
   assert.equal((await putAndArchive(original)).baseSnapshots, 0, 'production resumes its generation')
-  assert.deepEqual([(await openLatest(target))?.[0], await readRevision()], [3, 3])
+  await assert.rejects(
+    openLatest(target),
+    /overlap in time.* --set restore.from=\S+k-archive#\w+,restore.toTime=latest/,
+  )
+  assert.deepEqual(await restoreChoices(archive), [3, bump + 3])
+  assert.match(await previewRevert(archive, original, 2), /revision 2/)
+  assert.match(await previewRevert(archive, copy, bump + 2), /revision 1000000002/)
   assert.equal((await putAndArchive(copy)).baseSnapshots, 0, 'the copy resumes its branch')
   await assert.rejects(openLatest(target), /The choices are .* started empty .*branch-.* was restored/)
   const prune = ['archive', 'prune', archive.location, '--keep=1', '--dry-run']
@@ -223,6 +276,50 @@ test("a copy writes next to production's silent archiver, and is the latest only
   const verified = await runKeelsonctl(['archive', 'verify', archive.location, '--write-out=json'])
   assert.equal(verified.status, 0, verified.stderr)
   assert.equal(await readRevision({}, JSON.parse(verified.stdout).generations[1].cluster_id), bump + 4)
+})
+
+test('a wiped store is passed over until it has a key, and a restore of the lost data ends the doubt', async (t) => {
+  const target = testDirectory(t)
+  const [port = 0] = await freePorts(1)
+  const archive = await openArchive(`${target}/k-archive`)
+  const [from, report] = [`${target}/k-20250101T000000Z.db`, `${target}/report`]
+  async function saveAndReport(cluster: Awaited<ReturnType<typeof install>>) {
+    await cluster.save(`${target}/k-{time}.db`, '--keep=2', `--report-file=${report}`)
+    const { notContinued, replaced, doubt } = JSON.parse(await readFile(report, 'utf8'))
+    for (const name of await readdir(target)) if (/^k-(?!2025).*db$/.test(name)) await rm(join(target, name))
+    return [notContinued, replaced, doubt]
+  }
+  await using running = startArchiver(archive, [`127.0.0.1:${port}`], {
+    waitForClusterMs: 600_000,
+    takeOverRestored: true,
+  })
+  const awaitBase = (count: number) =>
+    running.until('a base is saved', () => running.archiver.totals.baseSnapshots === count)
+  {
+    await using lost = await install({ port, name: 'same' })
+    await awaitBase(1)
+    await lost.put(2)
+    await lost.save(from)
+    await lost.put(2)
+    await running.catchUp()
+  }
+  {
+    await using wiped = await install({ port, name: 'same' })
+    await awaitBase(2)
+    assert.equal(await restoreRevision(archive), 5)
+    await wiped.put(9)
+    await running.catchUp()
+    assert.deepEqual(await restoreChoices(archive), [5, 10])
+    await assert.rejects(restoreRevision(archive, { revision: 3 }), /ambiguous/)
+    await previewRevert(archive, wiped, 3)
+    assert.deepEqual(await saveAndReport(wiped), [1, 0, 'unrelated'])
+  }
+  await using restored = await install({ port, from })
+  await awaitBase(3)
+  await restored.put(1)
+  await running.markTime()
+  assert.equal(await restoreRevision(archive), bump + 4)
+  assert.deepEqual(await saveAndReport(restored), [1, 1, undefined])
 })
 
 for (const [when, puts] of [
@@ -248,10 +345,6 @@ for (const [when, puts] of [
     await Promise.all([first.stop(), second.stop()])
     assert.equal(first.archiver.totals.gaps, puts === 0 ? 1 : 0)
     await assert.rejects(openLatest(target), /The choices are/)
-    const choices = await selectBranch(archive).then(() => '', String)
-    const revisions = []
-    for (const [, id] of choices.matchAll(/with the ID (\w+)/g))
-      revisions.push((await fingerprintArchive(await selectBranch(archive, {}, id), {})).revision)
-    assert.deepEqual(new Set(revisions), new Set([puts + 6, 21]))
+    assert.deepEqual(await restoreChoices(archive), [puts + 6, 21])
   })
 }

@@ -127,7 +127,7 @@ test('retention keeps and reports a snapshot without its own fingerprint, and de
   assert.match(told, /Deleted series\/20250101.*\nKept series\/20250102.* does not match its fingerprint/)
   const readReport = () => JSON.parse(readFileSync(path('report'), 'utf8'))
   const reason = 'it cannot be compared: the snapshot is encrypted, and its .fingerprint file is missing'
-  assert.deepEqual(readReport(), { notContinued: 2, example: name(3), reason })
+  assert.deepEqual(readReport(), { notContinued: 2, example: name(3), reason, replaced: 0 })
   for (const day of [2, 3]) rmSync(path(name(day)))
   await succeed(`save series/{time}.db.age --keep=1 --report-file=report ${recipient}`)
   assert.match(readdirSync(path('series')).sort().join(), /^(\w+\.db\.age),\1\.fingerprint$/)

@@ -1,13 +1,17 @@
 /** A release that is lost and installed again from the same values, with `restore.from: latest`. */
 import assert from 'node:assert/strict'
-import { readFile } from 'node:fs/promises'
+import { chmod, readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { test } from 'node:test'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { eventually } from '../../support/eventually.ts'
+import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { chartFolder } from '../../support/kubernetes/chart.ts'
 import { programsFolder, skipLong as skip } from '../../support/kubernetes/control-plane.ts'
+import { pluginEnvironment, runPlugin, startPlugin } from '../../support/kubernetes/kubectl-plugin.ts'
 import { runCommand } from '../../support/run-command.ts'
+import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { testDirectory } from '../../support/temporary-directory.ts'
 import { ChartRelease } from '../chart-release.ts'
 
 const release = new ChartRelease(skip)
@@ -86,6 +90,26 @@ test("the runbook's command moves the older backups out of the target", { skip }
   await plane.kubectl('wait', '--for=condition=complete', 'job/move-backups', '--timeout=3m')
   await backUp('moved')
   assert.doesNotMatch(await plane.kubectl('logs', 'job/moved'), /Kept/)
+})
+
+test("doctor and k8s status warn of another cluster's snapshot until it is set aside", { skip }, async (t) => {
+  const home = testDirectory(t)
+  const env = pluginEnvironment(home, release.plane.kubeconfig)
+  const file = `${await release.plane.volumeOf('keelson-backup')}/keelson-20900101T000000Z.db`
+  await using other = await KeelsonProcess.start({ dataDir: `${home}/other` })
+  for (const words of [
+    ['put', 'key', 'value'],
+    ['snapshot', 'save', file],
+  ])
+    assert.equal((await runKeelsonctl([...words, `--endpoints=${other.endpoint}`])).status, 0)
+  await chmod(file, 0o644)
+  await backUp('shared')
+  for (const words of [['doctor'], ['k8s', 'status']])
+    assert.match((await runPlugin(env, ...words)).stdout, /would refuse.* -n default .*set-aside/s)
+  const { stdout, stderr } = await runPlugin(env, 'set-aside', '--dry-run')
+  await using moving = startPlugin(env, 'set-aside', /--confirm=\w+/.exec(stdout)?.[0] ?? assert.fail(stdout + stderr))
+  assert.equal((await moving.ended(600_000)).code, 0, moving.transcript())
+  assert.match((await runPlugin(env, 'k8s', 'status')).stdout, /archive: ok, revision \d+, lag \w+\n$/)
 })
 
 test("a staging copy starts from another release's latest backup", { skip }, async () => {

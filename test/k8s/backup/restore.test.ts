@@ -160,6 +160,7 @@ test('a local file is restored without a quorum, and the old majority does not s
 test('cleanup deletes the kept data and the old snapshot from their volumes, but only with the code', {
   skip: skipLong,
 }, async () => {
+  assert.match(await succeed('cleanup', '--keep-backups', '--dry-run'), /^To delete:\n( {2}kept-.*\n)+This/)
   const { stdout, stderr } = await runPlugin(env, 'cleanup')
   assert.ok(stdout.includes(snapshot), stdout + stderr)
   await succeed('cleanup', /--confirm=\w+(?=\nNothing was changed)/.exec(stderr)?.[0] ?? assert.fail(stderr))

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
-import { chooseLatest, judgeSnapshot, placeArchiver } from '../../../src/operations/lineage/lineage.ts'
+import { chooseLatest } from '../../../src/operations/lineage/lineage.ts'
+import { judgeSnapshot, placeArchiver } from '../../../src/operations/lineage/ownership.ts'
 import { findDiscontinuity } from '../../../src/operations/retention/continuity.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
@@ -30,7 +31,7 @@ function unlessRefused(choose: () => { readonly chosen: { readonly name: string 
   try {
     return choose()?.chosen.name ?? 'an empty cluster'
   } catch (error) {
-    assert.match(String(error), /The choices are|may be the backup to restore/)
+    assert.match(String(error), /AmbiguousBackups|The choices are|may be the backup to restore/)
     return undefined
   }
 }

@@ -259,9 +259,14 @@ export class Story {
     }
   }
 
+  get #hasOverlap(): boolean {
+    const lives = this.#target.map(({ disk }) => disk.life)
+    return lives.some((life, at) => lives[at + 1] !== life && lives.lastIndexOf(life) > at)
+  }
+
   #checkLatest(): void {
     const chosen = this.#logic.chooseLatest(this.#target)
-    if (chosen === undefined) this.#check(this.#isInDoubt, rules.needlessRefusal)
+    if (chosen === undefined) this.#check(this.#isInDoubt || this.#hasOverlap, rules.needlessRefusal)
     else this.#check(chosen === this.#last.name, rules.wrongBackup)
   }
 

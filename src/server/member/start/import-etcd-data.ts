@@ -1,5 +1,6 @@
 import { hexId } from '../../../base/bytes.ts'
 import { FileLocksUnsupported, type Files } from '../../../platform/io/files.ts'
+import { deriveOrigin } from '../../../state/cluster/origin.ts'
 import { EtcdDatabase } from '../../../state/etcd-database/database.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
@@ -69,6 +70,9 @@ export async function importEtcdData(options: {
   }
   const counts = new RowCounter()
   await copyState(database, engine, counts)
+  const revision = await database.revision()
+  // Only etcdutl puts keys next to a log without entries. It has replaced the members, so the source is unknown.
+  const isRestored = !hasHistory && revision > 1
   // Continue from etcd's term, because clients such as Patroni reject a term lower than one they have already seen.
   const firstWrite = await writeInitialState({
     engine,
@@ -76,8 +80,9 @@ export async function importEtcdData(options: {
     members,
     counts,
     ...(hasHistory && { term: log.term }),
+    ...(isRestored && { origin: deriveOrigin('restored', { origin: undefined, fallbackId: undefined, revision }) }),
   })
-  return { memberId, clusterId, firstWrite, revision: await database.revision(), members: members.length }
+  return { memberId, clusterId, firstWrite, revision, members: members.length }
 }
 
 /** A running etcd also holds an flock(2) lock on its database. */

@@ -13,7 +13,7 @@ import {
   archiveHelp,
   describeChoice,
   formatCompleteUntil,
-  openBranch,
+  openState,
   parsePoint,
   readFlags,
   timeHelp,
@@ -41,10 +41,12 @@ ${archiveHelp}`,
     if (location === undefined || args.length > 1 || !given.has('from'))
       throw badArguments('archive diff expects one argument, the archive, and --from')
     const points = [parsePoint('from', flags.from), given.has('to') ? parsePoint('to', flags.to) : {}] as const
-    const open = (point: RestorePoint) => openBranch(location, flags, session, point)
     const prefix = parseKeyArgument(flags.prefix)
-    const before = await readArchivedKeys(await open(points[0]), points[0], prefix, digestContent)
-    const after = await readArchivedKeys(await open(points[1]), points[1], prefix, digestContent)
+    const read = async (wanted: RestorePoint) => {
+      const { archive, point } = await openState(location, flags, session, wanted)
+      return readArchivedKeys(archive, point, prefix, digestContent)
+    }
+    const [before, after] = [await read(points[0]), await read(points[1])]
     const changes = [...new Set([...before.keys.keys(), ...after.keys.keys()])]
       .filter((key) => before.keys.get(key) !== after.keys.get(key))
       .sort()

@@ -5,6 +5,7 @@ import { formatTime, parseTime } from '../../../base/human-time.ts'
 import type { Archive } from '../../../operations/archive/archive.ts'
 import type { RestorePoint } from '../../../operations/archive/choose-generation.ts'
 import type { Replay, ReplayOptions } from '../../../operations/archive/replay.ts'
+import type { SelectedState, SelectOptions } from '../../../operations/archive/select-state.ts'
 import { type StoreFlags, storeFlags } from '../../../operations/backup/snapshot-store.ts'
 import { badArguments, Failure } from '../../../platform/command-line/failure.ts'
 import { integer, text } from '../../../platform/command-line/flags.ts'
@@ -20,7 +21,7 @@ the archiver by then. If changes of the last seconds may be missing, the command
 is complete. It fails if the archive does not know the state at that time: see 'archive list'.`
 
 export const cluster = text(
-  "ID of the cluster or origin whose branch to use, if the archive has several: see 'archive list'",
+  "ID of the cluster or origin whose history to use, if the archive has several: see 'archive list'",
 )
 
 /** The flags of the commands that read keys and values. */
@@ -85,18 +86,32 @@ export async function openArchive(
   )
 }
 
-/** Opens the branch of an archive that `--cluster` names, or else the one that the recorded origins select for `point`. */
+type SelectionFlags = StoreFlags & { readonly identity?: readonly string[]; readonly cluster: string }
+
+/** Resolves `point` in the history that `--cluster` names, or else in the one that is in use. */
+export async function openState(
+  location: string,
+  flags: SelectionFlags,
+  session: Session,
+  point: RestorePoint,
+  options: SelectOptions = {},
+): Promise<SelectedState> {
+  const cluster = flags.cluster === '' ? '' : parseFlag('cluster', flags.cluster, parseClusterId)
+  const root = await openArchive(location, flags, session)
+  const { selectState } = await import('../../../operations/archive/select-state.ts')
+  const state = await selectState(root, point, { ...options, cluster })
+  if (state.archive !== root) session.printStderr(`Using the branch ${state.archive.location}`)
+  return state
+}
+
+/** Like `openState`, for a command that works on all generations of a branch. */
 export async function openBranch(
   location: string,
-  flags: StoreFlags & { readonly identity?: readonly string[]; readonly cluster: string },
+  flags: SelectionFlags,
   session: Session,
   point: RestorePoint = {},
 ): Promise<Archive> {
-  const id = flags.cluster === '' ? '' : parseFlag('cluster', flags.cluster, parseClusterId)
-  const root = await openArchive(location, flags, session)
-  const branch = await (await import('../../../operations/archive/branches.ts')).selectBranch(root, point, id)
-  if (branch !== root) session.printStderr(`Using the branch ${branch.location}`)
-  return branch
+  return (await openState(location, flags, session, point, { isWholeBranch: true })).archive
 }
 
 export function parseClusterId(text: string): string {

@@ -8,8 +8,7 @@ import {
   archiveHelp,
   describeChoice,
   formatCompleteUntil,
-  openBranch,
-  parseClusterId,
+  openState,
   pointFlags,
   readFlags,
   readPointFlags,
@@ -23,6 +22,7 @@ export const archiveRestore = command({
   summary: 'Writes a snapshot of an archived time or revision',
   takesFile: true,
   description: `Writes a snapshot that 'snapshot restore' and etcdutl accept. Without a time or revision, it holds the newest archived state.
+If several clusters could have that state, the command fails and lists a --cluster flag for each.
 Does not need a server, and does not overwrite an existing file.
 
 ${timeHelp}
@@ -43,7 +43,7 @@ ${archiveHelp}`,
     if (keysOnly && point.revision === undefined) throw badArguments('--allow-stale-users needs --to-revision')
     const flagsFor = (name: string, other: string): typeof defaultStoreFlags =>
       isS3(name) || !isS3(other) ? flags : defaultStoreFlags
-    const archive = await openBranch(
+    const { archive, point: end } = await openState(
       location,
       { ...flagsFor(location, file), identity: flags.identity, cluster: flags.cluster },
       session,
@@ -52,8 +52,6 @@ ${archiveHelp}`,
     const store = await openSnapshotStore(file, flagsFor(file, location), session.environment)
     if (await store.exists(file)) throw badArguments(`${file} exists: remove it, or choose another name`)
     const { buildSnapshot } = await import('../../../operations/archive/restore.ts')
-    const { endAtCluster } = await import('../../../operations/archive/branches.ts')
-    const end = await endAtCluster(archive, point, flags.cluster && parseClusterId(flags.cluster))
     const reached = await withReplay(archive, { ...end, keysOnly }, async (replay) => {
       let readError: unknown
       async function* chunks(): AsyncGenerator<Buffer> {

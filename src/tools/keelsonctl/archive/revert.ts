@@ -1,8 +1,10 @@
 /** `archive revert`: like `revert`, but with the old keys from an archive. It uses only etcd's API. */
 
 import { formatTime } from '../../../base/human-time.ts'
+import { hasReason } from '../../../client/errors.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { command } from '../shared/command.ts'
+import { readConnectedCluster } from '../shared/connected-cluster.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
 import { checkRevertArguments, revertFlags } from '../shared/revert.ts'
 import { backupRevertFlags, revertKeys, txnKeysMax } from '../shared/revert-keys.ts'
@@ -11,7 +13,7 @@ import {
   archiveHelp,
   describeChoice,
   formatCompleteUntil,
-  openBranch,
+  openState,
   pointFlags,
   readFlags,
   readPointFlags,
@@ -24,6 +26,7 @@ export const archiveRevert = command({
   summary: 'Restores the keys under a prefix of a running cluster from an archive',
   description: `Like 'revert', but works after compaction, and with etcd. Up to ${txnKeysMax} keys or 1 MiB are written in one transaction, and more in
 several. If a key changes concurrently, the command stops before that key's transaction. Run it again to continue.
+If the archive has several histories, the command uses that of the cluster at --endpoints.
 
 ${timeHelp}
 
@@ -40,8 +43,22 @@ ${archiveHelp}`,
     const point = readPointFlags(flags, given)
     if (Object.keys(point).length === 0)
       throw badArguments("archive revert needs --to-time or --to-revision: 'archive list' shows what is archived")
-    const archive = await openBranch(location, flags, session, point)
-    const { keys, clusterId, ...reached } = await readArchivedKeys(archive, point, prefix, (kv) => kv, flags.exact)
+    const readConnected = () =>
+      readConnectedCluster(session).catch((error: unknown) => {
+        if (!hasReason(error, 'PermissionDenied')) throw error
+        session.printStderr(
+          "Warning: this user may not read the cluster's status, so the archive alone selects the history",
+        )
+        return undefined
+      })
+    const state = await openState(location, flags, session, point, { readConnected })
+    const { keys, clusterId, ...reached } = await readArchivedKeys(
+      state.archive,
+      state.point,
+      prefix,
+      (kv) => kv,
+      flags.exact,
+    )
     const json = {
       to_revision: reached.revision,
       to_time: formatTime(reached.timeMs),

@@ -88,11 +88,15 @@ ${archiveHelp}`,
       logger,
       signal: interrupt.signal,
     })
+    const forecast = async () => {
+      const { forecastArchive } = await import('../../../operations/latest/forecast.ts')
+      return forecastArchive(archive.location, { environment: session.environment, storeFlags: flags })
+    }
     using _metrics =
       metricsAddress &&
       (await (
         await import('../../../operations/archive/metrics-server.ts')
-      ).serveMetrics(archiver, metricsAddress, logger))
+      ).serveMetrics(archiver, metricsAddress, logger, forecast))
     await archiver.run().catch((cause: unknown) => {
       if (!(cause instanceof RequestError && cause.reason === 'PermissionDenied')) throw cause
       throw new Error(`${cause.message}: the archiver needs a user with the root role`, { cause })

@@ -41,11 +41,13 @@ export async function runAgentStep(session: Session, args: readonly string[], fl
       await stage(session, path, rest)
       return print({ timeMs: Date.now() })
     case 'survey':
+    case 'move':
     case 'delete': {
       // Imported lazily, because other steps count towards a member's memory limit.
-      const { deleteFromTarget, surveyTarget } = await import('./cleanup-steps.ts')
+      const { deleteFromTarget, moveFromTarget, surveyTarget } = await import('./cleanup-steps.ts')
       const kind = shape.oneOf(targetKinds)(rest[0], 'the kind of target')
       if (step === 'delete') return deleteFromTarget(session, path, kind, flags)
+      if (step === 'move') return moveFromTarget(session, path, kind, flags)
       return print(await surveyTarget(session, path, kind, flags.identity))
     }
     default:

@@ -13,8 +13,8 @@
  */
 import { assert } from '../../../base/assert.ts'
 import type { Origin } from '../../../generated/keelson/origin.ts'
-import { dateStop, findSuperseded } from '../../../operations/lineage/lineage.ts'
 import type { Backup } from '../../../operations/lineage/records.ts'
+import { dateStop, findSuperseded } from '../../../operations/lineage/timelines.ts'
 import { dataNames } from '../../../server/member/data-files.ts'
 import { unbounded } from '../../../state/cluster/origin.ts'
 import type { TargetKind } from './results.ts'
@@ -87,7 +87,9 @@ function judgeBackups(facts: CleanupFacts): Verdicts<BackupItem> {
   const stopped = [...origin.predecessors.filter(({ timeMs }) => timeMs === unbounded), ...replaced]
   // A source has one record for the restored point, and others for the later backups that the restore found.
   const sourceIds = origin.predecessors.filter(({ isSource }) => isSource).map(({ id }) => id)
-  const predecessors = [...stopped, ...origin.predecessors.filter(({ id }) => sourceIds.includes(id))]
+  const sources = origin.predecessors.filter(({ id, timeMs }) => sourceIds.includes(id) && timeMs < unbounded)
+  // A restore to an earlier point has also replaced what the source had saved between that point and the restore.
+  const predecessors = [...stopped, ...sources.map((each) => ({ ...each, revision: unbounded }))]
   const silentSince = stopped.map((each) => ({ ...each, timeMs: dateStop(origin.timeMs) }))
   const superseded = findSuperseded({ ...origin, predecessors }, backups)
   const ended = isSourceGone ? superseded : findSuperseded({ ...origin, predecessors: silentSince }, backups)

@@ -11,6 +11,7 @@ import { describeGeneration, readBranches } from '../../../operations/archive/br
 import { deleteGenerations, requireIntactGeneration } from '../../../operations/archive/retention.ts'
 import { openSnapshotStore, type StoreFlags } from '../../../operations/backup/snapshot-store.ts'
 import { searchTarget } from '../../../operations/latest/find-backup.ts'
+import { moveBackups } from '../../../operations/latest/set-aside.ts'
 import type { Backup } from '../../../operations/lineage/records.ts'
 import { listOrphanedFingerprints } from '../../../operations/retention/catalog.ts'
 import type { Session } from '../shared/session.ts'
@@ -30,10 +31,7 @@ export async function surveyTarget(
     [kind]: location,
     identityFiles,
     environment,
-  }).catch(
-    // The outer error advises a member that cannot start.
-    (error: Error) => Promise.reject(error.cause ?? error),
-  )
+  })
   for (const { name, problem } of unreadable)
     session.printStderr(`Warning: ${name} stays, because it cannot be read: ${problem}`)
   return { origin: await readOrigin(session), backups }
@@ -46,6 +44,31 @@ export async function deleteFromTarget(
   kind: TargetKind,
   flags: StoreFlags,
 ): Promise<void> {
+  const deletion = await readListed(session)
+  await (kind === 'snapshots' ? deleteSnapshots : deleteFromArchive)(session, location, deletion, flags)
+}
+
+/** Moves the backups that stdin lists, for `set-aside`. */
+export async function moveFromTarget(
+  session: Session,
+  location: string,
+  kind: TargetKind,
+  storeFlags: StoreFlags,
+): Promise<void> {
+  const { backups } = await readListed(session)
+  const source = {
+    snapshots: '',
+    archive: '',
+    [kind]: location,
+    identityFiles: [],
+    environment: session.environment,
+    storeFlags,
+  }
+  for await (const { name, to } of moveBackups(source, backups, Date.now()))
+    await session.out(`Moved ${name} to ${to}\n`)
+}
+
+async function readListed(session: Session): Promise<BackupDeletion> {
   const deletion = parseShaped(
     String(await session.readStdin()),
     backupDeletion,
@@ -54,7 +77,7 @@ export async function deleteFromTarget(
   )
   if ((await readOrigin(session)).id !== deletion.originId)
     throw new Error('the cluster was replaced since the preview')
-  await (kind === 'snapshots' ? deleteSnapshots : deleteFromArchive)(session, location, deletion, flags)
+  return deletion
 }
 
 /** Returns the listed backups that still exist. @throws Error if their cluster has written since the preview, or none would remain */
@@ -96,8 +119,8 @@ async function deleteFromArchive(
   flags: StoreFlags,
 ): Promise<void> {
   const branches = await readBranches(await Archive.open(location, flags, session.environment))
-  const found = branches.flatMap(({ archive, extents }) =>
-    extents.map((extent) => ({ ...describeGeneration(archive, extent), archive, extent })),
+  const found = branches.flatMap((branch) =>
+    branch.extents.map((extent) => ({ ...describeGeneration(branch, extent), archive: branch.archive, extent })),
   )
   const selected = selectListed(found, deletion)
   for (const { archive, extents } of branches) {

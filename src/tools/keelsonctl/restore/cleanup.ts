@@ -5,7 +5,14 @@ import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
 import { runBackupJob } from './backup-job.ts'
 import { findLatestRestore } from './choice.ts'
-import { type CleanupFacts, type CleanupPlan, hasOwnBackup, nameItem, planCleanup } from './cleanup-plan.ts'
+import {
+  type BackupItem,
+  type CleanupFacts,
+  type CleanupPlan,
+  hasOwnBackup,
+  nameItem,
+  planCleanup,
+} from './cleanup-plan.ts'
 import { beforeAnyChange, type ConfirmationFlags, confirm, deriveCode } from './confirmation.ts'
 import { startReaderPod } from './reader-pod.ts'
 import { type ControllerState, readControllerState } from './request.ts'
@@ -17,6 +24,7 @@ import { type BackupTarget, findArchiveTarget, findSnapshotTarget } from './targ
 interface CleanupFlags extends ConfirmationFlags {
   readonly identity: readonly string[]
   readonly 'source-is-gone': boolean
+  readonly 'keep-backups': boolean
 }
 
 interface Observation extends CleanupFacts {
@@ -27,11 +35,15 @@ interface Observation extends CleanupFacts {
 export async function cleanUp(site: Site, flags: CleanupFlags): Promise<void> {
   const { session, signal } = site
   const observed = await beforeAnyChange(signal, observe(site, flags))
-  const plan = planCleanup(observed)
+  const plan = planCleanup(flags['keep-backups'] ? { ...observed, backups: [] } : observed)
   const names = [...plan.kept, ...plan.backups].map(nameItem)
   await session.out(describePlan(plan))
   if (names.length === 0) return session.out('Nothing was changed: there is nothing to delete.\n')
   await session.out('This may be the only copy of the writes that the cluster lacks. A deletion cannot be undone.\n')
+  if (plan.backups.length > 0)
+    await session.out(
+      'The backups are the only recovery points before the restore. To leave them, add --keep-backups.\n',
+    )
   const question = {
     verb: 'delete this data of',
     code: deriveCode([observed.clusterId, ...names]),
@@ -47,14 +59,17 @@ export async function cleanUp(site: Site, flags: CleanupFlags): Promise<void> {
   if ((await readSettledState(site)).record?.clusterId !== observed.clusterId)
     throw new Failure(ExitCode.Error, 'the cluster was replaced while this command ran, so nothing was deleted')
   assert(!flags['dry-run'], 'a dry run deletes nothing')
-  for (const kind of targetKinds) await deleteBackups(site, observed, plan, kind)
+  for (const kind of targetKinds) await removeBackups(site, observed, plan.backups, kind, 'delete')
   await deleteKept(site, plan)
   if (!plan.backups.some(({ kind }) => kind === 'snapshots')) return
   session.printStderr('Backing up, because the alert KeelsonBackupsNotContinued follows the latest backup')
   await runBackupJob(site)
 }
 
-async function observe(site: Site, flags: CleanupFlags): Promise<Observation> {
+export async function observe(
+  site: Site,
+  flags: Pick<CleanupFlags, 'identity' | 'source-is-gone'>,
+): Promise<Observation> {
   const { record, replacedIds } = await readSettledState(site)
   const targets = { snapshots: await findSnapshotTarget(site), archive: await findArchiveTarget(site) }
   const surveys = []
@@ -105,13 +120,20 @@ function describePlan({ kept, backups, staying }: CleanupPlan): string {
   return section('To keep', left) + section('To delete', deleted)
 }
 
-async function deleteBackups(site: Site, observed: Observation, plan: CleanupPlan, kind: TargetKind): Promise<void> {
-  const backups = plan.backups.filter((each) => each.kind === kind).map(({ name, toMs }) => ({ name, toMs }))
+/** Runs the step for those of the backups that are in one target. */
+export async function removeBackups(
+  site: Site,
+  observed: Observation,
+  all: readonly BackupItem[],
+  kind: TargetKind,
+  action: 'delete' | 'move',
+): Promise<void> {
+  const backups = all.filter((each) => each.kind === kind).map(({ name, toMs }) => ({ name, toMs }))
   if (backups.length === 0) return
   const { template, location, storeFlags } = defined(observed.targets[kind], 'a backup has a target')
   const deletion: BackupDeletion = { originId: defined(observed.origin, 'a survey has an origin').id, backups }
   await using writer = await startReaderPod(site, template, { mayDelete: true })
-  const step = ['k8s', 'agent', 'delete', location, kind, ...storeFlags]
+  const step = ['k8s', 'agent', action, location, kind, ...storeFlags]
   for await (const lines of writer.runner.stream(step, { input: Buffer.from(JSON.stringify(deletion)) }))
     await site.session.out(lines)
 }

@@ -78,7 +78,7 @@ waits for a restore that is in progress. Repeating a confirmed command changes n
 ${accessHelp}`,
   flags: {
     ...pointFlags,
-    cluster: text("ID of the archive's branch to use, if an error has listed several"),
+    cluster: text("ID of the archive's history to use, if an error has listed several"),
     identity: releaseIdentity,
     'allow-stale-users': bool('restore a revision even if users or roles changed at an unknown point of its outage'),
     'dry-run': bool('decrypt and verify the backup, and check the free space, but change nothing'),
@@ -112,13 +112,14 @@ export const cleanup = command({
   description: `Lists the kept data, the snapshots and the archive generations of the clusters that this release has replaced, asks for a
 confirmation code, and deletes them. This cannot be undone. Anything else stays, and is listed with the reason.
 
-The cluster must be healthy. The command backs it up first if it has no snapshot, and again after deleting snapshots, which
-resolves their alert. After an interruption, run the command again.
+The cluster must be healthy. The command backs it up first if it has no snapshot, and again after deleting snapshots.
+After an interruption, run the command again.
 
 ${accessHelp}`,
   flags: {
     'dry-run': bool('show what would be deleted'),
     confirm,
+    'keep-backups': bool("delete only the kept data on the members' volumes"),
     'source-is-gone': bool(
       'also delete the backups that this release was installed from; their cluster must never run again',
     ),
@@ -134,10 +135,29 @@ ${accessHelp}`,
   },
 })
 
+export const setAside = command({
+  name: 'set-aside',
+  usage: 'set-aside [--dry-run]',
+  summary: 'Moves away the backups that make restore.from=latest refuse',
+  description: `Declares that this release is the cluster in use. Lists the snapshots and archive generations that compete with its own, asks
+for a confirmation code, and moves them into a new directory set-aside-TIME in the same bucket or volume. They can still be
+restored by name. First stop any other cluster's backups into this target. After an interruption, run the command again.
+
+${accessHelp}`,
+  flags: { 'dry-run': bool('show what would be moved'), confirm },
+  async run({ session, args, flags }) {
+    session.rejectFormats('fields', 'protobuf', 'table', 'json')
+    checkConfirmationFlags(flags)
+    if (args.length > 0 || session.globals.pod !== '') throw badArguments('set-aside accepts no arguments and no --pod')
+    const { setRivalsAside } = await import('./set-aside.ts')
+    await withSite(session, (site) => setRivalsAside(site, flags))
+  },
+})
+
 export const k8sAgent = command({
   name: 'agent',
   usage: 'k8s agent <step> <path> [arguments]',
-  summary: "Runs a step of 'backups', 'restore' or 'cleanup' in a pod; not for direct use",
+  summary: "Runs a step of 'backups', 'restore', 'cleanup' or 'set-aside' in a pod; not for direct use",
   flags: sourceFlags,
   async run({ session, args, flags }) {
     await (await import('./agent.ts')).runAgentStep(session, args, flags)

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { V1ContainerStatus, V1CronJob, V1Job, V1Pod } from '@kubernetes/client-node'
-import { describeHealth, judgeArchiver, judgeSilentArchiver, judgeSnapshots, toFindings } from './health.ts'
+import {
+  describeHealth,
+  findReportedDoubt,
+  judgeArchiver,
+  judgeSilentArchiver,
+  judgeSnapshots,
+  toFindings,
+} from './health.ts'
 
 const at = (minute: number): Date => new Date(minute * 60_000)
 const nowMs = at(60).getTime()
@@ -68,4 +75,14 @@ test('doctor warns of a failure, but not of a missing permission', () => {
     findings.map(({ severity }) => severity),
     ['warning', 'note'],
   )
+})
+
+test('doctor warns that a restore would refuse, and names the command that settles it', () => {
+  const terminated = { exitCode: 0, message: '{"notContinued":1,"doubt":"firstBackup"}' }
+  const doubt = findReportedDoubt([pod('backup', 'Succeeded', { state: { terminated } }), pod('backup', 'Running', {})])
+  const findings = toFindings({ snapshots: { state: 'ok', doubt }, archive: { state: 'ok', doubt: 'overlap' } }, nowMs)
+  const warnings = findings
+    .filter(({ severity }) => severity === 'warning')
+    .map((each) => `${each.finding} ${each.advice}`)
+  assert.match(warnings.join('\n'), /only one backup.*keelson backup'.*\n.*overlap in time.*keelson set-aside'/)
 })

@@ -3,8 +3,17 @@ import type { V1CronJob, V1Job, V1Pod } from '@kubernetes/client-node'
 import { formatTime } from '../../../base/human-time.ts'
 import type { ArchiverStatus } from '../../../operations/archive/status.ts'
 import { clusterFinding, type Finding } from '../../../operations/doctor/finding.ts'
+import { doubts } from '../../../operations/lineage/lineage.ts'
+import { parseRetentionReport } from '../../../operations/retention/report.ts'
 import { formatSeconds } from '../../../platform/command-line/progress.ts'
-import { findExitError, findNewest, findStartProblem, getCreatedMs, podStartTimeoutMs } from './pod-problems.ts'
+import {
+  findContainer,
+  findExitError,
+  findNewest,
+  findStartProblem,
+  getCreatedMs,
+  podStartTimeoutMs,
+} from './pod-problems.ts'
 
 export type Health = {
   /** `pending`: nothing has succeeded or failed yet. `unknown`: this user cannot read the state. */
@@ -14,6 +23,8 @@ export type Health = {
   readonly revision?: number
   readonly lagSeconds?: number
   readonly error?: string | undefined
+  /** Why a restore of the latest backup would refuse: a key of `doubts`. */
+  readonly doubt?: string | undefined
 }
 
 export type BackupHealth = { readonly snapshots: Health; readonly archive: Health }
@@ -66,6 +77,12 @@ export function judgeSnapshots(
   return { state: successMs === 0 ? 'pending' : 'ok', lastSuccess }
 }
 
+/** Returns the doubt that the latest successful backup has reported. */
+export function findReportedDoubt(pods: readonly V1Pod[]): string | undefined {
+  const pod = findNewest(pods.filter(({ status }) => status?.phase === 'Succeeded'))
+  return parseRetentionReport(findContainer(pod, backupContainer)?.state?.terminated?.message)?.doubt
+}
+
 /** Judges an archiver that does not run or does not respond. */
 export function judgeSilentArchiver(pod: V1Pod | undefined, nowMs: number): Health {
   const exitError = findExitError(pod, archiverContainer)
@@ -102,6 +119,23 @@ export function describeHealth({ state, lastSuccess, revision, lagSeconds, error
   return parts.join(', ') + (error === undefined ? '' : `: ${error}`)
 }
 
+const setAsideAdvice = "if this cluster has the right data, run 'kubectl keelson set-aside'"
+const remedies: Readonly<Record<string, string>> = {
+  overlap: `stop the other cluster's backups into this target. Then, ${setAsideAdvice}`,
+  firstBackup: `run 'kubectl keelson backup'. With a backup.retention of 1, and ${setAsideAdvice}`,
+  unreadable: "find the file with 'kubectl keelson backups', and make it readable or move it out of the target",
+}
+
+/** Returns a warning for each reason why a restore of the latest backup would refuse. */
+export function warnOfDoubts({ snapshots, archive }: BackupHealth): Finding[] {
+  const problems: Readonly<Record<string, string>> = doubts
+  return [...new Set([snapshots, archive].flatMap(({ doubt }) => doubt ?? []))].map((doubt) => {
+    const finding = `restore.from=latest would refuse, because ${problems[doubt] ?? doubt}`
+    const remedy = remedies[doubt] ?? `${setAsideAdvice}, and otherwise 'kubectl keelson restore'`
+    return clusterFinding('backups', 'warning', finding, `${remedy}: see docs/runbooks.md#restore-would-refuse`)
+  })
+}
+
 export function toFindings({ snapshots, archive }: BackupHealth, nowMs: number): Finding[] {
   const toFinding = (name: string, health: Health, runbook: string): Finding => {
     const finding = `${name}: ${describeHealth(health, nowMs)}`
@@ -111,5 +145,6 @@ export function toFindings({ snapshots, archive }: BackupHealth, nowMs: number):
   return [
     toFinding('snapshots', snapshots, 'docs/runbooks.md#stale-backup'),
     toFinding('archive', archive, 'docs/runbooks.md#archive-behind'),
+    ...warnOfDoubts({ snapshots, archive }),
   ]
 }

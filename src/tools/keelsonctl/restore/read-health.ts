@@ -3,12 +3,18 @@ import { BatchV1Api, type V1Pod } from '@kubernetes/client-node'
 import { errorMessage } from '../../../base/error-message.ts'
 import { parseShaped } from '../../../base/shape.ts'
 import { metadataKeys } from '../../../kubernetes/controller/membership-map.ts'
-import { archiverStatus, archiverStatusPath } from '../../../operations/archive/status.ts'
+import {
+  archiverForecast,
+  archiverForecastPath,
+  archiverStatus,
+  archiverStatusPath,
+} from '../../../operations/archive/status.ts'
 import type { KubeNamespace } from '../kubernetes/namespace.ts'
 import { httpGet } from '../shared/member-http.ts'
 import {
   archiverContainer,
   type BackupHealth,
+  findReportedDoubt,
   type Health,
   judgeArchiver,
   judgeSilentArchiver,
@@ -39,7 +45,8 @@ async function readSnapshots(release: ReleaseName): Promise<Health> {
     batch.listNamespacedJob({ namespace }),
   )
   const jobs = items.filter(({ spec }) => spec?.template.metadata?.labels?.[metadataKeys.backupOf] === statefulSet)
-  return judgeSnapshots(cronJob, jobs, await listPods(namespace, labelSelector), Date.now())
+  const pods = await listPods(namespace, labelSelector)
+  return { ...judgeSnapshots(cronJob, jobs, pods, Date.now()), doubt: findReportedDoubt(pods) }
 }
 
 async function readArchive(release: ReleaseName): Promise<Health> {
@@ -61,8 +68,23 @@ async function queryArchiver(namespace: KubeNamespace, pod: V1Pod): Promise<Heal
   if (response.status === 'rejected') return judgeSilentArchiver(pod, Date.now())
   const { status, body } = response.value
   if (status === 404) throw new Error('an archiver before 0.6 reports its lag only as a metric')
-  return judgeArchiver(
+  const health = judgeArchiver(
     pod,
     parseShaped(body, archiverStatus, 'status of the archiver', 'Use the plugin of its release'),
   )
+  return readDoubt(`unix://${path}`).then(
+    (doubt) => ({ ...health, doubt }),
+    (error: unknown) => ({
+      ...health,
+      error: health.error ?? `the choice of a restore was not checked: ${errorMessage(error)}`,
+    }),
+  )
+}
+
+async function readDoubt(url: string): Promise<string | undefined> {
+  const { status, body } = await httpGet(url, archiverForecastPath, {}, statusTimeoutMs)
+  // An archiver of 0.6 has no forecast.
+  if (status === 404) return undefined
+  if (status !== 200) throw new Error(body)
+  return parseShaped(body, archiverForecast, 'forecast of the archiver', 'Use the plugin of its release').doubt
 }

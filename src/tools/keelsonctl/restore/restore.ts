@@ -57,7 +57,7 @@ async function finish(site: Site, { id, backup, minRevision }: RestoreRequest): 
   await followRestore(site, id)
   await site.session.out(
     `Restored ${backup}. Revisions continue from ${minRevision}.\n` +
-      `To go back, restore the kept data that '${site.plugin} backups' lists. To remove it, run '${site.plugin} cleanup'.\n`,
+      `To go back, restore the kept data that '${site.plugin} backups' lists. To remove it, run '${site.plugin} cleanup --keep-backups'.\n`,
   )
 }
 

@@ -76,11 +76,15 @@ export const targetSurvey = object({
       memberIds: list(string),
       fromMs: number,
       toMs: number,
+      clusterId: optional(string),
+      logEnd: optional(object({ appliedIndex: count, lastStart: object({ index: count, nonce: string }) })),
+      chain: optional(string),
+      isAbandoned: optional(boolean),
     }),
   ),
 })
 export type TargetSurvey = ShapeOf<typeof targetSurvey>
 
-/** The input of the step `delete`: the running cluster, and the backups as the preview has seen them. */
+/** The input of the steps `delete` and `move`: the running cluster, and the backups as the preview has seen them. */
 export const backupDeletion = object({ originId: string, backups: list(object({ name: string, toMs: number })) })
 export type BackupDeletion = ShapeOf<typeof backupDeletion>

@@ -109,10 +109,10 @@ export class SourceOpener implements AsyncDisposable {
     if (revision !== undefined) flags.push(`--to-revision=${revision}`)
     const { generations } = await listTargetArchive(runner, target)
     const clusterId = hexId((await readControllerState(this.#site)).record?.clusterId ?? 0n)
-    // A copy of this cluster may write to another branch.
-    const hasBranches = new Set(generations.map(({ location }) => location)).size > 1
+    // Release 0.5 reports no location, and has no --cluster.
+    const hasOthers = generations.some((each) => each.location !== undefined && each.cluster_id !== clusterId)
     if (cluster !== undefined) flags.push(`--cluster=${cluster}`)
-    else if (hasBranches && generations.some((each) => each.cluster_id === clusterId))
+    else if (hasOthers && generations.some((each) => each.cluster_id === clusterId))
       flags.push(`--cluster=${clusterId}`)
     const reached = await runner.json(reachedPoint, ['archive', 'restore', target.location, scratchFile, ...flags], {
       input: this.#identities,
