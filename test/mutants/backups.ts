@@ -8,6 +8,7 @@ export const backupMutants: readonly Mutant[] = [
     'a running copy wins over a recreated cluster': ['isCopyOf(copy, source) &&', ''],
     'latest ignores a newer unreadable file': ['toMs >= best.toMs || ', ''],
     'an old cold file blocks latest': ['isCold !== true && ', ''],
+    'a third history hides a contradiction': ['judged.includes(each)', 'true'],
     'an overlap is ignored': ['earlier.toMs >= later.fromMs', 'false'],
     'a first backup needs no record': ['later.fromMs < later.toMs', 'true'],
     'an idle source wins over its copy': ['source.furthest.revision > revision', 'true'],

@@ -4,6 +4,7 @@
  */
 import { isCold } from '../backup/snapshot-store.ts'
 import type { SelectableBackup } from '../lineage/choices.ts'
+import { nameResolutionMs } from '../lineage/inference.ts'
 import { descendsFrom } from '../lineage/ownership.ts'
 import type { UnreadableBackup, Writer } from '../lineage/records.ts'
 import type { Archive } from './archive.ts'
@@ -64,7 +65,11 @@ export function dateDamage({ archive, extents, damage }: Branch, branches: reado
         ? archive === branches[0]?.archive && isCold(error)
         : descendsFrom(first, before.first) && first.timeMs > before.last.timeMs
     const after = extents.find(({ generation }) => generation.id > id) ?? elsewhere.find(isSuccessor)
-    const [fromMs, toMs] = [before?.first.timeMs ?? 0, (after?.first.timeMs ?? Number.POSITIVE_INFINITY) - 1]
+    const { timeMs = Number.POSITIVE_INFINITY, history = 0, abandoned, origin } = after?.first ?? {}
+    // If the next generation's cluster has lost changes, the damaged one may be from before a reinstallation.
+    const endMs =
+      origin !== undefined && abandoned !== undefined && history > id ? origin.timeMs - nameResolutionMs : timeMs
+    const [fromMs, toMs] = [before?.first.timeMs ?? 0, Math.min(timeMs, endMs) - 1]
     return {
       name: nameGeneration(archive, id),
       fromMs,

@@ -10,7 +10,7 @@ import { defaultRevisionBump } from '../../state/mvcc/revision-bump.ts'
 import type { Backup, Standing, Writer } from './records.ts'
 
 /** The name of a snapshot has whole seconds. */
-const nameResolutionMs = 1000
+export const nameResolutionMs = 1000
 
 /** True unless a record says how the history began. */
 export function hasUnknownBeginning({ origin }: Pick<Standing, 'origin'>): boolean {

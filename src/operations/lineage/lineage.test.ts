@@ -104,7 +104,7 @@ for (const [behavior, words, expected] of [
 for (const [doubt, targets] of Object.entries({
   overlap: ['P5 D6 P9', 'P8 D6 P9 D7', 'D6 P8 D7 P9', 'a5 b5^ a6'],
   firstBackup: ['P9 D6', 'P5 P5 D6', 'D6 P9', 'P5 T6', 'P5 P8 P9 I6'],
-  contradiction: ['D6 P5 P5', 'S6 P8 P9', 'R6 P8 P9'],
+  contradiction: ['D6 P5 P5', 'S6 P8 P9', 'R6 P8 P9', 'R6 D6 D7 P8 P9'],
   unrelated: ['P5 E8 E9', 'E5 P8 P9', 'a5 b8 b9', 'b5^ a9', 'P5 E9 G10 G11', 'E1 E1 P5 T6 T7'],
   rollback: ['P9 B6', 'P6 B8 B9', 'B6 C9', 'a7 a6'],
 })) {

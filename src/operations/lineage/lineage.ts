@@ -86,20 +86,28 @@ function chooseTimeline<B extends Backup>(all: readonly Timeline<B>[]): Timeline
   const replaced = new Map(all.map((each) => [each, listReplaced(each, all)]))
   const isBehind = (one: Timeline<B>, other: Timeline<B>) =>
     replaced.get(other)?.has(one) && !replaced.get(one)?.has(other)
-  const left = all.filter((one) => !all.some((other) => isBehind(one, other)))
-  const [newest, rival] = [defined(left.at(-1), 'some history is behind no other'), left.at(-2)]
-  if (rival === undefined) return newest
-  throw new AmbiguousBackups(
-    findDoubt(newest, rival, all) ?? 'contradiction',
-    left.flatMap(({ backups }) => findEnds(backups)),
+  const best = defined(
+    all.findLast((one) => !all.some((other) => isBehind(one, other))) ?? all.at(-1),
+    'there is a history',
   )
+  const rivals = all.filter((each) => each !== best && !isBehind(each, best))
+  const rival = rivals.at(-1)
+  if (rival === undefined) return best
+  const choices = [best, ...rivals].flatMap(({ backups }) => findEnds(backups))
+  throw new AmbiguousBackups(findDoubt(best, rival, all) ?? 'contradiction', choices)
 }
 
-/** Returns `history`, the histories that it has replaced, those that they have replaced, and so on. */
+/** Returns `history` and those that it has replaced. It inherits what their records, or its own sources, have settled. */
 function listReplaced(history: Timeline, all: readonly Timeline[]): Set<Timeline> {
   const found = new Set([history])
-  for (const later of found)
-    for (const each of all) if (!found.has(each) && findDoubt(later, each, all) === undefined) found.add(each)
+  const undisputed = all.filter((each) => each.toMs < history.fromMs && findRecords(each, history).length === 0)
+  for (const later of found) {
+    const judged = later === history ? all : isCopyOf(history, later) ? undisputed : []
+    for (const each of all) {
+      if (found.has(each)) continue
+      if (judged.includes(each) ? findDoubt(later, each, all) === undefined : supersedes(later, each)) found.add(each)
+    }
+  }
   return found
 }
 

@@ -313,6 +313,11 @@ test('a wiped store is passed over until it has a key, and a restore of the lost
     await assert.rejects(restoreRevision(archive, { revision: 3 }), /ambiguous/)
     await previewRevert(archive, wiped, 3)
     assert.deepEqual(await saveAndReport(wiped), [1, 0, 'unrelated'])
+    const header = `${archive.location}00000001-00000000.seg`
+    const intact = await readFile(header)
+    await truncate(header, 10)
+    await assert.rejects(restoreRevision(archive), /generation 1 .* may be the backup to restore/)
+    await writeFile(header, intact)
   }
   await using restored = await install({ port, from })
   await awaitBase(3)

@@ -20,7 +20,9 @@ function judge({ target, wanted, isSettled }: Ending, choose = chooseLatest) {
 }
 
 function tally(outcomes: readonly string[]): string {
-  return [...new Set(outcomes)].map((outcome) => `${outcomes.filter((each) => each === outcome).length} ${outcome}`).join(', ')
+  return [...new Set(outcomes)]
+    .map((outcome) => `${outcomes.filter((each) => each === outcome).length} ${outcome}`)
+    .join(', ')
 }
 
 const outcomes = endings.map((each) => judge(each))
