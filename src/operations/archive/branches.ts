@@ -20,9 +20,12 @@ export async function listBranches(root: Archive): Promise<Archive[]> {
 }
 
 /** Returns the root, and then the other branches, the oldest first. */
-export async function readBranches(root: Archive): Promise<Branch[]> {
+export async function readBranches(
+  root: Archive,
+  read: (archive: Archive) => Promise<Extents> = readExtents,
+): Promise<Branch[]> {
   const branches: Branch[] = []
-  for (const archive of await listBranches(root)) branches.push({ archive, ...(await readExtents(archive)) })
+  for (const archive of await listBranches(root)) branches.push({ archive, ...(await read(archive)) })
   const startMs = ({ archive, extents }: Branch): number => (archive === root ? 0 : (extents[0]?.first.timeMs ?? 0))
   return branches.sort((a, b) => startMs(a) - startMs(b))
 }

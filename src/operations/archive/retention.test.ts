@@ -143,3 +143,17 @@ test('a starting archiver neither seals nor expires an open generation that its 
   }
   await assert.rejects(selectState(archive, {}), /as after a rollback.*revision 500.*branch-/)
 })
+
+test('the choice of the newest state reads only the ends of each chain', async (t) => {
+  const archive = await openArchive(testDirectory(t))
+  for (const id of [1, 2, 3, 4, 5, 6]) await addGeneration(archive, id, { history: id < 4 ? 1 : 4, revision: 10 * id })
+  const { read } = archive.store
+  const seen = new Set<number>()
+  alterStore(archive, {
+    read(name) {
+      seen.add(Number.parseInt(name.slice(archive.location.length), 10))
+      return read(name)
+    },
+  })
+  assert.deepEqual([(await selectState(archive, {})).point, seen], [{}, new Set([1, 3, 4, 6])])
+})

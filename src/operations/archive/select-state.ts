@@ -5,9 +5,11 @@ import { AmbiguousBackups, chooseLatest } from '../lineage/lineage.ts'
 import { descendsFrom, findOwnBackup, isSameWriter } from '../lineage/ownership.ts'
 import type { UnreadableBackup, Writer } from '../lineage/records.ts'
 import { hasHeldKeys, isOneSequence } from '../lineage/timelines.ts'
-import type { Archive } from './archive.ts'
+import { type Archive, ArchiveDamaged } from './archive.ts'
 import { type Branch, dateDamage, describeGeneration, listBranches, readBranches } from './branches.ts'
+import type { Extents } from './chain.ts'
 import type { RestorePoint } from './choose-generation.ts'
+import { Inventory } from './inventory.ts'
 import type { SegmentHeader } from './segment.ts'
 
 export interface SelectOptions {
@@ -45,7 +47,7 @@ export async function selectState(
   const wantsNewest = point.timeMs === undefined && point.revision === undefined && options.isWholeBranch !== true
   const needsHistory = wantsNewest || cluster !== '' || (readConnected !== undefined && point.revision !== undefined)
   if (!needsHistory && (await listBranches(root)).length === 1) return { archive: root, point }
-  const branches = await readBranches(root)
+  const branches = await readBranches(root, wantsNewest && cluster === '' ? readChainEnds : undefined)
   const all = branches.flatMap((branch) =>
     branch.extents.map((each) => ({ ...describeGeneration(branch, each), archive: branch.archive, first: each.first })),
   )
@@ -61,6 +63,25 @@ export async function selectState(
   } catch (error) {
     throw error instanceof AmbiguousBackups ? await listChoices(error, all, (_, id) => formatFlag(id)) : error
   }
+}
+
+/** Omits the middle of each unbroken chain of one origin. It cannot change the choice, and grows with the archive's age. */
+async function readChainEnds(archive: Archive): Promise<Extents> {
+  const inventory = await Inventory.take(archive)
+  const selected: number[] = []
+  const unread = [...inventory.ids]
+  for (let id = unread.pop(); id !== undefined; id = unread.pop()) {
+    selected.unshift(id)
+    const newest = await inventory.readFirst(id)
+    if (newest instanceof ArchiveDamaged) continue
+    for (const olderId of unread.filter((each) => each >= newest.history)) {
+      const older = await inventory.readFirst(olderId)
+      if (older instanceof ArchiveDamaged || older.origin?.id !== newest.origin?.id) continue
+      unread.length = unread.indexOf(olderId) + 1
+      break
+    }
+  }
+  return inventory.readExtents(selected)
 }
 
 function findNamed(all: readonly Candidate[], cluster: string, { location }: Archive): Candidate[] {

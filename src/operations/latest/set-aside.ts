@@ -9,7 +9,7 @@ import { posix } from 'node:path'
 import { assert } from '../../base/assert.ts'
 import type { Origin } from '../../generated/keelson/origin.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
-import { Archive, segmentName } from '../archive/archive.ts'
+import { Archive, generationPrefix } from '../archive/archive.ts'
 import { deleteGenerations } from '../archive/retention.ts'
 import {
   defaultStoreFlags,
@@ -80,7 +80,7 @@ export async function* moveBackups(
       await copyFiles(store, files, rename)
       for (const file of files) await store.remove(file)
     } else {
-      const list = () => store.list(generation.location + segmentName(generation.id, 0).replace(/\d+\.seg$/, ''))
+      const list = () => store.list(generation.location + generationPrefix(generation.id))
       const files = await list()
       await copyFiles(store, files, rename)
       if ((await list()).length !== files.length) throw new Error(`${name} changed while it was copied, so it stays`)

@@ -36,8 +36,9 @@ async function spawnArchiver(t: TestContext, args: readonly string[], cwd: strin
   await eventually('the archive is open', () => /saved a base|resuming/.test(log) || undefined, 60_000).catch(() =>
     assert.fail(log),
   )
+  const get = async (path: string) => (await fetch(`http://127.0.0.1:${/"port":(\d+)/.exec(log)?.[1]}${path}`)).text()
   const metric = async (name: string): Promise<number> => {
-    const page = await (await fetch(`http://127.0.0.1:${/"port":(\d+)/.exec(log)?.[1]}/metrics`)).text()
+    const page = await get('/metrics')
     return Number(new RegExp(`^keelson_archive_${name} (\\S+)`, 'm').exec(page)?.[1])
   }
   return {
@@ -49,6 +50,7 @@ async function spawnArchiver(t: TestContext, args: readonly string[], cwd: strin
       await eventually('the archiver has caught up', isCurrent, 60_000)
     },
     async stop(): Promise<void> {
+      assert.equal(await get('/forecast'), '{}', 'a restore would not refuse')
       child.kill('SIGTERM')
       assert.deepEqual(await exited, [0, null], log)
     },
