@@ -72,7 +72,7 @@ async function queryArchiver(namespace: KubeNamespace, pod: V1Pod): Promise<Heal
     pod,
     parseShaped(body, archiverStatus, 'status of the archiver', 'Use the plugin of its release'),
   )
-  return readDoubt(`unix://${path}`).then(
+  return await readDoubt(`unix://${path}`).then(
     (doubt) => ({ ...health, doubt }),
     (error: unknown) => ({
       ...health,
