@@ -155,7 +155,7 @@ test('a cluster owns only the earlier snapshots of its own log', () => {
   const cases = {
     own: ['P9 P5', 'B9 P3'],
     unproven: ['Ua9 a5', 'Ua9 Va5', 'Pa9 a5'],
-    other: ['D9 P5', 'P9 D5', 'P5 P9', 'B9 P5', 'C9 B5', 'P9^ P5', 'a9 b5', 'Ea9 a5', 'Wa9 Ua5'],
+    other: ['D9 P5', 'P9 D5', 'P5 P9', 'B9 P5', 'C9 B5', 'P9^ P5', 'a9 b5', 'Ea9 a5', 'Wa9 Ua5', 'Ua9 Pa5'],
   }
   for (const [expected, pairs] of Object.entries(cases)) {
     for (const [newer = '', older = ''] of pairs.map((pair) => pair.split(' ')))
