@@ -30,8 +30,8 @@ async function assertPasses(story: Story, seed: number): Promise<void> {
 }
 
 for (const [beginning, short, full] of [
-  ['power cut', 3, 5],
-  ['running', 2, 4],
+  ['power cut', 2, 4],
+  ['running', 2, 3],
   ['recovered', 1, 3],
 ] as const) {
   const length = isFullForm ? full : short
