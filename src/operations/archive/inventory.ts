@@ -24,6 +24,7 @@ export class Inventory {
   readonly #otherNames = new Map<number, readonly string[]>()
   readonly #draw = Math.random()
   #headers = { first: new Map<number, SegmentHeader>(), last: new Map<number, SegmentHeader>() }
+  #hasEarlierHeaders = false
 
   private constructor(archive: Archive, ids: readonly number[], whole?: ReadonlyMap<number, GenerationFiles>) {
     this.archive = archive
@@ -44,8 +45,17 @@ export class Inventory {
   /** Lists the branch again. The headers that were read stay known until a generation is added or deleted. */
   async refresh(): Promise<Inventory> {
     const next = await Inventory.take(this.archive)
-    if (String(next.ids) === String(this.ids)) next.#headers = this.#headers
+    next.#hasEarlierHeaders = String(next.ids) === String(this.ids)
+    if (next.#hasEarlierHeaders) next.#headers = this.#headers
     return next
+  }
+
+  /** Discards the headers that `refresh` has carried over. Returns false if it has carried none. */
+  forgetEarlierHeaders(): boolean {
+    if (!this.#hasEarlierHeaders) return false
+    this.#hasEarlierHeaders = false
+    this.#headers = { first: new Map(), last: new Map() }
+    return true
   }
 
   /**

@@ -71,12 +71,15 @@ export async function planDeletion(
     signal?.throwIfAborted()
     if ((await mayDelete(inventory, id, retention.owner)) && (await isPresent(inventory, id))) expired.push(id)
   }
-  if (expired.length > 0) await requireIntactFrom(inventory, oldestKeptId, signal)
   assert(!expired.includes(ids.at(-1) ?? 0), 'the newest generation stays', oldestKeptId)
   const generations = [...expired, ...(await inventory.findInterruptedDeletions())].sort((a, b) => a - b)
   const leftovers: string[] = []
   for (const id of inventory.idsToSweep)
     if (!generations.includes(id)) leftovers.push(...(await findLeftovers(inventory, id)))
+  // Files may have been damaged or replaced since an earlier round read them.
+  if (expired.length + leftovers.length > 0 && inventory.forgetEarlierHeaders())
+    return planDeletion(inventory, retention, nowMs, signal)
+  if (expired.length > 0) await requireIntactFrom(inventory, oldestKeptId, signal)
   return { generations, leftovers, oldestKept: generations.length > 0 ? oldestKept : undefined }
 }
 
@@ -93,14 +96,17 @@ async function mayDelete(inventory: Inventory, id: number, owner: Owner | undefi
   if (first instanceof ArchiveDamaged) return mayExpire(owner.cluster, undefined, owner)
   // Each further fact costs more requests, and can only forbid the deletion.
   if (!mayExpire(owner.cluster, first, owner)) return false
-  const writer = { ...first, isAbandoned: await isAbandoned(inventory, first) }
+  const writer = { ...first, isAbandoned: await mayBeAbandoned(inventory, first) }
   if (!mayExpire(owner.cluster, writer, owner)) return false
   return mayExpire(owner.cluster, { ...writer, logEnd: (await inventory.readLast(first)).logEnd }, owner)
 }
 
-/** Only the generations after a history can record that it was abandoned. */
-async function isAbandoned(inventory: Inventory, { history }: SegmentHeader): Promise<boolean> {
-  for await (const later of inventory.readFirsts('newest first')) {
+/** Only the generations after a history can record that it was abandoned. A failed request may hide that record. */
+async function mayBeAbandoned(inventory: Inventory, { history }: SegmentHeader): Promise<boolean> {
+  for (const id of inventory.ids.toReversed()) {
+    const later = await inventory.readFirst(id)
+    if (later instanceof StoreUnavailable) return true
+    if (later instanceof ArchiveDamaged) continue
     if (later.abandoned?.includes(history)) return true
     if (later.history === history) break
   }
