@@ -46,6 +46,7 @@ const cases: [name: string, facts: Partial<CleanupFacts>, deleted: string, reaso
   ['a stopped cluster that has saved a backup since keeps all of them', { backups: [backup(a), backup(a, 3_600_000), backup(restored)] }, '', /may still run/],
   ["a source's backups after the restored point are deleted", { origin: { ...copy, predecessors: [...copy.predecessors, { id: 'b', revision: 9, timeMs: 9, isSource: false, start: '' }] }, isSourceGone: true, backups: [backup(restored, 9)] }, 'b', /^$/],
   ["a source's backups between the restored point and the restore are deleted", { origin: copy, isSourceGone: true, backups: [{ ...backup(restored), revision: 9 }] }, 'b', /^$/],
+  ['the source of another restore to an earlier point stays', { origin: copy, isSourceGone: true, backups: [{ ...backup(restored), revision: 9 }, backup({ ...copy, id: 'e', clusterId: 'ce' })] }, '', /also descends/],
   ['the last generations stay', { backups: [backup(a, 5, 'archive'), backup(restored)] }, '', /not been archived/],
   ['generations are deleted once the cluster has its own', { backups: [backup(a, 5, 'archive'), backup(restored, 9, 'archive')] }, 'a', /^$/],
 ]

@@ -12,7 +12,7 @@
  * A's backups until C saves one. C deletes neither B's backups (rule 3) nor A's (rule 4).
  */
 import { assert } from '../../../base/assert.ts'
-import type { Origin } from '../../../generated/keelson/origin.ts'
+import type { Origin, Predecessor } from '../../../generated/keelson/origin.ts'
 import type { Backup } from '../../../operations/lineage/records.ts'
 import { dateStop, findSuperseded } from '../../../operations/lineage/timelines.ts'
 import { dataNames } from '../../../server/member/data-files.ts'
@@ -78,6 +78,15 @@ function judgeKept({ kept, replacedIds }: CleanupFacts): Verdicts<KeptItem> {
   return kept.map((each) => [each, judge(each)])
 }
 
+/** Returns records that cover what the sources had saved before the restore, even after the restored point. */
+function listSources({ predecessors }: Origin): Predecessor[] {
+  // A source has one record for the restored point, and others for the later backups that the restore found.
+  const sourceIds = predecessors.filter(({ isSource }) => isSource).map(({ id }) => id)
+  return predecessors
+    .filter(({ id, timeMs }) => sourceIds.includes(id) && timeMs < unbounded)
+    .map((each) => ({ ...each, revision: unbounded }))
+}
+
 function judgeBackups(facts: CleanupFacts): Verdicts<BackupItem> {
   const { origin, backups, replacedIds, isSourceGone } = facts
   if (backups.length === 0) return []
@@ -85,11 +94,7 @@ function judgeBackups(facts: CleanupFacts): Verdicts<BackupItem> {
   // Only the controller knows of the restores that release 0.5 made.
   const replaced = replacedIds.map((id) => ({ id, revision: unbounded, timeMs: unbounded, isSource: false, start: '' }))
   const stopped = [...origin.predecessors.filter(({ timeMs }) => timeMs === unbounded), ...replaced]
-  // A source has one record for the restored point, and others for the later backups that the restore found.
-  const sourceIds = origin.predecessors.filter(({ isSource }) => isSource).map(({ id }) => id)
-  const sources = origin.predecessors.filter(({ id, timeMs }) => sourceIds.includes(id) && timeMs < unbounded)
-  // A restore to an earlier point has also replaced what the source had saved between that point and the restore.
-  const predecessors = [...stopped, ...sources.map((each) => ({ ...each, revision: unbounded }))]
+  const predecessors = [...stopped, ...listSources(origin)]
   const silentSince = stopped.map((each) => ({ ...each, timeMs: dateStop(origin.timeMs) }))
   const superseded = findSuperseded({ ...origin, predecessors }, backups)
   const ended = isSourceGone ? superseded : findSuperseded({ ...origin, predecessors: silentSince }, backups)
@@ -97,7 +102,9 @@ function judgeBackups(facts: CleanupFacts): Verdicts<BackupItem> {
   const others = new Map(
     foreign.flatMap((each) => (each.origin && !ended.includes(each) ? [[each.origin.id, each.origin]] : [])),
   )
-  const shared = [...others.values()].flatMap((other) => findSuperseded(other, backups))
+  const shared = [...others.values()].flatMap((other) =>
+    findSuperseded({ ...other, predecessors: [...other.predecessors, ...listSources(other)] }, backups),
+  )
   const judge = (backup: BackupItem): string | undefined => {
     if (!superseded.includes(backup)) return 'no record says that this cluster has replaced its cluster'
     if (!ended.includes(backup)) return 'its cluster may still run. If it is gone for good, add --source-is-gone'

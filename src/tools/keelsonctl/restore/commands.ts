@@ -121,7 +121,7 @@ ${accessHelp}`,
     confirm,
     'keep-backups': bool("delete only the kept data on the members' volumes"),
     'source-is-gone': bool(
-      'also delete the backups that this release was installed from; their cluster must never run again',
+      "also delete the backups of this release's source, even those after the restored point; that cluster must never run again",
     ),
     identity: releaseIdentity,
   },
