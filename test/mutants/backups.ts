@@ -10,6 +10,7 @@ export const backupMutants: readonly Mutant[] = [
     'an old cold file blocks latest': ['isCold !== true && ', ''],
     'a third history hides a contradiction': ['judged.includes(each)', 'true'],
     'an overlap is ignored': ['earlier.toMs >= later.fromMs', 'false'],
+    'contradictory clocks are ignored': ['haveContradictoryClocks(later, earlier, all, nowMs)', 'false'],
     'a first backup needs no record': ['later.fromMs < later.toMs', 'true'],
     'an idle source wins over its copy': ['source.furthest.revision > revision', 'true'],
     'an empty reinstallation wins': ['!isRelated(later, earlier)', 'false'],

@@ -124,7 +124,7 @@ function chooseCurrent(
   wantsNewest: boolean,
 ): Candidate | undefined {
   try {
-    return chooseLatest(candidates, unreadable)?.chosen
+    return chooseLatest(candidates, unreadable, Date.now())?.chosen
   } catch (error) {
     if (!(error instanceof AmbiguousBackups) || wantsNewest || unreadable.length > 0) throw error
     const choices = candidates.filter((each) => error.choices.includes(each))

@@ -61,7 +61,7 @@ export async function findLatestBackup(target: Target, logger: Logger): Promise<
 
 async function chooseOrAdvise({ backups, unreadable }: Target): Promise<Choice<FoundBackup> | undefined> {
   try {
-    return chooseLatest(backups, unreadable)
+    return chooseLatest(backups, unreadable, Date.now())
   } catch (error) {
     if (!(error instanceof AmbiguousBackups)) throw error
     throw await listChoices(error, backups, ({ name, generation }, id) =>
@@ -84,6 +84,7 @@ export function predictDoubt({ backups, unreadable }: Target): Doubt | undefined
     chooseLatest(
       backups,
       unreadable.filter(({ needsKey }) => needsKey !== true),
+      Date.now(),
     )
     return undefined
   } catch (error) {

@@ -14,7 +14,7 @@ export async function forecastSeries(
 ): Promise<{ readonly replaced: number; readonly doubt: Doubt | undefined }> {
   const target = await searchTarget({ snapshots: pattern, archive: '', identityFiles: [], ...access })
   const own = target.backups.find(({ name }) => name === newest)
-  const replaced = own === undefined ? [] : classifyOthers(own, target.backups).replaced
+  const replaced = own === undefined ? [] : classifyOthers(own, target.backups, Date.now()).replaced
   return { replaced: replaced.filter(({ name }) => kept.includes(name)).length, doubt: predictDoubt(target) }
 }
 

@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
 import { assert } from '../../base/assert.ts'
+import { errorMessage } from '../../base/error-message.ts'
 import type { Origin } from '../../generated/keelson/origin.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { Archive, generationPrefix } from '../archive/archive.ts'
@@ -46,7 +47,7 @@ export function findRivals<B extends Backup>(
   )
   if (own === undefined || !hasHeldKeys(own))
     throw new Error('the target has no backup of this cluster with data, so the other backups stay: back it up first')
-  const { rivals } = classifyOthers(own, backups)
+  const { rivals } = classifyOthers(own, backups, nowMs)
   assert(!rivals.includes(own), "the cluster's newest backup stays", own.name)
   const active = rivals.find(({ chain, toMs }) => chain !== undefined && Math.abs(nowMs - toMs) < silenceMsMin)
   if (active !== undefined)
@@ -56,7 +57,7 @@ export function findRivals<B extends Backup>(
 
 /**
  * Moves the listed backups of a series or of an archive, and yields each one's name and new place.
- * @throws Error if one has been written since it was listed
+ * @throws Error if one has been written since it was listed, or cannot be read
  */
 export async function* moveBackups(
   options: SearchOptions,
@@ -70,9 +71,15 @@ export async function* moveBackups(
   const parent = (root?.location ?? snapshots).replace(/[^/]+\/?$/, '')
   const rename = (name: string): string => parent + nameSnapshot('set-aside-{time}/', nowMs) + name.slice(parent.length)
 
-  const selected = (await searchTarget(options)).backups.filter(({ name }) => listed.some((each) => each.name === name))
+  const isListed = ({ name }: Pick<Backup, 'name'>): boolean => listed.some((each) => each.name === name)
+  const target = await searchTarget(options)
+  const selected = target.backups.filter(isListed)
   const changed = selected.find(({ name, toMs }) => !listed.some((each) => each.name === name && each.toMs === toMs))
   if (changed !== undefined) throw new Error(`${changed.name} was written since the preview, so its cluster still runs`)
+  // A generation with a damaged end is in both lists, and can be moved.
+  const unread = target.unreadable.find((each) => isListed(each) && !selected.some(({ name }) => name === each.name))
+  if (unread !== undefined)
+    throw new Error(`${unread.name} cannot be read: ${unread.problem}. Run the command again, or move it by hand`)
   for (const { name, generation } of selected) {
     if (generation === undefined) {
       const present = await store.list(name)
@@ -90,6 +97,7 @@ export async function* moveBackups(
   }
 }
 
+/** After a failure, deletes the copies again. They could fill the store, and would pass for a shorter backup. */
 async function copyFiles(
   store: SnapshotStore,
   names: readonly string[],
@@ -97,7 +105,15 @@ async function copyFiles(
 ): Promise<void> {
   for (let at = 0; at < names.length; at += parallelCopies) {
     const copies = names.slice(at, at + parallelCopies).map((name) => copyFile(store, name, rename(name)))
-    for (const result of await Promise.allSettled(copies)) if (result.status === 'rejected') throw result.reason
+    const failure = (await Promise.allSettled(copies)).find((result) => result.status === 'rejected')
+    if (failure === undefined) continue
+    try {
+      for (const name of names.slice(0, at + parallelCopies))
+        if ((await store.exists(name)) && (await store.exists(rename(name)))) await store.remove(rename(name))
+    } catch (cause) {
+      throw new Error(`${errorMessage(failure.reason)}. The incomplete copy stays: ${errorMessage(cause)}`, { cause })
+    }
+    throw failure.reason
   }
 }
 

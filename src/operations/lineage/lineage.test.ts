@@ -9,6 +9,7 @@ import { judgeSnapshot, mayExpire, placeArchiver } from './ownership.ts'
 import { findSuperseded } from './timelines.ts'
 
 const minuteMs = 60_000
+const nowMs = 20_000 * minuteMs
 const start = { index: 2, nonce: 'first' }
 const restored = (id: string, revision: number, timeMs = 0): OriginInit => ({
   id,
@@ -75,6 +76,7 @@ function choose(words: string): string | undefined {
   return chooseLatest(
     series(words).filter(({ revision }) => revision > 0),
     problems,
+    nowMs,
   )?.chosen.name
 }
 
@@ -118,6 +120,26 @@ for (const [doubt, targets] of Object.entries({
   })
 }
 
+test('a copy wins by its later backups only if no clock is shown to be wrong', () => {
+  /** The times are in minutes. The restore has found P's backup of revision 5 in the target. */
+  function chooseAt({ source = [100, 200], listed = 100, restore = 190, copy = [300, 400] }) {
+    const record = { id: 'P', revision: 5, timeMs: listed * minuteMs, start: start.nonce }
+    const predecessors = [{ id: 'P', revision: 5, isSource: true }, record]
+    const origin = Origin.create({ id: 'D', kind: 'restored', timeMs: restore * minuteMs, predecessors })
+    const copies = copy.map((minute, index) => ({ ...backup(`D${6 + index}`, minute), origin }))
+    return chooseLatest([backup('P5', source[0]), backup('P9', source[1]), ...copies], [], nowMs)?.chosen.name
+  }
+  assert.deepEqual([chooseAt({}), chooseAt({ restore: 210 }), chooseAt({ copy: [300, 20_010] })], ['D7', 'D7', 'D7'])
+  assert.equal(chooseAt({ restore: 290, copy: [300, 11_000] }), 'D7', 'a late snapshot matters only for a week')
+  for (const [evidence, times] of Object.entries({
+    'a backup in the future': { copy: [21_000, 22_000] },
+    'a later revision with an earlier time': { source: [100, 20] },
+    'a restore before the backup that it has found': { listed: 250 },
+    'a snapshot that the restore would have found': { restore: 290 },
+  }))
+    assert.throws(() => chooseAt(times), { doubt: 'clocks' }, evidence)
+})
+
 test("an archiver's observations show a rollback that no start has recorded", () => {
   const chooseEnd = (older: string, newer: string, chain: string, isAbandoned = false) =>
     chooseLatest(
@@ -126,6 +148,7 @@ test("an archiver's observations show a rollback that no start has recorded", ()
         { ...backup(newer, 1), chain },
       ],
       [],
+      nowMs,
     )?.chosen.name
   assert.throws(() => chooseEnd('P9', 'P8', '2'), { doubt: 'rollback' })
   assert.throws(() => chooseEnd('a5', 'a9', '2', true), { doubt: 'rollback' })
@@ -141,7 +164,7 @@ test('a cluster tells the backups that it has replaced from its rivals', () => {
     ['P3 P9 B6', '/P9'],
   ] as const) {
     const all = series(words)
-    const { replaced, rivals } = classifyOthers(all.at(-1) ?? assert.fail(), all)
+    const { replaced, rivals } = classifyOthers(all.at(-1) ?? assert.fail(), all, nowMs)
     assert.equal([replaced, rivals].map((each) => each.map(({ name }) => name)).join('/'), expected)
   }
 })
@@ -209,5 +232,5 @@ test("a clone is told from its original by the end of a generation, if the gener
   assert.equal(placeArchiver(writer('P3', '1'), [clone], {}), 'new branch')
   assert.equal(placeArchiver(writer('P7', '1'), [original, clone], {}), original)
   assert.ok(!mayExpire(clone, original, {}))
-  assert.throws(() => chooseLatest([original, clone], []), /not in one sequence/)
+  assert.throws(() => chooseLatest([original, clone], [], nowMs), /not in one sequence/)
 })

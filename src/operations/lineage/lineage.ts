@@ -16,6 +16,7 @@
  */
 import { defined } from '../../base/assert.ts'
 import { type HistoryEnd, isKind, unbounded } from '../../state/cluster/origin.ts'
+import { haveContradictoryClocks } from './clocks.ts'
 import { hasRaisedRevision, hasUnknownBeginning, predates, toPredecessor } from './inference.ts'
 import type { Backup, UnreadableBackup } from './records.ts'
 import {
@@ -33,6 +34,7 @@ export const doubts = {
   overlap: 'the backups of several clusters overlap in time',
   unrelated: 'a cluster started empty, or has no recorded link to the other backups',
   contradiction: 'the cluster with the newest backup was replaced by another, or a clock was wrong',
+  clocks: 'a clock was wrong or a snapshot arrived late, so the times do not show which cluster came later',
   firstBackup: 'the newest cluster has only one backup, and no record says that it has replaced the others',
   rollback: 'the backups of one cluster are not in one sequence, as after a rollback or a clone of its disks',
   unreadable: 'a backup that may be the one to restore cannot be read',
@@ -65,10 +67,11 @@ export interface Choice<B> {
 export function chooseLatest<B extends Backup>(
   backups: readonly B[],
   unreadable: readonly UnreadableBackup[],
+  nowMs: number,
 ): Choice<B> | undefined {
   const timelines = buildTimelines(backups).sort((a, b) => a.toMs - b.toMs)
   const used = timelines.filter(({ furthest }) => hasHeldKeys(furthest))
-  const best = used.length === 0 ? timelines.at(-1) : chooseTimeline(used)
+  const best = used.length === 0 ? timelines.at(-1) : chooseTimeline(used, nowMs)
   const ends = findEnds(best?.backups ?? [])
   const decisive = unreadable.findLast((each) => best === undefined || couldDisplace(each, best))
   if (decisive !== undefined) {
@@ -82,8 +85,8 @@ export function chooseLatest<B extends Backup>(
 }
 
 /** Returns the only history that has replaced all others. @param all sorted by their newest backups */
-function chooseTimeline<B extends Backup>(all: readonly Timeline<B>[]): Timeline<B> {
-  const replaced = new Map(all.map((each) => [each, listReplaced(each, all)]))
+function chooseTimeline<B extends Backup>(all: readonly Timeline<B>[], nowMs: number): Timeline<B> {
+  const replaced = new Map(all.map((each) => [each, listReplaced(each, all, nowMs)]))
   const isBehind = (one: Timeline<B>, other: Timeline<B>) =>
     replaced.get(other)?.has(one) && !replaced.get(one)?.has(other)
   const best = defined(
@@ -94,31 +97,38 @@ function chooseTimeline<B extends Backup>(all: readonly Timeline<B>[]): Timeline
   const rival = rivals.at(-1)
   if (rival === undefined) return best
   const choices = [best, ...rivals].flatMap(({ backups }) => findEnds(backups))
-  throw new AmbiguousBackups(findDoubt(best, rival, all) ?? 'contradiction', choices)
+  throw new AmbiguousBackups(findDoubt(best, rival, all, nowMs) ?? 'contradiction', choices)
 }
 
 /** Returns `history` and those that it has replaced. It inherits what their records, or its own sources, have settled. */
-function listReplaced(history: Timeline, all: readonly Timeline[]): Set<Timeline> {
+function listReplaced(history: Timeline, all: readonly Timeline[], nowMs: number): Set<Timeline> {
   const found = new Set([history])
-  const undisputed = all.filter((each) => each.toMs < history.fromMs && findRecords(each, history).length === 0)
+  const undisputed = all.filter(
+    (each) =>
+      each.toMs < history.fromMs &&
+      findRecords(each, history).length === 0 &&
+      !haveContradictoryClocks(history, each, all, nowMs),
+  )
   for (const later of found) {
     const judged = later === history ? all : isCopyOf(history, later) ? undisputed : []
     for (const each of all) {
       if (found.has(each)) continue
-      if (judged.includes(each) ? findDoubt(later, each, all) === undefined : supersedes(later, each)) found.add(each)
+      if (judged.includes(each) ? findDoubt(later, each, all, nowMs) === undefined : supersedes(later, each))
+        found.add(each)
     }
   }
   return found
 }
 
 /** Returns undefined if `later` has replaced `earlier`. */
-function findDoubt(later: Timeline, earlier: Timeline, all: readonly Timeline[]): Doubt | undefined {
+function findDoubt(later: Timeline, earlier: Timeline, all: readonly Timeline[], nowMs: number): Doubt | undefined {
   // The records show that `earlier` has saved nothing new since `later` began, whatever the clocks say.
   if (supersedes(later, earlier)) return undefined
   if (earlier.toMs >= later.fromMs) return 'overlap'
   if (findRecords(earlier, later).length > 0) {
     if (!hasOutlivedCopy(later, earlier)) return 'contradiction'
   } else if (!isRelated(later, earlier) && !wasRestoredDespite(later, earlier, all)) return 'unrelated'
+  if (haveContradictoryClocks(later, earlier, all, nowMs)) return 'clocks'
   return later.fromMs < later.toMs || wentBackInPlace(later, earlier) ? undefined : 'firstBackup'
 }
 
@@ -162,7 +172,11 @@ function couldDisplace({ fromMs, toMs, isCold }: UnreadableBackup, best: Timelin
  * Sorts the other backups from the view of the cluster that made `own`. That cluster has taken the place of the `replaced` ones,
  * and the `rivals` keep `chooseLatest` from choosing it.
  */
-export function classifyOthers<B extends Backup>(own: B, backups: readonly B[]): { replaced: B[]; rivals: B[] } {
+export function classifyOthers<B extends Backup>(
+  own: B,
+  backups: readonly B[],
+  nowMs: number,
+): { replaced: B[]; rivals: B[] } {
   const findOwn = (timelines: readonly Timeline<B>[]) =>
     defined(
       timelines.find((each) => each.backups.includes(own)),
@@ -171,9 +185,9 @@ export function classifyOthers<B extends Backup>(own: B, backups: readonly B[]):
   const forks = findOwn(buildTimelines(backups)).backups.filter((each) => !isOneSequence(own, each))
   const all = buildTimelines(backups.filter((each) => !forks.includes(each)))
   const history = findOwn(all)
-  const behind = listReplaced(history, all)
+  const behind = listReplaced(history, all, nowMs)
   const isReplaced = (each: Timeline): boolean =>
-    !hasHeldKeys(each.furthest) || (behind.has(each) && !listReplaced(each, all).has(history))
+    !hasHeldKeys(each.furthest) || (behind.has(each) && !listReplaced(each, all, nowMs).has(history))
   const others = all.filter((each) => each !== history)
   return {
     replaced: others.flatMap((each) => (isReplaced(each) ? each.backups : [])),

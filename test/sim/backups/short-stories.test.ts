@@ -12,7 +12,7 @@ const endings = [...enumerateEndings(fullFormOnly ? 5 : 6)]
 
 function judge({ target, wanted, isSettled }: Ending, choose = chooseLatest) {
   try {
-    return choose(target, [])?.chosen.name === wanted.name ? 'right' : 'wrong'
+    return choose(target, [], unbounded)?.chosen.name === wanted.name ? 'right' : 'wrong'
   } catch (error) {
     assert.match(String(error), /^AmbiguousBackups/)
     return isSettled ? 'refused for good' : 'refused'
@@ -37,7 +37,7 @@ test("an overlap is refused until it ends, and only a copy's first backup is cho
 
 test("moving production's rivals away settles every story", () => {
   for (const ending of endings) {
-    const { rivals } = classifyOthers(ending.wanted, ending.target)
+    const { rivals } = classifyOthers(ending.wanted, ending.target, unbounded)
     assert.equal(
       judge({ ...ending, target: ending.target.filter((each) => !rivals.includes(each)) }),
       'right',

@@ -44,9 +44,9 @@ test('no life story of a target breaks a rule of retention, latest or the archiv
       if (older.isCold) return judgeSnapshot(newer, older, older.toMs).is === 'own'
       return (await findDiscontinuity(newer, older, { olderMs: older.toMs })) === undefined
     },
-    chooseLatest(target) {
+    chooseLatest(target, nowMs) {
       const described = target.filter((each) => !isOpaque(each))
-      return unlessRefused(() => chooseLatest(described, target.filter(isOpaque).map(asUnreadable)))
+      return unlessRefused(() => chooseLatest(described, target.filter(isOpaque).map(asUnreadable), nowMs))
     },
     place: (cluster, owners) => placeArchiver(cluster, owners, { takeOverRestored: true }),
   }

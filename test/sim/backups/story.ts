@@ -3,7 +3,7 @@
  *
  * A story starts on release 0.5 or with recorded origins. It leaves out the two cases that no record can decide: production is
  * lost before its first backup after a copy was made, and a restore that cannot see the target meets a wrong clock.
- * It accepts the choice of a cluster whose clock hides an overlap, because a failover with a late last backup looks the same.
+ * A seed beyond the first 2,000 may find a third: a wrong clock hides an overlap, and contradicts no recorded time.
  */
 import { defined } from '../../../src/base/assert.ts'
 import { listPredecessors } from '../../../src/operations/lineage/lineage.ts'
@@ -34,7 +34,7 @@ import {
 export interface Logic {
   mayDelete(newer: Snapshot, older: Snapshot): Promise<boolean>
   /** Returns undefined for a refusal. */
-  chooseLatest(target: readonly Snapshot[]): string | undefined
+  chooseLatest(target: readonly Snapshot[], nowMs: number): string | undefined
   /** The archivers of all owners are silent. */
   place<W extends BranchOwner>(cluster: Writer, owners: readonly W[]): W | 'new branch' | 'rejected'
 }
@@ -265,20 +265,10 @@ export class Story {
     return lives.some((life, at) => lives[at + 1] !== life && lives.lastIndexOf(life) > at)
   }
 
-  /** True if wrong clocks date another cluster's backups after production's, and production has no record of that cluster. */
-  #isOverlapHidden(chosen: string): boolean {
-    const { id, clusterId } = this.#target.find(({ name }) => name === chosen)?.origin ?? {}
-    const backups = this.#target.filter(({ origin }) => origin?.id === id)
-    const { origin, toMs } = this.#last
-    if (!this.#hasWrongClocks || origin?.predecessors.some((each) => each.id === id || each.id === clusterId))
-      return false
-    return this.#target.filter((each) => each.toMs > toMs).length > 1 && backups.every((each) => each.toMs > toMs)
-  }
-
   #checkLatest(): void {
-    const chosen = this.#logic.chooseLatest(this.#target)
+    const chosen = this.#logic.chooseLatest(this.#target, this.#nowMs)
     if (chosen === undefined) this.#check(this.#isInDoubt || this.#hasOverlap, rules.needlessRefusal)
-    else this.#check(chosen === this.#last.name || this.#isOverlapHidden(chosen), rules.wrongBackup)
+    else this.#check(chosen === this.#last.name, rules.wrongBackup)
   }
 
   #check(holds: boolean, rule: string): void {
