@@ -13,7 +13,7 @@ import { disk } from './disk.ts'
 import { endpoints } from './endpoints.ts'
 import { type Evidence, groupMembersByHash } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding, type Severity } from './finding.ts'
-import { history, keptData } from './history.ts'
+import { findDirectoryMismatches, history, keptData } from './history.ts'
 import { checkedMetrics, hoursUp, readRelease } from './member-metrics.ts'
 import { quorum } from './quorum.ts'
 import { votingRegions } from './region-quorum.ts'
@@ -28,6 +28,7 @@ const dayMs = 86_400_000
 export const checks: readonly DoctorCheck[] = [
   quorum,
   endpoints,
+  ({ view }) => findDirectoryMismatches(view),
   size,
   leader,
   learners,

@@ -1,6 +1,6 @@
 import { errorTable } from '../../base/errors.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
-import { getMemberDisplayName } from './cluster-view.ts'
+import { type ClusterView, getMemberDisplayName } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'
 import { checkedMetrics } from './member-metrics.ts'
@@ -22,6 +22,16 @@ export function history({ view: { members } }: Evidence): readonly Finding[] {
   return [
     clusterFinding('history', 'critical', `the members have different histories: ${revisions.join(', ')}`, advice),
   ]
+}
+
+/** The rejected peer keeps its client port closed, and may be the one with the data. */
+export function findDirectoryMismatches({ members }: ClusterView): Finding[] {
+  const finding = 'rejects a running peer: one of the two has started without its data'
+  const advice =
+    "check each member's volume before you remove or replace any member; see docs/runbooks.md#wrong-data-directory"
+  return members
+    .filter(({ metrics }) => (metrics?.sum(checkedMetrics.directoryMismatches) ?? 0) > 0)
+    .map(({ member }) => memberFinding('directory', 'critical', member, finding, advice))
 }
 
 export function keptData({ view: { members } }: Evidence): readonly Finding[] {

@@ -17,6 +17,7 @@ export const checkedMetrics = {
   connections: 'keelson_connections_open_count',
   connectionsLimit: 'keelson_connections_limit_count',
   tlsUnusableUpdates: 'keelson_tls_unusable_updates_count',
+  directoryMismatches: 'keelson_peer_directory_mismatches_count',
   stateDamaged: 'keelson_state_damaged_count',
   condition: 'keelson_member_condition_info',
   sick: 'keelson_member_sick_count',

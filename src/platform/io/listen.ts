@@ -6,6 +6,7 @@
  * until the port is free. If another server is listening on the port, `listen` fails immediately.
  */
 import { once } from 'node:events'
+import { lstat, unlink } from 'node:fs/promises'
 import { connect, type ListenOptions, type Server, type Socket } from 'node:net'
 import { realClock, sleep } from './clock.ts'
 import { toDualStack } from './dual-stack.ts'
@@ -25,6 +26,7 @@ export interface ListenRetryOptions {
 /** @throws Error with a short description of the problem with the address */
 export async function listen(server: Server, at: ListenOptions, options: ListenRetryOptions): Promise<void> {
   const untilMs = performance.now() + (options.timeoutMs ?? timeoutMs)
+  if (at.path !== undefined) await removeStaleSocket(at.path)
   let notified = false
   for (;;) {
     try {
@@ -80,4 +82,17 @@ function describeListenError({ code, message }: NodeJS.ErrnoException): string {
     default:
       return message
   }
+}
+
+/** Removes a socket file left by a killed member, which would otherwise block the next listener. */
+async function removeStaleSocket(path: string): Promise<void> {
+  const stale = await new Promise<boolean>((resolve) => {
+    const probe = connect({ path })
+    probe.once('connect', () => {
+      probe.destroy()
+      resolve(false)
+    })
+    probe.once('error', (error: NodeJS.ErrnoException) => resolve(error.code === 'ECONNREFUSED'))
+  })
+  if (stale && (await lstat(path)).isSocket()) await unlink(path)
 }

@@ -453,6 +453,10 @@ const keelson = {
     'keelson_tls_unusable_updates_count',
     'Sets of TLS files (client, peer) with a changed certificate, key, CA or revocation list that cannot be used. The previous files stay in effect.',
   ),
+  directoryMismatches: gauge(
+    'keelson_peer_directory_mismatches_count',
+    'Running peers that this member rejects, because one of the two is on the wrong data directory.',
+  ),
   raftTerm: gauge('keelson_raft_term', 'The Raft term of this member.'),
   raftElections: counter('keelson_raft_elections_total', 'Elections started by this member, excluding pre-votes.'),
   raftFirstIndex: gauge('keelson_raft_log_first_index', 'Index of the first Raft log entry held in memory.'),

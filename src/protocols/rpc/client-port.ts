@@ -5,9 +5,8 @@
  * way. With TLS, ALPN selects the protocol, and the first bytes decide for clients without ALPN.
  */
 
-import { unlink } from 'node:fs/promises'
 import type { Server as HttpServer, IncomingMessage, RequestListener, ServerResponse } from 'node:http'
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { createServer as createTlsServer, type PeerCertificate, type TLSSocket, type TlsOptions } from 'node:tls'
 import { formatHostPort } from '../../base/address.ts'
@@ -93,7 +92,6 @@ export async function listenForClients(
   options: Pick<ClientPortOptions, 'log' | 'reusePort'>,
 ): Promise<void> {
   const at = formatListenAddress(address)
-  if ('path' in address) await removeStaleSocket(address.path)
   await listen(server, options.reusePort === true ? { ...address, ...reusePort } : address, {
     onWait: () => options.log.warn('waiting for the port, which is in use by an outgoing connection', { address: at }),
   }).catch(({ message }: Error) => {
@@ -372,19 +370,6 @@ const notHttpErrorCodes: ReadonlySet<string> = new Set([
 const clientErrorStatus: Readonly<Record<string, string>> = {
   ERR_HTTP_REQUEST_TIMEOUT: '408 Request Timeout',
   HPE_HEADER_OVERFLOW: '431 Request Header Fields Too Large',
-}
-
-/** Removes a socket file left by a killed member, which would otherwise block the next listener. */
-async function removeStaleSocket(path: string): Promise<void> {
-  const stale = await new Promise<boolean>((resolve) => {
-    const probe = connect({ path })
-    probe.once('connect', () => {
-      probe.destroy()
-      resolve(false)
-    })
-    probe.once('error', (error: NodeJS.ErrnoException) => resolve(error.code === 'ECONNREFUSED'))
-  })
-  if (stale) await unlink(path)
 }
 
 function formatListenAddress(address: ListenAddress): string {

@@ -3,13 +3,15 @@
  *
  * The client and metrics ports are closed again at once, because probes and clients take an open port for a serving member.
  */
+import { existsSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
-import { resolve, sep } from 'node:path'
+import { dirname, resolve, sep } from 'node:path'
 import { listenForPeers } from '../../consensus/peer/peer-server.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { canReusePort, listenForClients } from '../../protocols/rpc/client-port.ts'
 import type { Config } from '../config/config.ts'
 import type { Url } from '../config/urls.ts'
+import { memberDirectory } from '../member/data-files.ts'
 import { toListenAddress } from './listeners.ts'
 
 /**
@@ -44,12 +46,16 @@ export async function reservePorts(config: Config, log: Logger): Promise<() => v
   return () => closeAll(peerPorts)
 }
 
-/** One flag may list an address with and without TLS. Port 0 is always free, and the data directory may not exist yet. */
+/** One flag may list an address with and without TLS. Port 0 is always free, and creating the data directory may create a socket's directory. */
 function selectUrls(urls: readonly Url[], { dataDir }: Config): Url[] {
   const byAddress = new Map(urls.map((url) => [`${url.host} ${url.port} ${url.path}`, url]))
   return [...byAddress.values()].filter(({ port, path }) =>
-    path === '' ? port !== 0 : !resolve(path).startsWith(resolve(dataDir) + sep),
+    path === '' ? port !== 0 : existsSync(dirname(path)) || !isCreatedWith(dataDir, dirname(path)),
   )
+}
+
+function isCreatedWith(dataDir: string, directory: string): boolean {
+  return (resolve(memberDirectory(dataDir)) + sep).startsWith(resolve(directory) + sep)
 }
 
 function addServer(servers: Server[]): Server {

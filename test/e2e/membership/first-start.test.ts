@@ -53,3 +53,14 @@ test('doctor reports two clusters, even with equal IDs, and an ignored --join ge
   const restarted = await second.start([`--join=${first.peerUrl}`])
   assert.match(restarted.transcript(), /ignoring --join.*move this data directory aside/)
 })
+
+test('Unix sockets may lie next to a new data directory, and a kill leaves none in the way', async () => {
+  await using cluster = await startCluster({ members: 1 })
+  const member = await cluster.leader()
+  const run = `${member.dataDir}-run`
+  for (let starts = 0; starts < 2; starts++) {
+    await member.kill()
+    await member.start([`--data-dir=${run}/data`, `--listen-peer-urls=unix://${run}/peer`])
+    assert.ok(existsSync(`${run}/peer`))
+  }
+})

@@ -8,6 +8,7 @@ import { eventually } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
 import { commandOutput } from '../../support/run-command.ts'
+import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 
 const old = builtRelease('0.6.0')
 const skip = old === undefined && missingRelease('0.6.0')
@@ -45,6 +46,10 @@ test('directories stay bound through an upgrade, a return to 0.6, a restore ther
     await a.client.put('stray', 'v')
     await b.client.get('stray')
     await c.spawn().waitForLine((line) => String(line['remote-directory']).includes(`recorded: ${id}`))
+    await a.running.waitForLine((line) => 'remote-directory' in line)
+    const { stdout } = await runKeelsonctl([`--endpoints=${a.endpoint}`, 'doctor'])
+    assert.match(stdout, /CRITICAL +directory/)
+    assert.doesNotMatch(stdout, /member remove/)
     await Promise.all([a.stop(), b.stop()])
     await Promise.all([a.start(), b.start()])
     await write(c)

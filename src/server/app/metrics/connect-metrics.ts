@@ -39,6 +39,7 @@ export function connectMetrics(metrics: Metrics, host: Host, config: Config): vo
   // The member can be replaced at runtime, so each scrape looks it up again. During a replacement, values are 0.
   const ofMember = (read: (member: Member) => number) => () => (host.running === undefined ? 0 : read(host.running))
   metrics.connect({
+    directoryMismatches: () => host.peers?.directories.rejectedCount ?? 0,
     hasLeader: ofMember((member) => Number(member.hasLeader())),
     isLeader: ofMember((member) => Number(member.isLeader)),
     isLearner: ofMember((member) => Number(member.isLearner)),

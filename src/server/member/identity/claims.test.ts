@@ -9,6 +9,7 @@ const origins = {
   restored: { id: '3', kind: 'restored', timeMs: 3_000 },
   adopted: { id: '4', kind: 'adopted', timeMs: 4_000 },
   latest: { id: '5', kind: 'empty', timeMs: 5_000 },
+  replica: { id: '6', kind: 'replica', timeMs: 6_000 },
   unassigned: { id: '', kind: 'empty', timeMs: 0 },
 }
 
@@ -63,6 +64,9 @@ for (const [situation, own, peer, count, state, exits] of [
   ['two clusters without keys meet', 'old contradicts keyless', 'new keyless', 1, 'served leader', false],
   ['a reinstalled member meets one old machine', 'new', 'old contradicts', 1, 'served', false],
   ['a reinstalled quorum meets two old machines', 'new', 'old contradicts', 2, 'served leader', false],
+  ['a founder that started over meets those that joined it', 'new', 'old contradicts', 2, 'served leader alone', true],
+  ["a replica's founder does so", 'replica', 'old contradicts', 2, 'served leader alone', true],
+  ['a new cluster of one meets one old machine', 'new', 'old contradicts', 1, 'served leader alone', false],
   ['an older trial lies below the mount points', 'new contradicts', 'old contradicts', 2, '', false],
   ['a member that started over meets the majority', 'new', 'old contradicts', 2, '', true],
   ['the data meets a majority that started over', 'old', 'new contradicts', 2, '', false],
@@ -78,6 +82,7 @@ for (const [situation, own, peer, count, state, exits] of [
       mismatches: new Map([2n, 3n].slice(0, count).map((id) => [id, { own: claim(own), peer: claim(peer) }])),
       hasServed: state.includes('served'),
       hasLeader: state.includes('leader'),
+      voterCount: state.includes('alone') ? 1 : 3,
       isMajority: (ids) => ids.length >= 2,
     })
     assert.equal(grounds.length > 0, exits)

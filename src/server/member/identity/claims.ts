@@ -52,7 +52,7 @@ function beginMs({ origin, hasKeys }: DirectoryClaim): number {
 
 /** True if `claim` looks like a bootstrap below an empty mount point, and `other` like the data that it hides. */
 export function hasStartedOver(claim: DirectoryClaim, other: DirectoryClaim): boolean {
-  return claim.origin.kind === 'empty' && beginMs(claim) > beginMs(other)
+  return ['empty', 'replica'].includes(claim.origin.kind) && beginMs(claim) > beginMs(other)
 }
 
 /** After a mismatch, true if the peer's directory is more likely to be the intended one. */
@@ -68,19 +68,24 @@ export interface Standing {
   readonly mismatches: ReadonlyMap<bigint, Claims>
   readonly hasServed: boolean
   readonly hasLeader: boolean
+  /** The number of voters in this member's own list. */
+  readonly voterCount: number
   readonly isMajority: (ids: readonly bigint[]) => boolean
 }
 
 /**
  * Returns the peers that show that this member is on the wrong directory, or none if it should keep running.
- * A quorum that holds keys always keeps running: it may be a deliberate reinstallation, and the peer a forgotten machine.
+ * A quorum that holds keys keeps running unless it is outnumbered: it may be a deliberate reinstallation, and the peer a forgotten machine.
  */
-export function findGroundsToExit({ mismatches, hasServed, hasLeader, isMajority }: Standing): bigint[] {
+export function findGroundsToExit({ mismatches, hasServed, hasLeader, voterCount, isMajority }: Standing): bigint[] {
   const select = (applies: (claims: Claims) => boolean): bigint[] =>
     [...mismatches].flatMap(([id, claims]) => (applies(claims) ? [id] : []))
   // A member that has not served yet may lack keys only because it is behind.
   const withKeys = select(({ own, peer }) => !own.hasKeys && peer.hasKeys && (hasServed || hasStartedOver(own, peer)))
   if (withKeys.length > 0) return withKeys
+  // The founder of a cluster that grew by joins is a quorum by itself when it starts over.
+  const joined = select(({ own, peer }) => hasStartedOver(own, peer) && contradicts(peer, own))
+  if (joined.length > voterCount) return joined
   const preferred = select(isPeerPreferred)
   return !hasLeader && isMajority(preferred) && select(isAmbiguous).length < mismatches.size ? preferred : []
 }

@@ -40,6 +40,7 @@ test('members that began empty outvote nobody after a write, and one that is lef
   await b.host.member.confirmLeader()
   await c.spawn({ onRemoved: () => assert.fail('only its own cluster can remove it') })
   await Promise.all([c.logs(ignoresPeer), a.logs('has probably started without its data')])
+  assert.equal(a.host.peers?.directories.rejectedCount, 1)
   await mount(a)
   await a.start()
   await assertExits(b, bothRemedies)
@@ -51,6 +52,25 @@ test('members that began empty outvote nobody after a write, and one that is lef
   await a.host.member.cluster.removeMember(memberId, undefined)
   await c.spawn({ onRemoved: () => assert.fail('only its own cluster can remove it') })
   await c.logs('data directory mismatch')
+})
+
+test('a founder that starts over alone exits once the members that joined it are back, even after a write', async () => {
+  await using cluster = await startHosts(['a', 'b', 'c'], { strictReconfigCheck: false })
+  const { a, b, c } = cluster
+  const founder = a.host.member.machine.membership.member(a.host.memberId) ?? assert.fail()
+  const alone = { config: { initialCluster: [founder] } }
+  await Promise.all([a, b, c].map(unmount))
+  await a.start(alone)
+  for (const member of [b, c]) {
+    await member.start({ config: { join: founder.peerUrls } })
+    await until('the member votes', () => member.host.running?.isLearner === false)
+  }
+  await Promise.all([a, b, c].map((member) => member.stop()))
+  await rm(a.path(), { recursive: true })
+  await a.start(alone)
+  await a.put('stray')
+  await Promise.all([b.spawn(), c.spawn()])
+  await assertExits(a, bothRemedies)
 })
 
 test('a member whose state does not open takes no repair from members that began empty', async () => {

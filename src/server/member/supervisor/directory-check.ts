@@ -40,6 +40,12 @@ export class DirectoryCheck implements DirectoryRules {
     this.#options = options
   }
 
+  /** The number of running peers that this member rejects. */
+  get rejectedCount(): number {
+    this.#forgetStopped()
+    return this.#rejected.size
+  }
+
   /** For a start whose state does not open. */
   useFile(file: DirectoryFile): void {
     this.#facts ??= { ...file, records: [], revision: 0 }
@@ -76,7 +82,7 @@ export class DirectoryCheck implements DirectoryRules {
     const own = this.claimTo(from)
     if (own === undefined) return
     const atMs = clock.monotonicMs()
-    for (const [id, earlier] of this.#rejected) if (atMs - earlier.atMs > rejectionLifetimeMs) this.#rejected.delete(id)
+    this.#forgetStopped()
     const rejection = { peer, atMs, loggedMs: this.#rejected.get(from)?.loggedMs ?? Number.NEGATIVE_INFINITY }
     this.#rejected.set(from, rejection)
     if (atMs - rejection.loggedMs >= logIntervalMs) {
@@ -109,6 +115,11 @@ export class DirectoryCheck implements DirectoryRules {
     this.#rejected.delete(id)
   }
 
+  #forgetStopped(): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    for (const [id, { atMs }] of this.#rejected) if (nowMs - atMs > rejectionLifetimeMs) this.#rejected.delete(id)
+  }
+
   #exitIfWrong(member: Member): void {
     const status = member.consensus.status()
     // The state may not show its keys and its origin yet. A first start has its own check, with etcd's message.
@@ -116,12 +127,13 @@ export class DirectoryCheck implements DirectoryRules {
     const mismatches = new Map<bigint, Claims>()
     for (const [id, { peer }] of this.#rejected) {
       const own = this.claimTo(id)
-      if (own !== undefined && member.machine.membership.member(id) !== undefined) mismatches.set(id, { own, peer })
+      if (own !== undefined && !member.machine.membership.isRemoved(id)) mismatches.set(id, { own, peer })
     }
     const grounds = findGroundsToExit({
       mismatches,
       hasServed: member.condition.facts.hasServed,
       hasLeader: member.hasLeader(),
+      voterCount: member.history.comparison.voters.length,
       isMajority: (ids) => member.history.comparison.isMajority(ids),
     })
     if (grounds.length === 0) return
