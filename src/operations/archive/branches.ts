@@ -7,8 +7,9 @@ import type { SelectableBackup } from '../lineage/choices.ts'
 import { nameResolutionMs } from '../lineage/inference.ts'
 import { descendsFrom } from '../lineage/ownership.ts'
 import type { UnreadableBackup, Writer } from '../lineage/records.ts'
-import type { Archive } from './archive.ts'
+import { type Archive, ArchiveDamaged, StoreUnavailable } from './archive.ts'
 import { type Extents, type GenerationExtent, readExtents } from './chain.ts'
+import { Inventory } from './inventory.ts'
 
 export interface Branch extends Extents {
   readonly archive: Archive
@@ -30,6 +31,25 @@ export async function readBranches(
   return branches.sort((a, b) => startMs(a) - startMs(b))
 }
 
+/** Omits the middle of each unbroken chain of one origin. It cannot change the choice, and grows with the archive's age. */
+export async function readChainEnds(archive: Archive): Promise<Extents> {
+  const inventory = await Inventory.take(archive)
+  const selected: number[] = []
+  const unread = [...inventory.ids]
+  for (let id = unread.pop(); id !== undefined; id = unread.pop()) {
+    selected.unshift(id)
+    const newest = await inventory.readFirst(id)
+    if (newest instanceof ArchiveDamaged) continue
+    for (const olderId of unread.filter((each) => each >= newest.history)) {
+      const older = await inventory.readFirst(olderId)
+      if (older instanceof ArchiveDamaged || older.origin?.id !== newest.origin?.id) continue
+      unread.length = unread.indexOf(olderId) + 1
+      break
+    }
+  }
+  return inventory.readExtents(selected)
+}
+
 /** The name depends on the cluster, so that two archivers of one cluster meet, and one of them exits. */
 export function nameBranch(root: Archive, { origin, clusterId }: Writer, taken: readonly Archive[]): Archive {
   for (let number = 1; ; number++) {
@@ -44,7 +64,7 @@ function nameGeneration({ location }: Archive, id: number): string {
 
 export function describeGeneration(
   { archive, extents }: Branch,
-  { generation, first, last }: GenerationExtent,
+  { generation, first, last, damage }: GenerationExtent,
 ): SelectableBackup & Writer {
   const { origin, clusterId, memberIds = [], appliedIndex = 0, base, history } = first
   return {
@@ -53,6 +73,7 @@ export function describeGeneration(
     chain: nameGeneration(archive, history),
     isAbandoned: extents.at(-1)?.first.abandoned?.includes(history) === true,
     baseId: /-base-([\da-f]+)/.exec(base)?.[1],
+    hasDamagedEnd: damage !== undefined && !(damage instanceof StoreUnavailable),
     readBytes: () => archive.store.size(archive.location + base),
   }
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { segmentName } from './archive.ts'
+import { setImmediate } from 'node:timers/promises'
+import { StoreUnavailable, segmentName } from './archive.ts'
 import { prefetchBytesMax, prefetchFilesMax, SegmentPrefetcher } from './prefetch.ts'
 
 const segments = Array.from({ length: 100 }, (_, number) => number)
@@ -30,4 +31,18 @@ test('a failed download does not affect the segments before it', async () => {
   await using prefetcher = new SegmentPrefetcher({ id: 1, segments }, 5, download)
   assert.deepEqual(await prefetcher.read(segmentName(1, 5)), Buffer.of(5))
   await assert.rejects(prefetcher.read(segmentName(1, 6)), /lost/)
+})
+
+test('the window shrinks for a store that limits its connections', async () => {
+  let [open, rejected] = [0, 0]
+  await using prefetcher = new SegmentPrefetcher({ id: 1, segments, sizes: segments }, 0, async (name) => {
+    if (open === 8) throw new StoreUnavailable(name, `rejection ${++rejected}`)
+    open++
+    await setImmediate()
+    open--
+    return Buffer.from(name)
+  })
+  for (const name of segments.map((number) => segmentName(1, number)))
+    assert.equal(String(await prefetcher.read(name)), name)
+  assert.ok(rejected <= prefetchFilesMax, `${rejected} rejections`)
 })

@@ -8,10 +8,13 @@ import { fingerprintArchive, fingerprintCluster, startArchiver } from '../../../
 import { eventually } from '../../../test/support/eventually.ts'
 import { fullFormOnly } from '../../../test/support/full-form.ts'
 import { MemoryBucket, respondWithError } from '../../../test/support/memory-bucket.ts'
+import { runKeelsonctl } from '../../../test/support/run-keelsonctl.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { silentLogger } from '../../platform/telemetry/log.ts'
 import { TestServer } from '../../testing/index.ts'
 import { defaultStoreFlags } from '../backup/snapshot-store.ts'
+import { findLatestBackup, searchTarget } from '../latest/find-backup.ts'
+import { forecastArchive } from '../latest/forecast.ts'
 import { Archive, deletionMarkerName, segmentName } from './archive.ts'
 import { prefetchFilesMax } from './prefetch.ts'
 import { findOwnBranch } from './resume.ts'
@@ -200,4 +203,60 @@ for (const { name, rejection, store } of sources) {
 test("a mounted Secret without a key leaves the choice to AWS's sources", async (t) => {
   process.env['S3_CREDENTIALS_DIR'] = testDirectory(t)
   assert.ok(await (await createArchive({ days: 1, segments: 1 })).exists(segmentName(1, 0)))
+})
+
+test('a malformed key file is named, and is read again after its correction', async (t) => {
+  const directory = testDirectory(t)
+  process.env['S3_CREDENTIALS_DIR'] = join(directory, 'typo')
+  const archive = await createArchive({ days: 1, segments: 1 })
+  bucket.intercept = ({ headers }, response) =>
+    headers.authorization?.includes('=NEW/') || respondWithError(response, 403, 'InvalidAccessKeyId')
+  await assert.rejects(archive.list(), /typo, which does not exist/)
+  process.env['S3_CREDENTIALS_DIR'] = directory
+  writeFileSync(join(directory, 'AWS_SECRET_ACCESS_KEY'), 'secret')
+  writeFileSync(join(directory, 'AWS_ACCESS_KEY_ID'), '# comment\nNEW\n')
+  await assert.rejects(archive.list(), /AWS_ACCESS_KEY_ID: it has several lines/)
+  writeFileSync(join(directory, 'AWS_ACCESS_KEY_ID'), '\ufeffNEW\r\n', 'utf16le')
+  assert.ok(await archive.exists(segmentName(1, 0)))
+})
+
+test('an unavailable store is not reported as damage', async () => {
+  const { location } = await createArchive({ days: 1, segments: 3 })
+  bucket.intercept = ({ url }, response) =>
+    url?.includes(segmentName(1, 2)) && respondWithError(response, 400, 'ExpiredToken')
+  for (const command of ['list', 'verify']) {
+    const { stdout, stderr } = await runKeelsonctl(['archive', command, location], { env: bucket.environment })
+    assert.match(stderr, /the store is unavailable/)
+    assert.doesNotMatch(stdout + stderr, /damaged|intact/)
+  }
+})
+
+test('the flags that are offered for a damaged end work', async (t) => {
+  const archive = await createArchive({ days: 1, segments: 3 })
+  await archive.write(segmentName(1, 2), Buffer.from('torn'))
+  for (const [command, argument] of [
+    ['restore', join(testDirectory(t), 'a.db')],
+    ['diff', `--from=${(await verifyArchive(archive)).extents[0]?.first.revision}`],
+  ] as const) {
+    const run = (flags: string[]) =>
+      runKeelsonctl(['archive', command, archive.location, argument, ...flags], { env: bucket.environment })
+    const [, offered = ''] = /Keep it.*The choices are (.*?) for /.exec((await run([])).stderr) ?? []
+    const { status, stderr } = await run(offered.split(' '))
+    assert.equal(status, 0, stderr)
+  }
+  const target = await searchTarget({
+    snapshots: '',
+    archive: archive.location,
+    identityFiles: [],
+    environment: process.env,
+  })
+  const [, time = ''] =
+    /restore\.toTime=(\S+)/.exec(await findLatestBackup(target, silentLogger).then(String, String)) ?? []
+  assert.deepEqual(await fingerprintArchive(archive, { timeMs: Date.parse(time) }), await fingerprintCluster(client))
+})
+
+test('a forecast does not read every generation', async () => {
+  const { location } = await createArchive({ days: 90, segments: 2 })
+  assert.equal(await forecastArchive(location, { environment: process.env }), undefined)
+  assert.ok(bucket.requests.length < 20, `${bucket.requests.length} requests`)
 })

@@ -5,11 +5,9 @@ import { AmbiguousBackups, chooseLatest } from '../lineage/lineage.ts'
 import { descendsFrom, findOwnBackup, isSameWriter } from '../lineage/ownership.ts'
 import type { UnreadableBackup, Writer } from '../lineage/records.ts'
 import { hasHeldKeys, isOneSequence } from '../lineage/timelines.ts'
-import { type Archive, ArchiveDamaged } from './archive.ts'
-import { type Branch, dateDamage, describeGeneration, listBranches, readBranches } from './branches.ts'
-import type { Extents } from './chain.ts'
+import type { Archive } from './archive.ts'
+import { type Branch, dateDamage, describeGeneration, listBranches, readBranches, readChainEnds } from './branches.ts'
 import type { RestorePoint } from './choose-generation.ts'
-import { Inventory } from './inventory.ts'
 import type { SegmentHeader } from './segment.ts'
 
 export interface SelectOptions {
@@ -17,8 +15,8 @@ export interface SelectOptions {
   readonly cluster?: string | undefined
   /** Identifies the cluster that the command is connected to. Called only if the archive may have several histories. */
   readonly readConnected?: () => Promise<Writer | undefined>
-  /** Returns the flag with which the operator sets `cluster`. */
-  readonly formatFlag?: (id: string | undefined) => string
+  /** Returns the flag with which the operator sets `cluster`, and stops at `end` if damage follows that point. */
+  readonly formatFlag?: (id: string | undefined, end?: Pick<SelectableBackup, 'revision' | 'toMs'>) => string
   /** True if the command works on a whole branch, so that a doubt within one branch does not matter. */
   readonly isWholeBranch?: boolean
 }
@@ -43,7 +41,11 @@ export async function selectState(
   point: RestorePoint,
   options: SelectOptions = {},
 ): Promise<SelectedState> {
-  const { cluster = '', readConnected, formatFlag = (id) => `--cluster=${id}` } = options
+  const {
+    cluster = '',
+    readConnected,
+    formatFlag = (id, end) => `--cluster=${id}${end ? ` --to-revision=${end.revision}` : ''}`,
+  } = options
   const wantsNewest = point.timeMs === undefined && point.revision === undefined && options.isWholeBranch !== true
   const needsHistory = wantsNewest || cluster !== '' || (readConnected !== undefined && point.revision !== undefined)
   if (!needsHistory && (await listBranches(root)).length === 1) return { archive: root, point }
@@ -61,27 +63,11 @@ export async function selectState(
     const preferred = named?.filter((each) => each.archive === archive).map(({ first }) => first.generation)
     return { archive, point: { ...point, preferred } }
   } catch (error) {
-    throw error instanceof AmbiguousBackups ? await listChoices(error, all, (_, id) => formatFlag(id)) : error
+    if (!(error instanceof AmbiguousBackups)) throw error
+    throw await listChoices(error, all, (each, id) =>
+      formatFlag(id, wantsNewest && each.hasDamagedEnd ? each : undefined),
+    )
   }
-}
-
-/** Omits the middle of each unbroken chain of one origin. It cannot change the choice, and grows with the archive's age. */
-async function readChainEnds(archive: Archive): Promise<Extents> {
-  const inventory = await Inventory.take(archive)
-  const selected: number[] = []
-  const unread = [...inventory.ids]
-  for (let id = unread.pop(); id !== undefined; id = unread.pop()) {
-    selected.unshift(id)
-    const newest = await inventory.readFirst(id)
-    if (newest instanceof ArchiveDamaged) continue
-    for (const olderId of unread.filter((each) => each >= newest.history)) {
-      const older = await inventory.readFirst(olderId)
-      if (older instanceof ArchiveDamaged || older.origin?.id !== newest.origin?.id) continue
-      unread.length = unread.indexOf(olderId) + 1
-      break
-    }
-  }
-  return inventory.readExtents(selected)
 }
 
 function findNamed(all: readonly Candidate[], cluster: string, { location }: Archive): Candidate[] {

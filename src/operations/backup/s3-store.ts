@@ -22,7 +22,12 @@ import { Upload } from '@aws-sdk/lib-storage'
 import { completeUrl, localhost } from '../../base/address.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { S3Connections } from './s3-connections.ts'
-import { mayNeedNewCredentials, readMountedCredentials, rejectsCredentials } from './s3-credentials.ts'
+import {
+  describeMissingDirectory,
+  mayNeedNewCredentials,
+  readMountedCredentials,
+  rejectsCredentials,
+} from './s3-credentials.ts'
 import {
   addressingStyles,
   collectNames,
@@ -107,7 +112,7 @@ export class S3Store implements SnapshotStore {
         this.#clockOffsetMs = client.config.systemClockOffset
         this.#client = undefined
       }
-      rethrowS3Error(error)
+      rethrowS3Error(error, mayNeedNewCredentials(error) ? describeMissingDirectory(this.#environment) : '')
     }
   }
 
@@ -243,10 +248,10 @@ export class S3Store implements SnapshotStore {
 }
 
 class CredentialsRejected extends Error {
-  constructor(cause: S3ServiceException) {
+  constructor(cause: S3ServiceException, note: string) {
     super(
       `the credentials were rejected: S3 returned ${cause.name}: ${cause.message.replace(/\.$/, '')}. ` +
-        "Replace them: a credentials file or the chart's Secret is read again, but environment variables need a restart",
+        `Replace them: a credentials file or the chart's Secret is read again, but environment variables need a restart${note}`,
       { cause },
     )
   }
@@ -334,17 +339,17 @@ function addDigest(request: unknown): void {
 }
 
 /** Rethrows an SDK error with the service or network error code. The messages never contain credentials. */
-function rethrowS3Error(error: unknown): never {
+function rethrowS3Error(error: unknown, note: string): never {
   if (!(error instanceof Error)) throw error
   if (error instanceof S3ServiceException) {
-    if (rejectsCredentials(error)) throw new CredentialsRejected(error)
+    if (rejectsCredentials(error)) throw new CredentialsRejected(error, note)
     const hint = error.name === 'AccessDenied' ? ' (the credentials were rejected, or lack a permission)' : ''
-    throw new Error(`S3 returned ${error.name}: ${error.message}${hint}`, { cause: error })
+    throw new Error(`S3 returned ${error.name}: ${error.message}${hint}${note}`, { cause: error })
   }
   // Errors from the source stream also arrive here. Network errors are recognized by their string code.
   const { code } = error as { readonly code?: unknown }
   if (error.name === 'CredentialsProviderError') {
-    throw new Error('no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE', {
+    throw new Error(`no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE${note}`, {
       cause: error,
     })
   }

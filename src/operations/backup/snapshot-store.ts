@@ -136,6 +136,11 @@ export function isOutOfSpace(error: unknown): boolean {
   )
 }
 
+/** True if a local directory is full, read-only or missing. */
+export function isUnusableDirectory(error: unknown): boolean {
+  return /^(ENOSPC|EDQUOT|EROFS|EACCES|EPERM|ENOENT|ENOTDIR)$/.test(errorCode(error) ?? '')
+}
+
 /** True if the store forbids the request: a missing permission, Object Lock, or an immutable file. */
 export function isDenied(error: unknown): boolean {
   if (!(error instanceof Error)) return false
@@ -246,7 +251,7 @@ export function withDownload(name: string, remote: SizedFile): StoredSnapshot {
         source = await fileStore.open(copy.path)
       } catch (error) {
         // Without a usable temporary directory, the reads only take longer.
-        if (!/^(ENOSPC|EDQUOT|EROFS|EACCES|ENOENT)$/.test(errorCode(error) ?? '')) throw error
+        if (!isUnusableDirectory(error)) throw error
       }
     },
     async close() {
@@ -302,11 +307,21 @@ async function writeAndSync(path: string, chunks: AsyncIterable<Buffer> | readon
   }
 }
 
+/** The name is random, because several processes may write to one name at once. */
+function newPartName(name: string): string {
+  return `${name}.${randomBytes(6).toString('hex')}.part`
+}
+
+/** Returns the name that a partial file gets when it is complete. Releases up to 0.6 add only `.part`. */
+export function parsePartName(name: string): string | undefined {
+  return /^(.+?)(?:\.[\da-f]{12})?\.part$/.exec(name)?.[1]
+}
+
 const pageNames = 1000
 
 export const fileStore: SnapshotStore = {
   async write(name, chunks) {
-    const part = `${name}.part`
+    const part = newPartName(name)
     try {
       await writeAndSync(part, chunks)
       await rename(part, name)
@@ -317,7 +332,7 @@ export const fileStore: SnapshotStore = {
     }
   },
   async create(name, bytes) {
-    const part = `${name}.${randomBytes(6).toString('hex')}.part`
+    const part = newPartName(name)
     try {
       await writeAndSync(part, [bytes])
       // Unlike a rename, a link does not replace an existing file.

@@ -7,7 +7,7 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { defaultRevisionBump } from '../../state/mvcc/revision-bump.ts'
 import { Archive } from '../archive/archive.ts'
-import { type Branch, dateDamage, describeGeneration, readBranches } from '../archive/branches.ts'
+import { type Branch, dateDamage, describeGeneration, readBranches, readChainEnds } from '../archive/branches.ts'
 import type { GenerationExtent } from '../archive/chain.ts'
 import { IdentityNeeded } from '../backup/age-file.ts'
 import { defaultStoreFlags, isCold, openSnapshotStore, type StoreFlags } from '../backup/snapshot-store.ts'
@@ -24,6 +24,8 @@ export interface SearchOptions {
   readonly identityFiles: readonly string[]
   readonly environment: NodeJS.ProcessEnv
   readonly storeFlags?: StoreFlags
+  /** Omits the generations in the middle of each chain, so that the search does not slow down as the archive grows. */
+  readonly chainEndsOnly?: boolean
 }
 
 export interface FoundBackup extends SelectableBackup {
@@ -64,8 +66,10 @@ async function chooseOrAdvise({ backups, unreadable }: Target): Promise<Choice<F
     return chooseLatest(backups, unreadable, Date.now())
   } catch (error) {
     if (!(error instanceof AmbiguousBackups)) throw error
-    throw await listChoices(error, backups, ({ name, generation }, id) =>
-      generation === undefined ? `--set restore.from=${name}` : formatArchiveValues(generation.location, id),
+    throw await listChoices(error, backups, ({ name, generation, hasDamagedEnd, toMs }, id) =>
+      generation === undefined
+        ? `--set restore.from=${name}`
+        : formatArchiveValues(generation.location, id, hasDamagedEnd ? formatTime(toMs) : undefined),
     )
   }
 }
@@ -136,6 +140,7 @@ async function searchSnapshots({
 /** Returns one backup for each generation, and the generations whose damage hides how far a cluster got. */
 async function searchArchive({
   archive: location,
+  chainEndsOnly,
   identityFiles,
   environment,
   storeFlags = defaultStoreFlags,
@@ -143,7 +148,7 @@ async function searchArchive({
   if (location === '') return []
   const archive = await Archive.open(location, storeFlags, environment, identityFiles)
   if (await isUnusedDirectory(archive)) return []
-  const branches = await readBranches(archive)
+  const branches = await readBranches(archive, chainEndsOnly ? readChainEnds : undefined)
   const found: Found[] = []
   for (const branch of branches)
     found.push(...(await describeBranch(branch, identityFiles)), ...dateDamage(branch, branches))

@@ -21,5 +21,5 @@ export async function forecastSeries(
 /** In a bucket, this includes the snapshots that the chart saves next to the archive. */
 export async function forecastArchive(archive: string, access: StoreAccess): Promise<Doubt | undefined> {
   const snapshots = isS3(archive) ? (locateTarget(archive)?.snapshots ?? '') : ''
-  return predictDoubt(await searchTarget({ snapshots, archive, identityFiles: [], ...access }))
+  return predictDoubt(await searchTarget({ snapshots, archive, identityFiles: [], chainEndsOnly: true, ...access }))
 }

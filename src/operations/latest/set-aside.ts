@@ -103,12 +103,19 @@ async function copyFiles(
   names: readonly string[],
   rename: (name: string) => string,
 ): Promise<void> {
-  for (let at = 0; at < names.length; at += parallelCopies) {
-    const copies = names.slice(at, at + parallelCopies).map((name) => copyFile(store, name, rename(name)))
+  for (let at = 0, startedEnd = 0, width = parallelCopies; at < names.length; ) {
+    startedEnd = Math.max(startedEnd, at + width)
+    const copies = names.slice(at, at + width).map((name) => copyFile(store, name, rename(name)))
     const failure = (await Promise.allSettled(copies)).find((result) => result.status === 'rejected')
-    if (failure === undefined) continue
+    if (failure === undefined) {
+      at += width
+      continue
+    }
+    // The store may limit connections or requests, so only a copy that fails alone ends the move.
+    width = 1
+    if (copies.length > 1) continue
     try {
-      for (const name of names.slice(0, at + parallelCopies))
+      for (const name of names.slice(0, startedEnd))
         if ((await store.exists(name)) && (await store.exists(rename(name)))) await store.remove(rename(name))
     } catch (cause) {
       throw new Error(`${errorMessage(failure.reason)}. The incomplete copy stays: ${errorMessage(cause)}`, { cause })

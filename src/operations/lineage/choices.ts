@@ -11,6 +11,8 @@ export interface SelectableBackup extends Backup {
   readonly readBytes: () => Promise<number>
   /** Selects exactly one generation of an archive. */
   readonly baseId?: string | undefined
+  /** True if a generation is damaged after `revision` and `toMs`, so that a restore must name one of them. */
+  readonly hasDamagedEnd?: boolean
 }
 
 /** @param formatFlag returns the flag that selects a backup. For a generation, `id` is a value for `--cluster`. */

@@ -76,7 +76,9 @@ export function chooseLatest<B extends Backup>(
   const decisive = unreadable.findLast((each) => best === undefined || couldDisplace(each, best))
   if (decisive !== undefined) {
     const problem = `${decisive.name} may be the backup to restore, but cannot be read: ${decisive.problem}`
-    throw new AmbiguousBackups('unreadable', ends, `${problem}. Make it readable, or move it out of the target`)
+    const advice =
+      'Keep it, because it may hold the only copy of some writes. Make it readable, or select what to restore'
+    throw new AmbiguousBackups('unreadable', ends, `${problem}. ${advice}`)
   }
   if (ends.length > 1) throw new AmbiguousBackups('rollback', ends)
   return (

@@ -1,7 +1,13 @@
 /** Names, lists and describes the snapshots of a series: those whose names differ only in `{time}`. */
 import { errorMessage } from '../../base/error-message.ts'
 import { DecryptedFile, IdentityNeeded, readHead, unlock } from '../backup/age-file.ts'
-import { findObjectFault, isCold, type SnapshotStore, type StoredSnapshot } from '../backup/snapshot-store.ts'
+import {
+  findObjectFault,
+  isCold,
+  parsePartName,
+  type SnapshotStore,
+  type StoredSnapshot,
+} from '../backup/snapshot-store.ts'
 import { FingerprintInvalid, fingerprintSuffix, identifyFile, readFingerprint } from './fingerprint.ts'
 import { type History, readHistory } from './history.ts'
 import { originSuffix, readOriginFile, type SnapshotDescription } from './origin-file.ts'
@@ -51,12 +57,26 @@ export async function listSnapshots(store: SnapshotStore, pattern: string): Prom
   })
 }
 
+/** Lists the partial snapshots and fingerprints of a series, or of a single name. */
+export async function listParts(store: SnapshotStore, pattern: string): Promise<string[]> {
+  if (!isSeries(pattern)) {
+    // Another program, such as a paused download, may own the name without a random part.
+    return (await store.list(pattern)).filter((name) => parsePartName(name) === pattern && name !== `${pattern}.part`)
+  }
+  return (await listCandidates(store, pattern)).filter((name) => {
+    const complete = parsePartName(name)
+    const owner = complete?.endsWith(fingerprintSuffix) ? complete.slice(0, -fingerprintSuffix.length) : complete
+    return owner !== undefined && parseSnapshotTime(pattern, owner) !== undefined
+  })
+}
+
 /** Lists the fingerprints, complete or not, and the origin files of a series whose snapshots no longer exist. */
 export async function listOrphanedFingerprints(store: SnapshotStore, pattern: string): Promise<string[]> {
   const names = new Set(await listCandidates(store, pattern))
   return [...names].filter((name) => {
-    const suffix = [fingerprintSuffix, `${fingerprintSuffix}.part`, originSuffix].find((each) => name.endsWith(each))
-    const owner = suffix === undefined ? name : name.slice(0, -suffix.length)
+    const complete = parsePartName(name) ?? name
+    const suffix = [fingerprintSuffix, originSuffix].find((each) => complete.endsWith(each))
+    const owner = suffix === undefined ? name : complete.slice(0, -suffix.length)
     return !names.has(owner) && parseSnapshotTime(pattern, owner) !== undefined
   })
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
@@ -71,7 +72,9 @@ for (const part of ['snapshot', 'fingerprint']) {
 
 test('only the partial files of the series that no save is writing are deleted', async (t) => {
   const { series, name } = createSeries(t, 1, 0)
-  const abandoned = ['.part', '.age.part', '.age.fingerprint.part'].map((suffix) => name(0) + suffix)
+  const abandoned = ['.part', '.0123456789ab.part', '.age.part', '.age.fingerprint.part'].map(
+    (suffix) => name(0) + suffix,
+  )
   const kept = [name(0), `${name(0)}.copy.part`, `${name(0)}.part.age`, join(dirname(name(0)), 'manual.db.part')]
   const running = `${nameSnapshot(series.pattern, 0)}.part`
   for (const path of [...abandoned, ...kept, running]) writeFileSync(path, '')
@@ -93,4 +96,21 @@ test('snapshot save resumes in a full bucket once --keep is lowered', async () =
   assert.deepEqual(remaining(), stored)
   const { status, stderr } = await save(2)
   assert.deepEqual([status, remaining()], [0, stored.slice(2)], stderr)
+})
+
+test('a save to a fixed name deletes only its own abandoned partial files', async (t) => {
+  const { series, name } = createSeries(t, 0, 0)
+  const paths = ['.0123456789ab.part', '', '.part', '.old.0123456789ab.part'].map((suffix) => name(0) + suffix)
+  for (const path of paths) writeFileSync(path, '')
+  for (const path of paths) utimesSync(path, 0, 0)
+  await deleteAbandonedParts({ ...series, pattern: name(0) })
+  assert.deepEqual(paths.filter(existsSync), paths.slice(1))
+})
+
+test('an unusable temporary directory is reported with its remedy', async (t) => {
+  const { series, name } = createSeries(t, 1, 0)
+  const original = tmpdir()
+  t.after(() => Object.assign(process.env, { TMPDIR: original }))
+  process.env['TMPDIR'] = name(1)
+  await assert.rejects(writeToFullStore(series, name(0), Readable.from([own]), []), /ENOENT.*Set TMPDIR/)
 })

@@ -21,13 +21,13 @@ import {
   hashSnapshot,
   isOutOfSpace,
   isS3,
+  isUnusableDirectory,
   readSnapshotChunks,
   type SnapshotStore,
   writeTemporaryCopy,
 } from '../backup/snapshot-store.ts'
-import { type ListedSnapshot, listSnapshots, openHistory, openWith } from './catalog.ts'
+import { isSeries, type ListedSnapshot, listParts, listSnapshots, openHistory, openWith } from './catalog.ts'
 import { findDiscontinuity } from './continuity.ts'
-import { fingerprintSuffix } from './fingerprint.ts'
 import { type History, readHistory } from './history.ts'
 import { encodeSnapshot, type NewSnapshot, readBack } from './new-snapshot.ts'
 import { applyRetention } from './retention.ts'
@@ -35,7 +35,7 @@ import { applyRetention } from './retention.ts'
 export interface Series {
   readonly store: SnapshotStore
   readonly pattern: string
-  /** With 0, nothing is deleted. */
+  /** With 0, no snapshot is deleted. */
   readonly keep: number
   readonly signal: AbortSignal
   onDeleted(name: string): Promise<void>
@@ -47,20 +47,16 @@ const abandonedAfterMs = 15 * 60_000
 
 /** Deletes the partial files that killed saves have left in a directory. A failure is only a warning. */
 export async function deleteAbandonedParts({ store, pattern, keep, onDeleted, warn }: Series): Promise<void> {
-  if (keep === 0 || isS3(pattern)) return
+  if ((keep === 0 && isSeries(pattern)) || isS3(pattern)) return
   const report = (error: unknown): undefined => {
     if (findObjectFault(error) !== 'missing') warn(`could not delete partial files: ${errorMessage(error)}`)
   }
   async function deleteIfAbandoned(name: string): Promise<void> {
-    if (!name.endsWith('.part') || Date.now() - (await lstat(name)).mtimeMs < abandonedAfterMs) return
+    if (Date.now() - (await lstat(name)).mtimeMs < abandonedAfterMs) return
     await store.remove(name)
     await onDeleted(name)
   }
-  for (const suffix of ['', '.age', fingerprintSuffix, `.age${fingerprintSuffix}`]) {
-    const parts = await listSnapshots(store, `${pattern.replace(/\.age$/, '')}${suffix}.part`).catch(report)
-    if (parts === undefined) return
-    for (const { name } of parts) await deleteIfAbandoned(name).catch(report)
-  }
+  for (const name of (await listParts(store, pattern).catch(report)) ?? []) await deleteIfAbandoned(name).catch(report)
 }
 
 /** True if the store holds more snapshots than have to stay. */
@@ -77,9 +73,9 @@ export async function writeToFullStore(
 ): Promise<NewSnapshot> {
   const encoded = await encodeSnapshot(name, chunks, recipients)
   await using copy = await writeTemporaryCopy(encoded.chunks).catch((error: unknown) => {
-    if (!isOutOfSpace(error)) throw error
+    if (!isUnusableDirectory(error)) throw error
     // The error has no cause, because the advice for a full store does not apply.
-    throw new Error(`${errorMessage(error)}. Set TMPDIR to a directory with room for one snapshot`)
+    throw new Error(`${errorMessage(error)}. Set TMPDIR to a writable directory with room for one snapshot`)
   })
   const saved = encoded.describe()
   await makeRoom(series, fileStore, { ...saved, name: copy.path })

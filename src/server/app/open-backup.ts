@@ -133,7 +133,8 @@ async function openArchive(
 ): Promise<BackupState> {
   const root = await Archive.open(location, defaultStoreFlags, process.env, identityFiles)
   const toTime = point.timeMs === undefined ? undefined : formatTime(point.timeMs)
-  const formatFlag = (id: string | undefined): string => formatArchiveValues(root.location, id, toTime)
+  const formatFlag = (id: string | undefined, end?: { readonly toMs: number }): string =>
+    formatArchiveValues(root.location, id, end ? formatTime(end.toMs) : toTime)
   const state =
     point.generation === undefined ? await selectState(root, point, { cluster, formatFlag }) : { archive: root, point }
   return openSnapshotCopy(await restoreArchive(state.archive, state.point, logger))

@@ -36,7 +36,7 @@ export const snapshotSave = command({
   takesFile: true,
   description: `Saves a snapshot of one member to a file. It contains everything committed on that member when the command starts.
 
-The file is written as <filename>.part, verified, synced and renamed, so <filename> is never incomplete. Its last 32
+The file is written as <filename>.ID.part, verified, synced and renamed, so <filename> is never incomplete. Its last 32
 bytes are the SHA-256 of the preceding bytes. --command-timeout applies only if it is set explicitly.
 
 With --recipient, the file is encrypted in the age format before it is written. If its name has a time, it is read back, and a second

@@ -43,7 +43,9 @@ ${archiveHelp}`,
     const points = [parsePoint('from', flags.from), given.has('to') ? parsePoint('to', flags.to) : {}] as const
     const prefix = parseKeyArgument(flags.prefix)
     const read = async (wanted: RestorePoint) => {
-      const { archive, point } = await openState(location, flags, session, wanted)
+      const { archive, point } = await openState(location, flags, session, wanted, {
+        formatFlag: (id, end) => `--cluster=${id}${end ? ` --to=${end.revision}` : ''}`,
+      })
       return readArchivedKeys(archive, point, prefix, digestContent)
     }
     const [before, after] = [await read(points[0]), await read(points[1])]

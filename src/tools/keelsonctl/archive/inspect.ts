@@ -93,7 +93,7 @@ async function tabulate({ archive, extents, damage }: Findings) {
     from_revision: fromRevision,
     to_revision: toRevision,
   }))
-  const problems = [...damage, ...blind.damage].map(({ message }) => message)
+  const problems = [...damage, ...blind.damage]
   const { location } = archive
   const generations = spans.map((span, index) => {
     const { recipients = [], origin } = extents[index]?.first ?? {}
@@ -101,16 +101,24 @@ async function tabulate({ archive, extents, damage }: Findings) {
   })
   const origin = extents.at(-1)?.first.origin
   const title = origin === undefined ? location : `${location} (origin ${origin.id}, which ${describeOrigin(origin)})`
-  return { title, spans, generations, outages, problems }
+  // JSON keeps its one marker for an unknown end, because programs parse it.
+  const rows = spans.map((span, index) =>
+    isUnavailable(extents[index]?.damage) ? { ...span, to_time: 'unknown', to_revision: 'unknown' } : span,
+  )
+  return { title, spans: rows, generations, outages, problems }
 }
 
 async function printBranches(session: Session, branches: readonly Findings[]): Promise<void> {
-  const tables = await Promise.all(branches.filter((each) => !isEmpty(each)).map(tabulate))
+  const tables = []
+  for (const branch of branches) if (!isEmpty(branch)) tables.push(await tabulate(branch))
   const problems = tables.flatMap((each) => each.problems)
   if (session.format === 'json') {
     const generations = tables.flatMap((each) => each.generations)
     const outages = tables.flatMap((each) => each.outages)
-    await session.print({ simple: () => [], json: () => ({ generations, outages, problems }) })
+    await session.print({
+      simple: () => [],
+      json: () => ({ generations, outages, problems: problems.map(({ message }) => message) }),
+    })
   } else {
     const format = (headers: readonly string[], rows: readonly object[]): string =>
       (session.format === 'table' ? formatTable : formatColumns)({
@@ -125,5 +133,20 @@ async function printBranches(session: Session, branches: readonly Findings[]): P
         await session.out('\nThese periods cannot be restored by time:\n', format(['cause', ...spanHeaders], outages))
     }
   }
-  if (problems.length > 0) throw new Failure(ExitCode.Error, `the archive is damaged:\n${problems.join('\n')}`)
+  if (problems.length > 0) throw new Failure(ExitCode.Error, describeProblems(problems))
+}
+
+/** Compares the name, because the archive's modules are loaded lazily. */
+function isUnavailable(problem: Error | undefined): boolean {
+  return problem?.name === 'StoreUnavailable'
+}
+
+function describeProblems(problems: readonly Error[]): string {
+  const list = (heading: string, errors: readonly Error[]): string[] =>
+    errors.length === 0 ? [] : [heading, ...errors.map(({ message }) => message)]
+  const damage = problems.filter((each) => !isUnavailable(each))
+  return [
+    ...list('the archive is damaged:', damage),
+    ...list('the store is unavailable, so the check is incomplete:', problems.filter(isUnavailable)),
+  ].join('\n')
 }
