@@ -1,4 +1,5 @@
 import { RequestError } from '../../base/errors.ts'
+import { rpcTable } from '../../base/rpc-table.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
@@ -9,6 +10,7 @@ import {
   isGoClient,
   isSentAway,
   requiresLeader,
+  retries,
   staysLocal,
   toRetryable,
   watchPath,
@@ -45,7 +47,8 @@ export class OutageAdmission {
     // Clients probe with the member list, including those that need nothing but serializable reads.
     if (call.connection !== undefined && definition.path !== ClusterService.methods.memberList.path)
       this.stranded.add(call.connection)
-    if (!isSentAway(outage, call, definition.responseStream && !definition.requestStream)) return undefined
+    const isServerStream = definition.responseStream && !definition.requestStream
+    if (!isSentAway(outage, call, isServerStream) && !this.#wouldStrandWrite(outage, definition, call)) return undefined
     if (lacksLeader && this.#isStuckWatcher(definition, call)) return undefined
     return toRetryable(definition, new RequestError(outage.reason))
   }
@@ -58,6 +61,12 @@ export class OutageAdmission {
     if (!isGoClient(call) || (outage.hasServingPeer && this.#isFailoverOver)) return error
     const delayMs = this.#backend.limits.requestTimeoutMs / goClientAttempts
     return new Promise((resolve) => this.#timers.after(delayMs, () => resolve(error)))
+  }
+
+  /** A member that still hears its leader proposes a write at once. If the fault then lasts, no other member may take it. */
+  #wouldStrandWrite(outage: Outage, { path, responseStream }: MethodDefinition, call: Call): boolean {
+    if (outage.reason !== 'CutOff' || !outage.hasServingPeer || !this.#backend.hasLeader()) return false
+    return retries(call) && !requiresLeader(call) && !responseStream && rpcTable.get(path)?.isReadOnly !== true
   }
 
   get #isFailoverOver(): boolean {
