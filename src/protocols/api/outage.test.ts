@@ -143,3 +143,10 @@ test('one step of a call never gets the retryable error, because an earlier step
   assert.equal(findWaitingError(cutOff, call)?.reason, 'Overloaded')
   assert.equal(await callHandler((_, inner) => inner.reply(findWaitingError(cutOff, inner)), {}, call), undefined)
 })
+
+test("a cut-off member that still hears its leader sends the writes of Keelson's client away at once", () => {
+  const admission = new OutageAdmission(fakeMemberPort({ outage: cutOff, hasLeader: () => true }), new FakeTimers())
+  assert.equal(admission.check(cutOff, put, {}, callWith(own))?.reason, 'Overloaded')
+  assert.equal(admission.check(cutOff, range, {}, callWith(own)), undefined)
+  for (const client of otherClients) assert.equal(admission.check(cutOff, put, {}, callWith(client)), undefined)
+})
