@@ -34,6 +34,8 @@ test('every tool that cannot be installed is reported, and the command fails', (
     'helm',
     'kubernetes',
     'clients',
+    'generators',
+    'client-drivers',
     'rpc-suites',
     'consumers',
   ])
