@@ -215,7 +215,7 @@ for (const { name, server, ctl, skip } of products) {
     test('DNS names and wildcards', async () => {
       const [client = 0, peer = 0] = await freePorts(2)
       await using started = member(client, peer, ['--peer-cert-allowed-hostname=a.db.test'])
-      await started.listensOn(peer)
+      await started.listensOn(client)
       await checkListener(peer, dnsNameShapes)
     })
 

@@ -4,7 +4,8 @@ import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { type TestContext, test } from 'node:test'
-import { isSelfConnection, listen } from './listen.ts'
+import { freePorts } from '../../../test/support/free-port.ts'
+import { canBind, isSelfConnection, listen } from './listen.ts'
 
 const host = '127.0.0.1'
 
@@ -103,4 +104,14 @@ test('a burst of connections is queued while the server is busy', async (t) => {
     next()`
   // This process accepts no connections until the child has exited.
   assert.equal(execFileSync(process.execPath, ['-e', connectAll], { encoding: 'utf8' }), String(count))
+})
+
+test('canBind tells a free address from a taken one, and leaves it free', async () => {
+  for (const host of ['127.0.0.1', '0.0.0.0', 'localhost']) {
+    const [port = 0] = await freePorts(1)
+    assert.equal(await canBind({ host, port }), true, host)
+    await using server = createServer((socket) => socket.destroy())
+    await listen(server, { host, port }, { onWait: () => assert.fail('the port is still in use') })
+    assert.equal(await canBind({ host, port }), false, host)
+  }
 })

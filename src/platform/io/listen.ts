@@ -7,7 +7,7 @@
  */
 import { once } from 'node:events'
 import { lstat, unlink } from 'node:fs/promises'
-import { connect, type ListenOptions, type Server, type Socket } from 'node:net'
+import { connect, isIP, type ListenOptions, type Server, type Socket } from 'node:net'
 import { realClock, sleep } from './clock.ts'
 import { toDualStack } from './dual-stack.ts'
 
@@ -46,6 +46,25 @@ export async function listen(server: Server, at: ListenOptions, options: ListenR
     }
     await sleep(realClock, retryMs)
   }
+}
+
+/**
+ * True if the address is certainly free. Node.js binds without listening only for an outgoing connection, so this connects
+ * the address to itself.
+ */
+export async function canBind({ host, port }: { readonly host: string; readonly port: number }): Promise<boolean> {
+  const localAddress = host === 'localhost' ? '127.0.0.1' : host
+  if (isIP(localAddress) === 0 || (host === 'localhost' && (await hasListener({ host, port })))) return false
+  return new Promise((resolve) => {
+    const probe = connect({ host: localAddress, port, localAddress, localPort: port, timeout: retryMs })
+    let isFree = false
+    probe.once('connect', () => {
+      isFree = isSelfConnection(probe)
+      probe.resetAndDestroy()
+    })
+    probe.once('timeout', () => probe.destroy()).once('error', () => probe.destroy())
+    probe.once('close', () => resolve(isFree))
+  })
 }
 
 /** True if a server accepts connections at the address. */

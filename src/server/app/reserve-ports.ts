@@ -1,12 +1,13 @@
 /**
  * Tries every listen address before the start touches the data directory, so that a mistyped or taken port founds no cluster.
  *
- * The client and metrics ports are closed again at once, because probes and clients take an open port for a serving member.
+ * Scripts and probes take an open client or metrics port for a serving member, so a free one is not opened even for a moment.
  */
 import { existsSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
 import { dirname, resolve, sep } from 'node:path'
 import { listenForPeers } from '../../consensus/peer/peer-server.ts'
+import { canBind } from '../../platform/io/listen.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { canReusePort, listenForClients } from '../../protocols/rpc/client-port.ts'
 import type { Config } from '../config/config.ts'
@@ -33,9 +34,13 @@ export async function reservePorts(config: Config, log: Logger): Promise<() => v
   try {
     for (const { text } of selectUrls(config.listenPeerUrls, config))
       await listenForPeers(addServer(peerPorts), text, log)
-    for (const urls of [listenMetricsUrls, listenHttpUrls, listenClientHttpUrls, listenClientUrls]) {
-      for (const url of selectUrls(urls, config))
-        await listenForClients(addServer(clientPorts), toListenAddress(url), { log, reusePort })
+    const urls = [listenMetricsUrls, listenHttpUrls, listenClientHttpUrls, listenClientUrls].flatMap((each) =>
+      selectUrls(each, config),
+    )
+    for (const url of urls) {
+      const mayOverlap = urls.some((other) => other !== url && other.port === url.port && mayShareAddress(url, other))
+      if (url.path === '' && !mayOverlap && (await canBind(url))) continue
+      await listenForClients(addServer(clientPorts), toListenAddress(url), { log, reusePort })
     }
   } catch (error) {
     closeAll(peerPorts)
@@ -52,6 +57,10 @@ function selectUrls(urls: readonly Url[], { dataDir }: Config): Url[] {
   return [...byAddress.values()].filter(({ port, path }) =>
     path === '' ? port !== 0 : existsSync(dirname(path)) || !isCreatedWith(dataDir, dirname(path)),
   )
+}
+
+function mayShareAddress(one: Url, other: Url): boolean {
+  return one.host === other.host || [one, other].some(({ host }) => ['0.0.0.0', '::', 'localhost'].includes(host))
 }
 
 function isCreatedWith(dataDir: string, directory: string): boolean {
