@@ -111,6 +111,7 @@ const zeroOnSingleMember: { readonly [N in Name]?: string } = {
   proxyEventsCoalescing: noPartOf,
   queueDepth: momentary,
   queueFull: notHappened,
+  directoryMismatches: notHappened,
   memoryWaiting: momentary,
   connectionsRejected: notHappened,
   writeBehindBytes: momentary,
