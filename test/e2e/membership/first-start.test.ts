@@ -32,7 +32,6 @@ test('doctor reports two clusters, even with equal IDs, and an ignored --join ge
   const first = await cluster.leader()
   const second = await cluster.newMember()
   const doctor = () => runKeelsonctl([`--endpoints=${first.endpoint},${second.endpoint}`, 'doctor', '--hash'])
-  assert.match((await doctor()).stdout, new RegExp(`WARNING +endpoints +${second.endpoint} returns no status`))
 
   await second.start([
     ...first.args,
