@@ -112,8 +112,9 @@ test('OpenMetrics includes the latest exemplar of each bucket and the same serie
     for (const bound of ['1', '0.0001', '5e-05', '524288', '1.048576e+06'])
       assert.ok(page.includes(`le="${bound}"`), bound)
   }
-  // Counters keep their names, with or without a `_total` suffix.
-  const series = (page: string) => [...samples(page.replaceAll(/ # .*$/gm, '')).keys()]
+  // Counters keep their names, with or without a `_total` suffix. The runtime's labelled series come and go between two pages.
+  const series = (page: string) =>
+    [...samples(page.replaceAll(/ # .*$/gm, '')).keys()].filter((name) => !/^nodejs_(gc|active)_\w+\{/.test(name))
   assert.deepEqual(series(open), series(text))
   assert.deepEqual(series(text), series(before))
 })
