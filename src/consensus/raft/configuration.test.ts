@@ -134,12 +134,11 @@ test('the quorums of consecutive configurations always intersect', () => {
 })
 
 /** Returns the quorums as bit sets. Only the minimal ones matter. */
-function quorums({ voters: { incoming, outgoing } }: Configuration): number[] {
+function quorums({ voters }: Configuration): number[] {
   const bits = (ids: readonly bigint[]): number => ids.reduce((set, id) => set | (1 << Number(id)), 0)
   const size = (set: number): number => set.toString(2).replaceAll('0', '').length
-  const decides = (set: number, half: number): boolean => half === 0 || size(set & half) * 2 > size(half)
-  const [left, right] = [bits(incoming), bits(outgoing)]
+  const decides = (set: number): boolean => voters.every((ids) => size(set & bits(ids)) * 2 > ids.length)
   const all = Array.from({ length: 256 }, (_, set) => set)
-  const deciding = all.filter((set) => decides(set, left) && decides(set, right) && (set & ~(left | right)) === 0)
+  const deciding = all.filter((set) => decides(set) && (set & ~bits(voters.flat())) === 0)
   return deciding.filter((set) => !deciding.some((other) => other !== set && (other & set) === other))
 }

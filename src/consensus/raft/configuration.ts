@@ -12,16 +12,22 @@
 import { assert, unreachable } from '../../base/assert.ts'
 import { type ConfChange, type ConfChangeSingle, type ConfState, sameConfState, toConfChangeV2 } from './conf-state.ts'
 import { type MemberId, noMember } from './entry.ts'
-import { ascending, isJoint, type Joint, jointVoters } from './quorum/joint.ts'
+import type { VoterSets } from './quorum.ts'
 
 type Roles = ReadonlyMap<MemberId, 'voter' | 'learner'>
 
 /** The next configuration, or the reason to refuse the change. The reasons are etcd's texts, which its scenario files match on. */
 export type ChangeResult = Configuration | string
 
+export function voterSets({ voters, votersOutgoing }: Pick<ConfState, 'voters' | 'votersOutgoing'>): VoterSets {
+  return votersOutgoing.length === 0 ? [voters] : [voters, votersOutgoing]
+}
+
 export class Configuration {
-  readonly voters: Joint<MemberId>
-  /** The voters of both halves, in ascending order. */
+  readonly voters: VoterSets
+  /** The voters from before the latest change, while the configuration is joint. */
+  readonly formerVoters: readonly MemberId[]
+  /** The voters of all sets, in ascending order. */
   readonly electorate: readonly MemberId[]
   /** Everyone who receives the log, in ascending order. */
   readonly members: readonly MemberId[]
@@ -31,8 +37,9 @@ export class Configuration {
 
   private constructor(roles: Roles, formerVoters: readonly MemberId[] = [], autoLeave = false) {
     this.#roles = roles
-    this.voters = { incoming: this.#withRole('voter'), outgoing: ascending(formerVoters) }
-    this.electorate = jointVoters(this.voters)
+    this.formerVoters = ascending(formerVoters)
+    this.voters = voterSets({ voters: this.#withRole('voter'), votersOutgoing: this.formerVoters })
+    this.electorate = ascending(new Set(this.voters.flat()))
     this.members = ascending(new Set([...roles.keys(), ...formerVoters]))
     this.autoLeave = autoLeave && this.isJoint
   }
@@ -51,8 +58,8 @@ export class Configuration {
   toConfState(): ConfState {
     const learners = this.#withRole('learner')
     return {
-      voters: this.voters.incoming,
-      votersOutgoing: this.voters.outgoing,
+      voters: this.#withRole('voter'),
+      votersOutgoing: this.formerVoters,
       learners: learners.filter((id) => !this.isVoter(id)),
       learnersNext: learners.filter((id) => this.isVoter(id)),
       autoLeave: this.autoLeave,
@@ -60,7 +67,7 @@ export class Configuration {
   }
 
   get isJoint(): boolean {
-    return isJoint(this.voters)
+    return this.formerVoters.length > 0
   }
 
   has(id: MemberId): boolean {
@@ -109,10 +116,15 @@ export class Configuration {
       else unreachable(type)
     }
     const next = new Configuration(roles, formerVoters, autoLeave)
-    return next.voters.incoming.length === 0 ? 'removed all voters' : next
+    return next.#withRole('voter').length === 0 ? 'removed all voters' : next
   }
 
   #withRole(wanted: 'voter' | 'learner'): MemberId[] {
     return ascending(this.#roles.keys()).filter((id) => this.#roles.get(id) === wanted)
   }
+}
+
+/** The order in which members are visited, printed and stored. */
+function ascending(ids: Iterable<MemberId>): MemberId[] {
+  return [...ids].sort((a, b) => (a < b ? -1 : 1))
 }

@@ -19,22 +19,21 @@
  */
 import { takeWhile } from '../../base/take-while.ts'
 import type { Index, MemberId } from './entry.ts'
-import { isJoint, type Joint } from './quorum/joint.ts'
-import { majoritySize } from './quorum/majority.ts'
+import { majoritySize, type VoterSets } from './quorum.ts'
 
 /** True if any two of the voters, and no fewer, are a majority. */
-export function isPairMajority(voters: Joint<MemberId>): boolean {
-  return !isJoint(voters) && majoritySize(voters.incoming.length) === 2
+export function isPairMajority(voters: VoterSets): boolean {
+  return voters.length === 1 && voters.every(({ length }) => majoritySize(length) === 2)
 }
 
 /** True if these two different members are voters, and together a majority. */
-export function isPairQuorum(voters: Joint<MemberId>, leader: MemberId, follower: MemberId): boolean {
-  return isPairMajority(voters) && voters.incoming.includes(leader) && voters.incoming.includes(follower)
+export function isPairQuorum(voters: VoterSets, leader: MemberId, follower: MemberId): boolean {
+  return isPairMajority(voters) && voters.every((set) => set.includes(leader) && set.includes(follower))
 }
 
 /** The current state of the leader. */
 export interface LeaderView {
-  readonly voters: () => Joint<MemberId>
+  readonly voters: () => VoterSets
   readonly committed: () => Index
   /** True if the leader has applied the first entry of its term and its latest configuration change. */
   readonly isSettled: () => boolean

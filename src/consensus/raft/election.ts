@@ -6,7 +6,7 @@ import { unreachable } from '../../base/assert.ts'
 import type { CandidateState, Core } from './core.ts'
 import { isConfChange, noMember } from './entry.ts'
 import { type Message, newMessage, transferContext } from './message.ts'
-import { jointVoteResult } from './quorum/joint.ts'
+import { pollOutcome } from './quorum.ts'
 import { broadcastAppend } from './replication.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.ts'
 
@@ -157,10 +157,10 @@ export function onVoteResponse(core: Core, { votes }: CandidateState, message: M
   const { electorate, voters } = core.config
   const granted = electorate.filter((id) => votes.get(id) === true).length
   const rejected = electorate.filter((id) => votes.get(id) === false).length
-  const verdict = jointVoteResult(voters, (id) => votes.get(id))
+  const verdict = pollOutcome(voters, votes)
   core.logEvent('info', 'counted votes', { granted, rejected })
   switch (verdict) {
-    case 'pending':
+    case 'open':
       return
     case 'won':
       if (core.role === 'preCandidate') {

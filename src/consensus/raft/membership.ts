@@ -30,7 +30,7 @@ export function applyConfChange(core: Core, change: ConfChange): ConfState {
 
 export function setConfiguration(core: Core, config: Configuration): void {
   core.config = config
-  core.logEvent('info', 'switched to configuration', { voters: config.voters.incoming.join(' ') })
+  core.logEvent('info', 'switched to configuration', { voters: config.toConfState().voters.join(' ') })
 }
 
 function leadNewConfiguration(core: Core, leading: LeaderState): void {

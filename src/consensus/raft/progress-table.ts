@@ -4,7 +4,7 @@ import type { ConfChangeSingle } from './conf-state.ts'
 import type { Configuration } from './configuration.ts'
 import type { Index, MemberId } from './entry.ts'
 import { type FlowLimits, Progress } from './progress.ts'
-import { type Joint, jointCommittedIndex, jointVoteResult } from './quorum/joint.ts'
+import { isQuorum, reachedByQuorum, type VoterSets } from './quorum.ts'
 import type { PeerStatus } from './ready.ts'
 
 export class ProgressTable {
@@ -14,7 +14,7 @@ export class ProgressTable {
   #byId: ReadonlyMap<MemberId, Progress> = new Map()
   // Derived from `#byId`, because every append and acknowledgement needs them.
   #peers: readonly Progress[] = []
-  #voters: Joint<Progress> = { incoming: [], outgoing: [] }
+  #voters: VoterSets<Progress> = []
 
   /** A new leader assumes that every log ends where its own does, at `lastIndex` (Raft paper 5.3). */
   constructor(self: MemberId, config: Configuration, lastIndex: Index, limits: FlowLimits) {
@@ -41,7 +41,7 @@ export class ProgressTable {
 
   /** The highest index that a quorum holds. */
   get quorumIndex(): Index {
-    return jointCommittedIndex(this.#voters, matchOf)
+    return reachedByQuorum(this.#voters, matchOf)
   }
 
   /** The highest index that all members hold. */
@@ -53,16 +53,16 @@ export class ProgressTable {
 
   /** Returns true if a quorum has responded since the previous call (Raft thesis 6.2). */
   checkQuorum(): boolean {
-    const verdict = jointVoteResult(this.#voters, ({ recentActive }) => recentActive)
+    const hasQuorum = isQuorum(this.#voters, ({ recentActive }) => recentActive)
     for (const peer of this.#peers) peer.recentActive = false
-    return verdict === 'won'
+    return hasQuorum
   }
 
   /** Switches to the configuration that `steps` have produced. A member that they remove and add again starts over. */
   reconfigure(config: Configuration, steps: readonly ConfChangeSingle[], lastIndex: Index): void {
     const before = this.#byId
     const hasLeft = (id: MemberId): boolean =>
-      !config.voters.outgoing.includes(id) && steps.some(({ type, nodeId }) => type === 'removeNode' && nodeId === id)
+      !config.formerVoters.includes(id) && steps.some(({ type, nodeId }) => type === 'removeNode' && nodeId === id)
     this.#config = config
     this.#fill((id) => {
       const known = before.get(id)
@@ -84,7 +84,7 @@ export class ProgressTable {
     this.#byId = new Map(all.map((progress) => [progress.id, progress]))
     this.#peers = all.filter(({ id }) => id !== this.#self)
     const lookUp = (id: MemberId): Progress => defined(this.get(id), 'each voter is a member', id)
-    this.#voters = { incoming: voters.incoming.map(lookUp), outgoing: voters.outgoing.map(lookUp) }
+    this.#voters = voters.map((set) => set.map(lookUp))
   }
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { majoritySize } from './quorum/majority.ts'
+import { majoritySize } from './quorum.ts'
 import {
   checkLearnerCaughtUp,
   checkPromotionQuorum,

@@ -12,7 +12,7 @@
 
 import { assert } from '../../base/assert.ts'
 import type { MemberId } from './entry.ts'
-import { majoritySize } from './quorum/majority.ts'
+import { majoritySize } from './quorum.ts'
 
 /** A voter that lags by more entries than this does not count as active. */
 const activeLagEntries = 10_000

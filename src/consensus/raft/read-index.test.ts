@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ReadIndex } from './read-index.ts'
 
-const three = { incoming: [1n, 2n, 3n], outgoing: [] }
+const three = [[1n, 2n, 3n]]
 
 function read(context: string) {
   return { from: 1n, context }
@@ -37,7 +37,10 @@ test('a later round also confirms the reads of an earlier round', () => {
 })
 
 test('in a joint configuration both halves must acknowledge', () => {
-  const joint = { incoming: [1n, 2n, 3n], outgoing: [4n, 5n, 6n] }
+  const joint = [
+    [1n, 2n, 3n],
+    [4n, 5n, 6n],
+  ]
   const reads = new ReadIndex(1n)
   reads.add(read('a'), 1)
   const round = reads.startRound()

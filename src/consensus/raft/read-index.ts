@@ -9,7 +9,7 @@
  *   two of three voters acknowledge round 2 -> a, b and c are confirmed
  */
 import type { Index, MemberId } from './entry.ts'
-import { type Joint, jointCommittedIndex } from './quorum/joint.ts'
+import { reachedByQuorum, type VoterSets } from './quorum.ts'
 
 /** A read request and the member that should receive the result. */
 export interface ReadRequest {
@@ -43,7 +43,7 @@ export class ReadIndex {
   #waiting: WaitingRead[] = []
   #round = 0
   readonly #acknowledged = new Map<MemberId, number>()
-  readonly #acknowledgedBy = (voter: MemberId): number | undefined => this.#acknowledged.get(voter)
+  readonly #acknowledgedBy = (voter: MemberId): number => this.#acknowledged.get(voter) ?? 0
 
   constructor(self: MemberId) {
     this.#self = self
@@ -96,12 +96,12 @@ export class ReadIndex {
    * @param context the context that the heartbeat carried
    * @returns the reads that are now confirmed, oldest first
    */
-  acknowledge(from: MemberId, context: string, voters: Joint<MemberId>): readonly ConfirmedRead[] {
+  acknowledge(from: MemberId, context: string, voters: VoterSets): readonly ConfirmedRead[] {
     const round = Number(context)
     if (context === '' || !Number.isSafeInteger(round) || round > this.#round) return []
-    if (round <= (this.#acknowledged.get(from) ?? 0)) return []
+    if (round <= this.#acknowledgedBy(from)) return []
     this.#acknowledged.set(from, round)
-    return this.#takeConfirmed(jointCommittedIndex(voters, this.#acknowledgedBy))
+    return this.#takeConfirmed(reachedByQuorum(voters, this.#acknowledgedBy))
   }
 
   #takeConfirmed(round: number): readonly ConfirmedRead[] {

@@ -14,7 +14,7 @@
  */
 
 import { assert } from '../../base/assert.ts'
-import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../consensus/raft/quorum.ts'
 import {
   checkLearnerAddition,
   checkLearnerCaughtUp,

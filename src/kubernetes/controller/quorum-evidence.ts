@@ -5,7 +5,7 @@
  * certificate. Two witnesses do not depend on the controller's connections: a member that follows a leader, and the
  * kubelet, whose readiness probe succeeds only with a quorum.
  */
-import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../consensus/raft/quorum.ts'
 import type { ObservedMember, ObservedReplica, ObservedSet, ObservedState } from './observed.ts'
 
 /** A silent pod with a volume is expected back for this long, which covers a restart of its node. */

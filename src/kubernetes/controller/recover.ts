@@ -7,7 +7,7 @@
  */
 
 import { createHash } from 'node:crypto'
-import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../consensus/raft/quorum.ts'
 import { type Decision, type Notice, type Step, warning } from './actions.ts'
 import { metadataKeys } from './membership-map.ts'
 import {

@@ -12,7 +12,7 @@
  */
 
 import { toError } from '../../base/error-message.ts'
-import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../consensus/raft/quorum.ts'
 import type { Attributes, Span, SpanOptions, SpanParent, Tracer } from '../../platform/telemetry/tracing.ts'
 import type { StepOutcome } from './act.ts'
 import type { BlockedStep, Plan, Step } from './actions.ts'

@@ -5,7 +5,7 @@
 
 import { hexId } from '../../base/bytes.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
-import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../consensus/raft/quorum.ts'
 import { hasLogForPromotion } from '../../consensus/raft/quorum-guard.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import { findReportedLeader, getMemberDisplayName, type MemberView } from './cluster-view.ts'

@@ -1,6 +1,6 @@
 /** The check for the quorum, and for the members that do not respond. */
 import { quoteShellWord } from '../../base/shell-word.ts'
-import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../consensus/raft/quorum.ts'
 import { type ClusterView, getMemberDisplayName, type MemberView } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'

@@ -1,6 +1,6 @@
 /** A multi-region cluster has a quorum if a majority of its voting regions each have a majority of their own voters. */
 
-import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../consensus/raft/quorum.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
 import type { ClusterView, MemberView } from './cluster-view.ts'
 import { clusterFinding, type Finding } from './finding.ts'

@@ -1,7 +1,7 @@
 /** Builds the Raft core on a loaded state machine, then the loop that drives both, then the log's truncation. */
 
 import { hexId } from '../../base/bytes.ts'
-import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../consensus/raft/quorum.ts'
 import { RawNode } from '../../consensus/raft/raw-node.ts'
 import type { RaftConfig } from '../../consensus/raft/ready.ts'
 import { readFreeBytes } from '../../platform/io/files.ts'

@@ -7,7 +7,7 @@
  */
 
 import type { Reason } from '../../base/errors.ts'
-import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../consensus/raft/quorum.ts'
 import type { Member } from '../../generated/etcdserverpb/cluster.ts'
 
 /** The membership state that the checks read. */

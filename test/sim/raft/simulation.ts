@@ -7,10 +7,11 @@
  */
 import { defined } from '../../../src/base/assert.ts'
 import { type ConfState, emptyConfState } from '../../../src/consensus/raft/conf-state.ts'
+import { voterSets } from '../../../src/consensus/raft/configuration.ts'
 import { type Entry, type EntryId, type MemberId, noMember } from '../../../src/consensus/raft/entry.ts'
 import type { FastPathOptions } from '../../../src/consensus/raft/fast/options.ts'
 import type { Message } from '../../../src/consensus/raft/message.ts'
-import { jointVoteResult } from '../../../src/consensus/raft/quorum/joint.ts'
+import { isQuorum } from '../../../src/consensus/raft/quorum.ts'
 import { RawNode } from '../../../src/consensus/raft/raw-node.ts'
 import { Random } from '../../support/random.ts'
 import { findLeaks, raftDepths } from '../drained.ts'
@@ -148,9 +149,8 @@ export class Simulation implements World {
   }
 
   checkStoredOnQuorum({ index, term }: EntryId): void {
-    const { voters, votersOutgoing } = this.checker.configAt(index)
     const holds = (id: MemberId): boolean => this.#member(id).storage.entries.term(index) === term
-    if (jointVoteResult({ incoming: voters, outgoing: votersOutgoing }, holds) === 'won') return
+    if (isQuorum(voterSets(this.checker.configAt(index)), holds)) return
     throw new Violation('a quorum stores what is committed', `${index}/${term} is committed early without one`)
   }
 

@@ -10,7 +10,7 @@
  * It then keeps leading, and the regions that it does not reach are not served.
  */
 import assert from 'node:assert/strict'
-import { majoritySize } from '../../../src/consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../../src/consensus/raft/quorum.ts'
 import { regionOf } from './global-log-model.ts'
 import type { HungDisk, SimMember } from './member.ts'
 import type { World } from './world.ts'

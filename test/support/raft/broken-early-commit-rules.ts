@@ -21,13 +21,13 @@ export const brokenEarlyCommitRules = {
   'early-any-group': (replace) => {
     replace(FastPath.prototype, 'hasPairMajority', () => true)
     replace(EarlyCommitLeader.prototype, 'areMajority', function (this: EarlyCommitLeader, ...pair) {
-      return pair.every((id) => this.view.voters().incoming.includes(id))
+      return pair.every((id) => this.view.voters()[0]?.includes(id))
     })
   },
   'early-joint': (replace) => {
     replace(FastPath.prototype, 'hasPairMajority', () => true)
     replace(EarlyCommitLeader.prototype, 'areMajority', function (this: EarlyCommitLeader, ...pair) {
-      const { incoming } = this.view.voters()
+      const [incoming = []] = this.view.voters()
       return incoming.length <= 3 && pair.every((id) => incoming.includes(id))
     })
   },

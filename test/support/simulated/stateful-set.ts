@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { majoritySize } from '../../../src/consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../../src/consensus/raft/quorum.ts'
 import {
   checkLearnerAddition,
   checkPromotionQuorum,

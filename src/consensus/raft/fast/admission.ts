@@ -5,7 +5,7 @@
 import type { Core, LeaderState } from '../core.ts'
 import { type MemberId, noMember } from '../entry.ts'
 import type { Message } from '../message.ts'
-import { jointVoteResult } from '../quorum/joint.ts'
+import { isQuorum } from '../quorum.ts'
 import type { FastCounters, FastPathOptions, GateReason } from './options.ts'
 import { isFastQuorum } from './quorum.ts'
 
@@ -120,7 +120,7 @@ export class FastPathAdmission {
     const { id, config } = this.#core
     const { isNear } = this.#options
     if (isNear === undefined) return false
-    return jointVoteResult(config.voters, (voter) => voter === id || (isResponsive(voter) && isNear(voter))) === 'won'
+    return isQuorum(config.voters, (voter) => voter === id || (isResponsive(voter) && isNear(voter)))
   }
 
   #pause(): void {

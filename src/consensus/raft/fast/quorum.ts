@@ -3,13 +3,13 @@
  * always share a voter, so a new leader never finds two proposals that could both have been committed at one index.
  */
 import type { MemberId } from '../entry.ts'
-import { type Joint, jointVoteResult } from '../quorum/joint.ts'
+import { isQuorum, type VoterSets } from '../quorum.ts'
 
 export function fastQuorumSize(voters: number): number {
   return Math.ceil((3 * voters) / 4)
 }
 
-/** A joint configuration requires a fast quorum in both halves. */
-export function isFastQuorum(voters: Joint<MemberId>, counts: (voter: MemberId) => boolean): boolean {
-  return jointVoteResult(voters, counts, fastQuorumSize) === 'won'
+/** A joint configuration requires a fast quorum in both sets. */
+export function isFastQuorum(voters: VoterSets, counts: (voter: MemberId) => boolean): boolean {
+  return isQuorum(voters, counts, fastQuorumSize)
 }

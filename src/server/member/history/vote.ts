@@ -1,4 +1,4 @@
-import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../../consensus/raft/quorum.ts'
 
 export function isMajorityOf(voters: readonly bigint[], ids: readonly bigint[]): boolean {
   return voters.filter((id) => ids.includes(id)).length >= majoritySize(voters.length)

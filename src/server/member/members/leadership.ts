@@ -3,7 +3,7 @@
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import type { ConfState } from '../../../consensus/raft/conf-state.ts'
-import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../../consensus/raft/quorum.ts'
 import { type Fitness, rankSuccessors } from '../../../consensus/raft/successors.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import { podFromPeerUrl } from '../../../platform/kubernetes/stateful-set-pod.ts'

@@ -6,7 +6,7 @@
  * would do without calls, but followers and regions check changes too, and a new leader has no such record yet.
  */
 import { hexId } from '../../../base/bytes.ts'
-import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../../consensus/raft/quorum.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { type Condition, conditionTable } from '../condition/permits.ts'
 import { isUnknownCall } from '../history/messages.ts'

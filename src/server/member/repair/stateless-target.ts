@@ -2,7 +2,7 @@
  * The repair of a state that does not open. No member runs, so the process neither votes nor acknowledges entries. The
  * member list is in that state, but the peers keep connecting, and the transport dials them back.
  */
-import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../../consensus/raft/quorum.ts'
 import type { Snapshot } from '../../../consensus/raft/storage.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'

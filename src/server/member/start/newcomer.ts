@@ -19,7 +19,7 @@
 import { hexId } from '../../../base/bytes.ts'
 import { PeerClient } from '../../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
-import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../../consensus/raft/quorum.ts'
 import type { BasicStatus } from '../../../consensus/raft/ready.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'

@@ -8,7 +8,7 @@
  * a region leader can bring its log up to date. The region as a whole may then have lost entries, so whichever member leads
  * it abstains in the global group, until the other regions have supplied them again.
  */
-import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../../consensus/raft/quorum.ts'
 import type { LocalGroup } from './local-group.ts'
 import type { PeerView } from './peer-view.ts'
 import type { TierSettings } from './ports.ts'

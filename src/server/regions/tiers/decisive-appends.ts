@@ -7,6 +7,7 @@
  * are unaware of this and commit as usual.
  */
 
+import { voterSets } from '../../../consensus/raft/configuration.ts'
 import { EarlyCommitLeader } from '../../../consensus/raft/early-commit.ts'
 import { type Index, isConfChange } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
@@ -28,7 +29,7 @@ export class RegionEarlyCommitLeader extends EarlyCommitLeader {
 
   constructor(leader: RawNode, store: GlobalStore) {
     super({
-      voters: () => ({ incoming: store.confState.voters, outgoing: store.confState.votersOutgoing }),
+      voters: () => voterSets(store.confState),
       committed: () => leader.basicStatus().commit,
       isSettled: () => leader.basicStatus().applied >= this.#barrier,
     })

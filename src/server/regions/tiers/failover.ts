@@ -17,7 +17,7 @@
  * down if it reaches a majority only by counting stalled regions, which respond to heartbeats but store nothing.
  */
 import { type MemberId, noMember } from '../../../consensus/raft/entry.ts'
-import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
+import { majoritySize } from '../../../consensus/raft/quorum.ts'
 import { type Fitness, rankSuccessors } from '../../../consensus/raft/successors.ts'
 import type { Lead } from './global-store.ts'
 import type { LocalGroup } from './local-group.ts'
