@@ -347,7 +347,7 @@ function refusalText(result: StepResult): string | undefined {
   return result.dropped === 'unknownPeer' ? 'raft: cannot step as peer not found' : 'raft proposal dropped'
 }
 
-/** In the scenarios, vote requests do not wait for the candidate's write. `Core.send` says why they do in a real member. */
+/** In the scenarios, vote requests do not wait for the candidate's write. `messageRules` says why they do in a real member. */
 function withEarlyVoteRequests(ready: Ready): Ready {
   if (ready.write === undefined) return ready
   const isRequest = ({ type }: Message): boolean => type === 'MsgVote'

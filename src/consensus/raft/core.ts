@@ -16,10 +16,10 @@
  */
 import { assert } from '../../base/assert.ts'
 import { Configuration } from './configuration.ts'
-import { type MemberId, noMember, type Term } from './entry.ts'
+import { type Index, type MemberId, noMember, type Term } from './entry.ts'
 import { FastPath } from './fast/fast-path.ts'
 import type { Log } from './log.ts'
-import type { Message, MessageDraft, MessageType } from './message.ts'
+import { draftMessage, type Message, type MessageDraft, meaningOfTerm, messageRules } from './message.ts'
 import type { FlowLimits } from './progress.ts'
 import type { ProgressTable } from './progress-table.ts'
 import type { ReadIndex } from './read-index.ts'
@@ -168,50 +168,28 @@ export class Core {
     return this.electionTimeoutTicks * Math.min(2 ** Math.max(0, doubled), maxElectionBackoffFactor)
   }
 
-  /**
-   * Sets the sender and the term of a message and queues it. Election messages already carry their term. Proposals and
-   * reads carry none, because they are valid in any term.
-   *
-   * A response that grants a vote or acknowledges entries promises that they survive a crash, so it waits until they
-   * are durable (Raft thesis 3.8). That includes responses to this member itself: its own vote and log count towards a
-   * quorum under the same rule (Raft thesis 10.2.1). Rejections wait too, because they are rare and may depend on a
-   * vote that is not yet durable.
-   *
-   * A vote request also waits, because voters rely on the term and last log entry that it names. Otherwise a candidate
-   * could crash, lose its last entries and its term, campaign again in the same term, and win with votes that were
-   * granted to its longer log.
-   */
+  /** Completes a message, and queues it as its row in `messageRules` says. A forwarded message keeps its sender. */
   send(message: MessageDraft): void {
     if (message.from === noMember) message.from = this.id
+    const meaning = meaningOfTerm(message)
+    if (meaning !== 'proposed' && meaning !== 'none') message.term = this.term
     this.fast.setFastFlag(message)
-    const { hasOwnTerm, isPromise } = sendRules[message.type] ?? plainMessage
-    if (!hasOwnTerm) message.term = this.term
-    assert(isPromise || message.to !== this.id, 'a member sends only acknowledgements to itself', message.type)
-    if (isPromise) this.replies.push(message)
-    else this.messages.push(message)
+    const isPromise = messageRules[message.type].delivery === 'promise'
+    assert(isPromise || message.to !== this.id, 'a member sends only promises to itself', message.type)
+    const queue = isPromise ? this.replies : this.messages
+    queue.push(message)
+  }
+
+  /** Promises `leader` that this log matches its own up to `index`. */
+  acknowledge(leader: MemberId, index: Index): void {
+    const response = draftMessage('MsgAppResp', leader)
+    response.index = index
+    this.send(response)
   }
 
   logEvent(level: LogLevel, message: string, fields: LogFields = {}): void {
     this.settings.logEvent?.(level, message, { id: this.id, term: this.term, ...fields })
   }
-}
-
-interface SendRule {
-  readonly hasOwnTerm?: boolean
-  readonly isPromise?: boolean
-}
-
-const plainMessage: SendRule = {}
-/** The exceptions that `Core.send` explains. */
-const sendRules: Partial<Record<MessageType, SendRule>> = {
-  MsgAppResp: { isPromise: true },
-  MsgFastVote: { isPromise: true },
-  MsgVote: { isPromise: true, hasOwnTerm: true },
-  MsgVoteResp: { isPromise: true, hasOwnTerm: true },
-  MsgPreVoteResp: { isPromise: true, hasOwnTerm: true },
-  MsgPreVote: { hasOwnTerm: true },
-  MsgProp: { hasOwnTerm: true },
-  MsgReadIndex: { hasOwnTerm: true },
 }
 
 /**

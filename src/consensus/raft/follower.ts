@@ -8,7 +8,6 @@ import { checkCommittedPrefix } from './divergence.ts'
 import type { Entry, EntryId } from './entry.ts'
 import { setConfiguration } from './membership.ts'
 import { draftMessage, type Message, newMessage } from './message.ts'
-import { acknowledge } from './replication.ts'
 import type { Snapshot } from './storage.ts'
 
 /** The leader holds an acknowledgement for entries that this member's log does not contain: the disk has lost them. */
@@ -29,7 +28,7 @@ export function onAppend(core: Core, { from, term, logTerm, index, entries, comm
   if (index <= log.committed) checkCommittedPrefix(log, { term: logTerm, index }, entries)
   // The append is stale. The committed entries already match the leader's log.
   if (index < log.committed) {
-    acknowledge(core, from, log.committed)
+    core.acknowledge(from, log.committed)
     return
   }
   // The leader's copy of the last committed entry may have another term, if it was recovered from the fast path.
@@ -41,7 +40,7 @@ export function onAppend(core: Core, { from, term, logTerm, index, entries, comm
     log.append(log.missing(admitted))
     // Commit only as far as this append has verified, because the rest of the log may still diverge (figure 2, rule 5).
     log.commitTo(core.fast.starts.committable(Math.min(commit, lastNew)))
-    acknowledge(core, from, lastNew)
+    core.acknowledge(from, lastNew)
     return
   }
   const hint = log.lastPossiblyShared({ term: logTerm, index: Math.min(index, log.lastIndex) })
@@ -89,7 +88,7 @@ export function onSnapshot(core: Core, { from, snapshot }: Message): void {
   core.logEvent('info', restored ? 'restored a snapshot' : 'ignored a snapshot that is not needed', {
     index: snapshot.index,
   })
-  acknowledge(core, from, restored ? log.lastIndex : log.committed)
+  core.acknowledge(from, restored ? log.lastIndex : log.committed)
 }
 
 /**

@@ -8,39 +8,80 @@ import { type Entry, type Index, type MemberId, noEntries, noMember, noSlots, ty
 import type { Snapshot } from './storage.ts'
 
 /**
- * The message types:
+ * What the term in a message says.
  *
- *   | type | direction | rule |
- *   |---|---|---|
- *   | `MsgApp`, `MsgAppResp` | leader -> others, back | AppendEntries, Raft paper 5.3 |
- *   | `MsgHeartbeat`, `MsgHeartbeatResp` | leader -> others, back | empty AppendEntries (paper 5.2), no consistency check |
- *   | `MsgVote`, `MsgVoteResp` | candidate -> voters, back | RequestVote, Raft paper 5.2 and 5.4.1 |
- *   | `MsgPreVote`, `MsgPreVoteResp` | pre-candidate -> voters, back | Raft thesis 9.6 |
- *   | `MsgSnap` | leader -> others | InstallSnapshot, Raft paper 7; the response is `MsgAppResp` |
- *   | `MsgProp` | any -> leader | a forwarded proposal; entries without term and index |
- *   | `MsgFastProp`, `MsgFastVote` | follower -> voters, voter -> leader | a proposal for the slots from `index`; see `fast/` |
- *   | `MsgFastOffer` | leader -> follower | the leader has stored its log up to `index`; see `fast/offers.ts` |
- *   | `MsgReadIndex`, `MsgReadIndexResp` | any -> leader, back | Raft thesis 6.4 |
- *   | `MsgTransferLeader`, `MsgTimeoutNow` | any -> leader, leader -> target | Raft thesis 3.10 |
+ * - `reached`: the sender is in that term. A receiver with a lower term adopts it (Raft paper 5.1).
+ * - `led`: the same, and the sender is the term's leader.
+ * - `proposed`: the term has not started, so nobody adopts it (Raft thesis 9.6).
+ * - `scope`: the message counts only in that term, and nobody adopts it.
+ * - `none`: the message is valid in any term, and carries 0.
  */
-export type MessageType =
-  | 'MsgApp'
-  | 'MsgAppResp'
-  | 'MsgHeartbeat'
-  | 'MsgHeartbeatResp'
-  | 'MsgVote'
-  | 'MsgVoteResp'
-  | 'MsgPreVote'
-  | 'MsgPreVoteResp'
-  | 'MsgSnap'
-  | 'MsgProp'
-  | 'MsgFastProp'
-  | 'MsgFastVote'
-  | 'MsgFastOffer'
-  | 'MsgReadIndex'
-  | 'MsgReadIndexResp'
-  | 'MsgTransferLeader'
-  | 'MsgTimeoutNow'
+export type TermMeaning = 'reached' | 'led' | 'proposed' | 'scope' | 'none'
+
+interface MessageRule {
+  readonly term: TermMeaning
+  /**
+   * `promise`: the message is sent once everything that this member has written so far is durable, because the receiver relies on it
+   * after a crash (Raft thesis 3.8). A member's own vote and log count towards a quorum under the same rule, so it sends those responses
+   * to itself (thesis 10.2.1). Rejections wait too, because they are rare and may depend on a vote that is not yet durable.
+   */
+  readonly delivery: 'immediate' | 'promise'
+  /** A response is accepted only from a member of the configuration. */
+  readonly isResponse: boolean
+}
+
+const request = (term: TermMeaning, delivery: MessageRule['delivery']): MessageRule => ({
+  term,
+  delivery,
+  isResponse: false,
+})
+const response = (term: TermMeaning, delivery: MessageRule['delivery']): MessageRule => ({
+  term,
+  delivery,
+  isResponse: true,
+})
+
+/** One row for each message type. The names are those of earlier releases and of etcd's scenario files. */
+export const messageRules = {
+  /** AppendEntries (Raft paper 5.3). */
+  MsgApp: request('led', 'immediate'),
+  MsgAppResp: response('reached', 'promise'),
+  /** An AppendEntries without entries and without a consistency check (paper 5.2). */
+  MsgHeartbeat: request('led', 'immediate'),
+  MsgHeartbeatResp: response('reached', 'immediate'),
+  /** InstallSnapshot (paper 7). Its response is `MsgAppResp`. */
+  MsgSnap: request('led', 'immediate'),
+  /**
+   * RequestVote (paper 5.2 and 5.4.1). Voters rely on the term and the last entry that it names. If it did not wait for them, a candidate
+   * could crash, lose both, campaign again in the same term, and win with votes that were granted to its longer log.
+   */
+  MsgVote: request('reached', 'promise'),
+  MsgVoteResp: response('reached', 'promise'),
+  MsgPreVote: request('proposed', 'immediate'),
+  /** A rejection carries the voter's own term; see `meaningOfTerm`. */
+  MsgPreVoteResp: response('proposed', 'promise'),
+  /** A proposal on its way to the leader. Its entries have no term and no index. */
+  MsgProp: request('none', 'immediate'),
+  /** A follower's proposal to all voters, for the slots from `index`; see `fast/`. */
+  MsgFastProp: request('scope', 'immediate'),
+  MsgFastVote: response('scope', 'promise'),
+  /** The leader has stored its log up to `index`; see `fast/offers.ts`. */
+  MsgFastOffer: request('scope', 'immediate'),
+  /** Raft thesis 6.4. */
+  MsgReadIndex: request('none', 'immediate'),
+  MsgReadIndexResp: response('reached', 'immediate'),
+  /** Asks the leader to transfer leadership to the member in `from` (thesis 3.10). */
+  MsgTransferLeader: request('reached', 'immediate'),
+  /** Tells the target of a transfer to campaign. */
+  MsgTimeoutNow: request('reached', 'immediate'),
+} as const satisfies Record<string, MessageRule>
+
+export type MessageType = keyof typeof messageRules
+
+export function meaningOfTerm({ type, reject }: Message): TermMeaning {
+  const { term } = messageRules[type]
+  return reject && term === 'proposed' ? 'reached' : term
+}
 
 export interface Message {
   readonly type: MessageType
@@ -122,20 +163,3 @@ export function newMessage(fields: Partial<Message> & Pick<Message, 'type' | 'to
 
 /** The `MsgVote` context of a leadership transfer. Voters respond to it even if they have an active leader. */
 export const transferContext = 'transfer'
-
-/** True for the fast path's messages, which count only in their own term and never change the receiver's term. */
-export function isFastMessage(type: MessageType): boolean {
-  return type === 'MsgFastProp' || type === 'MsgFastVote' || type === 'MsgFastOffer'
-}
-
-/** True for responses, which are accepted only from members of the configuration. */
-export function isResponse(type: MessageType): boolean {
-  return (
-    type === 'MsgAppResp' ||
-    type === 'MsgHeartbeatResp' ||
-    type === 'MsgFastVote' ||
-    type === 'MsgVoteResp' ||
-    type === 'MsgPreVoteResp' ||
-    type === 'MsgReadIndexResp'
-  )
-}

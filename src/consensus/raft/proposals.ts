@@ -8,7 +8,7 @@ import type { Core, LeaderState } from './core.ts'
 import { type Entry, type EntryMark, type Index, type MemberId, noData, noMember, totalDataBytes } from './entry.ts'
 import { newMessage } from './message.ts'
 import type { DropReason } from './ready.ts'
-import { acknowledge, broadcastAppend } from './replication.ts'
+import { broadcastAppend } from './replication.ts'
 
 /** Appends the leader's own proposals as one batch, with one append to each follower. */
 export function proposeData(core: Core, leading: LeaderState, data: readonly Buffer[]): DropReason | undefined {
@@ -106,7 +106,7 @@ function checkConfChange(
 function replicate(core: Core, leading: LeaderState, entries: readonly Entry[]): void {
   core.log.append(entries)
   // The leader counts towards the quorum only when its own acknowledgement arrives, after the entries are durable.
-  acknowledge(core, core.id, core.log.lastIndex)
+  core.acknowledge(core.id, core.log.lastIndex)
   broadcastAppend(core, leading)
 }
 

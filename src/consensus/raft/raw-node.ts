@@ -20,7 +20,7 @@ import { type Entry, type Index, type MemberId, noMember, totalDataBytes } from 
 import type { FastStatus } from './fast/options.ts'
 import { needsSnapshot } from './follower.ts'
 import { applyConfChange, leaveJointIfDue, setConfiguration } from './membership.ts'
-import { isResponse, type Message, newMessage, noMessages } from './message.ts'
+import { type Message, messageRules, newMessage, noMessages } from './message.ts'
 import type { Progress } from './progress.ts'
 import { forwardProposal, proposeData, proposeEntries, reduceUncommittedSize } from './proposals.ts'
 import { startReadRound } from './reads.ts'
@@ -102,7 +102,7 @@ export class RawNode {
 
   /** Processes a message from another member, or a reply to this member from one of its own writes. */
   step(message: Message): StepResult {
-    if (isResponse(message.type) && !this.#core.config.has(message.from)) return unknownPeer
+    if (messageRules[message.type].isResponse && !this.#core.config.has(message.from)) return unknownPeer
     return toResult(step(this.#core, message))
   }
 

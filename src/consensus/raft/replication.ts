@@ -1,7 +1,7 @@
 /** Log replication from the leader to its followers (Raft paper 5.3), with flow control. */
 import { assert } from '../../base/assert.ts'
 import type { Core, LeaderState } from './core.ts'
-import { countFitting, type Entry, type Index, type MemberId, noEntries, type Term } from './entry.ts'
+import { countFitting, type Entry, noEntries, type Term } from './entry.ts'
 import { draftMessage, newMessage } from './message.ts'
 import type { Progress } from './progress.ts'
 
@@ -101,14 +101,4 @@ export function broadcastHeartbeat(core: Core, leading: LeaderState): void {
     heartbeat.context = context
     core.send(heartbeat)
   }
-}
-
-/**
- * Acknowledges that this log matches the leader's up to `index`. The response is sent once that is durable; see
- * `Core.send`.
- */
-export function acknowledge(core: Core, leader: MemberId, index: Index): void {
-  const response = draftMessage('MsgAppResp', leader)
-  response.index = index
-  core.send(response)
 }

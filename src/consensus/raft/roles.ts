@@ -9,7 +9,6 @@ import type { Core, LeaderState } from './core.ts'
 import { type Entry, type MemberId, noData, noMember, type Term } from './entry.ts'
 import { ProgressTable } from './progress-table.ts'
 import { ReadIndex } from './read-index.ts'
-import { acknowledge } from './replication.ts'
 
 /** @param leader the leader of `term`, or 0n if unknown */
 export function becomeFollower(core: Core, term: Term, leader: MemberId): void {
@@ -64,7 +63,7 @@ export function becomeLeader(core: Core): LeaderState {
   core.fast.lead(leading)
   const empty: Entry = { term: core.term, index: lastIndex + recovered.length + 1, type: 'normal', data: noData }
   core.log.append(core.fast.starts.admit([...recovered, empty]))
-  acknowledge(core, core.id, empty.index)
+  core.acknowledge(core.id, empty.index)
   core.logEvent('info', 'became leader')
   return leading
 }

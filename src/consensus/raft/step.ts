@@ -5,7 +5,7 @@ import { inLeaderLease, learnCommit, onVoteRequest, onVoteResponse, startElectio
 import { type MemberId, noMember } from './entry.ts'
 import { onAppend, onHeartbeat, onSnapshot } from './follower.ts'
 import { onAppendResponse, onHeartbeatResponse, tickLeader, transferLeadership, tryCommit } from './leader.ts'
-import { isFastMessage, type Message, newMessage } from './message.ts'
+import { type Message, meaningOfTerm, newMessage } from './message.ts'
 import { forwardProposal, proposeEntries } from './proposals.ts'
 import { requestRead } from './reads.ts'
 import type { DropReason } from './ready.ts'
@@ -28,44 +28,13 @@ export function tick(core: Core): void {
 
 /** Processes a message. Returns the reason if it carries a proposal that is dropped. */
 export function step(core: Core, message: Message): DropReason | undefined {
-  if (isFastMessage(message.type)) return dispatch(core, message)
-  // Term 0 marks a local request or a message that has no term.
-  if (message.term > core.term && !enterLaterTerm(core, message)) return undefined
-  if (message.term !== 0 && message.term < core.term) {
-    onEarlierTerm(core, message)
-    return undefined
-  }
+  const { term, type, from } = message
+  const meaning = meaningOfTerm(message)
+  if (term === core.term || term === 0 || meaning === 'scope') return dispatch(core, message)
+  if (term < core.term) return void onEarlierTerm(core, message)
+  if ((type === 'MsgVote' || type === 'MsgPreVote') && inLeaderLease(core, message)) return undefined
+  if (meaning !== 'proposed') becomeFollower(core, term, meaning === 'led' ? from : noMember)
   return dispatch(core, message)
-}
-
-/**
- * A message with a higher term makes this member a follower (Raft paper 5.1). Returns false if the message is to be
- * ignored.
- */
-function enterLaterTerm(core: Core, message: Message): boolean {
-  const { type, from, term } = message
-  switch (type) {
-    case 'MsgPreVote':
-      // A pre-vote is for a term that has not started, so the term does not change.
-      return !inLeaderLease(core, message)
-    case 'MsgVote':
-      if (inLeaderLease(core, message)) return false
-      becomeFollower(core, term, noMember)
-      return true
-    case 'MsgPreVoteResp':
-      // A granted pre-vote carries the requested term. A rejection carries the voter's own term, which is higher than
-      // this member's.
-      if (message.reject) becomeFollower(core, term, noMember)
-      return true
-    case 'MsgApp':
-    case 'MsgHeartbeat':
-    case 'MsgSnap':
-      becomeFollower(core, term, from)
-      return true
-    default:
-      becomeFollower(core, term, noMember)
-      return true
-  }
 }
 
 /** Messages from an earlier term are ignored (Raft paper 5.1), with a few exceptions. */
