@@ -56,6 +56,8 @@ function run(env: InteractionEnv, stanza: Stanza): string {
 
 type Command = (env: InteractionEnv, args: Arguments, input: string) => void
 
+const electionTicks = 3
+
 const commands: Record<string, Command> = {
   _breakpoint: () => {},
   'add-nodes': addNodes,
@@ -78,8 +80,10 @@ const commands: Record<string, Command> = {
     env.node(idAt(args, 0)).reportSnapshot(idAt(args, 1), args.value('status') !== 'failure'),
   'report-unreachable': (env, args) => env.node(idAt(args, 0)).reportUnreachable(idAt(args, 1)),
   'send-snapshot': (env, args) => env.sendSnapshot(idAt(args, 0), idAt(args, 1)),
-  'set-randomized-election-timeout': (env, args) =>
-    env.node(idAt(args, 0)).setElectionTimeout(Number(args.value('timeout'))),
+  'set-randomized-election-timeout': (_, args) => {
+    // No member draws a random part, so every timeout is already the shortest one.
+    if (Number(args.value('timeout')) !== electionTicks) throw new ScriptError(`the timeout must be ${electionTicks}`)
+  },
   stabilize,
   status: (env, args) => env.printProgress(idAt(args, 0)),
   'tick-election': (env, args) => env.tickElection(idAt(args, 0)),
@@ -93,7 +97,7 @@ function addNodes(env: InteractionEnv, args: Arguments): void {
   const flag = (name: string) => args.value(name) === 'true'
   const number = (name: string) => (args.has(name) ? Number(args.value(name)) : undefined)
   const config = {
-    electionTicks: 3,
+    electionTicks,
     heartbeatTicks: 1,
     applied: index,
     hasThreads: flag('async-storage-writes'),

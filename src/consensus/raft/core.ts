@@ -15,19 +15,21 @@
  * The core performs no I/O. A step changes this state and queues messages in two lists; see `send`.
  */
 import { assert } from '../../base/assert.ts'
+import type { Poll } from './campaign.ts'
 import { Configuration } from './configuration.ts'
+import { ElectionTimer } from './election-timer.ts'
 import { type Index, type MemberId, noMember, type Term } from './entry.ts'
 import { FastPath } from './fast/fast-path.ts'
 import type { Log } from './log.ts'
 import { draftMessage, type Message, type MessageDraft, meaningOfTerm, messageRules } from './message.ts'
-import type { FlowLimits } from './progress.ts'
 import type { ProgressTable } from './progress-table.ts'
 import type { ReadIndex } from './read-index.ts'
 import type { LogFields, LogLevel, RaftConfig, ReadState, Role, SoftState } from './ready.ts'
+import { type Settings, toSettings } from './settings.ts'
 import type { HardState, ReadOldEntries, Snapshot } from './storage.ts'
 
 /** The member's role, together with the state that exists only in that role. */
-export type RoleState = FollowerState | CandidateState | LeaderState
+export type RoleState = FollowerState | Poll | LeaderState
 
 export interface FollowerState {
   readonly role: 'follower'
@@ -35,18 +37,13 @@ export interface FollowerState {
   leader: MemberId
 }
 
-export interface CandidateState {
-  readonly role: 'preCandidate' | 'candidate'
-  /** Whether each member's first response was a grant. */
-  readonly votes: Map<MemberId, boolean>
-}
-
 export interface LeaderState {
   readonly role: 'leader'
   readonly progress: ProgressTable
   /** Ticks since this member became leader. */
   ticks: number
-  heartbeatElapsed: number
+  /** The tick at which the leader next checks its quorum, and gives up a transfer. */
+  reviewTick: number
   /** The target of the leadership transfer in progress, or 0n (Raft thesis 3.10). */
   transferee: MemberId
   /**
@@ -58,22 +55,12 @@ export interface LeaderState {
   readonly reads: ReadIndex
 }
 
-/** `RaftConfig` with defaults applied. */
-export interface Settings {
-  readonly electionTicks: number
-  readonly heartbeatTicks: number
-  readonly maxSizePerMessage: number
-  readonly maxUnappliedBytes: number
-  readonly flow: FlowLimits
-  readonly maxUncommittedEntriesSize: number
-  readonly checkQuorum: boolean
-  readonly preVote: boolean
-  readonly readsConfirmLeader: boolean
-  readonly disableProposalForwarding: boolean
-  readonly disableConfChangeValidation: boolean
-  readonly stepDownOnRemoval: boolean
-  readonly random: (n: number) => number
-  readonly logEvent: RaftConfig['logEvent']
+/** The roles that may follow each role (Raft paper figure 4, with the pre-vote of thesis 9.6). */
+const nextRoles: Readonly<Record<Role, readonly Role[]>> = {
+  follower: ['follower', 'preCandidate', 'candidate'],
+  preCandidate: ['follower', 'preCandidate', 'candidate'],
+  candidate: ['follower', 'preCandidate', 'candidate', 'leader'],
+  leader: ['follower'],
 }
 
 export class Core {
@@ -81,30 +68,13 @@ export class Core {
   readonly settings: Settings
   readonly log: Log
   readonly fast: FastPath
+  readonly timer: ElectionTimer
   readonly readOldEntries: ReadOldEntries | undefined
   readonly findOldConflict: RaftConfig['findOldConflict']
   readonly getSnapshot: () => Snapshot | undefined
 
-  /**
-   * The current term, which never decreases. It is persisted before any message that depends on it is sent (Raft paper
-   * figure 2).
-   */
-  term: Term
-  /** The candidate that this member voted for in the current term. Persisted like the term. */
-  vote: MemberId
   /** The configuration as of the last applied change or snapshot. */
   config: Configuration
-  state: RoleState = { role: 'follower', leader: noMember }
-
-  /** Ticks since the last message from the leader, the start of the election or, on a leader, the last quorum check. */
-  electionElapsed = 0
-  /**
-   * Randomized between `electionTicks` and twice that on every role change, to make split votes rare (Raft paper 5.2).
-   */
-  electionTimeoutTicks: number
-
-  /** Number of terms entered since the last message from a leader. Each such term is a failed election. */
-  leaderlessTerms = 0
 
   /** Messages that can be sent immediately. */
   messages: Message[] = []
@@ -116,9 +86,13 @@ export class Core {
   /** True if no further entry will be applied; see `RawNode.setHalted`. */
   halted = false
 
+  #term: Term
+  #vote: MemberId
+  #state: RoleState = { role: 'follower', leader: noMember }
+
   constructor(config: RaftConfig) {
     const { log, applied = 0 } = config
-    this.settings = checkedSettings(config)
+    this.settings = toSettings(config)
     this.id = config.id
     this.readOldEntries = config.readOldEntries
     this.findOldConflict = config.findOldConflict
@@ -127,11 +101,25 @@ export class Core {
     // The stored commit index may be behind the state machine.
     log.commitTo(applied)
     log.onApplied(applied)
-    this.term = log.durableState.term
-    this.vote = log.durableState.vote
+    this.#term = log.durableState.term
+    this.#vote = log.durableState.vote
     this.config = Configuration.from(config.confState ?? log.snapshot.confState)
-    this.electionTimeoutTicks = config.electionTicks
+    this.timer = new ElectionTimer(this.settings)
     this.fast = new FastPath(this, config.fastPath, config.slots ?? [])
+  }
+
+  /** Never decreases. Like the vote, it is durable before any promise that depends on it is sent (Raft paper figure 2). */
+  get term(): Term {
+    return this.#term
+  }
+
+  /** The candidate that this member voted for in the current term, or 0n. */
+  get vote(): MemberId {
+    return this.#vote
+  }
+
+  get state(): RoleState {
+    return this.#state
   }
 
   get role(): Role {
@@ -157,15 +145,35 @@ export class Core {
     return this.config.isVoter(this.id) && !this.log.isInstallingSnapshot && !this.stalled
   }
 
-  /**
-   * Ticks without a leader after which this member campaigns. The timeout doubles with each failed election, because
-   * votes wait for disk writes: with slow disks, each new candidate would otherwise preempt the previous one just
-   * before its votes arrive, forever. The timeout doubles only with pre-vote. Without pre-vote, a partitioned member
-   * also fails one election after another, and a longer timeout would only delay its recovery.
-   */
-  get campaignTimeoutTicks(): number {
-    const doubled = this.settings.preVote ? this.leaderlessTerms - 1 : 0
-    return this.electionTimeoutTicks * Math.min(2 ** Math.max(0, doubled), maxElectionBackoffFactor)
+  /** The only way to change the role or the term. Whatever the previous role had in progress is dropped with its state. */
+  become(state: RoleState, term = this.#term): void {
+    assert(nextRoles[this.role].includes(state.role), 'the role may follow the previous one', this.role, state.role)
+    assert(term >= this.#term, 'the term never decreases', term, this.#term)
+    if (term > this.#term) {
+      this.#term = term
+      this.#vote = noMember
+      this.timer.onNewTerm()
+    }
+    this.#state = state
+    // A pre-vote leaves no trace, because the leader may turn out to be alive.
+    if (state.role !== 'preCandidate') {
+      this.timer.restart()
+      this.fast.reset()
+    }
+    if (this.leader !== noMember) this.timer.onLeaderSeen()
+    const name = state.role === 'preCandidate' ? 'pre-candidate' : state.role
+    this.logEvent('info', `became ${name}`, state.role === 'follower' ? { leader: state.leader } : {})
+  }
+
+  /** @param leader the leader of `term`, or 0n if unknown */
+  follow(leader: MemberId, term = this.#term): void {
+    this.become({ role: 'follower', leader }, term)
+  }
+
+  voteFor(candidate: MemberId): void {
+    assert(this.#vote === noMember || this.#vote === candidate, 'a member has one vote per term', this.#vote, candidate)
+    this.#vote = candidate
+    this.timer.rewind()
   }
 
   /** Completes a message, and queues it as its row in `messageRules` says. A forwarded message keeps its sender. */
@@ -190,45 +198,4 @@ export class Core {
   logEvent(level: LogLevel, message: string, fields: LogFields = {}): void {
     this.settings.logEvent?.(level, message, { id: this.id, term: this.term, ...fields })
   }
-}
-
-/**
- * Enough for 1,000 appends per second over a 100 ms link, while bounding the memory that one slow follower can tie up.
- */
-const defaultInflightMessages = 256
-
-/** Enough for disks that need three default election timeouts to persist a vote. */
-const maxElectionBackoffFactor = 8
-
-function checkedSettings(config: RaftConfig): Settings {
-  const sizeMax = config.maxSizePerMessage ?? Number.POSITIVE_INFINITY
-  check(config.id > 0n && config.id < 1n << 64n, 'id must be above 0 and fit in 64 bits')
-  check(config.heartbeatTicks > 0, 'heartbeatTicks must be above 0')
-  check(config.electionTicks > config.heartbeatTicks, 'electionTicks must be above heartbeatTicks')
-  check((config.maxInflightMessages ?? 1) > 0, 'maxInflightMessages must be above 0')
-  check((config.maxInflightBytes || sizeMax) >= sizeMax, 'maxInflightBytes must not be below maxSizePerMessage')
-  return {
-    electionTicks: config.electionTicks,
-    heartbeatTicks: config.heartbeatTicks,
-    maxSizePerMessage: sizeMax,
-    maxUnappliedBytes: Math.max(1, config.maxCommittedSizePerReady || sizeMax),
-    flow: {
-      messagesMax: config.maxInflightMessages ?? defaultInflightMessages,
-      bytesMax: config.maxInflightBytes || Number.POSITIVE_INFINITY,
-      probeBytesMax: config.maxProbeBytes ?? 4096,
-    },
-    maxUncommittedEntriesSize: config.maxUncommittedEntriesSize || Number.POSITIVE_INFINITY,
-    checkQuorum: config.checkQuorum ?? true,
-    preVote: config.preVote ?? true,
-    readsConfirmLeader: config.readsConfirmLeader ?? false,
-    disableProposalForwarding: config.disableProposalForwarding ?? false,
-    disableConfChangeValidation: config.disableConfChangeValidation ?? false,
-    stepDownOnRemoval: config.stepDownOnRemoval ?? true,
-    random: config.random,
-    logEvent: config.logEvent,
-  }
-}
-
-function check(condition: boolean, rule: string): void {
-  if (!condition) throw new RangeError(`wrong raft config: ${rule}`)
 }

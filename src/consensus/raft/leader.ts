@@ -6,21 +6,17 @@ import { type Message, newMessage } from './message.ts'
 import type { Progress } from './progress.ts'
 import { releasePostponedReads, respondToRead } from './reads.ts'
 import { broadcastHeartbeat, sendAppend, sendCommit, sendNextEntries } from './replication.ts'
-import { becomeFollower } from './roles.ts'
 
 export function tickLeader(core: Core, leading: LeaderState): void {
   leading.ticks++
-  leading.heartbeatElapsed++
-  core.electionElapsed++
-  if (core.electionElapsed >= core.settings.electionTicks) {
-    core.electionElapsed = 0
+  if (leading.ticks >= leading.reviewTick) {
+    leading.reviewTick = leading.ticks + core.settings.electionTicks
     if (core.settings.checkQuorum && !checkQuorum(core, leading)) return
     // Abort a transfer that has not completed within an election timeout, so that proposals are accepted again (thesis
     // 3.10).
     leading.transferee = noMember
   }
-  if (leading.heartbeatElapsed >= core.settings.heartbeatTicks) {
-    leading.heartbeatElapsed = 0
+  if (leading.ticks % core.settings.heartbeatTicks === 0) {
     core.fast.committer?.admission.review()
     broadcastHeartbeat(core, leading)
   }
@@ -33,7 +29,7 @@ export function tickLeader(core: Core, leading: LeaderState): void {
 function checkQuorum(core: Core, leading: LeaderState): boolean {
   if (leading.progress.checkQuorum()) return true
   core.logEvent('warn', 'stepping down: no quorum is active')
-  becomeFollower(core, core.term, noMember)
+  core.follow(noMember)
   return false
 }
 
@@ -124,7 +120,7 @@ export function transferLeadership(core: Core, leading: LeaderState, to: MemberI
   leading.transferee = noMember
   if (to === core.id) return
   core.logEvent('info', 'transferring leadership', { to })
-  core.electionElapsed = 0
+  leading.reviewTick = leading.ticks + core.settings.electionTicks
   leading.transferee = to
   if (progress.match === core.log.lastIndex) sendTimeoutNow(core, leading)
   else sendAppend(core, progress)

@@ -2,7 +2,7 @@
  * Maintains the member's active configuration (Raft thesis 4).
  *
  * Unlike in the paper, a change takes effect when it is applied, not when it is appended. This is safe because at most
- * one unapplied change may be in the log. It requires an extra rule for campaigns; see `startElection`.
+ * one unapplied change may be in the log. It requires an extra rule for campaigns; see `findObstacle` in `campaign.ts`.
  */
 import { assert } from '../../base/assert.ts'
 import { type ConfChange, type ConfState, toConfChangeV2 } from './conf-state.ts'
@@ -13,7 +13,6 @@ import { tryCommit } from './leader.ts'
 import { proposeEntries } from './proposals.ts'
 import { releaseReadsIfAlone } from './reads.ts'
 import { broadcastAppend, sendNextEntries } from './replication.ts'
-import { becomeFollower } from './roles.ts'
 
 /** Activates a committed config change. */
 export function applyConfChange(core: Core, change: ConfChange): ConfState {
@@ -37,7 +36,7 @@ function leadNewConfiguration(core: Core, leading: LeaderState): void {
   if (!core.config.isVoter(core.id)) {
     // Unless configured to step down, a removed leader keeps replicating the change but no longer counts itself in a
     // quorum (thesis 4.2.2).
-    if (core.settings.stepDownOnRemoval) becomeFollower(core, core.term, noMember)
+    if (core.settings.stepDownOnRemoval) core.follow(noMember)
     return
   }
   // With fewer voters, more entries may be committed. Otherwise probe new members now instead of at the next heartbeat.

@@ -12,10 +12,10 @@
  */
 
 import { assert } from '../../base/assert.ts'
+import { campaign } from './campaign.ts'
 import { encodeConfChange } from './conf-change-codec.ts'
 import type { ConfChange, ConfState } from './conf-state.ts'
 import { Core } from './core.ts'
-import { onLeaderGone, startElection } from './election.ts'
 import { type Entry, type Index, type MemberId, noMember, totalDataBytes } from './entry.ts'
 import type { FastStatus } from './fast/options.ts'
 import { needsSnapshot } from './follower.ts'
@@ -36,7 +36,6 @@ import type {
   StepResult,
 } from './ready.ts'
 import { broadcastNextEntries } from './replication.ts'
-import { becomeFollower } from './roles.ts'
 import { step, tick } from './step.ts'
 import type { HardState, LogWrite } from './storage.ts'
 
@@ -50,7 +49,7 @@ export class RawNode {
   constructor(config: RaftConfig) {
     const core = new Core(config)
     setConfiguration(core, core.config)
-    becomeFollower(core, core.term, noMember)
+    core.follow(noMember)
     this.#core = core
     this.#softState = core.softState()
     this.#hardState = core.hardState()
@@ -63,7 +62,7 @@ export class RawNode {
 
   /** Campaigns immediately instead of waiting for the election timeout. No effect on a leader or a non-voter. */
   campaign(): void {
-    startElection(this.#core, this.#core.settings.preVote ? 'preElection' : 'election')
+    campaign(this.#core)
   }
 
   /**
@@ -207,7 +206,10 @@ export class RawNode {
    * shortened.
    */
   reportGone(id: MemberId): void {
-    if (this.#core.leader === id) onLeaderGone(this.#core)
+    const core = this.#core
+    if (core.role !== 'follower' || core.leader !== id || id === noMember) return
+    core.timer.onLeaderExited()
+    core.logEvent('info', 'the leader has exited', { leader: id })
   }
 
   /** Reports that messages to `id` are being lost. */
@@ -241,11 +243,6 @@ export class RawNode {
   resumeReplication(): void {
     const { state } = this.#core
     if (state.role === 'leader') broadcastNextEntries(this.#core, state)
-  }
-
-  /** Sets the election timeout for the current role. For tests that control which member campaigns when. */
-  setElectionTimeout(ticks: number): void {
-    this.#core.electionTimeoutTicks = ticks
   }
 
   /** The current term. Read for every client response, so it avoids the allocation of `basicStatus`. */

@@ -1,16 +1,16 @@
 /** The entry point for messages in every role: checks the term first (Raft paper 5.1), then dispatches by type. */
 import { unreachable } from '../../base/assert.ts'
+import { campaign, learnCommit, onPollResponse } from './campaign.ts'
 import type { Core, LeaderState } from './core.ts'
-import { inLeaderLease, learnCommit, onVoteRequest, onVoteResponse, startElection } from './election.ts'
 import { type MemberId, noMember } from './entry.ts'
 import { onAppend, onHeartbeat, onSnapshot } from './follower.ts'
 import { onAppendResponse, onHeartbeatResponse, tickLeader, transferLeadership, tryCommit } from './leader.ts'
-import { type Message, meaningOfTerm, newMessage } from './message.ts'
+import { type Message, meaningOfTerm, newMessage, transferContext } from './message.ts'
 import { forwardProposal, proposeEntries } from './proposals.ts'
 import { requestRead } from './reads.ts'
 import type { DropReason } from './ready.ts'
 import { broadcastAppend } from './replication.ts'
-import { becomeFollower } from './roles.ts'
+import { onPollRequest } from './voter.ts'
 
 /** Advances the logical clock by one tick. */
 export function tick(core: Core): void {
@@ -19,21 +19,20 @@ export function tick(core: Core): void {
     return
   }
   core.fast.proposer?.tick()
-  core.electionElapsed++
-  if (core.promotable && core.electionElapsed >= core.campaignTimeoutTicks) {
-    core.electionElapsed = 0
-    startElection(core, core.settings.preVote ? 'preElection' : 'election')
-  }
+  core.timer.tick()
+  if (!core.promotable || !core.timer.hasExpired) return
+  core.timer.rewind()
+  campaign(core)
 }
 
 /** Processes a message. Returns the reason if it carries a proposal that is dropped. */
 export function step(core: Core, message: Message): DropReason | undefined {
   const { term, type, from } = message
   const meaning = meaningOfTerm(message)
-  if (term === core.term || term === 0 || meaning === 'scope') return dispatch(core, message)
+  if (term === core.term || term === 0 || meaning === 'scope' || type === 'MsgVote' || type === 'MsgPreVote')
+    return dispatch(core, message)
   if (term < core.term) return void onEarlierTerm(core, message)
-  if ((type === 'MsgVote' || type === 'MsgPreVote') && inLeaderLease(core, message)) return undefined
-  if (meaning !== 'proposed') becomeFollower(core, term, meaning === 'led' ? from : noMember)
+  if (meaning !== 'proposed') core.follow(meaning === 'led' ? from : noMember, term)
   return dispatch(core, message)
 }
 
@@ -47,18 +46,6 @@ function onEarlierTerm(core: Core, message: Message): void {
       // requests. The term in this response makes the leader step down, and the member rejoins in the next election. A
       // learner cannot campaign at all, so it responds regardless of the settings.
       if (core.settings.checkQuorum || core.settings.preVote || !core.promotable) sendCurrentTerm(core, from)
-      return
-    case 'MsgPreVote':
-      // Without a response, a candidate with a lower term but a longer log might retry forever.
-      core.send(newMessage({ type: 'MsgPreVoteResp', to: from, term: core.term, reject: true }))
-      return
-    case 'MsgVote':
-      // A candidate sends vote requests only to the voters in its configuration, so a voter that is not in it yet never
-      // receives a request with the higher term. Send that voter the term, because it may be the only member that can
-      // win.
-      if (core.role === 'candidate' && !core.config.isVoter(from)) {
-        core.send(newMessage({ type: 'MsgVoteResp', to: from, term: core.term, reject: true }))
-      }
       return
     case 'MsgPreVoteResp':
       // A pre-vote does not raise the voter's term, so even a current rejection can carry an earlier term. Its commit
@@ -122,16 +109,11 @@ function dispatch(core: Core, message: Message): DropReason | undefined {
 
     case 'MsgVote':
     case 'MsgPreVote':
-      onVoteRequest(core, message)
+      onPollRequest(core, message)
       return undefined
-
     case 'MsgVoteResp':
-      learnCommit(core, message)
-      if (core.state.role === 'candidate') onVoteResponse(core, core.state, message)
-      return undefined
     case 'MsgPreVoteResp':
-      learnCommit(core, message)
-      if (core.state.role === 'preCandidate') onVoteResponse(core, core.state, message)
+      onPollResponse(core, message)
       return undefined
 
     case 'MsgReadIndex':
@@ -148,7 +130,7 @@ function dispatch(core: Core, message: Message): DropReason | undefined {
       return undefined
     case 'MsgTimeoutNow':
       // The leader is transferring leadership to this member (Raft thesis 3.10).
-      if (state.role === 'follower') startElection(core, 'transfer')
+      if (state.role === 'follower') campaign(core, transferContext)
       return undefined
 
     default:
@@ -170,18 +152,17 @@ function followLeader(core: Core, { from, type }: Message): boolean {
   const { state } = core
   switch (state.role) {
     case 'follower':
-      core.electionElapsed = 0
-      core.leaderlessTerms = 0
+      core.timer.onLeaderSeen()
       state.leader = from
       return true
     case 'preCandidate':
     case 'candidate':
-      becomeFollower(core, core.term, from)
+      core.follow(from)
       return true
     case 'leader':
       // Voters whose disks were rolled back have voted twice. Both leaders could keep a quorum, and serve different data.
       core.logEvent('error', 'stepping down because of a second leader in the same term', { from, type })
-      becomeFollower(core, core.term, noMember)
+      core.follow(noMember)
       return false
     default:
       return unreachable(state)

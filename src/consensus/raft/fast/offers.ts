@@ -99,7 +99,7 @@ export class OfferReceiver {
     const core = this.#core
     const { log } = core
     const before = log.committed
-    // A pre-candidate must not commit a configuration change in the middle of its campaign; see `startElection`.
+    // A pre-candidate must not commit a configuration change in the middle of its campaign; see `findObstacle` in `campaign.ts`.
     if (this.#offered <= before || core.role !== 'follower') return
     const index = Math.min(this.#offered, this.storedIndex(core))
     if (index <= before || !this.isFromLeader(core, index)) return
