@@ -410,41 +410,41 @@ export const mutants: readonly Mutant[] = [
     'a finished read keeps its slot': ['this.#reads.delete(read)', ''],
   }),
   ...mutate(
-    'consensus/raft/proposals.ts',
+    'consensus/raft/intake.ts',
     {
       'a byte never drains in the disks simulation': [
-        'Math.max(0, leading.uncommittedBytes',
-        'Math.max(1, leading.uncommittedBytes',
+        'Math.max(0, this.#pendingBytes',
+        'Math.max(1, this.#pendingBytes',
       ],
     },
     'test/sim/disks/slow-disks.test.ts',
   ),
   ...mutate(
-    'consensus/raft/proposals.ts',
+    'consensus/raft/intake.ts',
     {
       'a byte never drains in the raft simulation': [
-        'Math.max(0, leading.uncommittedBytes',
-        'Math.max(1, leading.uncommittedBytes',
+        'Math.max(0, this.#pendingBytes',
+        'Math.max(1, this.#pendingBytes',
       ],
     },
     'test/sim/raft/simulation.test.ts',
   ),
   ...mutate(
-    'consensus/raft/proposals.ts',
+    'consensus/raft/intake.ts',
     {
       'a byte never drains in the regions simulation': [
-        'Math.max(0, leading.uncommittedBytes',
-        'Math.max(1, leading.uncommittedBytes',
+        'Math.max(0, this.#pendingBytes',
+        'Math.max(1, this.#pendingBytes',
       ],
     },
     'test/sim/regions/failure-table.test.ts',
   ),
   ...mutate(
-    'consensus/raft/proposals.ts',
+    'consensus/raft/intake.ts',
     {
       'a byte never drains in the starts simulation': [
-        'Math.max(0, leading.uncommittedBytes',
-        'Math.max(1, leading.uncommittedBytes',
+        'Math.max(0, this.#pendingBytes',
+        'Math.max(1, this.#pendingBytes',
       ],
     },
     'test/sim/starts/proposal-ids.test.ts',

@@ -8,9 +8,9 @@
  */
 import type { Core } from './core.ts'
 import { isConfChange, type MemberId, noMember } from './entry.ts'
+import { Leadership } from './leadership.ts'
 import { type Message, newMessage, transferContext } from './message.ts'
 import { pollOutcome } from './quorum.ts'
-import { takeOffice } from './roles.ts'
 
 const messageTypes = {
   preCandidate: { request: 'MsgPreVote', response: 'MsgPreVoteResp' },
@@ -77,7 +77,7 @@ export function onPollResponse(core: Core, response: Message): void {
   // A pre-vote's responses may carry a later term, which has not started.
   if (outcome === 'lost' || !mayUseWin(core, poll)) core.follow(noMember)
   else if (poll.role === 'preCandidate') openPoll(core, 'candidate', '')
-  else takeOffice(core)
+  else Leadership.begin(core)
 }
 
 function count(core: Core, { responses }: Poll, response: Message): ReturnType<typeof pollOutcome> {

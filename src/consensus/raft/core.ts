@@ -1,18 +1,13 @@
 /**
- * The Raft state of one member: "State" in figure 2 of the Raft paper, plus this implementation's additions.
+ * What a member knows in every role, and the only place where its role, its term or its vote changes.
  *
- * The protocol rules are functions over this state, one topic per file:
+ * `RawNode` is the public entry point, and `receive.ts` routes messages. The rules are divided by the part that a member plays:
  *
- *   step.ts        term checks, message dispatch, ticks
- *   roles.ts       role transitions                    election.ts    campaigns and votes
- *   leader.ts      responses, transfers, reports       proposals.ts   admission of proposals to the log
- *   replication.ts sending entries, flow control       reads.ts       linearizable reads
- *   follower.ts    appends, heartbeats, snapshots      membership.ts  the active configuration
- *   fast/          the fast path, reached through `Core.fast`
+ *   follower.ts     accepts a leader's entries and snapshots       voter.ts        responds to candidates
+ *   campaign.ts     tries to become leader                         leadership.ts   leads for one term
+ *   fast/           the fast path, reached through `Core.fast`
  *
- * `RawNode` is the public entry point. The owner also builds and truncates the `Log`.
- *
- * The core performs no I/O. A step changes this state and queues messages in two lists; see `send`.
+ * The core performs no I/O. Each input changes this state and queues messages; see `send`.
  */
 import { assert } from '../../base/assert.ts'
 import type { Poll } from './campaign.ts'
@@ -20,39 +15,20 @@ import { Configuration } from './configuration.ts'
 import { ElectionTimer } from './election-timer.ts'
 import { type Index, type MemberId, noMember, type Term } from './entry.ts'
 import { FastPath } from './fast/fast-path.ts'
+import type { Leadership } from './leadership.ts'
 import type { Log } from './log.ts'
 import { draftMessage, type Message, type MessageDraft, meaningOfTerm, messageRules } from './message.ts'
-import type { ProgressTable } from './progress-table.ts'
-import type { ReadIndex } from './read-index.ts'
 import type { LogFields, LogLevel, RaftConfig, ReadState, Role, SoftState } from './ready.ts'
 import { type Settings, toSettings } from './settings.ts'
 import type { HardState, ReadOldEntries, Snapshot } from './storage.ts'
 
 /** The member's role, together with the state that exists only in that role. */
-export type RoleState = FollowerState | Poll | LeaderState
+export type RoleState = FollowerState | Poll | Leadership
 
 export interface FollowerState {
   readonly role: 'follower'
   /** 0n until a message from this term's leader has been received. */
   leader: MemberId
-}
-
-export interface LeaderState {
-  readonly role: 'leader'
-  readonly progress: ProgressTable
-  /** Ticks since this member became leader. */
-  ticks: number
-  /** The tick at which the leader next checks its quorum, and gives up a transfer. */
-  reviewTick: number
-  /** The target of the leadership transfer in progress, or 0n (Raft thesis 3.10). */
-  transferee: MemberId
-  /**
-   * An upper bound on the index of any unapplied config change. Only one may be pending at a time (Raft thesis 4.1).
-   */
-  pendingConfIndex: number
-  /** A lower-bound estimate of the payload bytes in the log's uncommitted tail. */
-  uncommittedBytes: number
-  readonly reads: ReadIndex
 }
 
 /** The roles that may follow each role (Raft paper figure 4, with the pre-vote of thesis 9.6). */
@@ -73,9 +49,6 @@ export class Core {
   readonly findOldConflict: RaftConfig['findOldConflict']
   readonly getSnapshot: () => Snapshot | undefined
 
-  /** The configuration as of the last applied change or snapshot. */
-  config: Configuration
-
   /** Messages that can be sent immediately. */
   messages: Message[] = []
   /** Messages that wait for the next write; see `LogWrite.replies`. */
@@ -88,6 +61,7 @@ export class Core {
 
   #term: Term
   #vote: MemberId
+  #config: Configuration
   #state: RoleState = { role: 'follower', leader: noMember }
 
   constructor(config: RaftConfig) {
@@ -103,7 +77,7 @@ export class Core {
     log.onApplied(applied)
     this.#term = log.durableState.term
     this.#vote = log.durableState.vote
-    this.config = Configuration.from(config.confState ?? log.snapshot.confState)
+    this.#config = Configuration.from(config.confState ?? log.snapshot.confState)
     this.timer = new ElectionTimer(this.settings)
     this.fast = new FastPath(this, config.fastPath, config.slots ?? [])
   }
@@ -124,6 +98,20 @@ export class Core {
 
   get role(): Role {
     return this.state.role
+  }
+
+  /** Undefined unless this member is the leader. */
+  get leadership(): Leadership | undefined {
+    return this.#state.role === 'leader' ? this.#state : undefined
+  }
+
+  /**
+   * The configuration as of the last applied change or snapshot. Unlike in the Raft paper, a change takes effect when it is applied, not
+   * when it is appended. That is safe because a leader appends no change while another is pending, and a member does not campaign while it
+   * knows its configuration to be outdated.
+   */
+  get config(): Configuration {
+    return this.#config
   }
 
   /** The leader of the current term, or 0n if unknown. */
@@ -168,6 +156,11 @@ export class Core {
   /** @param leader the leader of `term`, or 0n if unknown */
   follow(leader: MemberId, term = this.#term): void {
     this.become({ role: 'follower', leader }, term)
+  }
+
+  configure(config: Configuration): void {
+    this.#config = config
+    this.logEvent('info', 'switched to configuration', { voters: config.toConfState().voters.join(' ') })
   }
 
   voteFor(candidate: MemberId): void {

@@ -5,9 +5,9 @@ import { assert, BrokenInvariant } from '../../base/assert.ts'
 import { Configuration } from './configuration.ts'
 import type { Core } from './core.ts'
 import { checkCommittedPrefix } from './divergence.ts'
-import type { Entry, EntryId } from './entry.ts'
-import { setConfiguration } from './membership.ts'
+import { type Entry, type EntryId, type MemberId, noMember } from './entry.ts'
 import { draftMessage, type Message, newMessage } from './message.ts'
+import type { DropReason } from './ready.ts'
 import type { Snapshot } from './storage.ts'
 
 /** The leader holds an acknowledgement for entries that this member's log does not contain: the disk has lost them. */
@@ -21,8 +21,54 @@ export class LogRolledBack extends BrokenInvariant {
   }
 }
 
+/** Handles an append, a heartbeat or a snapshot of the current term, whose sender is therefore its leader (Raft paper 5.2). */
+export function onLeaderMessage(core: Core, message: Message): void {
+  const { type, from } = message
+  const { state } = core
+  if (state.role === 'leader') {
+    // Voters whose disks were rolled back have voted twice. Both leaders could keep a quorum, and serve different data.
+    core.logEvent('error', 'stepping down because of a second leader in the same term', { from, type })
+    core.follow(noMember)
+    return
+  }
+  if (state.role === 'follower') state.leader = from
+  else core.follow(from)
+  core.timer.onLeaderSeen()
+  if (type === 'MsgApp') onAppend(core, message)
+  else if (type === 'MsgHeartbeat') onHeartbeat(core, message)
+  else onSnapshot(core, message)
+  core.fast.afterLeaderMessage(message)
+}
+
+/**
+ * Sends this member's term to the leader of an earlier term, which then steps down. A member that advanced its term while partitioned
+ * could not rejoin otherwise, because voters with a working leader ignore its requests, and a learner cannot campaign at all.
+ *
+ * The term normally travels in an acknowledgement of index 0. If the receiver has become leader again in the meantime, that makes it resend
+ * its log from the start. That log may hold this member's recovered entries under their original term, which would look like a conflict
+ * here and truncate acknowledged entries. So a member with uncommitted recovered entries sends a rejection, which a current leader ignores.
+ */
+export function onStaleLeader(core: Core, { from }: Message): void {
+  const { checkQuorum, preVote } = core.settings
+  const canDeposeByCampaign = core.promotable && !checkQuorum && !preVote
+  if (canDeposeByCampaign) return
+  core.send(newMessage({ type: 'MsgAppResp', to: from, reject: core.fast.starts.hasUncommitted() }))
+}
+
+/** Passes a request on to the leader, if there is one. The sender is kept, so that the response goes directly to it. */
+export function forward(core: Core, { type, from, logTerm, context }: Message): void {
+  if (core.leader !== noMember) core.send(newMessage({ type, to: core.leader, from, logTerm, context }))
+}
+
+export function forwardProposal(core: Core, from: MemberId, entries: readonly Entry[]): DropReason | undefined {
+  if (core.leader === noMember) return 'noLeader'
+  if (core.settings.disableProposalForwarding) return 'forwardingOff'
+  core.send(newMessage({ type: 'MsgProp', to: core.leader, from, entries }))
+  return undefined
+}
+
 /** Handles `MsgApp`: new entries, or a probe for the point where the logs match. */
-export function onAppend(core: Core, { from, term, logTerm, index, entries, commit }: Message): void {
+function onAppend(core: Core, { from, term, logTerm, index, entries, commit }: Message): void {
   assert(term === core.term, 'appends from other terms are filtered out earlier', term, core.term)
   const { log } = core
   if (index <= log.committed) checkCommittedPrefix(log, { term: logTerm, index }, entries)
@@ -66,7 +112,7 @@ function assertKeepsSharedEntries({ log, term }: Core, entries: readonly Entry[]
 }
 
 /** Handles a heartbeat. The leader never sends a commit index beyond this follower's match index. */
-export function onHeartbeat(core: Core, { from, commit, context }: Message): void {
+function onHeartbeat(core: Core, { from, commit, context }: Message): void {
   const committable = core.fast.starts.committable(commit)
   if (committable > core.log.lastIndex) throw new LogRolledBack(committable, core.log.lastIndex)
   core.log.commitTo(committable)
@@ -78,7 +124,7 @@ export function onHeartbeat(core: Core, { from, commit, context }: Message): voi
 /**
  * Handles `MsgSnap`, which the leader sends when it has truncated the entries that this member needs (Raft paper 7).
  */
-export function onSnapshot(core: Core, { from, snapshot }: Message): void {
+function onSnapshot(core: Core, { from, snapshot }: Message): void {
   if (snapshot === undefined) {
     core.logEvent('error', 'ignored a MsgSnap without a snapshot', { from })
     return
@@ -114,6 +160,6 @@ function tryRestore(core: Core, snapshot: Snapshot): boolean {
     return false
   }
   log.replaceWith(snapshot)
-  setConfiguration(core, config)
+  core.configure(config)
   return true
 }

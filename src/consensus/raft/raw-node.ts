@@ -14,16 +14,13 @@
 import { assert } from '../../base/assert.ts'
 import { campaign } from './campaign.ts'
 import { encodeConfChange } from './conf-change-codec.ts'
-import type { ConfChange, ConfState } from './conf-state.ts'
+import { type ConfChange, type ConfState, toConfChangeV2 } from './conf-state.ts'
 import { Core } from './core.ts'
-import { type Entry, type Index, type MemberId, noMember, totalDataBytes } from './entry.ts'
+import { type Entry, type Index, type MemberId, noMember } from './entry.ts'
 import type { FastStatus } from './fast/options.ts'
-import { needsSnapshot } from './follower.ts'
-import { applyConfChange, leaveJointIfDue, setConfiguration } from './membership.ts'
+import { forwardProposal, needsSnapshot } from './follower.ts'
 import { type Message, messageRules, newMessage, noMessages } from './message.ts'
 import type { Progress } from './progress.ts'
-import { forwardProposal, proposeData, proposeEntries, reduceUncommittedSize } from './proposals.ts'
-import { startReadRound } from './reads.ts'
 import type {
   BasicStatus,
   DropReason,
@@ -35,8 +32,7 @@ import type {
   Status,
   StepResult,
 } from './ready.ts'
-import { broadcastNextEntries } from './replication.ts'
-import { step, tick } from './step.ts'
+import { receive } from './receive.ts'
 import type { HardState, LogWrite } from './storage.ts'
 
 export class RawNode {
@@ -48,7 +44,7 @@ export class RawNode {
   /** @throws RangeError if `config` is invalid */
   constructor(config: RaftConfig) {
     const core = new Core(config)
-    setConfiguration(core, core.config)
+    core.configure(core.config)
     core.follow(noMember)
     this.#core = core
     this.#softState = core.softState()
@@ -57,7 +53,16 @@ export class RawNode {
 
   /** Advances the logical clock by one tick. Election and heartbeat timeouts are counted in ticks. */
   tick(): void {
-    tick(this.#core)
+    const core = this.#core
+    if (core.leadership !== undefined) {
+      core.leadership.tick()
+      return
+    }
+    core.fast.proposer?.tick()
+    core.timer.tick()
+    if (!core.promotable || !core.timer.hasExpired) return
+    core.timer.rewind()
+    campaign(core)
   }
 
   /** Campaigns immediately instead of waiting for the election timeout. No effect on a leader or a non-voter. */
@@ -74,7 +79,7 @@ export class RawNode {
     const core = this.#core
     const batch = Buffer.isBuffer(data) ? [data] : data
     if (batch.length === 0) return accepted
-    if (core.state.role === 'leader') return toResult(proposeData(core, core.state, batch))
+    if (core.leadership !== undefined) return toResult(core.leadership.proposeCommands(batch))
     const entries = batch.map((each): Entry => ({ term: 0, index: 0, type: 'normal', data: each }))
     if (!options?.classic && core.fast.proposer?.tryPropose(entries)) return accepted
     return toResult(forwardProposal(core, core.id, entries))
@@ -87,8 +92,7 @@ export class RawNode {
   proposeConfChange(change: ConfChange): ProposeResult {
     const core = this.#core
     const entries: Entry[] = [{ term: 0, index: 0, ...encodeConfChange(change) }]
-    if (core.state.role === 'leader') return toResult(proposeEntries(core, core.state, entries))
-    return toResult(forwardProposal(core, core.id, entries))
+    return toResult(core.leadership ? core.leadership.propose(entries) : forwardProposal(core, core.id, entries))
   }
 
   /**
@@ -96,13 +100,18 @@ export class RawNode {
    * @returns the new configuration, to be stored in the next snapshot
    */
   applyConfChange(change: ConfChange): ConfState {
-    return applyConfChange(this.#core, change)
+    const core = this.#core
+    const config = core.config.after(change)
+    assert(typeof config !== 'string', 'a leader appends only valid config changes', config)
+    core.configure(config)
+    core.leadership?.onReconfigured(toConfChangeV2(change).changes)
+    return config.toConfState()
   }
 
   /** Processes a message from another member, or a reply to this member from one of its own writes. */
   step(message: Message): StepResult {
     if (messageRules[message.type].isResponse && !this.#core.config.has(message.from)) return unknownPeer
-    return toResult(step(this.#core, message))
+    return toResult(receive(this.#core, message))
   }
 
   /**
@@ -116,21 +125,22 @@ export class RawNode {
 
   /** True if `ready` would return any work. */
   hasReady(): boolean {
-    const { messages, readStates, log, state, settings } = this.#core
+    const { messages, readStates, log, leadership, settings } = this.#core
     return (
       messages.length > 0 ||
       readStates.length > 0 ||
       this.#needsWrite() ||
       log.canDeliver(settings.maxUnappliedBytes) ||
       this.#softStateChanged() ||
-      (state.role === 'leader' && state.reads.wantsRound)
+      leadership?.reads.rounds.wantsRound === true
     )
   }
 
   /** Returns all pending work. Each piece of work is returned only once. */
   ready(): Ready {
     const core = this.#core
-    startReadRound(core)
+    // One heartbeat round serves all reads since the last Ready.
+    if (core.leadership?.reads.rounds.wantsRound) core.leadership.sendHeartbeats()
     const softState = this.#softStateChanged() ? core.softState() : undefined
     this.#softState = softState ?? this.#softState
     return {
@@ -156,9 +166,7 @@ export class RawNode {
     const last = entries.at(-1)
     if (last === undefined) return
     core.log.onApplied(last.index, entries)
-    if (core.state.role !== 'leader') return
-    leaveJointIfDue(core, core.state)
-    reduceUncommittedSize(core.state, totalDataBytes(entries))
+    core.leadership?.onApplied(entries)
   }
 
   /**
@@ -170,12 +178,12 @@ export class RawNode {
     if (this.#core.leader === noMember) return toResult('noLeader')
     const { id, term, settings } = this.#core
     const logTerm = settings.readsConfirmLeader ? term : 0
-    return toResult(step(this.#core, newMessage({ type: 'MsgReadIndex', to: noMember, from: id, logTerm, context })))
+    return toResult(receive(this.#core, newMessage({ type: 'MsgReadIndex', to: noMember, from: id, logTerm, context })))
   }
 
   /** Asks the leader to transfer leadership to `to`. `BasicStatus.leadTransferee` and `leader` show the outcome. */
   transferLeader(to: MemberId): void {
-    step(this.#core, newMessage({ type: 'MsgTransferLeader', to: noMember, from: to }))
+    receive(this.#core, newMessage({ type: 'MsgTransferLeader', to: noMember, from: to }))
   }
 
   /** Makes a follower forget its leader. It then responds to candidates until the next message from the leader. */
@@ -235,14 +243,12 @@ export class RawNode {
   }
 
   #progressOf(id: MemberId): Progress | undefined {
-    const { state } = this.#core
-    return state.role === 'leader' ? state.progress.get(id) : undefined
+    return this.#core.leadership?.progress.get(id)
   }
 
   /** Reports that `RaftConfig.readOldEntries` has finished a read. */
   resumeReplication(): void {
-    const { state } = this.#core
-    if (state.role === 'leader') broadcastNextEntries(this.#core, state)
+    this.#core.leadership?.resume()
   }
 
   /** The current term. Read for every client response, so it avoids the allocation of `basicStatus`. */
@@ -261,7 +267,7 @@ export class RawNode {
   }
 
   basicStatus(): BasicStatus {
-    const { id, term, vote, log, leader, role, state } = this.#core
+    const { id, term, vote, log, leader, role, leadership } = this.#core
     return {
       id,
       term,
@@ -271,7 +277,7 @@ export class RawNode {
       lastIndex: log.lastIndex,
       leader,
       role,
-      leadTransferee: state.role === 'leader' ? state.transferee : noMember,
+      leadTransferee: leadership?.transferee ?? noMember,
     }
   }
 
@@ -280,21 +286,21 @@ export class RawNode {
   }
 
   status(): Status {
-    const { config, state, log } = this.#core
+    const { config, leadership, log } = this.#core
     return {
       ...this.basicStatus(),
       lastTerm: log.lastId.term,
-      uncommittedBytes: state.role === 'leader' ? state.uncommittedBytes : 0,
+      uncommittedBytes: leadership?.intake.pendingBytes ?? 0,
       applyingBytes: log.deliveredBytes,
       config: config.toConfState(),
-      progress: state.role === 'leader' ? state.progress.status() : new Map(),
+      progress: leadership?.progress.status() ?? new Map(),
     }
   }
 
   /** The highest index that this node has applied and all members have stored. 0 unless this node is the leader. */
   get replicatedIndex(): number {
-    const { state, log } = this.#core
-    return state.role === 'leader' ? Math.min(log.applied, state.progress.commonIndex) : 0
+    const { leadership, log } = this.#core
+    return Math.min(log.applied, leadership?.progress.commonIndex ?? 0)
   }
 
   /** A reply alone also needs a write, because it must not overtake the earlier ones. A new slot always comes with a reply. */

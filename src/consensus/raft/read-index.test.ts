@@ -67,12 +67,3 @@ for (const { name, context } of strangers) {
 test('heartbeats carry no round while no read is waiting', () => {
   assert.equal(new ReadIndex(1n).startRound(), '')
 })
-
-test('postponed reads are returned only once', () => {
-  const reads = new ReadIndex(1n)
-  assert.equal(reads.hasPostponed, false)
-  reads.postpone(read('a'))
-  assert.equal(reads.hasPostponed, true)
-  assert.deepEqual(contexts(reads.takePostponed()), ['a'])
-  assert.deepEqual(reads.takePostponed(), [])
-})

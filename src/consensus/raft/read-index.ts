@@ -39,7 +39,6 @@ interface WaitingRead extends ConfirmedRead {
 /** The pending reads of one leader in one term. They are discarded when it steps down. */
 export class ReadIndex {
   readonly #self: MemberId
-  #postponed: ReadRequest[] = []
   #waiting: WaitingRead[] = []
   #round = 0
   readonly #acknowledged = new Map<MemberId, number>()
@@ -47,24 +46,6 @@ export class ReadIndex {
 
   constructor(self: MemberId) {
     this.#self = self
-  }
-
-  /**
-   * Defers a read until the leader has committed an entry in its term. Before that it does not know the commit index.
-   */
-  postpone(read: ReadRequest): void {
-    this.#postponed.push(read)
-  }
-
-  get hasPostponed(): boolean {
-    return this.#postponed.length > 0
-  }
-
-  /** Removes and returns the postponed reads, so that they can be resubmitted. */
-  takePostponed(): ReadRequest[] {
-    const reads = this.#postponed
-    this.#postponed = []
-    return reads
   }
 
   /** Queues a read at `index`, to be released when the next round is confirmed. */

@@ -1,74 +1,85 @@
 /**
- * Decides when the leader responds to a linearizable read (Raft thesis 6.4). `ReadIndex` tracks the heartbeat rounds.
+ * A leader's linearizable reads (Raft thesis 6.4). A read passes up to three waits, and skips each that does not apply:
+ *
+ *   1. for the term's first commit, before which the leader does not know what earlier leaders committed
+ *   2. for a heartbeat round that confirms the leadership; see `ReadIndex`
+ *   3. for the commit of the entries that had been offered when it arrived; see `early-commit.ts`
+ *
+ * The reads are dropped with the leadership, and their callers retry.
  */
-import type { Core, LeaderState } from './core.ts'
+import type { Core } from './core.ts'
 import { isPairQuorum } from './early-commit.ts'
 import type { Index, MemberId, Term } from './entry.ts'
-import { newMessage } from './message.ts'
-import { isQuorumCheck, type ReadRequest } from './read-index.ts'
-import { broadcastHeartbeat } from './replication.ts'
+import { type Message, newMessage } from './message.ts'
+import { isQuorumCheck, ReadIndex, type ReadRequest } from './read-index.ts'
 
-/**
- * Handles a read on the leader, either its own or one forwarded by a follower.
- * @param readerTerm the reader's term after the read began, or 0 if unknown
- */
-export function requestRead(core: Core, leading: LeaderState, read: ReadRequest, readerTerm: Term = 0): void {
-  // Until it has committed an entry in its term, a leader does not know what earlier leaders committed (thesis 6.4,
-  // step 1).
-  if (!committedInTerm(core)) {
-    leading.reads.postpone(read)
-    return
+export class LeaderReads {
+  readonly rounds: ReadIndex
+  readonly #core: Core
+  /** Undefined from the term's first commit on. */
+  #beforeFirstCommit: ReadRequest[] | undefined = []
+
+  constructor(core: Core) {
+    this.#core = core
+    this.rounds = new ReadIndex(core.id)
   }
-  const index = core.fast.offerSender?.readIndex() ?? core.log.committed
-  if (isSoleVoter(core) || isConfirmedByReader(core, read.from, readerTerm)) respondToRead(core, read, index)
-  else leading.reads.add(read, index)
-}
 
-/**
- * A heartbeat round proves that a quorum was still in the leader's term after the read began, so that no later leader
- * had committed anything by then. A request with the reader's term proves the same for the reader, and the leader is
- * in that term now. If these two are a quorum, the round would add nothing. No clock is involved.
- */
-function isConfirmedByReader({ id, term, config }: Core, reader: MemberId, readerTerm: Term): boolean {
-  return readerTerm === term && reader !== id && isPairQuorum(config.voters, id, reader)
-}
+  /** @param readerTerm the reader's term after the read began, or 0 if unknown */
+  add(read: ReadRequest, readerTerm: Term = 0): void {
+    const core = this.#core
+    if (this.#beforeFirstCommit !== undefined) {
+      this.#beforeFirstCommit.push(read)
+      return
+    }
+    const index = core.fast.offerSender?.readIndex() ?? core.log.committed
+    if (this.#isAlone() || this.#isConfirmedByReader(read.from, readerTerm)) this.#onConfirmed(read, index)
+    else this.rounds.add(read, index)
+  }
 
-/** Resubmits the postponed reads once the term's first entry is committed. */
-export function releasePostponedReads(core: Core, leading: LeaderState): void {
-  if (!leading.reads.hasPostponed || !committedInTerm(core)) return
-  for (const read of leading.reads.takePostponed()) requestRead(core, leading, read)
-}
+  /** A leader commits nothing before the first entry of its term, so its first commit ends the first wait. */
+  onCommit(): void {
+    const waiting = this.#beforeFirstCommit
+    this.#beforeFirstCommit = undefined
+    if (waiting !== undefined) for (const read of waiting) this.add(read)
+    this.#core.fast.offerSender?.releaseReadResponses()
+  }
 
-/** Called after a config change. A leader that is now the only voter may never receive a response to its rounds. */
-export function releaseReadsIfAlone(core: Core, leading: LeaderState): void {
-  if (isSoleVoter(core)) for (const read of leading.reads.takeWaiting()) requestRead(core, leading, read)
-}
+  onHeartbeatResponse({ from, context }: Message): void {
+    for (const read of this.rounds.acknowledge(from, context, this.#core.config.voters)) {
+      this.#onConfirmed(read, read.index)
+    }
+  }
 
-/** Starts one heartbeat round for all reads queued so far. Called just before messages are sent. */
-export function startReadRound(core: Core): void {
-  if (core.state.role === 'leader' && core.state.reads.wantsRound) broadcastHeartbeat(core, core.state)
-}
+  /** A leader that is now the only voter may never receive a response to its rounds. */
+  onReconfigured(): void {
+    if (this.#isAlone()) for (const read of this.rounds.takeWaiting()) this.add(read)
+  }
 
-/**
- * Notifies the requesting member that it may serve the read once it has applied `index`. Only an offer can put `index`
- * above the commit index; see `early-commit.ts`.
- */
-export function respondToRead(core: Core, read: ReadRequest, index: Index): void {
-  if (index <= core.log.committed) sendReadIndex(core, read, index)
-  else if (isQuorumCheck(read.context)) sendReadIndex(core, read, core.log.committed)
-  else core.fast.offerSender?.holdUntilCommitted(index, () => sendReadIndex(core, read, index))
-}
+  #isAlone(): boolean {
+    const { id, config } = this.#core
+    return config.electorate.length === 1 && config.isVoter(id)
+  }
 
-function sendReadIndex(core: Core, { from, context }: ReadRequest, index: Index): void {
-  if (from === core.id) core.readStates.push({ index, context })
-  else core.send(newMessage({ type: 'MsgReadIndexResp', to: from, index, context }))
-}
+  /**
+   * A heartbeat round proves that a quorum was still in the leader's term after the read began, so that no later leader
+   * had committed anything by then. A request with the reader's term proves the same for the reader, and the leader is
+   * in that term now. If these two are a quorum, the round would add nothing. No clock is involved.
+   */
+  #isConfirmedByReader(reader: MemberId, readerTerm: Term): boolean {
+    const { id, term, config } = this.#core
+    return readerTerm === term && reader !== id && isPairQuorum(config.voters, id, reader)
+  }
 
-function committedInTerm({ log, term }: Core): boolean {
-  return log.term(log.committed) === term
-}
+  #onConfirmed(read: ReadRequest, index: Index): void {
+    const { log, fast } = this.#core
+    if (index <= log.committed || isQuorumCheck(read.context)) this.#respond(read, Math.min(index, log.committed))
+    else fast.offerSender?.holdUntilCommitted(index, () => this.#respond(read, index))
+  }
 
-/** True if this member is the only voter. The id check is needed because the leader may have been removed. */
-function isSoleVoter({ config: { electorate }, id }: Core): boolean {
-  return electorate.length === 1 && electorate[0] === id
+  /** Tells the reader that it may serve the read once it has applied `index`. */
+  #respond({ from, context }: ReadRequest, index: Index): void {
+    const core = this.#core
+    if (from === core.id) core.readStates.push({ index, context })
+    else core.send(newMessage({ type: 'MsgReadIndexResp', to: from, index, context }))
+  }
 }

@@ -42,7 +42,7 @@ export function toSettings(config: RaftConfig): Settings {
       flow.bytesMax >= maxSizePerMessage,
   }
   const broken = Object.keys(rules).filter((rule) => !rules[rule])
-  if (broken.length > 0) throw new RangeError(`invalid Raft settings: ${broken.join('; ')}`)
+  if (broken.length > 0) throw new RangeError(`wrong raft config: ${broken.join('; ')}`)
   return {
     electionTicks,
     heartbeatTicks,

@@ -2,8 +2,9 @@
  * Decides whether the leader lets followers use the fast path. The path closes immediately, but opens only at a
  * heartbeat.
  */
-import type { Core, LeaderState } from '../core.ts'
+import type { Core } from '../core.ts'
 import { type MemberId, noMember } from '../entry.ts'
+import type { Leadership } from '../leadership.ts'
 import type { Message } from '../message.ts'
 import { isQuorum } from '../quorum.ts'
 import type { FastCounters, FastPathOptions, GateReason } from './options.ts'
@@ -19,7 +20,7 @@ export class FastPathAdmission {
   reason: GateReason | undefined = 'starting'
 
   readonly #core: Core
-  readonly #leading: LeaderState
+  readonly #leading: Leadership
   readonly #options: FastPathOptions
   readonly #counters: FastCounters
   /** Each member's latest response: whether it has the fast path enabled, and the tick at which it arrived. */
@@ -28,7 +29,7 @@ export class FastPathAdmission {
   #pauseHeartbeats = 1
   #pausedUntilTick = 0
 
-  constructor(core: Core, leading: LeaderState, options: FastPathOptions, counters: FastCounters) {
+  constructor(core: Core, leading: Leadership, options: FastPathOptions, counters: FastCounters) {
     this.#core = core
     this.#leading = leading
     this.#options = options
@@ -91,7 +92,7 @@ export class FastPathAdmission {
   safetyReason(): GateReason | undefined {
     const { id, log, term, config } = this.#core
     if (log.term(log.committed) !== term) return 'starting'
-    if (this.#leading.pendingConfIndex > log.applied) return 'confChange'
+    if (this.#leading.intake.hasPendingChange) return 'confChange'
     for (const member of config.members) {
       // An offer involves only its recipient, so a member that is down does not keep the others from using offers.
       const isEnabled = this.#responses.get(member)?.on ?? this.#core.fast.usesEarlyCommit()

@@ -2,10 +2,10 @@
  * The leader's side of slots and votes, for one term. The leader appends and replicates a fast proposal like any other
  * and never waits for votes. Votes can only commit an entry earlier.
  */
-import type { Core, LeaderState } from '../core.ts'
+import type { Core } from '../core.ts'
 import type { Entry, Index, MemberId } from '../entry.ts'
+import type { Leadership } from '../leadership.ts'
 import type { Message } from '../message.ts'
-import { proposeEntries } from '../proposals.ts'
 import type { DropReason } from '../ready.ts'
 import { FastPathAdmission } from './admission.ts'
 import { entryIdIfEligible, type FastCounters, type FastPathOptions } from './options.ts'
@@ -20,7 +20,7 @@ interface Ballot {
 export class FastCommitter {
   readonly admission: FastPathAdmission
   readonly #core: Core
-  readonly #leading: LeaderState
+  readonly #leading: Leadership
   readonly #options: FastPathOptions
   readonly #counters: FastCounters
   /** The proposal ids of this term's uncommitted fast entries. */
@@ -28,7 +28,7 @@ export class FastCommitter {
   /** Votes by index and voter. They may arrive before their proposal. */
   readonly #ballots = new Map<Index, Map<MemberId, Ballot>>()
 
-  constructor(core: Core, leading: LeaderState, options: FastPathOptions, counters: FastCounters) {
+  constructor(core: Core, leading: Leadership, options: FastPathOptions, counters: FastCounters) {
     this.admission = new FastPathAdmission(core, leading, options, counters)
     this.#core = core
     this.#leading = leading
@@ -47,7 +47,7 @@ export class FastCommitter {
       this.admission.allowsSlots && index === core.log.lastIndex + 1 && this.#inWindow(index + entries.length - 1)
     const ids = entries.map((entry) => (fits ? this.#idOf(entry) : undefined))
     const isFast = ids.every((id) => id !== undefined)
-    const dropped = proposeEntries(core, this.#leading, entries, isFast ? 'fast' : undefined)
+    const dropped = this.#leading.propose(entries, isFast ? 'fast' : undefined)
     if (dropped !== undefined) return dropped
     if (isFast) for (const [i, id] of ids.entries()) this.#ids.set(index + i, id)
     else for (const _ of entries) this.admission.record(false)
@@ -63,11 +63,10 @@ export class FastCommitter {
   }
 
   /**
-   * Commits, in order, the fast entries that a fast quorum holds. Called after the classic commit rule. Returns true if
-   * the commit index advanced.
+   * Commits, in order, the fast entries that a fast quorum holds. Called after the classic commit rule.
    */
-  tryCommit(): boolean {
-    if (this.#ids.size === 0 && this.#ballots.size === 0) return false
+  tryCommit(): void {
+    if (this.#ids.size === 0 && this.#ballots.size === 0) return
     const { log } = this.#core
     const classic = log.committed
     for (const [index, id] of this.#ids) {
@@ -80,7 +79,6 @@ export class FastCommitter {
       this.admission.record(index > classic)
     }
     for (const index of this.#ballots.keys()) if (index <= log.committed) this.#ballots.delete(index)
-    return log.committed > classic
   }
 
   isQuorum(holds: (voter: MemberId) => boolean): boolean {
@@ -92,7 +90,7 @@ export class FastCommitter {
    * from that index that the change is committed; see `lacksCommittedConfChange` in `recovery.ts`.
    */
   knowsConfiguration({ commit }: Ballot): boolean {
-    return commit >= this.#leading.pendingConfIndex
+    return commit >= this.#leading.intake.lastChangeIndex
   }
 
   #voterHolds(voter: MemberId, index: Index, id: string): boolean {

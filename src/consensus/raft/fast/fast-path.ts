@@ -8,11 +8,11 @@
  * `TermStartEntries` and `FastRecovery` protect the entries committed by votes, so every member runs them. They do
  * nothing if there are no slots and no marked entries.
  */
-import type { Core, LeaderState } from '../core.ts'
+import type { Core } from '../core.ts'
 import { isPairMajority } from '../early-commit.ts'
 import type { Entry, EntryId, Slot } from '../entry.ts'
+import type { Leadership } from '../leadership.ts'
 import type { Message, MessageDraft } from '../message.ts'
-import { proposeEntries } from '../proposals.ts'
 import type { DropReason } from '../ready.ts'
 import { FastCommitter } from './committer.ts'
 import { OfferReceiver, OfferSender } from './offers.ts'
@@ -70,7 +70,7 @@ export class FastPath {
   }
 
   /** Called when this member becomes leader. */
-  lead(leading: LeaderState): void {
+  lead(leading: Leadership): void {
     if (this.#options === undefined) return
     this.committer = new FastCommitter(this.#core, leading, this.#options, this.#counters)
     this.offerSender = new OfferSender(this.#core, leading, this.committer.admission)
@@ -109,7 +109,7 @@ export class FastPath {
     else if (message.type === 'MsgFastOffer') this.offerReceiver.onOffer(message.index)
     else if (state.role !== 'leader') this.proposer?.onProposal(message.index, message.entries)
     else if (this.committer !== undefined) return this.committer.onProposal(message)
-    else return proposeEntries(this.#core, state, message.entries)
+    else return state.propose(message.entries)
     return undefined
   }
 

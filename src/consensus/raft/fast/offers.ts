@@ -10,9 +10,10 @@
  * Only a follower that is waiting for its own proposals receives offers. Writes sent to the leader are never offered,
  * so they do not delay reads.
  */
-import type { Core, LeaderState } from '../core.ts'
+import type { Core } from '../core.ts'
 import { EarlyCommitLeader } from '../early-commit.ts'
 import type { Index, MemberId } from '../entry.ts'
+import type { Leadership } from '../leadership.ts'
 import { draftMessage } from '../message.ts'
 import type { FastPathAdmission } from './admission.ts'
 import type { FastCounters } from './options.ts'
@@ -29,12 +30,12 @@ export class OfferSender extends EarlyCommitLeader {
   readonly #admission: FastPathAdmission
   readonly #recipients = new Map<MemberId, Recipient>()
 
-  constructor(core: Core, leading: LeaderState, admission: FastPathAdmission) {
+  constructor(core: Core, leading: Leadership, admission: FastPathAdmission) {
     const { log, term } = core
     super({
       voters: () => core.config.voters,
       committed: () => log.committed,
-      isSettled: () => log.term(log.applied) === term && leading.pendingConfIndex <= log.applied,
+      isSettled: () => log.term(log.applied) === term && !leading.intake.hasPendingChange,
     })
     this.#core = core
     this.#admission = admission
