@@ -12,13 +12,14 @@
  */
 
 import { assert } from '../../base/assert.ts'
+import { locate } from './accept.ts'
 import { campaign } from './campaign.ts'
 import { encodeConfChange } from './conf-change-codec.ts'
 import { type ConfChange, type ConfState, toConfChangeV2 } from './conf-state.ts'
 import { Core } from './core.ts'
 import { type Entry, type Index, type MemberId, noMember } from './entry.ts'
 import type { FastStatus } from './fast/options.ts'
-import { forwardProposal, needsSnapshot } from './follower.ts'
+import { forwardProposal } from './follower.ts'
 import { type Message, messageRules, newMessage, noMessages } from './message.ts'
 import type { Progress } from './progress.ts'
 import type {
@@ -120,7 +121,7 @@ export class RawNode {
    * reports its position to the leader.
    */
   needsSnapshot({ term, snapshot }: Message): boolean {
-    return snapshot !== undefined && term >= this.#core.term && needsSnapshot(this.#core, snapshot)
+    return snapshot !== undefined && term >= this.#core.term && locate(this.#core.log, snapshot) === 'missing'
   }
 
   /** True if `ready` would return any work. */

@@ -200,7 +200,11 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     ),
   ],
   'state-replaces-acknowledged-tail': [
-    patch('consensus/raft/follower.ts', ' && !log.matches(snapshot)', ' && (BROKEN || !log.matches(snapshot))'),
+    patch(
+      'consensus/raft/accept.ts',
+      ' || log.matches(anchor)',
+      " || (log.matches(anchor) && !(BROKEN && 'confState' in anchor))",
+    ),
   ],
   'renewal-overtakes-checkpoint': [
     patch('server/member/leases/lessor.ts', 'const proposed =', 'const proposed = BROKEN ? undefined :'),

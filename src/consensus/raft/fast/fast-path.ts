@@ -10,7 +10,7 @@
  */
 import type { Core } from '../core.ts'
 import { isPairMajority } from '../early-commit.ts'
-import type { Entry, EntryId, Slot } from '../entry.ts'
+import type { Entry, Index, Slot } from '../entry.ts'
 import type { Leadership } from '../leadership.ts'
 import type { Message, MessageDraft } from '../message.ts'
 import type { DropReason } from '../ready.ts'
@@ -113,10 +113,10 @@ export class FastPath {
     return undefined
   }
 
-  /** Prepares a follower's append after `previous`, which its log contains. Returns the entries that may be appended. */
-  beforeAppend(previous: EntryId, entries: readonly Entry[]): readonly Entry[] {
+  /** Prepares a follower's append after the entry at `anchor`, which its log contains. Returns the entries that may be appended. */
+  beforeAppend(anchor: Index, entries: readonly Entry[]): readonly Entry[] {
     const admitted = this.starts.admit(entries)
-    if (previous.index < this.#core.log.lastIndex) {
+    if (anchor < this.#core.log.lastIndex) {
       this.#counters.evidenceKept += this.slots.saveReplacedEntries(admitted)
     }
     return admitted
