@@ -1,17 +1,20 @@
 /** Runs interaction scenarios: commands for a few members, with the expected output of each. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { ConfChange, ConfChangeTransition } from '../../src/consensus/raft/conf-state.ts'
-import { type MemberId, noData } from '../../src/consensus/raft/entry.ts'
+import { noData } from '../../src/consensus/raft/entry.ts'
+import { newMessage } from '../../src/consensus/raft/message.ts'
+import type { ProposeResult } from '../../src/consensus/raft/ready.ts'
 import { type Arguments, parse, type Stanza } from './datadriven.ts'
-import { parseChanges } from './describe.ts'
-import { expectAccepted, InteractionEnv, type MemberConfig, ScriptError } from './interaction-env.ts'
+import { describeMessage, describePeer, parseChanges, roleNames } from './describe.ts'
+import { errorText, ScenarioGroup, ScriptError, type Stage, section, stages } from './scenario-group.ts'
+import type { MemberConfig, ScenarioMember } from './scenario-member.ts'
 
 /** Returns one message per stanza whose output differed. */
-export function runInteractionFile(path: string, env = new InteractionEnv()): string[] {
+export function runInteractionFile(path: string, group = new ScenarioGroup()): string[] {
   const failures: string[] = []
   for (const stanza of parse(readFileSync(path, 'utf8'))) {
     const expected = comparable(stanza.expected)
-    const actual = comparable(run(env, stanza))
+    const actual = comparable(run(group, stanza))
     if (actual !== expected) {
       failures.push(`${path}:${stanza.line}: ${stanza.command}\n--- expected\n${expected}\n--- actual\n${actual}`)
     }
@@ -23,10 +26,10 @@ export function runInteractionFile(path: string, env = new InteractionEnv()): st
 export function rewriteInteractionFile(path: string): void {
   const text = readFileSync(path, 'utf8')
   const lines = text.split('\n')
-  const env = new InteractionEnv()
+  const group = new ScenarioGroup()
   let shift = 0
   for (const stanza of parse(text)) {
-    const output = ['----', ...comparable(run(env, stanza)).split('\n')]
+    const output = ['----', ...comparable(run(group, stanza)).split('\n')]
     const { from, to } = stanza.answerLines
     lines.splice(from + shift, to - from, ...output)
     shift += output.length - (to - from)
@@ -41,58 +44,117 @@ function comparable(output: string): string {
   return text === '' ? 'ok' : text
 }
 
-function run(env: InteractionEnv, stanza: Stanza): string {
+function run(group: ScenarioGroup, stanza: Stanza): string {
   const command = commands[stanza.command]
   try {
     if (command === undefined) throw new ScriptError('unknown command')
-    command(env, stanza.args, stanza.input)
-    return env.takeOutput()
+    const level = stanza.args.value('log-level')
+    const text = command(group, stanza.args, stanza.input) ?? ''
+    return (level === undefined ? group.isQuiet : isQuiet(level)) ? '' : text
   } catch (error) {
-    if (error instanceof ScriptError) return env.takeOutput() + error.message
+    if (error instanceof ScriptError) return error.message
     // An exception from the core fails this stanza, but the rest of the file still runs.
-    return env.takeOutput() + (error instanceof Error ? (error.stack ?? error.message) : String(error))
+    return error instanceof Error ? (error.stack ?? error.message) : String(error)
   }
 }
 
-type Command = (env: InteractionEnv, args: Arguments, input: string) => void
+/** The core's log lines are not compared, so only the level `none` has an effect. */
+function isQuiet(level: string): boolean {
+  return level.toLowerCase() === 'none'
+}
+
+// biome-ignore lint/suspicious/noConfusingVoidType: many commands print nothing
+type Output = string | void
+type Command = (group: ScenarioGroup, args: Arguments, input: string) => Output
 
 const electionTicks = 3
 
+/** A command whose first argument is a member. */
+function atMember(act: (member: ScenarioMember, args: Arguments, group: ScenarioGroup) => Output): Command {
+  return (group, args) => act(group.member(args.word(0)), args, group)
+}
+
+function stageCommand(stage: Stage): Command {
+  return (group, { words }) => {
+    const members = words.map((id) => group.member(id))
+    const run = (member: ScenarioMember) => group.run(stage, member)
+    return members.map((member) => (members.length > 1 ? section(stage, member, run(member)) : run(member))).join('')
+  }
+}
+
+function tickCommand(setting: 'electionTicks' | 'heartbeatTicks'): Command {
+  return atMember(({ node, config }) => {
+    for (let i = 0; i < config[setting]; i++) node.tick()
+  })
+}
+
 const commands: Record<string, Command> = {
-  _breakpoint: () => {},
   'add-nodes': addNodes,
-  campaign: (env, args) => env.node(idAt(args, 0)).campaign(),
-  compact: (env, args) => env.compact(idAt(args, 0), Number(args.word(1))),
-  'deliver-msgs': deliverMessages,
-  'forget-leader': (env, args) => env.node(idAt(args, 0)).forgetLeader(),
-  'log-level': (env, args) => env.setLevel(args.word(0)),
-  'process-append-thread': (env, args) =>
-    env.each(ids(args), 'processing append thread', (id) => env.processAppendThread(id)),
-  'process-apply-thread': (env, args) =>
-    env.each(ids(args), 'processing apply thread', (id) => env.processApplyThread(id)),
-  'process-ready': (env, args) => env.each(ids(args), 'handling Ready', (id) => env.processReady(id)),
-  propose: (env, args) => expectAccepted(env.node(idAt(args, 0)).propose(Buffer.from(args.word(1)))),
+  campaign: atMember(({ node }) => node.campaign()),
+  compact: atMember((member, args) => {
+    member.truncate(Number(args.word(1)))
+    return member.describeLog()
+  }),
+  'deliver-msgs': (group, args) => {
+    const type = args.value('type')
+    const delivered = args.words.map((id) => group.deliver(group.member(id), type))
+    const dropped = args.values('drop').map((id) => group.drop(BigInt(id), type))
+    return [...delivered, ...dropped].join('') || 'no messages'
+  },
+  'forget-leader': atMember(({ node }) => node.forgetLeader()),
+  'log-level': (group, args) => {
+    group.isQuiet = isQuiet(args.word(0))
+  },
+  'process-append-thread': stageCommand(stages.append),
+  'process-apply-thread': stageCommand(stages.apply),
+  'process-ready': stageCommand(stages.ready),
+  propose: atMember(({ node }, args) => expectAccepted(node.propose(Buffer.from(args.word(1))))),
   'propose-conf-change': proposeConfChange,
-  'raft-log': (env, args) => env.printLog(idAt(args, 0)),
-  'raft-state': (env) => env.printStates(),
-  'read-index': (env, args) => expectAccepted(env.node(idAt(args, 0)).readIndex(args.word(1))),
-  'report-snapshot': (env, args) =>
-    env.node(idAt(args, 0)).reportSnapshot(idAt(args, 1), args.value('status') !== 'failure'),
-  'report-unreachable': (env, args) => env.node(idAt(args, 0)).reportUnreachable(idAt(args, 1)),
-  'send-snapshot': (env, args) => env.sendSnapshot(idAt(args, 0), idAt(args, 1)),
+  'raft-log': atMember((member) => member.describeLog()),
+  'raft-state': ({ members }) => members.map(describeRole).join('\n'),
+  'read-index': atMember(({ node }, args) => expectAccepted(node.readIndex(args.word(1)))),
+  'report-snapshot': atMember(({ node }, args) =>
+    node.reportSnapshot(BigInt(args.word(1)), args.value('status') !== 'failure'),
+  ),
+  'report-unreachable': atMember(({ node }, args) => node.reportUnreachable(BigInt(args.word(1)))),
+  'send-snapshot': atMember(({ id, node, state }, args, group) => {
+    const message = newMessage({
+      type: 'MsgSnap',
+      term: node.term,
+      from: id,
+      to: BigInt(args.word(1)),
+      snapshot: state,
+    })
+    group.network.push(message)
+    return describeMessage(message)
+  }),
   'set-randomized-election-timeout': (_, args) => {
     // No member draws a random part, so every timeout is already the shortest one.
     if (Number(args.value('timeout')) !== electionTicks) throw new ScriptError(`the timeout must be ${electionTicks}`)
   },
-  stabilize,
-  status: (env, args) => env.printProgress(idAt(args, 0)),
-  'tick-election': (env, args) => env.tickElection(idAt(args, 0)),
-  'tick-heartbeat': (env, args) => env.tickHeartbeat(idAt(args, 0)),
-  'transfer-leadership': (env, args) =>
-    env.node(BigInt(args.value('from') ?? '')).transferLeader(BigInt(args.value('to') ?? '')),
+  stabilize: (group, { words }) =>
+    group.settle(words.length === 0 ? group.members : words.map((id) => group.member(id))),
+  status: atMember(({ node }) =>
+    [...node.status().progress].map(([id, peer]) => `${id}: ${describePeer(peer)}`).join('\n'),
+  ),
+  'tick-election': tickCommand('electionTicks'),
+  'tick-heartbeat': tickCommand('heartbeatTicks'),
+  'transfer-leadership': (group, args) =>
+    group.member(args.value('from') ?? '').node.transferLeader(BigInt(args.value('to') ?? '')),
 }
 
-function addNodes(env: InteractionEnv, args: Arguments): void {
+function describeRole({ node }: ScenarioMember): string {
+  const { id, role, term, leader, config } = node.status()
+  const isVoter = [...config.voters, ...config.votersOutgoing].includes(id)
+  return `${id}: ${roleNames[role]} ${isVoter ? '(Voter)' : '(Non-Voter)'} Term:${term} Lead:${leader}`
+}
+
+function expectAccepted(result: ProposeResult): void {
+  const text = errorText(result)
+  if (text !== undefined) throw new ScriptError(text)
+}
+
+function addNodes(group: ScenarioGroup, args: Arguments): void {
   const index = Number(args.value('index') ?? 0)
   const flag = (name: string) => args.value(name) === 'true'
   const number = (name: string) => (args.has(name) ? Number(args.value(name)) : undefined)
@@ -103,15 +165,15 @@ function addNodes(env: InteractionEnv, args: Arguments): void {
     hasThreads: flag('async-storage-writes'),
     preVote: flag('prevote'),
     checkQuorum: flag('checkquorum'),
-    stepDownOnRemoval: flag('step-down-on-removal'),
-    disableConfChangeValidation: flag('disable-conf-change-validation'),
+    leadsAfterRemoval: !flag('step-down-on-removal'),
+    acceptsAnyChange: flag('disable-conf-change-validation'),
     maxInflightMessages: number('inflight') ?? Number.POSITIVE_INFINITY,
     maxInflightBytes: number('inflight-bytes') ?? 0,
     maxSizePerMessage: number('max-size-per-msg') ?? Number.POSITIVE_INFINITY,
     maxCommittedSizePerReady: number('max-committed-size-per-ready') ?? 0,
     maxUncommittedEntriesSize: number('max-uncommitted-size') ?? 0,
   } as const satisfies MemberConfig
-  env.addMembers(Number(args.word(0)), config, {
+  const state = {
     index,
     term: index === 0 ? 0 : 1,
     confState: {
@@ -122,14 +184,8 @@ function addNodes(env: InteractionEnv, args: Arguments): void {
       autoLeave: false,
     },
     data: Buffer.from(args.value('content') ?? ''),
-  })
-}
-
-function deliverMessages(env: InteractionEnv, args: Arguments): void {
-  const delivered = ids(args).map((id) => ({ id, drop: false }))
-  const dropped = args.values('drop').map((id) => ({ id: BigInt(id), drop: true }))
-  const type = args.value('type')
-  if (env.deliver([...delivered, ...dropped], type) === 0) env.print('no messages\n')
+  }
+  for (let count = Number(args.word(0)); count > 0; count--) group.add(config, state)
 }
 
 const transitions: Record<string, ConfChangeTransition> = {
@@ -138,8 +194,8 @@ const transitions: Record<string, ConfChangeTransition> = {
   explicit: 'jointExplicit',
 }
 
-function proposeConfChange(env: InteractionEnv, args: Arguments, input: string): void {
-  const node = env.node(idAt(args, 0))
+function proposeConfChange(group: ScenarioGroup, args: Arguments, input: string): void {
+  const node = group.member(args.word(0)).node
   const changes = parseChanges(input)
   const transition = transitions[args.value('transition') ?? 'auto']
   if (transition === undefined) throw new ScriptError(`unknown transition ${args.value('transition')}`)
@@ -152,21 +208,4 @@ function proposeConfChange(env: InteractionEnv, args: Arguments, input: string):
     change = { ...only, id: 0n, context: noData }
   }
   expectAccepted(node.proposeConfChange(change))
-}
-
-function stabilize(env: InteractionEnv, args: Arguments): void {
-  const { level } = env
-  const during = args.value('log-level')
-  if (during !== undefined) env.setLevel(during)
-  const members = ids(args)
-  env.stabilize(members.length === 0 ? env.ids : members)
-  env.level = level
-}
-
-function ids(args: Arguments): MemberId[] {
-  return args.words.map(BigInt)
-}
-
-function idAt(args: Arguments, at: number): MemberId {
-  return BigInt(args.word(at))
 }

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { basename } from 'node:path'
 import { test } from 'node:test'
 import { fastOptions } from './fast-group.ts'
-import { InteractionEnv } from './interaction-env.ts'
 import { rewriteInteractionFile, runInteractionFile } from './interaction-runner.ts'
 import { etcdScenarioFiles, noEtcdScenarios, scenarioFiles } from './run-stanzas.ts'
+import { ScenarioGroup } from './scenario-group.ts'
 
 const own = new URL('scenarios/interaction', import.meta.url).pathname
 
@@ -15,9 +15,8 @@ for (const path of scenarioFiles(own)) {
 
 test('every scenario runs unchanged with the fast path enabled and no eligible proposals', () => {
   for (const path of [...scenarioFiles(own), ...etcdScenarioFiles('interaction')]) {
-    const env = new InteractionEnv()
-    env.fastPath = { ...fastOptions, idOf: () => undefined }
-    assert.equal(runInteractionFile(path, env).join('\n'), '')
+    const group = new ScenarioGroup({ ...fastOptions, idOf: () => undefined })
+    assert.equal(runInteractionFile(path, group).join('\n'), '')
   }
 })
 

@@ -30,7 +30,7 @@ for (const { name, change } of wrongConfigs) {
   })
 }
 
-test('PreVote, CheckQuorum and stepping down on removal are enabled by default', () => {
+test('PreVote is enabled by default', () => {
   const node = new RawNode({ ...minimal, log: new TestMember().log })
   node.campaign()
   assert.equal(node.basicStatus().role, 'preCandidate')
@@ -71,20 +71,6 @@ const drops: { name: string; want: DropReason; member: () => TestMember }[] = [
       const member = new TestMember()
       member.lead()
       member.node.transferLeader(2n)
-      return member
-    },
-  },
-  {
-    name: 'at a leader that was removed',
-    want: 'removed',
-    member: () => {
-      const member = new TestMember({ stepDownOnRemoval: false })
-      member.lead()
-      member.node.applyConfChange({
-        transition: 'auto',
-        changes: [{ type: 'removeNode', nodeId: 1n }],
-        context: noData,
-      })
       return member
     },
   },
@@ -484,15 +470,12 @@ test('reads: a read that waits for the other voter completes when that voter is 
 })
 
 test('reads: a removed leader does not serve them on behalf of the one remaining voter', () => {
-  const member = new TestMember({ voters: [1n, 2n], stepDownOnRemoval: false })
+  const member = new TestMember({ voters: [1n, 2n] })
   member.lead()
   member.receive({ type: 'MsgAppResp', from: 2n, term: 1, index: 1 })
   member.node.applyConfChange({ transition: 'auto', changes: [{ type: 'removeNode', nodeId: 1n }], context: noData })
-  member.node.readIndex('x')
-  assert.deepEqual(
-    member.work().map(({ type, to }) => [type, to]),
-    [['MsgHeartbeat', 2n]],
-  )
+  assert.equal(dropped(member.node.readIndex('x')), 'noLeader')
+  member.work()
   assert.deepEqual(member.reads, [])
 })
 
@@ -516,20 +499,6 @@ test('reads and transfers are dropped when there is no leader', () => {
   assert.deepEqual(member.receive({ type: 'MsgReadIndexResp', from: 2n, term: 1, index: 4 }), [])
   assert.deepEqual(member.receive({ type: 'MsgTimeoutNow', from: 2n, term: 1 }), [])
   assert.deepEqual(member.reads, [])
-})
-
-test('a follower that forgets its leader accepts vote requests immediately', () => {
-  const member = new TestMember({ checkQuorum: true })
-  member.receive({ type: 'MsgHeartbeat', from: 2n, term: 1 })
-  member.node.forgetLeader()
-  assert.equal(member.status.leader, 0n)
-  const [response] = member.receive({ type: 'MsgVote', from: 3n, term: 2 })
-  assert.equal(response?.reject, false)
-
-  const leader = new TestMember({ checkQuorum: true })
-  leader.lead()
-  leader.node.forgetLeader()
-  assert.equal(leader.status.role, 'leader')
 })
 
 test('status: only the leader reports progress', () => {

@@ -75,10 +75,9 @@ export class Intake {
    * configuration and can be validated now. An invalid change found at apply time would stop every member.
    */
   objectionTo(proposal: Proposal, previousIndex: Index): string | undefined {
-    const { log, config, settings } = this.#core
+    const { log, config } = this.#core
     const change = tryDecodeConfChange(proposal)
     if (change instanceof MalformedConfChange) return change.message
-    if (settings.disableConfChangeValidation) return undefined
     if (previousIndex > log.applied) return `another change may be pending at index ${previousIndex}`
     if (toConfChangeV2(change).changes.length === 0 && !config.isJoint) return 'a change needs a step'
     const next = config.after(change)

@@ -129,7 +129,8 @@ export class Leadership {
     const { config } = core
     this.progress.reconfigure(config, steps, core.log.lastIndex)
     if (!config.isVoter(core.id)) {
-      if (core.settings.stepDownOnRemoval) core.follow(noMember)
+      // Raft thesis 4.2.2.
+      core.follow(noMember)
       return
     }
     // With fewer voters, more entries may be committed. Otherwise probe new members now instead of at the next heartbeat.
@@ -177,7 +178,6 @@ export class Leadership {
   }
 
   #refusal(): DropReason | undefined {
-    if (!this.#core.config.has(this.#core.id)) return 'removed'
     return this.#transferee === noMember ? undefined : 'transferring'
   }
 

@@ -37,7 +37,7 @@ import { receive } from './receive.ts'
 import type { HardState, LogWrite } from './storage.ts'
 
 export class RawNode {
-  readonly #core: Core
+  protected readonly core: Core
   // The state as of the last Ready. The next Ready reports only changes.
   #softState: SoftState
   #hardState: HardState
@@ -47,14 +47,14 @@ export class RawNode {
     const core = new Core(config)
     core.configure(core.config)
     core.follow(noMember)
-    this.#core = core
+    this.core = core
     this.#softState = core.softState()
     this.#hardState = core.hardState()
   }
 
   /** Advances the logical clock by one tick. Election and heartbeat timeouts are counted in ticks. */
   tick(): void {
-    const core = this.#core
+    const { core } = this
     if (core.leadership !== undefined) {
       core.leadership.tick()
       return
@@ -68,7 +68,7 @@ export class RawNode {
 
   /** Campaigns immediately instead of waiting for the election timeout. No effect on a leader or a non-voter. */
   campaign(): void {
-    campaign(this.#core)
+    campaign(this.core)
   }
 
   /**
@@ -77,7 +77,7 @@ export class RawNode {
    * @param options `classic` bypasses the fast path; use it when resending a proposal
    */
   propose(data: Buffer | readonly Buffer[], options?: { readonly classic?: boolean }): ProposeResult {
-    const core = this.#core
+    const { core } = this
     const batch = Buffer.isBuffer(data) ? [data] : data
     if (batch.length === 0) return accepted
     if (core.leadership !== undefined) return toResult(core.leadership.proposeCommands(batch))
@@ -91,7 +91,7 @@ export class RawNode {
    * when it is applied.
    */
   proposeConfChange(change: ConfChange): ProposeResult {
-    const core = this.#core
+    const { core } = this
     const entries: Entry[] = [{ term: 0, index: 0, ...encodeConfChange(change) }]
     return toResult(core.leadership ? core.leadership.propose(entries) : forwardProposal(core, core.id, entries))
   }
@@ -101,7 +101,7 @@ export class RawNode {
    * @returns the new configuration, to be stored in the next snapshot
    */
   applyConfChange(change: ConfChange): ConfState {
-    const core = this.#core
+    const { core } = this
     const config = core.config.after(change)
     assert(typeof config !== 'string', 'a leader appends only valid config changes', config)
     core.configure(config)
@@ -111,8 +111,8 @@ export class RawNode {
 
   /** Processes a message from another member, or a reply to this member from one of its own writes. */
   step(message: Message): StepResult {
-    if (messageRules[message.type].isResponse && !this.#core.config.has(message.from)) return unknownPeer
-    return toResult(receive(this.#core, message))
+    if (messageRules[message.type].isResponse && !this.core.config.has(message.from)) return unknownPeer
+    return toResult(receive(this.core, message))
   }
 
   /**
@@ -121,12 +121,12 @@ export class RawNode {
    * reports its position to the leader.
    */
   needsSnapshot({ term, snapshot }: Message): boolean {
-    return snapshot !== undefined && term >= this.#core.term && locate(this.#core.log, snapshot) === 'missing'
+    return snapshot !== undefined && term >= this.core.term && locate(this.core.log, snapshot) === 'missing'
   }
 
   /** True if `ready` would return any work. */
   hasReady(): boolean {
-    const { messages, readStates, log, leadership, settings } = this.#core
+    const { messages, readStates, log, leadership, settings } = this.core
     return (
       messages.length > 0 ||
       readStates.length > 0 ||
@@ -139,7 +139,7 @@ export class RawNode {
 
   /** Returns all pending work. Each piece of work is returned only once. */
   ready(): Ready {
-    const core = this.#core
+    const { core } = this
     // One heartbeat round serves all reads since the last Ready.
     if (core.leadership?.reads.rounds.wantsRound) core.leadership.sendHeartbeats()
     const softState = this.#softStateChanged() ? core.softState() : undefined
@@ -155,7 +155,7 @@ export class RawNode {
 
   /** Reports that `write` and all earlier writes are durable, and that the state machine has loaded its snapshot, if it has one. */
   onDurable(write: LogWrite): void {
-    const core = this.#core
+    const { core } = this
     core.log.onDurable(write, core.term)
     if (write.snapshot !== undefined) core.log.onApplied(write.snapshot.index)
     core.fast.offerReceiver.tryCommit()
@@ -163,7 +163,7 @@ export class RawNode {
 
   /** Reports that the `committed` entries of one Ready are applied. */
   onApplied(entries: readonly Entry[]): void {
-    const core = this.#core
+    const { core } = this
     const last = entries.at(-1)
     if (last === undefined) return
     core.log.onApplied(last.index, entries)
@@ -176,21 +176,15 @@ export class RawNode {
    * contexts unique.
    */
   readIndex(context: string): ProposeResult {
-    if (this.#core.leader === noMember) return toResult('noLeader')
-    const { id, term, settings } = this.#core
+    if (this.core.leader === noMember) return toResult('noLeader')
+    const { id, term, settings } = this.core
     const logTerm = settings.readsConfirmLeader ? term : 0
-    return toResult(receive(this.#core, newMessage({ type: 'MsgReadIndex', to: noMember, from: id, logTerm, context })))
+    return toResult(receive(this.core, newMessage({ type: 'MsgReadIndex', to: noMember, from: id, logTerm, context })))
   }
 
   /** Asks the leader to transfer leadership to `to`. `BasicStatus.leadTransferee` and `leader` show the outcome. */
   transferLeader(to: MemberId): void {
-    receive(this.#core, newMessage({ type: 'MsgTransferLeader', to: noMember, from: to }))
-  }
-
-  /** Makes a follower forget its leader. It then responds to candidates until the next message from the leader. */
-  forgetLeader(): void {
-    const { state } = this.#core
-    if (state.role === 'follower') state.leader = noMember
+    receive(this.core, newMessage({ type: 'MsgTransferLeader', to: noMember, from: to }))
   }
 
   /**
@@ -202,12 +196,12 @@ export class RawNode {
    * elected when all members have slow storage. An existing leader also continues; see `transferLeader`.
    */
   setStalled(stalled: boolean): void {
-    this.#core.stalled = stalled
+    this.core.stalled = stalled
   }
 
   /** Reports that no further entry will be applied, so that a campaign does not wait for a config change if that is safe. */
   setHalted(halted: boolean): void {
-    this.#core.halted = halted
+    this.core.halted = halted
   }
 
   /**
@@ -215,7 +209,7 @@ export class RawNode {
    * shortened.
    */
   reportGone(id: MemberId): void {
-    const core = this.#core
+    const { core } = this
     if (core.role !== 'follower' || core.leader !== id || id === noMember) return
     core.timer.onLeaderExited()
     core.logEvent('info', 'the leader has exited', { leader: id })
@@ -238,37 +232,37 @@ export class RawNode {
   reportStateSent(id: MemberId, index: Index): void {
     const progress = this.#progressOf(id)
     if (progress === undefined) return
-    const { committed } = this.#core.log
+    const { committed } = this.core.log
     assert(index <= committed, 'a state contains only committed entries', index, committed)
     progress.onStateSent(index)
   }
 
   #progressOf(id: MemberId): Progress | undefined {
-    return this.#core.leadership?.progress.get(id)
+    return this.core.leadership?.progress.get(id)
   }
 
   /** Reports that `RaftConfig.readOldEntries` has finished a read. */
   resumeReplication(): void {
-    this.#core.leadership?.resume()
+    this.core.leadership?.resume()
   }
 
   /** The current term. Read for every client response, so it avoids the allocation of `basicStatus`. */
   get term(): number {
-    return this.#core.term
+    return this.core.term
   }
 
   /** The highest index that followers may have committed ahead of this leader, or 0; see `early-commit.ts`. */
   get earlyCommitIndex(): Index {
-    return this.#core.fast.offerSender?.lastIndex ?? 0
+    return this.core.fast.offerSender?.lastIndex ?? 0
   }
 
   /** Returns an entry of the log, durable or not. Undefined if it is compacted or beyond the end. */
   entry(index: Index): Entry | undefined {
-    return this.#core.log.entry(index)
+    return this.core.log.entry(index)
   }
 
   basicStatus(): BasicStatus {
-    const { id, term, vote, log, leader, role, leadership } = this.#core
+    const { id, term, vote, log, leader, role, leadership } = this.core
     return {
       id,
       term,
@@ -283,11 +277,11 @@ export class RawNode {
   }
 
   fastStatus(): FastStatus {
-    return this.#core.fast.status()
+    return this.core.fast.status()
   }
 
   status(): Status {
-    const { config, leadership, log } = this.#core
+    const { config, leadership, log } = this.core
     return {
       ...this.basicStatus(),
       lastTerm: log.lastId.term,
@@ -300,17 +294,17 @@ export class RawNode {
 
   /** The highest index that this node has applied and all members have stored. 0 unless this node is the leader. */
   get replicatedIndex(): number {
-    const { leadership, log } = this.#core
+    const { leadership, log } = this.core
     return Math.min(log.applied, leadership?.progress.commonIndex ?? 0)
   }
 
   /** A reply alone also needs a write, because it must not overtake the earlier ones. A new slot always comes with a reply. */
   #needsWrite(): boolean {
-    return this.#core.replies.length > 0 || this.#core.log.hasUnwritten || this.#hardStateChanged()
+    return this.core.replies.length > 0 || this.core.log.hasUnwritten || this.#hardStateChanged()
   }
 
   #takeWrite(): LogWrite {
-    const core = this.#core
+    const { core } = this
     const hardState = this.#hardStateChanged() ? core.hardState() : undefined
     this.#hardState = hardState ?? this.#hardState
     const { snapshot, entries, last } = core.log.takeUnwritten()
@@ -319,11 +313,11 @@ export class RawNode {
   }
 
   #softStateChanged(): boolean {
-    return this.#core.leader !== this.#softState.leader || this.#core.role !== this.#softState.role
+    return this.core.leader !== this.#softState.leader || this.core.role !== this.#softState.role
   }
 
   #hardStateChanged(): boolean {
-    const { term, vote, log } = this.#core
+    const { term, vote, log } = this.core
     const before = this.#hardState
     return log.committed !== before.commit || term !== before.term || vote !== before.vote
   }

@@ -48,9 +48,8 @@ export interface Ready {
  * - `forwardingOff`: this member is not the leader, and forwarding is disabled.
  * - `transferring`: a leadership transfer is in progress (Raft thesis 3.10).
  * - `tooMuchUncommitted`: the limit on uncommitted bytes is reached. Retry after entries have committed.
- * - `removed`: the leader is no longer a member.
  */
-export type DropReason = 'noLeader' | 'forwardingOff' | 'transferring' | 'tooMuchUncommitted' | 'removed'
+export type DropReason = 'noLeader' | 'forwardingOff' | 'transferring' | 'tooMuchUncommitted'
 
 /** Whether a proposal was appended or forwarded. Success does not guarantee that it commits. */
 export type ProposeResult = { readonly ok: true } | { readonly ok: false; readonly dropped: DropReason }
@@ -115,12 +114,6 @@ export interface RaftConfig {
   readonly readsConfirmLeader?: boolean
   /** Makes a follower drop proposals instead of forwarding them. */
   readonly disableProposalForwarding?: boolean
-  /** Appends any config change, even while another is pending. The application is then responsible for safety. */
-  readonly disableConfChangeValidation?: boolean
-  /**
-   * Makes a leader step down when it applies its own removal or demotion to learner (Raft thesis 4.2.2). Default true.
-   */
-  readonly stepDownOnRemoval?: boolean
   /** Enables the fast path. It opens once all members have it enabled. */
   readonly fastPath?: FastPathOptions | undefined
   /** Returns a random integer from 0 to `n` (exclusive). It is injected so that a seed reproduces a run. */

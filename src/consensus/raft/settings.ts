@@ -13,8 +13,6 @@ export interface Settings {
   readonly preVote: boolean
   readonly readsConfirmLeader: boolean
   readonly disableProposalForwarding: boolean
-  readonly disableConfChangeValidation: boolean
-  readonly stepDownOnRemoval: boolean
   readonly random: (n: number) => number
   readonly logEvent: RaftConfig['logEvent']
 }
@@ -54,8 +52,6 @@ export function toSettings(config: RaftConfig): Settings {
     preVote: config.preVote ?? true,
     readsConfirmLeader: config.readsConfirmLeader ?? false,
     disableProposalForwarding: config.disableProposalForwarding ?? false,
-    disableConfChangeValidation: config.disableConfChangeValidation ?? false,
-    stepDownOnRemoval: config.stepDownOnRemoval ?? true,
     random,
     logEvent,
   }

@@ -37,10 +37,8 @@ export function raftConfig(
     maxUncommittedEntriesSize: limits.uncommitted.bound,
     maxInflightMessages: limits.inflightMessages.bound,
     maxInflightBytes: memoryBudget.boundOf('inflightBytes'),
-    checkQuorum: true,
     preVote: config.preVote,
     fastPath: fastPathOptions(options, peers, machine),
-    stepDownOnRemoval: true,
     random: (n) => entropy.below(n),
     logEvent: (level, sentence, fields) => raftLogger[level](sentence, formatMemberIds(fields)),
   }

@@ -25,7 +25,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     patch(
       'consensus/raft/raw-node.ts',
       'hasReady(): boolean {',
-      "hasReady(): boolean { if (BROKEN && this.basicStatus().role === 'leader') this.#core.log.commitTo(this.#core.log.durable);",
+      "hasReady(): boolean { if (BROKEN && this.basicStatus().role === 'leader') this.core.log.commitTo(this.core.log.durable);",
     ),
   ],
   'log-cut-past-engine-sync': [

@@ -2,19 +2,20 @@
 import { RawNode } from '../../../src/consensus/raft/raw-node.ts'
 import type { RaftConfig } from '../../../src/consensus/raft/ready.ts'
 import type { Snapshot } from '../../../src/consensus/raft/storage.ts'
+import { TestNode } from '../../support/raft/test-node.ts'
 import type { SimStorage } from '../raft/disk.ts'
 import { Difference, isSame } from './difference.ts'
 import { createPreviousNode } from './previous-node.ts'
 import type { PreviousRelease } from './previous-release.ts'
 
-export function createLockstepNode(release: PreviousRelease, config: RaftConfig, disk: SimStorage): RawNode {
+export function createLockstepNode(release: PreviousRelease, config: RaftConfig, disk: SimStorage): TestNode {
   // Random numbers and snapshots are inputs, so the second core gets those that the first one has drawn.
   let drawn: number | undefined
   const random = (n: number): number => (drawn ??= config.random(n))
   const snapshots: (Snapshot | undefined)[] = []
   const record = (): Snapshot | undefined => snapshots[snapshots.push(config.getSnapshot?.()) - 1]
   const replay = (): Snapshot | undefined => snapshots.shift()
-  const current = new RawNode({ ...config, random, getSnapshot: record })
+  const current = new TestNode({ ...config, random, getSnapshot: record })
   const callPrevious = createPreviousNode(release.RawNode, { ...config, random, getSnapshot: replay }, disk)
 
   let ticks = 0
@@ -27,9 +28,8 @@ export function createLockstepNode(release: PreviousRelease, config: RaftConfig,
     if (name === 'tick' && ++ticks % 8 === 0) compare('status', [])
     return result
   }
-  const methods = Object.getOwnPropertyNames(RawNode.prototype).map((name) => [
-    name,
-    (...args: unknown[]) => compare(name, args),
-  ])
+  const methods = [RawNode, TestNode]
+    .flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype))
+    .map((name) => [name, (...args: unknown[]) => compare(name, args)])
   return Object.fromEntries(methods)
 }

@@ -5,12 +5,12 @@
 import assert from 'node:assert/strict'
 import type { Entry } from '../../../src/consensus/raft/entry.ts'
 import type { Message } from '../../../src/consensus/raft/message.ts'
-import type { RawNode } from '../../../src/consensus/raft/raw-node.ts'
 import type { RaftConfig, Ready } from '../../../src/consensus/raft/ready.ts'
 import type { HardState, LogWrite } from '../../../src/consensus/raft/storage.ts'
+import type { TestNode } from '../../support/raft/test-node.ts'
 import type { SimStorage } from '../raft/disk.ts'
 
-export type PreviousCore = new (config: object) => Omit<RawNode, 'ready'> & { ready(): PreviousReady }
+export type PreviousCore = new (config: object) => Omit<TestNode, 'ready'> & { ready(): PreviousReady }
 
 interface PreviousReady extends Pick<Ready, 'softState' | 'readStates'> {
   readonly hardState: HardState | undefined

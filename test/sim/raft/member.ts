@@ -16,9 +16,9 @@ import {
 import type { FastPathOptions } from '../../../src/consensus/raft/fast/options.ts'
 import { Log } from '../../../src/consensus/raft/log.ts'
 import type { Message } from '../../../src/consensus/raft/message.ts'
-import type { RawNode } from '../../../src/consensus/raft/raw-node.ts'
 import type { RaftConfig, Ready } from '../../../src/consensus/raft/ready.ts'
 import type { LogWrite, Snapshot } from '../../../src/consensus/raft/storage.ts'
+import type { TestNode } from '../../support/raft/test-node.ts'
 import type { Random } from '../../support/random.ts'
 import type { Flushed, SimDisk, SimStorage } from './disk.ts'
 import { LogMirror } from './log-mirror.ts'
@@ -34,7 +34,7 @@ export interface World {
   readonly stats: RunStats
   /** The current time, in steps. */
   now: number
-  createNode(config: RaftConfig, storage: SimStorage): RawNode
+  createNode(config: RaftConfig, storage: SimStorage): TestNode
   send(message: Message): void
   drawFastPath(): FastPathOptions | undefined
   /** Called when `leader` has committed by fast votes, made an offer or recovered entries from slots. */
@@ -54,7 +54,7 @@ export class Member implements ObservedMember {
   readonly disk: SimDisk
   readonly mirror = new LogMirror()
   /** Undefined while the member is down. */
-  node: RawNode | undefined
+  node: TestNode | undefined
   /** Steps between two ticks. */
   tickSteps = 1
   nextTick = 0
@@ -160,7 +160,7 @@ export class Member implements ObservedMember {
   }
 
   /** Makes a client request on this member's node. */
-  call<T>(request: (node: RawNode) => T): T {
+  call<T>(request: (node: TestNode) => T): T {
     this.#dirty = true
     return request(this.#running())
   }
@@ -199,7 +199,7 @@ export class Member implements ObservedMember {
     return true
   }
 
-  #running(): RawNode {
+  #running(): TestNode {
     return defined(this.node, 'a member that is called is running', this.id)
   }
 
@@ -315,7 +315,7 @@ export class Member implements ObservedMember {
     }
   }
 
-  #observeFastPath(node: RawNode): void {
+  #observeFastPath(node: TestNode): void {
     const { slots, counters } = node.fastStatus()
     if (slots > fastWindowMax) throw new Violation('the fast path stays in bounds', `${this.id} has ${slots} slots`)
     const before = this.#fastSeen
@@ -331,7 +331,7 @@ export class Member implements ObservedMember {
     else this.#world.onEarlyCommit(this, leader)
   }
 
-  #observeStatus(node: RawNode): void {
+  #observeStatus(node: TestNode): void {
     const status = node.basicStatus()
     const { checker } = this.#world
     const isFirst = status.commit > checker.commit

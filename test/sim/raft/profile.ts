@@ -198,7 +198,6 @@ function drawRaftSettings(random: Random): RaftSettings {
     preVote: random.chance(0.7),
     checkQuorum: random.chance(0.7),
     readsConfirmLeader: true,
-    stepDownOnRemoval: random.chance(0.5),
     disableProposalForwarding: random.chance(0.1),
     maxInflightMessages,
     maxInflightBytes: maxSizePerMessage === undefined ? 0 : random.pick([0, 0, 600]),

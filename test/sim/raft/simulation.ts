@@ -12,7 +12,7 @@ import { type Entry, type EntryId, type MemberId, noMember } from '../../../src/
 import type { FastPathOptions } from '../../../src/consensus/raft/fast/options.ts'
 import type { Message } from '../../../src/consensus/raft/message.ts'
 import { isQuorum } from '../../../src/consensus/raft/quorum.ts'
-import { RawNode } from '../../../src/consensus/raft/raw-node.ts'
+import { TestNode } from '../../support/raft/test-node.ts'
 import { Random } from '../../support/random.ts'
 import { findLeaks, raftDepths } from '../drained.ts'
 import { drawConfChange, payload, payloadNumber } from './clients.ts'
@@ -73,7 +73,7 @@ export class Simulation implements World {
   readonly #appliedFresh = new Set<Member>()
   readonly #servedRead = new Set<Member>()
 
-  constructor({ seed, lyingDisks = false, trace, createNode = (config) => new RawNode(config) }: SimulationOptions) {
+  constructor({ seed, lyingDisks = false, trace, createNode = (config) => new TestNode(config) }: SimulationOptions) {
     this.createNode = createNode
     this.random = new Random(seed)
     this.trace = trace
@@ -259,7 +259,7 @@ export class Simulation implements World {
     if (random.chance(profile.forgetRate)) this.#onRandomMember((node) => node.forgetLeader())
   }
 
-  #onRandomMember(request: (node: RawNode, id: MemberId) => void): void {
+  #onRandomMember(request: (node: TestNode, id: MemberId) => void): void {
     const member = this.random.pick(this.#members)
     if (member.running) member.call((node) => request(node, member.id))
   }
@@ -271,7 +271,7 @@ export class Simulation implements World {
     member.call((node) => this.#propose(node, this.random.between(1, 3)))
   }
 
-  #propose(node: RawNode, count: number): void {
+  #propose(node: TestNode, count: number): void {
     const bytes = this.random.below(this.#profile.payloadBytesMax)
     const batch = Array.from({ length: count }, () => payload(++this.#proposals, bytes))
     const proposed = node.propose(batch)
