@@ -4,6 +4,7 @@
  *
  *   proposals --> Intake --> log --> replicator --> followers --> ProgressTable --> commit index --> LeaderReads
  */
+import { assert } from '../../base/assert.ts'
 import type { ConfChangeSingle } from './conf-state.ts'
 import type { Core } from './core.ts'
 import { type Entry, type EntryMark, type Index, type MemberId, noData, noMember } from './entry.ts'
@@ -33,6 +34,7 @@ export class Leadership {
    */
   static begin(core: Core): void {
     const { fast, log, term } = core
+    assert(core.config.has(core.id), 'a leader is a member', core.id)
     const start = fast.recovery.recover()
     start.push({ term, index: log.lastIndex + start.length + 1, type: 'normal', data: noData })
     const leadership = new Leadership(core)

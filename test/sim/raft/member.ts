@@ -22,6 +22,7 @@ import type { TestNode } from '../../support/raft/test-node.ts'
 import type { Random } from '../../support/random.ts'
 import type { Flushed, SimDisk, SimStorage } from './disk.ts'
 import { LogMirror } from './log-mirror.ts'
+import { OldEntries } from './old-entries.ts'
 import { fastWindowMax, type RaftSettings } from './profile.ts'
 import type { RunStats } from './run-stats.ts'
 import { digestOf, type ObservedMember, type SafetyChecker, Violation } from './safety-checker.ts'
@@ -62,6 +63,7 @@ export class Member implements ObservedMember {
   applyStepsMax = 1
   flushRate = 0
   snapshotUnavailableRate = 0
+  keepOldRate = 0
   /** While the member is down, the step at which it restarts. */
   restartAt = 0
 
@@ -74,6 +76,8 @@ export class Member implements ObservedMember {
   // Index of a snapshot that the core has accepted but the disk has not stored yet. Earlier entries are obsolete.
   #awaitedSnapshot: Index = 0
   #dirty = false
+  #isHalted = false
+  readonly #oldEntries = new OldEntries()
   #commitSeen: Index = 0
   #fastSeen = { commits: 0, recovered: 0 }
 
@@ -119,6 +123,7 @@ export class Member implements ObservedMember {
         confState: this.confState,
         slots: storage.slots,
         getSnapshot: () => (this.#takeSnapshot() ? storage.snapshot : undefined),
+        readOldEntries: (from) => this.#oldEntries.read(from, this.#world.now),
         applied: this.#applied.index,
         random: (n) => random.below(n),
         ...(trace && {
@@ -145,6 +150,7 @@ export class Member implements ObservedMember {
     this.disk.crash()
     this.#applying = []
     this.#dirty = false
+    this.#isHalted = false
     this.#world.checker.onStop(this)
   }
 
@@ -165,11 +171,21 @@ export class Member implements ObservedMember {
     return request(this.#running())
   }
 
+  /** A halted member applies nothing. */
+  setHalted(isHalted: boolean): void {
+    this.#isHalted = isHalted
+    this.call((node) => node.setHalted(isHalted))
+  }
+
   /** Completes due disk and state machine work. Then, unless `busy`, handles the core's Readys. */
   work(busy: boolean): void {
     const { now } = this.#world
     for (const write of this.disk.complete(now)) this.#onWritten(write)
-    if (this.#applying.length > 0 && this.#applyDue <= now) this.#applyAll()
+    if (this.#applying.length > 0 && this.#applyDue <= now && !this.#isHalted) this.#applyAll()
+    if (this.#oldEntries.isAwaited) {
+      this.#oldEntries.isAwaited = false
+      this.call((node) => node.resumeReplication())
+    }
     if (this.#dirty && !busy) this.#drain()
   }
 
@@ -179,6 +195,10 @@ export class Member implements ObservedMember {
     if (!this.#takeSnapshot() || this.applied > storage.entries.lastIndex) return
     storage.flushed = this.#applied
     this.#world.stats.compactions++
+    const { base } = storage.entries
+    if (this.applied - keep > base.index && this.#world.random.chance(this.keepOldRate)) {
+      this.#oldEntries.keep(base, storage.entries.read(base.index + 1, this.applied - keep))
+    }
     storage.entries.dropThrough(this.applied - keep)
     this.#log?.dropThrough(this.applied - keep)
     this.#world.trace?.(`${this.id} compacts: log begins after ${storage.entries.base.index}`)

@@ -50,6 +50,10 @@ export interface Profile {
   /** A member campaigns without waiting for a timeout. */
   readonly campaignRate: number
   readonly forgetRate: number
+  /** A member is told of a stalled disk, a halted state machine, an exited leader or a delivered state, rightly or not. */
+  readonly reportRate: number
+  /** Per compaction: the dropped entries stay on disk. */
+  readonly keepOldRate: number
   /** Per step: a member that has applied enough compacts its log. */
   readonly compactRate: number
   /** Per snapshot request by a leader. */
@@ -115,6 +119,8 @@ function drawMixture(random: Random): Profile {
     transferRate: random.pick([0, 0.002, 0.01]),
     campaignRate: random.pick([0, 0, 0.005, 0.02]),
     forgetRate: random.pick([0, 0, 0.002]),
+    reportRate: random.pick([0, 0, 0.02]),
+    keepOldRate: random.pick([0, 0, 0.8]),
     compactRate: random.pick([0, 0.005, 0.03]),
     snapshotUnavailableRate: random.pick([0, 0.3]),
 
@@ -255,6 +261,7 @@ export function withoutFaults(profile: Profile): Profile {
     transferRate: 0,
     campaignRate: 0,
     forgetRate: 0,
+    reportRate: 0,
     snapshotUnavailableRate: 0,
     fastAppendLossRate: 0,
     ambushRate: 0,

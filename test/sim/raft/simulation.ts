@@ -206,6 +206,7 @@ export class Simulation implements World {
     member.disk.atomic = this.#profile.fastPath
     member.applyStepsMax = applyStepsMax
     member.flushRate = flushRate
+    member.keepOldRate = this.#profile.keepOldRate
     member.snapshotUnavailableRate = snapshotUnavailableRate
   }
 
@@ -257,6 +258,21 @@ export class Simulation implements World {
     }
     if (random.chance(profile.campaignRate)) this.#onRandomMember((node) => node.campaign())
     if (random.chance(profile.forgetRate)) this.#onRandomMember((node) => node.forgetLeader())
+    if (random.chance(profile.reportRate)) this.#onRandomMember((node, id) => this.#report(node, this.#member(id)))
+  }
+
+  #report(node: TestNode, member: Member): void {
+    const { random } = this
+    const { leader, commit } = node.basicStatus()
+    const kind = random.pick(['stalled', 'halted', 'gone', 'stateSent'])
+    this.trace?.(`report at ${member.id}: ${kind}`)
+    if (kind === 'stalled') node.setStalled(random.chance(0.3))
+    else if (kind === 'halted') member.setHalted(random.chance(0.3))
+    else if (kind === 'gone') node.reportGone(leader)
+    else {
+      const { id } = random.pick(this.#members)
+      if (id !== member.id) node.reportStateSent(id, commit)
+    }
   }
 
   #onRandomMember(request: (node: TestNode, id: MemberId) => void): void {
@@ -382,6 +398,8 @@ export class Simulation implements World {
     for (const member of this.#members) {
       this.#applyProfile(member)
       if (!member.running) member.start()
+      member.setHalted(false)
+      member.call((node) => node.setStalled(false))
     }
   }
 
