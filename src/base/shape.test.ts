@@ -21,3 +21,10 @@ test('an error names the field, its value and the remedy', () => {
   ] as const)
     assert.throws(() => parse(text), error)
 })
+
+test('`pick` drops the fields of a later release, and both kinds of object return converted fields', () => {
+  const fields = { id: shape.decimalId, next: shape.nullable(shape.integerFrom(-1)) }
+  const value = { id: '18446744073709551615', next: null, later: 1 }
+  assert.deepEqual(shape.pick(fields)(value, ''), { id: 2n ** 64n - 1n, next: null })
+  assert.deepEqual(shape.object(fields)(value, ''), { id: 2n ** 64n - 1n, next: null, later: 1 })
+})

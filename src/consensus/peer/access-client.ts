@@ -1,12 +1,10 @@
 /** The controller's client for a member's users, roles and quotas. Its methods throw the errors of `PeerClient.call`. */
-import {
-  LifecycleAccessChangeRequest,
-  LifecycleAccessRequest,
-  LifecycleAccessResponse,
-} from '../../generated/keelson/lifecycle.ts'
+
+import type { LifecycleAccessResponse } from '../../generated/keelson/lifecycle.ts'
 import type { CommandInit } from '../../generated/keelson/raft.ts'
+import { sendSignedCall } from './calls.ts'
 import type { PeerClient } from './peer-client.ts'
-import { type Signing, signCall } from './signed-call.ts'
+import type { Signing } from './signed-call.ts'
 
 /** A new quota first counts its keys. */
 const timeoutMs = 30_000
@@ -20,17 +18,12 @@ export class AccessClient {
     this.#signing = signing
   }
 
-  async read(url: string): Promise<LifecycleAccessResponse> {
-    return LifecycleAccessResponse.decode(
-      await this.#call(url, 'lifecycleAccess', LifecycleAccessRequest.encode({}), true),
-    )
+  read(url: string): Promise<LifecycleAccessResponse> {
+    return sendSignedCall(this.#client, url, 'lifecycleAccess', {}, { timeoutMs, signing: this.#signing })
   }
 
   async change(url: string, request: NonNullable<CommandInit['request']>): Promise<void> {
-    await this.#call(url, 'lifecycleAccessChange', LifecycleAccessChangeRequest.encode({ command: { request } }), false)
-  }
-
-  #call(url: string, name: string, body: Buffer, idempotent: boolean): Promise<Buffer> {
-    return this.#client.call(url, name, signCall(name, body, this.#signing), { timeoutMs, idempotent })
+    const options = { timeoutMs, signing: this.#signing }
+    await sendSignedCall(this.#client, url, 'lifecycleAccessChange', { command: { request } }, options)
   }
 }

@@ -1,22 +1,16 @@
 /** A client for the lifecycle service at a peer URL, used by the controller and by members. */
-import {
-  LifecycleChangeRequest,
-  type LifecycleChangeRequestInit,
+
+import type {
+  LifecycleChangeRequestInit,
   LifecycleChangeResponse,
-  LifecycleLeaveRequest,
   LifecycleLeaveResponse,
-  LifecycleMembersRequest,
   LifecycleMembersResponse,
-  LifecycleMoveLeaderRequest,
-  LifecyclePermitRequest,
-  LifecycleRecoverRequest,
-  LifecycleRetireRequest,
-  LifecycleStatusRequest,
   LifecycleStatusResponse,
-  type PermittedRestore,
+  PermittedRestore,
 } from '../../generated/keelson/lifecycle.ts'
+import { type CallOf, type RequestInitOf, type ResponseOf, sendSignedCall } from './calls.ts'
 import type { PeerClient } from './peer-client.ts'
-import { type Signing, signCall } from './signed-call.ts'
+import type { Signing } from './signed-call.ts'
 
 export interface LifecycleClientOptions {
   readonly client: Pick<PeerClient, 'call'>
@@ -36,22 +30,20 @@ export class LifecycleClient {
     this.#options = options
   }
 
-  async status(url: string): Promise<LifecycleStatusResponse> {
-    return LifecycleStatusResponse.decode(await this.#query(url, 'lifecycleStatus', LifecycleStatusRequest.encode({})))
+  status(url: string): Promise<LifecycleStatusResponse> {
+    return this.#call(url, 'lifecycleStatus', {})
   }
 
   /**
    * A linearizable read of the membership.
    * @param about the member id to query, or 0n for none
    */
-  async members(url: string, about = 0n): Promise<LifecycleMembersResponse> {
-    const body = LifecycleMembersRequest.encode({ about })
-    return LifecycleMembersResponse.decode(await this.#query(url, 'lifecycleMembers', body))
+  members(url: string, about = 0n): Promise<LifecycleMembersResponse> {
+    return this.#call(url, 'lifecycleMembers', { about })
   }
 
-  async leave(url: string, memberId: bigint): Promise<LifecycleLeaveResponse> {
-    const body = LifecycleLeaveRequest.encode({ memberId })
-    return LifecycleLeaveResponse.decode(await this.#query(url, 'lifecycleLeave', body))
+  leave(url: string, memberId: bigint): Promise<LifecycleLeaveResponse> {
+    return this.#call(url, 'lifecycleLeave', { memberId })
   }
 
   async permit(
@@ -61,38 +53,33 @@ export class LifecycleClient {
     restore?: PermittedRestore,
     holdsClients = false,
   ): Promise<void> {
-    await this.#command(
-      url,
-      'lifecyclePermit',
-      LifecyclePermitRequest.encode({ volumeId, token, restore, holdsClients }),
-    )
+    await this.#call(url, 'lifecyclePermit', { volumeId, token, restore, holdsClients }, changeTimeoutMs)
   }
 
-  async change(url: string, request: LifecycleChangeRequestInit): Promise<LifecycleChangeResponse> {
-    const response = await this.#command(url, 'lifecycleChange', LifecycleChangeRequest.encode(request))
-    return LifecycleChangeResponse.decode(response)
+  change(url: string, request: LifecycleChangeRequestInit): Promise<LifecycleChangeResponse> {
+    return this.#call(url, 'lifecycleChange', request, changeTimeoutMs)
   }
 
   async moveLeader(url: string, to: bigint): Promise<void> {
-    await this.#command(url, 'lifecycleMoveLeader', LifecycleMoveLeaderRequest.encode({ to }))
+    await this.#call(url, 'lifecycleMoveLeader', { to }, changeTimeoutMs)
   }
 
   async recover(url: string, memberId: bigint, code: string): Promise<void> {
-    await this.#command(url, 'lifecycleRecover', LifecycleRecoverRequest.encode({ memberId, code }))
+    await this.#call(url, 'lifecycleRecover', { memberId, code }, changeTimeoutMs)
   }
 
   async retire(url: string, volumeId: string): Promise<void> {
-    await this.#command(url, 'lifecycleRetire', LifecycleRetireRequest.encode({ volumeId }))
+    await this.#call(url, 'lifecycleRetire', { volumeId }, changeTimeoutMs)
   }
 
-  #query(url: string, name: string, body: Buffer): Promise<Buffer> {
-    const { client, signing, timeoutMs } = this.#options
-    return client.call(url, name, signCall(name, body, signing), { timeoutMs, idempotent: true })
-  }
-
-  #command(url: string, name: string, body: Buffer): Promise<Buffer> {
+  #call<Name extends CallOf<'lifecycle'>>(
+    url: string,
+    name: Name,
+    request: RequestInitOf<Name>,
+    timeoutMs = this.#options.timeoutMs,
+  ): Promise<ResponseOf<Name>> {
     const { client, signing } = this.#options
-    return client.call(url, name, signCall(name, body, signing), { timeoutMs: changeTimeoutMs })
+    return sendSignedCall(client, url, name, request, { timeoutMs, signing })
   }
 }
 

@@ -4,11 +4,16 @@ import { BrokenInvariant } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { Code, RequestError } from '../../base/errors.ts'
-import type { PeerRpc } from '../../consensus/peer/handlers.ts'
-import { PeerCallError } from '../../consensus/peer/peer-client.ts'
-import type { PeerTransport } from '../../consensus/peer/transport.ts'
-import { ClientsService, type MissingMember } from '../../generated/keelson/clients.ts'
-import type { MethodDefinition, RequestOf, ResponseOf } from '../../generated/runtime/service.ts'
+import {
+  type CallOf,
+  type CallRoutes,
+  isUnknownCall,
+  type PeerCaller,
+  type RequestOf,
+  type ResponseOf,
+  serveCalls,
+} from '../../consensus/peer/calls.ts'
+import type { ClientsService, MissingMember } from '../../generated/keelson/clients.ts'
 import { isClientId } from '../../resources/clients.ts'
 import { authorizeCurrentAdmin } from '../api/authorization.ts'
 import { header } from '../api/header.ts'
@@ -19,11 +24,8 @@ import type { MemberClients } from './member-clients.ts'
 import { mergeClients } from './merge-clients.ts'
 import { windowSeconds } from './traffic-window.ts'
 
-type Methods = typeof ClientsService.methods
-type MethodName = keyof Methods
-
 interface ClientsHost extends MemberPort {
-  readonly peers: { readonly transport: Pick<PeerTransport<unknown>, 'call'> } | undefined
+  readonly peers: PeerCaller | undefined
 }
 
 const peerTimeoutMs = 2_000
@@ -87,24 +89,17 @@ export function clientsHandlers(host: ClientsHost, own: MemberClients): Handlers
 }
 
 /** The peer RPCs that serve this member's parts. `own` returns undefined until the member's services exist. */
-export function clientsPeerCalls(own: () => MemberClients | undefined): Readonly<Record<MethodName, PeerRpc>> {
-  const serve = <M extends MethodDefinition>(
-    { request, response }: M,
-    run: (member: MemberClients, request: RequestOf<M>) => ResponseOf<M>,
-  ): PeerRpc => ({
-    from: 'members',
-    handle: async (_from, body) => {
-      const member = own()
-      if (member === undefined) throw new RequestError('Stopped')
-      return response.encode(run(member, request.decode(body) as RequestOf<M>))
-    },
-  })
-  const { methods } = ClientsService
-  return {
-    clientList: serve(methods.clientList, (member, request) => member.clientList(request)),
-    clientDisconnect: serve(methods.clientDisconnect, (member, request) => member.clientDisconnect(request)),
-    authors: serve(methods.authors, (member, request) => member.authors(request)),
+export function clientsPeerCalls(own: () => MemberClients | undefined): CallRoutes<CallOf<'clients'>> {
+  const member = (): MemberClients => {
+    const clients = own()
+    if (clients === undefined) throw new RequestError('Stopped')
+    return clients
   }
+  return serveCalls({
+    clientList: (request) => member().clientList(request),
+    clientDisconnect: (request) => member().clientDisconnect(request),
+    authors: (request) => member().authors(request),
+  })
 }
 
 interface MemberParts<Response> {
@@ -112,19 +107,16 @@ interface MemberParts<Response> {
   readonly missingMembers: MissingMember[]
 }
 
-async function askMembers<Name extends MethodName>(
+async function askMembers<Name extends CallOf<'clients'>>(
   host: ClientsHost,
   name: Name,
-  request: RequestOf<Methods[Name]>,
-  ownPart: ResponseOf<Methods[Name]>,
-): Promise<MemberParts<ResponseOf<Methods[Name]>>> {
-  const method: MethodDefinition = ClientsService.methods[name]
-  const body = method.request.encode(request)
+  request: RequestOf<Name>,
+  ownPart: ResponseOf<Name>,
+): Promise<MemberParts<ResponseOf<Name>>> {
   const ask = async (id: bigint): Promise<typeof ownPart> => {
     if (id === host.memberId) return ownPart
     if (host.peers === undefined) throw new RequestError('Stopped')
-    const options = { timeoutMs: peerTimeoutMs, idempotent: name !== 'clientDisconnect' }
-    return method.response.decode(await host.peers.transport.call(id, name, body, options)) as typeof ownPart
+    return host.peers.call(id, name, request, peerTimeoutMs)
   }
   const result: MemberParts<typeof ownPart> = { parts: [], missingMembers: [] }
   const members = host.cluster.members()
@@ -140,8 +132,7 @@ async function askMembers<Name extends MethodName>(
 
 function describeFailure(error: unknown): string {
   if (error instanceof BrokenInvariant) throw error
-  const isOlder = error instanceof PeerCallError && error.status === 404
-  return isOlder ? 'the member runs an earlier release, which does not track clients' : errorMessage(error)
+  return isUnknownCall(error) ? 'the member runs an earlier release, which does not track clients' : errorMessage(error)
 }
 
 function checkAtMost(name: string, value: number, max: number): number {

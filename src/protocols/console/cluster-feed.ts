@@ -128,6 +128,7 @@ export class ClusterFeed {
     try {
       const report = await this.#calls.report(member.id, samples.at(-1)?.atMs ?? 0)
       const roundTripMs = clock.monotonicMs() - startMs
+      const { applyBacklog = 0, peers = [] } = report.details
       return {
         ...known,
         roundTripMs,
@@ -135,7 +136,7 @@ export class ClusterFeed {
         metrics: new MetricsText(report.metrics),
         recent: report.details.recent,
         http: { memberMs: report.nowMs - (report.nowMs % 1000), localMs: clock.wallMs(), roundTripMs },
-        details: { applyBacklog: 0, peers: [], ...report.details },
+        details: { ...report.details, applyBacklog, peers },
         links: readLinks(report),
         followers: report.followers,
         ...(report.replica && { replica: ReplicaStatus.decode(Buffer.from(report.replica, 'base64')) }),

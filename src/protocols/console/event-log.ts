@@ -3,12 +3,12 @@
  * state machine need no hooks. An election or disconnection between two observations is still detected, because it
  * increments the term or a counter. An alarm or a membership change that is undone between two observations is missed.
  */
-import type { MemberEvent } from './messages.ts'
+import type { EventKind, MemberEvent } from './messages.ts'
 import type { Observation } from './observation.ts'
 
 export const eventsKept = 50
 
-type Change = Omit<MemberEvent, 'atMs'>
+type Change = Omit<MemberEvent, 'atMs'> & { readonly kind: EventKind }
 
 export class EventLog {
   readonly #wallMs: () => number

@@ -7,7 +7,8 @@
 import { BrokenInvariant } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { type Reason, RequestError } from '../../base/errors.ts'
-import { PeerCallError } from '../../consensus/peer/peer-client.ts'
+import type { ConsoleReport, ConsoleRequest } from '../../consensus/peer/call-messages.ts'
+import { isUnknownCall, type PeerCaller } from '../../consensus/peer/calls.ts'
 import type { PeerTransport } from '../../consensus/peer/transport.ts'
 import { StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
@@ -19,30 +20,12 @@ import { hasReplicaState } from '../../state/cluster/replica-status.ts'
 import { statusResponse } from '../api/maintenance.ts'
 import type { MemberInfo, MemberPort } from '../api/member-port.ts'
 import type { EventLog } from './event-log.ts'
-import type { MemberEvent, MemberStatus, Replication, Sample } from './messages.ts'
+import type { Replication } from './messages.ts'
 import type { Observation } from './observation.ts'
 import { p99Ms, readRoundTrips, type SampleRing, sumHistograms } from './sample-ring.ts'
 
-type MemberRequest =
-  | { readonly ask: 'report'; readonly afterMs: number }
-  | { readonly ask: 'defragment' }
-  | { readonly ask: 'moveLeader'; readonly to: string }
-
-/** One member's response to a poll. A member that runs an earlier release omits the optional fields. */
-export interface Report {
-  /** A `StatusResponse` in base64. */
-  readonly status: string
-  /** This member's `ReplicaStatus` in base64. Absent on an ordinary cluster. */
-  readonly replica?: string
-  /** The lines of the Prometheus metrics that the checks of `keelsonctl doctor` use. */
-  readonly metrics: string
-  readonly nowMs: number
-  readonly details: Pick<MemberStatus, 'startedMs' | 'leaderChanges' | 'diskP99Ms' | 'peerP99Ms' | 'certificates'> &
-    Partial<Pick<MemberStatus, 'applyBacklog' | 'peers' | 'recent' | 'memory'>>
-  readonly followers?: Readonly<Record<string, Replication>>
-  readonly events?: readonly MemberEvent[]
-  readonly samples: readonly Sample[]
-}
+/** One member's response to a poll. */
+export type Report = ConsoleReport
 
 /** Whether the reporting member is connected to each of its peers, by peer ID. */
 export function readLinks({ details: { peers = [] } }: Report): ReadonlyMap<bigint, boolean> {
@@ -62,7 +45,7 @@ export const olderReleaseText = 'runs a release that does not report to the cons
 
 /** What the console needs from the server, in addition to what the services need. */
 interface ConsoleHost extends MemberPort {
-  readonly peers: { readonly transport: Pick<PeerTransport<unknown>, 'call' | 'peers'> } | undefined
+  readonly peers: (PeerCaller & { readonly transport: Pick<PeerTransport<unknown>, 'peers'> }) | undefined
   /** `member` and `summary` throw `Stopped` while no member runs. */
   readonly member: { readonly replica: ConsoleReplica | undefined }
   summary(): Record<'revision' | 'compactRevision' | 'keyCount' | 'leaderChanges', number> & { leader: bigint }
@@ -93,7 +76,7 @@ export interface MemberPorts {
   readonly regions: { describe(): readonly Region[] } | undefined
 }
 
-const timeoutsMs: Readonly<Record<MemberRequest['ask'], number>> = {
+const timeoutsMs: Readonly<Record<ConsoleRequest['ask'], number>> = {
   report: 2_000,
   moveLeader: 60_000,
   defragment: 3_600_000,
@@ -110,13 +93,15 @@ export class MemberCalls {
   }
 
   async report(id: bigint, afterMs: number): Promise<Report> {
-    return (await this.#callMember(id, { ask: 'report', afterMs })) as Report
+    const report = await this.#callMember(id, { ask: 'report', afterMs })
+    if (report === null) throw new Error('the response contains no report')
+    return report
   }
 
   /** Interprets an error of `report`. Rethrows a broken invariant. */
   describeFailure({ id, peerUrls }: MemberInfo, error: unknown): ReportFailure {
     if (error instanceof BrokenInvariant || !(error instanceof Error)) throw error
-    const isOlderRelease = error instanceof PeerCallError && error.status === 404
+    const isOlderRelease = isUnknownCall(error)
     const links = [...(this.#ports.host.peers?.transport.peers() ?? [])]
     return {
       trouble: isOlderRelease ? olderReleaseText : error.message.replace(`${peerUrls[0]}: `, ''),
@@ -133,28 +118,22 @@ export class MemberCalls {
   async moveLeader(to: bigint): Promise<void> {
     const { leader } = this.#ports.host.summary()
     if (leader === 0n) throw new RequestError('NoLeader')
-    await this.#callMember(leader, { ask: 'moveLeader', to: String(to) })
+    await this.#callMember(leader, { ask: 'moveLeader', to })
   }
 
-  async handlePeerRequest(body: Buffer): Promise<Buffer> {
-    return Buffer.from(JSON.stringify(await this.#handle(JSON.parse(body.toString()) as MemberRequest)))
-  }
-
-  async #callMember(id: bigint, request: MemberRequest): Promise<unknown> {
+  async #callMember(id: bigint, request: ConsoleRequest): Promise<Report | null> {
     const { memberId, peers } = this.#ports.host
-    if (id === memberId) return this.#handle(request)
+    if (id === memberId) return this.handle(request)
     if (peers === undefined) throw new RequestError('Stopped')
-    const options = { timeoutMs: timeoutsMs[request.ask], idempotent: request.ask === 'report' }
-    const response = await peers.transport.call(id, 'console', Buffer.from(JSON.stringify(request)), options)
-    return JSON.parse(response.toString())
+    return peers.call(id, 'console', request, timeoutsMs[request.ask])
   }
 
-  async #handle(request: MemberRequest): Promise<Report | null> {
+  /** Serves a request from this member's console or from a peer's. */
+  async handle(request: ConsoleRequest): Promise<Report | null> {
     const { host } = this.#ports
     if (request.ask === 'report') return this.#ownReport(request.afterMs)
     if (request.ask === 'defragment') await host.maintenance.defragment()
-    else if (request.ask === 'moveLeader') await host.transferLeadership(BigInt(request.to), timeoutsMs.moveLeader)
-    else throw new RequestError('UnknownMethod')
+    else await host.transferLeadership(request.to, timeoutsMs.moveLeader)
     return null
   }
 

@@ -97,39 +97,43 @@ export interface Sample {
   readonly diskP99Ms: number | null
   readonly peerP99Ms: number | null
   /** CPU time of all threads, as a percentage of one core. Releases before 0.3 omit this and `residentBytes`. */
-  readonly cpuPercent?: number
-  readonly residentBytes?: number
+  readonly cpuPercent?: number | undefined
+  readonly residentBytes?: number | undefined
   /**
    * Committed entries that this member has not applied. The member itself counts only the entries that it has received.
    * In a `ClusterUpdate`, the number also includes the entries that have not reached the member.
    */
   readonly lag: number
-  /** The commit index that this member knew. */
-  readonly commit: number
+  /** The commit index that this member knew. Release 0.1 omits it. */
+  readonly commit?: number | undefined
   /** On a leader: the committed entries that each follower has not stored, by member ID. */
-  readonly followerLag?: Readonly<Record<string, number>>
+  readonly followerLag?: Readonly<Record<string, number>> | undefined
 }
 
 /** A leader's view of one follower. */
 export interface Replication {
   /** Committed entries that the follower has not stored. Null if it has not responded to this leader. */
   readonly lag: number | null
-  readonly state: 'probe' | 'replicate' | 'snapshot'
+  /** probe, replicate or snapshot. A later release may report other states. */
+  readonly state: string
   readonly connected: boolean
   /** Unacknowledged entries. If the window is full, the leader sends no more until the follower responds. */
   readonly inflightBytes: number
   readonly inflightFull: boolean
   /** Set while a snapshot is being sent. */
-  readonly snapshot?: { readonly sentBytes: number; readonly estimatedBytes: number }
+  readonly snapshot?: { readonly sentBytes: number; readonly estimatedBytes: number } | undefined
 }
+
+export type EventKind = 'start' | 'election' | 'alarm' | 'membership' | 'network' | 'snapshot' | 'disk'
 
 export interface MemberEvent {
   /** When the member noticed the event, which is at most one sample interval after it happened. */
   readonly atMs: number
-  readonly kind: 'start' | 'election' | 'alarm' | 'membership' | 'network' | 'snapshot' | 'disk'
+  /** An `EventKind`, or a kind of a later release. */
+  readonly kind: string
   readonly text: string
   /** The other member of a network or snapshot event. */
-  readonly peerId?: string
+  readonly peerId?: string | undefined
 }
 
 /** One member's statistics over about the last minute. A latency is null if there were no observations. */

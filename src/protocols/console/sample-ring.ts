@@ -145,11 +145,11 @@ export function addReplicationLag(id: string, samples: readonly Sample[], all: r
   let report: Sample | undefined
   return samples.map((sample) => {
     for (let other = all[next]; other !== undefined && other.atMs <= sample.atMs; other = all[++next]) {
-      if (other.commit > commit) commit = other.commit
+      commit = Math.max(commit, other.commit ?? 0)
       if (other.followerLag !== undefined) report = other
     }
     const reported = sample.atMs - (report?.atMs ?? 0) <= 2 * sampleMs ? report?.followerLag?.[id] : undefined
-    return { ...sample, lag: sample.lag + (reported ?? (commit > sample.commit ? commit - sample.commit : 0)) }
+    return { ...sample, lag: sample.lag + (reported ?? Math.max(0, commit - (sample.commit ?? commit))) }
   })
 }
 

@@ -2,15 +2,12 @@
  * Lets the controller read and change users, roles and quotas through the peer port. It authenticates as for a membership change,
  * which can already copy all data. It needs no password, so it can also replace root's, and after a restore.
  */
+
 import { RequestError } from '../../base/errors.ts'
-import type { PeerRpc } from '../../consensus/peer/handlers.ts'
-import { type Signing, verifyCall } from '../../consensus/peer/signed-call.ts'
+import { type CallOf, type CallRoutes, serveSignedCalls } from '../../consensus/peer/calls.ts'
+import type { Signing } from '../../consensus/peer/signed-call.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
-import {
-  LifecycleAccessChangeRequest,
-  LifecycleAccessChangeResponse,
-  LifecycleAccessResponse,
-} from '../../generated/keelson/lifecycle.ts'
+import type { LifecycleAccessChangeRequest, LifecycleAccessResponseInit } from '../../generated/keelson/lifecycle.ts'
 import { QuotasService } from '../../generated/keelson/quota.ts'
 import { toPromise } from '../../protocols/api/member-port.ts'
 import { type Recording, recordRoute } from '../../protocols/api/recorded.ts'
@@ -52,26 +49,24 @@ export function accessCalls({
   bcryptCost,
   member,
   recording,
-}: AccessCallsOptions): Readonly<Record<string, PeerRpc>> {
-  const rpc = (name: string, handle: (member: Member, body: Buffer) => Promise<Buffer>): Record<string, PeerRpc> => ({
-    [name]: {
-      from: 'anyone',
-      handle: async (_from, bytes) => {
-        const [body, running] = [verifyCall(name, bytes, signing), member()]
-        if (running === undefined) throw new RequestError('Stopped')
-        return handle(running, body)
+}: AccessCallsOptions): CallRoutes<CallOf<'access'>> {
+  const requireMember = (): Member => {
+    const running = member()
+    if (running === undefined) throw new RequestError('Stopped')
+    return running
+  }
+  return serveSignedCalls<CallOf<'access'>>(
+    {
+      lifecycleAccess: () => readAccess(requireMember(), bcryptCost),
+      lifecycleAccessChange: async ({ command }) => {
+        const [running, request] = [requireMember(), command?.request]
+        if (!isAllowed(request)) throw new RequestError('NotAuthorized')
+        await changeAccess(running, request, controller, recording())
+        return {}
       },
     },
-  })
-  return {
-    ...rpc('lifecycleAccess', (running) => readAccess(running, bcryptCost)),
-    ...rpc('lifecycleAccessChange', async (running, body) => {
-      const request = LifecycleAccessChangeRequest.decode(body).command?.request
-      if (!isAllowed(request)) throw new RequestError('NotAuthorized')
-      await changeAccess(running, request, controller, recording())
-      return LifecycleAccessChangeResponse.encode({})
-    }),
-  }
+    signing,
+  )
 }
 
 /** A command with a plain password is rejected, because it would reach the Raft log. */
@@ -80,19 +75,19 @@ function isAllowed(request: Request | undefined): request is AccessRequest {
   return !('password' in request.value && request.value.password !== '')
 }
 
-async function readAccess(member: Member, bcryptCost: number): Promise<Buffer> {
+async function readAccess(member: Member, bcryptCost: number): Promise<LifecycleAccessResponseInit> {
   const denial = member.condition.check('serves')
   if (denial !== undefined) throw denial
   await toPromise((done) => member.consensus.linearize(done))
   const { auth, quotas } = member.machine
-  return LifecycleAccessResponse.encode({
+  return {
     enabled: auth.enabled,
     users: auth.userNames().flatMap((name) => auth.user(name) ?? []),
     roles: auth.roleNames().map((name) => ({ name: Buffer.from(name), keyPermission: auth.permissionsOf(name) ?? [] })),
     quotas: quotas.list(),
     isReplica: !member.acceptsWrites,
     bcryptCost,
-  })
+  }
 }
 
 /** Applies a change with root's permissions. The audit log names `author` as its client. */

@@ -4,7 +4,8 @@
 
 import { isLoopback, isSecureScheme } from '../../base/address.ts'
 import { RequestError } from '../../base/errors.ts'
-import type { PeerRpc } from '../../consensus/peer/handlers.ts'
+import type { ConsoleReport, ConsoleRequest } from '../../consensus/peer/call-messages.ts'
+import { type CallOf, type CallRoutes, serveCalls } from '../../consensus/peer/calls.ts'
 import type { MemberReportInit } from '../../generated/keelson/diagnostics.ts'
 import { realClock, type Timer } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -83,8 +84,8 @@ export class ConsoleMount {
     }
   }
 
-  async handlePeerCall(body: Buffer): Promise<Buffer> {
-    return (await this.#load()).calls.handlePeerRequest(body)
+  async handlePeerCall(request: ConsoleRequest): Promise<ConsoleReport | null> {
+    return (await this.#load()).calls.handle(request)
   }
 
   async reportMembers(): Promise<MemberReportInit[]> {
@@ -138,10 +139,10 @@ export class ConsoleMount {
 }
 
 /** The console's peer RPCs. The mount is looked up lazily because the peer port is set up before the console. */
-export function consoleCalls(mount: () => ConsoleMount | undefined): Readonly<Record<string, PeerRpc>> {
-  const handle: PeerRpc['handle'] = (_from, body) =>
-    mount()?.handlePeerCall(body) ?? Promise.reject(new RequestError('Stopped'))
-  return { console: { from: 'members', handle } }
+export function consoleCalls(mount: () => ConsoleMount | undefined): CallRoutes<CallOf<'console'>> {
+  return serveCalls({
+    console: (request) => mount()?.handlePeerCall(request) ?? Promise.reject(new RequestError('Stopped')),
+  })
 }
 
 function clientUrls(config: Config): Url[] {

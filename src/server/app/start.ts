@@ -120,7 +120,7 @@ async function prepare(
   })
   const base = hostOptions(context, shutdown, () => opened()?.handlers.services)
   const controllerCalls = !config.managed
-    ? {}
+    ? undefined
     : accessCalls({
         signing: { secret: readSecret(config.lifecycleSecretFile), wallMs: () => base.clock.wallMs() },
         bcryptCost: config.bcryptCost,
@@ -135,11 +135,11 @@ async function prepare(
       opened()?.listeners.onCondition(condition)
     },
     ...embedding?.overrides,
-    consoleCalls: {
+    serviceCalls: {
       ...consoleCalls(() => opened()?.handlers.console),
       ...clientsPeerCalls(() => opened()?.activity.memberClients),
-      ...controllerCalls,
     },
+    accessCalls: controllerCalls,
   }
   await rejectEtcdVolume(options.files, { ...config, advertisePeerUrls: urlStrings(config.advertisePeerUrls) })
   return { context, options, auditOutput }

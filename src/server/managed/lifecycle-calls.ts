@@ -2,24 +2,16 @@
  * The lifecycle service (`proto/keelson/lifecycle.proto`): RPCs that the controller and other members send to the peer
  * port. A process serves them whether or not it is a member yet.
  */
+
 import { RequestError } from '../../base/errors.ts'
-import type { PeerRpc } from '../../consensus/peer/handlers.ts'
-import { type Signing, verifyCall } from '../../consensus/peer/signed-call.ts'
-import {
-  LifecycleLeaveRequest,
-  LifecycleLeaveResponse,
+import { type CallHandlers, type CallOf, type CallRoutes, serveSignedCalls } from '../../consensus/peer/calls.ts'
+import type { Signing } from '../../consensus/peer/signed-call.ts'
+import type {
   LifecycleMembersRequest,
-  LifecycleMembersResponse,
-  LifecycleMoveLeaderRequest,
-  LifecycleMoveLeaderResponse,
+  LifecycleMembersResponseInit,
   LifecyclePermitRequest,
-  LifecyclePermitResponse,
-  LifecycleRecoverRequest,
-  LifecycleRecoverResponse,
-  LifecycleRetireRequest,
-  LifecycleRetireResponse,
-  LifecycleStatusResponse,
-  type SlotPhase,
+  LifecycleStatusResponseInit,
+  SlotPhase,
 } from '../../generated/keelson/lifecycle.ts'
 import { AlarmType } from '../../protocols/api/member-port.ts'
 import { ifAssigned } from '../../state/cluster/origin.ts'
@@ -69,59 +61,44 @@ export interface LifecycleOptions {
   readonly recover: (memberId: bigint, code: string) => Promise<void>
 }
 
-export function lifecycleHandlers(options: LifecycleOptions): Readonly<Record<string, PeerRpc>> {
+export function lifecycleHandlers(options: LifecycleOptions): CallRoutes<CallOf<'lifecycle'>> {
   const requireMember = (): Member => {
     const member = options.member()
     if (member === undefined) throw new RequestError('Stopped')
     return member
   }
-  const rpc = (name: string, handle: (body: Buffer) => Promise<Buffer>): PeerRpc => ({
-    from: 'anyone',
-    handle: async (_from, bytes) => handle(verifyCall(name, bytes, options.signing)),
-  })
-  return {
-    lifecycleStatus: rpc('lifecycleStatus', async () =>
-      LifecycleStatusResponse.encode({ ...status(options), ...options.restore?.status() }),
-    ),
-    lifecycleMembers: rpc('lifecycleMembers', async (body) =>
-      members(requireMember(), LifecycleMembersRequest.decode(body)),
-    ),
-    lifecyclePermit: rpc('lifecyclePermit', async (body) => {
-      await options.permit(LifecyclePermitRequest.decode(body))
-      return LifecyclePermitResponse.encode({})
-    }),
-    lifecycleChange: rpc('lifecycleChange', async (body) => requireMember().cluster.changes.handlePeerRequest(body)),
-    lifecycleMoveLeader: rpc('lifecycleMoveLeader', async (body) => {
-      await requireMember().leadership.transferTo(LifecycleMoveLeaderRequest.decode(body).to, Number.POSITIVE_INFINITY)
-      return LifecycleMoveLeaderResponse.encode({})
-    }),
-    lifecycleLeave: {
-      from: 'anyone',
-      handle: async (_from, bytes, _signal, hasCertificate) => {
-        // While peer TLS is switched off, the leader gets the secret before the pods that have yet to restart.
-        const signing = hasCertificate ? { ...options.signing, secret: undefined } : options.signing
-        const { memberId } = LifecycleLeaveRequest.decode(verifyCall('lifecycleLeave', bytes, signing))
-        const view = requireMember().cluster.leaderView()
-        if (view === undefined) throw new RequestError('NotLeader')
-        const reason = requireMember().leavePermits.requestRestart(memberId, view.voters)
-        return LifecycleLeaveResponse.encode({ granted: reason === undefined, reason: reason ?? '' })
-      },
+  const handlers: CallHandlers<CallOf<'lifecycle'>> = {
+    lifecycleStatus: () => ({ ...status(options), ...options.restore?.status() }),
+    lifecycleMembers: (request) => members(requireMember(), request),
+    lifecyclePermit: async (request) => {
+      await options.permit(request)
+      return {}
     },
-    lifecycleRetire: rpc('lifecycleRetire', async (body) => {
-      if (LifecycleRetireRequest.decode(body).volumeId !== options.self().volumeId)
-        throw new RequestError('MembersChanged')
+    lifecycleChange: (request) => requireMember().cluster.changes.handlePeerRequest(request),
+    lifecycleMoveLeader: async ({ to }) => {
+      await requireMember().leadership.transferTo(to, Number.POSITIVE_INFINITY)
+      return {}
+    },
+    lifecycleLeave: ({ memberId }) => {
+      const view = requireMember().cluster.leaderView()
+      if (view === undefined) throw new RequestError('NotLeader')
+      const reason = requireMember().leavePermits.requestRestart(memberId, view.voters)
+      return { granted: reason === undefined, reason: reason ?? '' }
+    },
+    lifecycleRetire: ({ volumeId }) => {
+      if (volumeId !== options.self().volumeId) throw new RequestError('MembersChanged')
       options.restore?.retire()
-      return LifecycleRetireResponse.encode({})
-    }),
-    lifecycleRecover: rpc('lifecycleRecover', async (body) => {
-      const { memberId, code } = LifecycleRecoverRequest.decode(body)
+      return {}
+    },
+    lifecycleRecover: async ({ memberId, code }) => {
       await options.recover(memberId, code)
-      return LifecycleRecoverResponse.encode({})
-    }),
+      return {}
+    },
   }
+  return serveSignedCalls(handlers, options.signing)
 }
 
-function status({ self, member: getMember }: LifecycleOptions): Parameters<typeof LifecycleStatusResponse.encode>[0] {
+function status({ self, member: getMember }: LifecycleOptions): LifecycleStatusResponseInit {
   const member = getMember()
   if (member === undefined) return self()
   const { leader, term, commit, applied, lastIndex, lastTerm } = member.consensus.fullStatus()
@@ -136,17 +113,17 @@ function status({ self, member: getMember }: LifecycleOptions): Parameters<typeo
 }
 
 /** Lists the members after a linearizable read, so a response proves that the responder's cluster has a quorum. */
-async function members(member: Member, { about }: LifecycleMembersRequest): Promise<Buffer> {
+async function members(member: Member, { about }: LifecycleMembersRequest): Promise<LifecycleMembersResponseInit> {
   await new Promise<void>((resolve, reject) => {
     member.consensus.linearize((error) => (error === undefined ? resolve() : reject(error)))
   })
   const { membership } = member.machine
-  return LifecycleMembersResponse.encode({
+  return {
     clusterId: member.clusterId,
     digest: membership.digest,
     members: membership.members(),
     aboutRemoved: about !== 0n && membership.isRemoved(about),
     aboutRemovedByQuorum: membership.isRemovedByQuorum(about),
     leader: member.consensus.leader,
-  })
+  }
 }

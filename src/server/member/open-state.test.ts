@@ -113,7 +113,7 @@ test('members that have lost rows of keys or members elect the third, and keep t
   await a.stop()
   await Promise.all([b.spawn(), c.spawn()])
   assert.deepEqual([b.host.condition.current, c.host.condition.current], ['halted', 'halted'])
-  const listing = b.host.peers?.call(c.host.memberId, 'memberList', Buffer.alloc(0), 30_000) ?? assert.fail()
+  const listing = b.host.peers?.call(c.host.memberId, 'memberList', {}, 30_000) ?? assert.fail()
   await assert.rejects(listing, { reason: 'StateDamaged' })
   await a.spawn()
   for (const member of [b, c]) {

@@ -4,7 +4,7 @@
  */
 
 import type { QuotaLimits } from '../../generated/keelson/quota.ts'
-import type { ReplicaLeaderRequest, ReplicaStatus } from '../../generated/keelson/replica.ts'
+import type { ReplicaLeaderRequest, ReplicaLeaderResponseInit, ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
 import type { Call, KeysPort, LeasesPort } from '../../protocols/api/member-port.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
@@ -44,5 +44,5 @@ export interface ReplicaPort {
   /** Performs a call of the Replica service on the leader, forwarding it if necessary. */
   request(request: NonNullable<ReplicaLeaderRequest['request']>): Promise<ReplicaStatus>
   /** Handles a forwarded call. `body` is an encoded ReplicaLeaderRequest. */
-  serveLeaderRequest(body: Buffer): Promise<Buffer>
+  serveLeaderRequest(request: ReplicaLeaderRequest): Promise<ReplicaLeaderResponseInit>
 }

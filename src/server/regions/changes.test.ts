@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fakePeerCalls } from '../../../test/support/fakes/peer-calls.ts'
 import { MemberRow } from '../../generated/keelson/raft.ts'
-import { ConditionResponse } from '../../generated/keelson/repair.ts'
 import { silentLogger } from '../../platform/telemetry/log.ts'
 import { RegionChanges } from './changes.ts'
 import { deriveRegions, initialMemberPlacement } from './layout.ts'
@@ -21,7 +21,7 @@ function changesWith(...intact: bigint[]): RegionChanges {
     machine: { membership: { isRemoved: () => false, digest: '' } },
     peers: {
       connectivity: { isConnected: () => true },
-      call: async (id: bigint) => ConditionResponse.encode({ condition: conditionOf(id) }),
+      ...fakePeerCalls((id) => ({ condition: () => ({ condition: conditionOf(id) }) })),
     },
   }
   const self = {

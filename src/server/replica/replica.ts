@@ -7,8 +7,8 @@ import { BrokenInvariant } from '../../base/assert.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { QuotaLimits } from '../../generated/keelson/quota.ts'
 import {
-  ReplicaLeaderRequest,
-  ReplicaLeaderResponse,
+  type ReplicaLeaderRequest,
+  type ReplicaLeaderResponseInit,
   ReplicaPhase,
   type ReplicaState,
   ReplicaStatus,
@@ -168,24 +168,18 @@ export class Replica implements ReplicaPort {
       if (!hasRemote(this.#local.state)) return this.status()
     }
     if (member.isLeader) return this.#handle(request)
-    const body = await member.leadership.callLeader(
-      'replica',
-      ReplicaLeaderRequest.encode({ request }),
-      commandTimeoutMs,
-    )
-    const { status, error } = ReplicaLeaderResponse.decode(body)
+    const { status, error } = await member.leadership.callLeader('replica', { request }, commandTimeoutMs)
     if (status === undefined) throw new ReplicaError(error)
     return status
   }
 
-  async serveLeaderRequest(body: Buffer): Promise<Buffer> {
-    const { request } = ReplicaLeaderRequest.decode(body)
+  async serveLeaderRequest({ request }: ReplicaLeaderRequest): Promise<ReplicaLeaderResponseInit> {
     if (request === undefined) throw new RequestError('UnknownMethod')
     if (!this.#mayLead) throw new RequestError('NoLeader')
     try {
-      return ReplicaLeaderResponse.encode({ status: await this.#handle(request) })
+      return { status: await this.#handle(request) }
     } catch (error) {
-      if (error instanceof ReplicaError) return ReplicaLeaderResponse.encode({ error: error.message })
+      if (error instanceof ReplicaError) return { error: error.message }
       throw error
     }
   }

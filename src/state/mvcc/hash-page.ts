@@ -27,7 +27,7 @@ export interface PageRequest {
 export interface PageHash {
   readonly hash: number
   /** Absent on the last page. */
-  readonly next?: RowRef
+  readonly next?: RowRef | undefined
 }
 
 /** @throws RequestError Compacted unless the store has the requested compact revision throughout */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as settle } from 'node:timers/promises'
+import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
-import { ConditionResponse } from '../../../generated/keelson/repair.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { findings } from '../condition/findings.fixture.ts'
 import { MemberCondition } from '../condition/member-condition.ts'
@@ -32,10 +32,13 @@ function setUp({ quorum = 2, regions = undefined as object | undefined } = {}) {
     isUp ? Promise.resolve(value) : Promise.reject(new Error('no route'))
   const peers = {
     connectedSinceMs: () => (network.isUp ? network.connectedMs : undefined),
-    call: (id: bigint, name: string) => {
+    ...fakePeerCalls((id) => {
       seen.asked.add(id)
-      return respond(network.isUp, ConditionResponse.encode(name === 'condition' ? { condition: 'healthy' } : {}))
-    },
+      return {
+        condition: () => respond(network.isUp, { condition: 'healthy' }),
+        memberList: () => respond(network.isUp, {}),
+      }
+    }),
   }
   const parts = {
     ...{ clock, condition, consensus, peers, regions, memberId: 1n, logger: silentLogger },

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as settle } from 'node:timers/promises'
+import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { RequestError } from '../../../base/errors.ts'
-import { ConditionResponse } from '../../../generated/keelson/repair.ts'
+import type { ConditionResponse } from '../../../generated/keelson/repair.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import type { ServingStatus } from '../../../protocols/api/member-port.ts'
 import { PeerSurvey } from './peer-survey.ts'
@@ -26,13 +27,15 @@ async function respond<T>(outcome: Outcome<T>): Promise<T> {
 function start(peer: Peer) {
   const clock = new SimulatedClock()
   const calls = { peerPort: 0, clientPort: 0 }
-  const call = async (_id: bigint, name: string): Promise<Buffer> => {
+  const peers = fakePeerCalls(() => {
     calls.peerPort++
-    if (name !== 'condition') return respond<Buffer>(peer.read ?? Buffer.alloc(0))
-    return ConditionResponse.encode({ condition: 'healthy', ...(await respond<object>(peer.report ?? {})) })
-  }
+    return {
+      condition: async () => ({ condition: 'healthy', ...(await respond<object>(peer.report ?? {})) }),
+      memberList: () => respond<object>(peer.read ?? {}),
+    }
+  })
   const survey = new PeerSurvey({
-    peers: { call },
+    peers,
     clusterId: 1n,
     clientUrlsOf: () => ['http://wrong', 'http://right'],
     askClientPort: (url) => {

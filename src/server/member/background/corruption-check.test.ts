@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
-import { HashKVRequest, HashKVResponse } from '../../../generated/etcdserverpb/maintenance.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { CorruptionCheck } from './corruption-check.ts'
 
@@ -35,16 +35,15 @@ function setUp(
     intervalMs: compactions.length > 0 ? 0 : 1_000,
     compactionHashes: () => compactions,
     compactionCheckIntervalMs: compactions.length > 0 ? 1_000 : 0,
-    peers: {
-      call: async (id, _name, body) => {
-        asked.push(HashKVRequest.decode(body).revision)
+    peers: fakePeerCalls((id) => ({
+      hashKv: ({ revision }) => {
+        asked.push(revision)
         const answer = answers[Number(id) - 2]
         if (answer === undefined) throw new Error('unreachable')
-        const { revision } = HashKVRequest.decode(body)
         const compaction = compactions.find(({ hashRevision }) => hashRevision === revision)
-        return HashKVResponse.encode({ ...(compaction ?? own), ...answer })
+        return { ...(compaction ?? own), ...answer }
       },
-    },
+    })),
   })
   return { clock, check, raised, asked }
 }

@@ -17,7 +17,7 @@
  */
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
-import { HashKVRequest, HashKVResponse } from '../../../generated/etcdserverpb/maintenance.ts'
+import type { HashKVResponse } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { HashKv } from '../../../protocols/api/member-port.ts'
@@ -181,7 +181,7 @@ export class CorruptionCheck {
   async #fetchHash(id: bigint, revision: number): Promise<HashKVResponse | undefined> {
     const { peers, callTimeoutMs, logger } = this.#options
     try {
-      return HashKVResponse.decode(await peers.call(id, 'hashKv', HashKVRequest.encode({ revision }), callTimeoutMs))
+      return await peers.call(id, 'hashKv', { revision }, callTimeoutMs)
     } catch (error) {
       logger.warn('failed hash kv request', { 'remote-peer-id': hexId(id), 'requested-revision': revision, error })
       return undefined

@@ -21,7 +21,7 @@ import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import { type CompactToFit, requestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { quotaCost, rulesOf } from '../state/command-table.ts'
-import { fitRequest, fitResponse, requestCompaction, watchedResponse } from './fit-calls.ts'
+import { requestCompaction } from './fit-calls.ts'
 import {
   assertMayCompact,
   chooseRevision,
@@ -176,20 +176,14 @@ export class FitCompactor {
     this.#stop.abort()
   }
 
-  /** Serves the peer call `watchedRevision`. */
-  serveWatchedRevision(): Buffer {
-    return watchedResponse.encode({ revision: this.watched.readOwn() })
-  }
-
   /** Serves the peer call `compactToFit`. The follower repeats its request for as long as it is nearly full. */
-  serveRequest(from: bigint, body: Buffer): Buffer {
-    const compaction = fitRequest.decode(body)
+  serveRequest(from: bigint, compaction: FitCompaction): { readonly isRefused: boolean } {
     if (this.#leading && this.isEnabled) this.#followerRequest = { from, compaction }
     this.tick()
     // A new leader may not have applied the origin's record yet, but the follower has.
     const { config, machine } = this.#parts
     const mayBeEnabled = this.isEnabled || (config.compactToFit === 'if-new' && machine.membership.origin.id === '')
-    return fitResponse.encode({ isRefused: !mayBeEnabled })
+    return { isRefused: !mayBeEnabled }
   }
 
   get #waitingBytes(): number | undefined {

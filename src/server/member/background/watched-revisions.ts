@@ -5,7 +5,7 @@
  * does not respond, and shortly after a watch over all keys has closed. The reader of a snapshot may go on to watch from the
  * snapshot's revision. Every need ends once a compaction has passed it.
  */
-import { isUnknownCall } from '../history/messages.ts'
+import { isUnknownCall } from '../../../consensus/peer/calls.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { getHeldRevision } from './compaction-hold.ts'
 import { readWatchedRevision } from './fit-calls.ts'

@@ -81,6 +81,11 @@ export type Condition = keyof typeof conditionTable
 /** The worst is first. */
 export const allConditions = Object.keys(conditionTable) as readonly Condition[]
 
+/** Reads the condition that a peer reports. A later release may have more conditions, which count as halted. */
+export function parseCondition(name: string): Condition {
+  return allConditions.find((known) => known === name) ?? 'halted'
+}
+
 /** 0 for `healthy`, and higher for a worse condition. */
 export function severityOf(condition: Condition): number {
   return allConditions.length - 1 - allConditions.indexOf(condition)

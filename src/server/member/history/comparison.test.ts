@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { withDeadline } from '../../../../test/support/deadline.ts'
+import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { putOf, TestStore, tinySteps } from '../../../../test/support/fixtures/store.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
+import type { PeerCaller } from '../../../consensus/peer/calls.ts'
 import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { damageError } from '../../../storage/engine/damage.ts'
@@ -12,7 +14,6 @@ import { Comparison, type ComparisonOptions } from './comparison.ts'
 import { compareAllPages } from './full-comparison.ts'
 import { historyHandlers } from './handlers.ts'
 import { HistoryCheck, type HistoryCheckOptions } from './history-check.ts'
-import type { HistoryCall } from './messages.ts'
 
 const never = (): Promise<never> => new Promise(() => undefined)
 const unknownCall = new PeerCallError('refused', 'unknown call', { status: 404 })
@@ -56,10 +57,10 @@ async function connect(...logs: string[]) {
   const members = fixtures.map((fixture, i) => {
     const memberId = BigInt(i + 1)
     const appliedIndex = entries[i]?.length ?? 0
-    const call = (id: bigint, name: HistoryCall, body: Buffer): Promise<Buffer> =>
-      failures.has(id)
-        ? Promise.reject(failures.get(id))
-        : member(id).handlers[name].handle(memberId, body, new AbortController().signal)
+    const { call }: PeerCaller = fakePeerCalls((id) => {
+      if (failures.has(id)) throw failures.get(id)
+      return member(id).handlers
+    }, memberId)
     const membership = { members: () => voters, member: () => ({}), isRemoved: () => false }
     const options = {
       memberId,
@@ -85,7 +86,7 @@ async function connect(...logs: string[]) {
       }),
       () => undefined,
     )
-    return { comparison, handlers, fixture, options }
+    return { comparison, handlers: { ...handlers }, fixture, options }
   })
   const member = (id: bigint) => members[Number(id) - 1] ?? assert.fail()
   return { comparison: member(1n).comparison, member, failures }
@@ -221,7 +222,7 @@ test("a witness settles a difference between two members' page hashes, unless it
   const filler = 'c=1 '.repeat(200)
   const scrub = async (witness: string) => {
     const { comparison, member } = await connect(`a=1 b=1 ${filler}d=1`, `a=1 b=2 ${filler}d=1`, witness)
-    member(3n).handlers.historyHash = { from: 'members', handle: () => Promise.reject(new Error('timed out')) }
+    member(3n).handlers.historyHash = () => Promise.reject(new Error('timed out'))
     const { revision } = member(1n).fixture.store
     const verdict = await compareAllPages({ comparison, revision, leader: () => 1n, pace: async () => undefined })
     return typeof verdict === 'string' ? verdict : verdict.majority
@@ -234,7 +235,7 @@ test("a witness settles a difference between two members' page hashes, unless it
 test('with C-Raft, a tally waits for all connected voters, but not for a disconnected majority', async () => {
   const voters = Array.from({ length: 9 }, (_, i) => ({ id: BigInt(i + 1) }))
   const isConnected = (id: bigint): boolean => id <= 4n
-  const call = (id: bigint): Promise<Buffer> =>
+  const call = (id: bigint): Promise<never> =>
     new Promise((_, reject) => {
       if (isConnected(id)) setImmediate(reject, unknownCall)
     })
@@ -256,7 +257,7 @@ test('a majority that has never held a key outvotes nobody, whatever it claims',
     ['b=1 noop', [2n, 3n]],
   ] as const) {
     const { comparison, member } = await connect('a=1 noop', log, log)
-    member(2n).handlers.historyTally = { from: 'members', handle: async () => Buffer.from('["2","3"]') }
+    member(2n).handlers.historyTally = () => [2n, 3n]
     assert.deepEqual(await comparison.findOtherMajority([2n], sample), want)
   }
 })

@@ -4,8 +4,10 @@
  * A voter that cannot give the requested reading, because it is behind, halted or damaged, is heard as a witness: its
  * state is compared as it is, by the rules of `evidence.ts`. Any failure of a call leaves its peer out of a vote.
  */
+
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
+import { type CallOf, isUnknownCall, type RequestInitOf, type ResponseOf } from '../../../consensus/peer/calls.ts'
 import { sleep } from '../../../platform/io/clock.ts'
 import { firstPage, type PageHash, type PageRequest, readPageKeys } from '../../../state/mvcc/hash-page.ts'
 import { hashSample, type KeySample } from '../../../state/mvcc/key-sample.ts'
@@ -13,7 +15,6 @@ import { memberRequestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { findContradiction, readCounters } from './counters.ts'
 import { describeFork, type EvidenceRequest, type EvidenceSource, gatherEvidence, isEmpty } from './evidence.ts'
-import { type HistoryCall, historyCalls, isUnknownCall, type RequestOf, type ResponseOf } from './messages.ts'
 import { Readings } from './readings.ts'
 import { isMajorityOf, Vote } from './vote.ts'
 
@@ -213,7 +214,7 @@ export class Comparison {
     this.#options.logger.debug("cannot compare a member's data", { 'member-id': hexId(id), error })
   }
 
-  async serveSample(from: bigint, request: RequestOf<'historySample'>): Promise<ResponseOf<'historySample'>> {
+  async serveSample(from: bigint, request: RequestInitOf<'historySample'>): Promise<ResponseOf<'historySample'>> {
     const { machine, peers } = this.#options
     const reading = await this.readings.readSample(request)
     if (machine.membership.member(from) !== undefined) this.#onCompared(from, request.instance)
@@ -307,14 +308,13 @@ export class Comparison {
     return (request) => this.#call(id, 'historyEvidence', request)
   }
 
-  async #call<Call extends HistoryCall>(
+  #call<Call extends CallOf<'member'>>(
     id: bigint,
     name: Call,
-    request: RequestOf<Call>,
+    request: RequestInitOf<Call>,
     timeoutMs = memberRequestTimeoutMs(this.#options),
   ): Promise<ResponseOf<Call>> {
-    const codecs = historyCalls[name]
-    return codecs.response.decode(await this.#options.peers.call(id, name, codecs.request.encode(request), timeoutMs))
+    return this.#options.peers.call(id, name, request, timeoutMs)
   }
 }
 

@@ -3,7 +3,7 @@ import type { StateMachine } from '../state/state-machine.ts'
 
 export interface Counters {
   readonly revision: number
-  readonly keys: number | undefined
+  readonly keys?: number | undefined
   readonly authRevision: number
   readonly leases: number
   /** Local to a process. It shows whether `leases` has changed and changed back. */

@@ -1,9 +1,11 @@
 import { RequestError } from '../../../base/errors.ts'
-import type { PeerRpc } from '../../../consensus/peer/handlers.ts'
+import type { CallHandlers, CallName } from '../../../consensus/peer/calls.ts'
 import { toUnavailableError } from '../../../state/mvcc/store-closed.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { HistoryCheck } from './history-check.ts'
-import { type HistoryCall, historyCalls, type RequestOf, type ResponseOf } from './messages.ts'
+
+/** The peer calls that compare members' data. */
+type HistoryCall = Extract<CallName, `history${string}`>
 
 interface Responder {
   readonly history: Pick<HistoryCheck, 'comparison' | 'serveTally' | 'onDoubt'>
@@ -14,37 +16,38 @@ interface Responder {
 export function historyHandlers(
   member: () => Responder,
   onPeerHasKeys: (from: bigint) => void,
-): Record<HistoryCall, PeerRpc> {
-  const serve = <Call extends HistoryCall>(
-    name: Call,
-    run: (history: Responder['history'], request: RequestOf<Call>, from: bigint) => Promise<ResponseOf<Call>>,
-  ): PeerRpc => ({
-    from: 'members',
-    handle: async (from, body) => {
-      const { history, machine } = member()
-      const response = await run(history, historyCalls[name].request.decode(body), from).catch((error: unknown) => {
-        throw toUnavailableError(error) ?? error
-      })
-      // After --force-new-cluster, this member's history is no longer meant to match its former peers'. A witness may
-      // be too far behind to know the caller, so it rejects only members that it has removed.
-      const { membership } = machine
-      if (name === 'historyEvidence' ? membership.isRemoved(from) : membership.member(from) === undefined)
-        throw new RequestError('MemberNotFound')
-      return historyCalls[name].response.encode(response)
-    },
-  })
+): CallHandlers<HistoryCall> {
+  /** After --force-new-cluster, this member's history is no longer meant to match its former peers'. */
+  const serve = async <Response>(
+    from: bigint,
+    run: (history: Responder['history']) => Promise<Response>,
+    isWitness = false,
+  ): Promise<Response> => {
+    const { history, machine } = member()
+    const response = await run(history).catch((error: unknown) => {
+      throw toUnavailableError(error) ?? error
+    })
+    // A witness may be too far behind to know the caller, so it rejects only members that it has removed.
+    const { membership } = machine
+    if (isWitness ? membership.isRemoved(from) : membership.member(from) === undefined)
+      throw new RequestError('MemberNotFound')
+    return response
+  }
   return {
-    historySample: serve('historySample', ({ comparison }, sample, from) => comparison.serveSample(from, sample)),
-    historyTally: serve('historyTally', (history, sample) => history.serveTally(sample)),
-    historyHash: serve('historyHash', ({ comparison }, page) => comparison.readings.hashPage(page)),
-    historyDoubt: serve('historyDoubt', async (history, _request, from) => {
-      history.onDoubt(from)
-      return {}
-    }),
-    historyHasKeys: serve('historyHasKeys', async (_history, _request, from) => {
-      onPeerHasKeys(from)
-      return {}
-    }),
-    historyEvidence: serve('historyEvidence', ({ comparison }, request) => comparison.readings.readEvidence(request)),
+    historySample: (sample, { from }) => serve(from, ({ comparison }) => comparison.serveSample(from, sample)),
+    historyTally: (sample, { from }) => serve(from, (history) => history.serveTally(sample)),
+    historyHash: (page, { from }) => serve(from, ({ comparison }) => comparison.readings.hashPage(page)),
+    historyDoubt: (_, { from }) =>
+      serve(from, async (history) => {
+        history.onDoubt(from)
+        return {}
+      }),
+    historyHasKeys: (_, { from }) =>
+      serve(from, async () => {
+        onPeerHasKeys(from)
+        return {}
+      }),
+    historyEvidence: (request, { from }) =>
+      serve(from, ({ comparison }) => comparison.readings.readEvidence(request), true),
   }
 }

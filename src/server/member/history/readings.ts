@@ -1,4 +1,5 @@
 import { RequestError } from '../../../base/errors.ts'
+import type { ResponseOf } from '../../../consensus/peer/calls.ts'
 import { hashPage, type PageHash, type PageRequest } from '../../../state/mvcc/hash-page.ts'
 import {
   hashSample,
@@ -12,7 +13,6 @@ import { hasLostRows } from '../../../storage/engine/damage.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import { readCounters } from './counters.ts'
 import type { Evidence, EvidenceRequest } from './evidence.ts'
-import type { SampleReading } from './messages.ts'
 
 /** Reads this member's state for a comparison, its own or a peer's. */
 export class Readings {
@@ -24,7 +24,7 @@ export class Readings {
     this.#linearize = linearize
   }
 
-  async readSample(sample: KeySample): Promise<SampleReading> {
+  async readSample(sample: KeySample): Promise<ResponseOf<'historySample'>> {
     await this.#linearize()
     const counters = readCounters(this.#machine)
     return { ...counters, hash: await hashSample(this.#machine.store.state, sample, counters.revision) }

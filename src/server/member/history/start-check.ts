@@ -5,8 +5,10 @@
  * two logs, and this member would commit entries that its real peers never see. It could then not rejoin them, even after
  * their volumes are back. So the comparison after an election comes too late.
  */
+
 import { backOffMs } from '../../../base/back-off.ts'
 import { hexId } from '../../../base/bytes.ts'
+import { isUnknownCall } from '../../../consensus/peer/calls.ts'
 import { isRejectedHandshake } from '../../../consensus/peer/peer-client.ts'
 import { sleep } from '../../../platform/io/clock.ts'
 import { sampleKeys } from '../../../state/mvcc/key-sample.ts'
@@ -15,7 +17,6 @@ import type { MemberParts } from '../member-parts.ts'
 import { type ConditionReport, queryTimeoutMs, readCondition, readMembers, reportEntry } from '../peers/queries.ts'
 import { type Comparison, describeDifferences } from './comparison.ts'
 import { isEmpty } from './evidence.ts'
-import { isUnknownCall } from './messages.ts'
 import { type Hearing, judge, judgeAppeal, type Opinion } from './opinion.ts'
 import { Vote } from './vote.ts'
 

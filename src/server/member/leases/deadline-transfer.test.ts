@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Random } from '../../../../test/support/random.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { defined } from '../../../base/assert.ts'
+import { type LeaseTimes, leaseTimes } from '../../../consensus/peer/call-messages.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { Leases } from '../../../state/lease/leases.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
@@ -15,7 +16,7 @@ class Cluster {
   readonly clock = new SimulatedClock()
   /** Each entry revokes the lease if it exists, and grants it. */
   readonly log: { id: bigint; ttlSeconds: number }[] = []
-  readonly sent: Buffer[] = []
+  readonly sent: LeaseTimes[] = []
   readonly expired = new Set<bigint>()
   readonly members = [this.newMember(), this.newMember(), this.newMember()]
   leader = this.member(0)
@@ -53,8 +54,8 @@ class Cluster {
       appliesEarlierTerm: () => false,
       onExpired: () => undefined,
     })
-    const callLeader = (body: Buffer): Promise<void> => {
-      this.sent.push(body)
+    const callLeader = (times: LeaseTimes): Promise<void> => {
+      this.sent.push(leaseTimes.decode(leaseTimes.encode(times)))
       return this.respond()
     }
     const transfer = new DeadlineTransfer({
@@ -98,7 +99,7 @@ class Cluster {
 
   /** Delivers all messages, and returns the seconds left on a lease. */
   async deliver(id = 1n): Promise<number> {
-    for (const body of this.sent.splice(0)) await this.leader.transfer.receive(body)
+    for (const times of this.sent.splice(0)) await this.leader.transfer.receive(times)
     return defined(this.leader.lessor.remainingMs(id), 'the lease exists') / 1000
   }
 }
@@ -220,7 +221,7 @@ test('many leases travel in small messages, four at a time, and a stopping membe
   await nextTurn()
   await cluster.advance(100)
   assert.deepEqual(finished, [100, 3_000])
-  assert.ok(cluster.sent.every(({ length }) => length <= 32 * 1024))
+  assert.ok(cluster.sent.every((times) => leaseTimes.encode(times).length <= 32 * 1024))
   await cluster.deliver()
   assert.ok(cluster.log.every(({ id }) => cluster.leader.lessor.remainingMs(id) === 400_000))
 })
@@ -244,11 +245,6 @@ test('a stopping member waits one election timeout for a successor, and only if 
     for (const ms of [0, 500, 500, 2_000]) await cluster.advance(ms)
     assert.equal(await finishedMs, waitMs)
   }
-})
-
-test('a truncated message is rejected', async () => {
-  for (const length of [0, 15, 24])
-    await assert.rejects(new Cluster().leader.transfer.receive(Buffer.alloc(length)), /not a valid length/)
 })
 
 test('no order of elections, renewals, grants, restarts and late or repeated messages ends a lease early', async () => {

@@ -20,9 +20,8 @@
  * Each message stands alone, and the leases of a lost message keep their restarted TTL. Release 0.6 neither sends nor
  * serves the call. Sending the times before the transfer, or through the log, would delay the transfer, and renewals
  * would have to stop until its outcome is known.
- *
- *   request:  | term u64be | applied index u64be | ( id i64be | remaining ms u64be ) ... |
  */
+import type { LeaseTimes } from '../../../consensus/peer/call-messages.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { RemainingTime } from '../../../state/lease/expiry.ts'
@@ -32,8 +31,6 @@ import type { Lessor } from './lessor.ts'
 /** Limits a message to 32 KiB, and the work on either side to a few milliseconds. */
 const leasesPerMessage = 2000
 const callsInFlight = 4
-const headerBytes = 16
-const recordBytes = 16
 const pollMs = 5
 
 export interface DeadlineTransferOptions {
@@ -43,7 +40,7 @@ export interface DeadlineTransferOptions {
   readonly machine: { readonly appliedIndex: number; readonly leases: Leases }
   readonly consensus: { readonly term: number; readonly leader: bigint; readonly role: string }
   readonly electionTimeoutMs: number
-  readonly callLeader: (body: Buffer) => Promise<unknown>
+  readonly callLeader: (times: LeaseTimes) => Promise<unknown>
   /** On a leader, resolves once the entries of earlier terms are applied. */
   readonly catchUp: () => Promise<void> | undefined
 }
@@ -105,22 +102,21 @@ export class DeadlineTransfer {
   }
 
   /** Serves the peer call `leaseDeadlines`. */
-  async receive(body: Buffer): Promise<void> {
+  async receive({ term, appliedIndex, times }: LeaseTimes): Promise<void> {
     const { lessor, machine, catchUp } = this.#options
-    const { term, appliedIndex, times } = decodeTimes(body)
     await catchUp()
     if (this.#tenure.term !== term + 1 || !this.#tenure.isFirstOfTerm || appliedIndex < this.#baseIndex) return
     lessor.shorten(times.filter(({ id }) => machine.leases.wasGrantedBy(id, appliedIndex)))
   }
 
   /** Never rejects. The first failure closes the shared iterator, which stops the other calls. */
-  async #send(times: FinalTimes): Promise<void> {
+  async #send({ term, appliedIndex, batches }: FinalTimes): Promise<void> {
     const { clock, callLeader, logger } = this.#options
     const sendBatches = async (): Promise<void> => {
       // The caller is the Raft loop, which must first respond to the new leader.
       await sleep(clock, 0)
-      for (const batch of times.batches)
-        await (batch.length === 0 ? sleep(clock, 0) : callLeader(encodeTimes(times, batch)))
+      for (const times of batches)
+        await (times.length === 0 ? sleep(clock, 0) : callLeader({ term, appliedIndex, times }))
     }
     this.#senders++
     try {
@@ -131,24 +127,4 @@ export class DeadlineTransfer {
       this.#senders--
     }
   }
-}
-
-function encodeTimes({ term, appliedIndex }: FinalTimes, times: readonly RemainingTime[]): Buffer {
-  const body = Buffer.allocUnsafe(headerBytes + times.length * recordBytes)
-  let at = body.writeBigUInt64BE(BigInt(term))
-  at = body.writeBigUInt64BE(BigInt(appliedIndex), at)
-  for (const { id, remainingMs } of times) {
-    at = body.writeBigInt64BE(id, at)
-    at = body.writeBigUInt64BE(BigInt(Math.ceil(remainingMs)), at)
-  }
-  return body
-}
-
-function decodeTimes(body: Buffer) {
-  if (body.length < headerBytes || (body.length - headerBytes) % recordBytes !== 0)
-    throw new Error(`${body.length} bytes is not a valid length for a list of lease times`)
-  const times: RemainingTime[] = []
-  for (let at = headerBytes; at < body.length; at += recordBytes)
-    times.push({ id: body.readBigInt64BE(at), remainingMs: Number(body.readBigUInt64BE(at + 8)) })
-  return { term: Number(body.readBigUInt64BE(0)), appliedIndex: Number(body.readBigUInt64BE(8)), times }
 }

@@ -16,10 +16,10 @@ function setUp() {
     []
   const steps: (() => void)[] = []
   const renewals = new ForwardedRenewals({
-    callLeader: (body) =>
+    callLeader: (ids) =>
       new Promise((resolve, reject) => {
-        const answer = async () => resolve(await handleRenewalBatch(body, lessor, new SimulatedClock()))
-        calls.push({ ids: body.length / 8, answer, fail: reject })
+        const answer = async () => resolve(await handleRenewalBatch(ids, lessor, new SimulatedClock()))
+        calls.push({ ids: ids.length, answer, fail: reject })
       }),
     soon: (step) => steps.push(step),
   })
@@ -87,11 +87,7 @@ test("a renewal that waits for the leader's disk leaves its batch", async () => 
     ...lessor,
     renew: (id: bigint) => (id >= 200n ? new Promise<number>(() => undefined) : lessor.renew(id)),
   }
-  const ids = Buffer.alloc(16)
-  ids.writeBigInt64BE(200n, 0)
-  ids.writeBigInt64BE(7n, 8)
-  const response = handleRenewalBatch(ids, stalled, clock)
+  const response = handleRenewalBatch([200n, 7n], stalled, clock)
   clock.advance(500)
-  const seconds = await response
-  assert.deepEqual([seconds.readBigInt64BE(0), seconds.readBigInt64BE(8)], [-1n, 7n])
+  assert.deepEqual(await response, [-1n, 7n])
 })

@@ -3,8 +3,7 @@
  * share the next call, so ten thousand clients cost the leader about one call per millisecond instead of ten thousand
  * per second.
  *
- *   request:   | id i64be | ...
- *   response:  | seconds i64be | ...      in the same order: 0 for an unknown lease, -1 to renew it separately
+ * The response has the TTLs in the order of the request's IDs: 0 for an unknown lease, and -1 to renew it separately.
  *
  * Renewing an expired lease blocks until the lease is revoked, and a few other renewals wait for the leader's disk. To
  * avoid delaying the batch, such a lease is retried in a separate call.
@@ -20,8 +19,9 @@ const applyWaitMs = 500
 const batchMax = 2000
 /** Two calls can be in flight while the next batch accumulates. */
 const callsInFlight = 2
-const numberBytes = 8
 export const renewSeparatelyTtl = -1
+
+type CallLeader = (ids: readonly bigint[]) => Promise<readonly bigint[]>
 
 interface PendingRenewal {
   readonly id: bigint
@@ -30,14 +30,14 @@ interface PendingRenewal {
 }
 
 export class ForwardedRenewals {
-  readonly #callLeader: (ids: Buffer) => Promise<Buffer>
+  readonly #callLeader: CallLeader
   readonly #soon: (step: () => void) => void
   #waiting: PendingRenewal[] = []
   #inFlight = 0
   #scheduled = false
 
   /** @param soon runs a callback after the event loop has read all pending input */
-  constructor(options: { callLeader: (ids: Buffer) => Promise<Buffer>; soon: (step: () => void) => void }) {
+  constructor(options: { callLeader: CallLeader; soon: (step: () => void) => void }) {
     this.#callLeader = options.callLeader
     this.#soon = options.soon
   }
@@ -72,9 +72,8 @@ export class ForwardedRenewals {
       batch.forEach(finish)
       this.#schedule()
     }
-    this.#callLeader(encodeNumbers(batch.map(({ id }) => id))).then(
-      (response) => {
-        const seconds = decodeNumbers(response)
+    this.#callLeader(batch.map(({ id }) => id)).then(
+      (seconds) => {
         settle(({ resolve, reject }, i) => {
           const ttl = seconds[i]
           if (ttl === undefined)
@@ -89,13 +88,13 @@ export class ForwardedRenewals {
 
 /** Handles a batch on the leader. */
 export async function handleRenewalBatch(
-  body: Buffer,
+  ids: readonly bigint[],
   lessor: Pick<Lessor, 'renew' | 'isExpired' | 'waitsForApply'>,
   clock: Pick<Clock, 'setTimer'>,
-): Promise<Buffer> {
+): Promise<bigint[]> {
   let timer: Timer | undefined
   let timeout: Promise<number> | undefined
-  const renewed = decodeNumbers(body).map((id) => {
+  const renewed = ids.map((id) => {
     if (lessor.isExpired(id)) return renewSeparatelyTtl
     if (!lessor.waitsForApply(id)) return lessor.renew(id)
     timeout ??= new Promise((resolve) => {
@@ -104,20 +103,8 @@ export async function handleRenewalBatch(
     return Promise.race([lessor.renew(id), timeout])
   })
   try {
-    return encodeNumbers((await Promise.all(renewed)).map(BigInt))
+    return (await Promise.all(renewed)).map(BigInt)
   } finally {
     timer?.cancel()
   }
-}
-
-function encodeNumbers(numbers: readonly bigint[]): Buffer {
-  const bytes = Buffer.allocUnsafe(numbers.length * numberBytes)
-  for (const [i, number] of numbers.entries()) bytes.writeBigInt64BE(number, i * numberBytes)
-  return bytes
-}
-
-function decodeNumbers(bytes: Buffer): bigint[] {
-  if (bytes.length % numberBytes !== 0)
-    throw new Error(`${bytes.length} bytes is not a valid length for a list of 64-bit numbers`)
-  return Array.from({ length: bytes.length / numberBytes }, (_, i) => bytes.readBigInt64BE(i * numberBytes))
 }

@@ -5,12 +5,6 @@
 
 import { assertCount } from '../../../base/bookkeeping.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
-import {
-  LeaseKeepAliveRequest,
-  LeaseKeepAliveResponse,
-  LeaseTimeToLiveRequest,
-  LeaseTimeToLiveResponse,
-} from '../../../generated/etcdserverpb/lease.ts'
 import type { LeasesPort, LeaseTimeToLive } from '../../../protocols/api/member-port.ts'
 import { limits } from '../limits.ts'
 import type { Leadership } from '../members/leadership.ts'
@@ -59,8 +53,7 @@ export class LeaseCalls {
     if (this.#separateRenewals >= limits.peerCalls.bound / 2) throw new RequestError('NoLeader')
     this.#separateRenewals++
     try {
-      const response = await this.#options.leadership.callLeader('leaseRenew', LeaseKeepAliveRequest.encode({ id }))
-      return LeaseKeepAliveResponse.decode(response).ttl
+      return (await this.#options.leadership.callLeader('leaseRenew', { id })).ttl
     } finally {
       this.#separateRenewals--
       assertCount('separate renewals', this.#separateRenewals)
@@ -72,10 +65,7 @@ export class LeaseCalls {
     const { leadership } = this.#options
     return this.#retryOnLeaderChange(async () => {
       if (leadership.isLeader) return this.localTimeToLive(id, withKeys)
-      const body = LeaseTimeToLiveRequest.encode({ id, keys: withKeys })
-      const { ttl, grantedTtl, keys } = LeaseTimeToLiveResponse.decode(
-        await leadership.callLeader('leaseTimeToLive', body),
-      )
+      const { ttl, grantedTtl, keys } = await leadership.callLeader('leaseTimeToLive', { id, keys: withKeys })
       return ttl < 0 ? undefined : { remainingSeconds: ttl, grantedSeconds: grantedTtl, keys }
     })
   }
@@ -97,8 +87,8 @@ export class LeaseCalls {
   }
 
   /** Serves a batch of renewals that another member forwarded. */
-  localRenewBatch(body: Buffer): Promise<Buffer> {
-    return handleRenewalBatch(body, this.#options.lessor, this.#options.clock)
+  localRenewBatch(ids: readonly bigint[]): Promise<bigint[]> {
+    return handleRenewalBatch(ids, this.#options.lessor, this.#options.clock)
   }
 
   /**

@@ -46,7 +46,7 @@ function setUp({ lastEmptyEntryTerm = 2, commit = 4, earlyCommitIndex = 0, regio
   /** After these errors, the peer renews a lease for 9 seconds. */
   const peerErrors: Error[] = []
   const peers = {
-    call: async () => (peerErrors.length > 0 ? Promise.reject(peerErrors.shift()) : Buffer.of(0, 0, 0, 0, 0, 0, 0, 9)),
+    call: async () => (peerErrors.length > 0 ? Promise.reject(peerErrors.shift()) : [9n]),
   }
   const leadership = new Leadership({ memberId: 1n, clock, consensus, peers } as unknown as LeadershipOptions)
   const parts = { config, clock, machine, consensus, regions }

@@ -114,7 +114,7 @@ export class MemberLeases implements LeasesPort {
       machine,
       consensus,
       electionTimeoutMs,
-      callLeader: (body) => leadership.callLeader('leaseDeadlines', body),
+      callLeader: (times) => leadership.callLeader('leaseDeadlines', times),
       catchUp: this.#catchUpAsNewLeader,
     })
   }

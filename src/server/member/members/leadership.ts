@@ -2,6 +2,7 @@
 
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
+import { type CallOf, isRelayed, type RequestInitOf, type ResponseOf } from '../../../consensus/peer/calls.ts'
 import type { ConfState } from '../../../consensus/raft/conf-state.ts'
 import { majoritySize } from '../../../consensus/raft/quorum.ts'
 import { type Fitness, rankSuccessors } from '../../../consensus/raft/successors.ts'
@@ -10,7 +11,7 @@ import { podFromPeerUrl } from '../../../platform/kubernetes/stateful-set-pod.ts
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import type { Consensus } from '../loop/consensus.ts'
-import { type PeerCall, type PeerLink, relayedCalls } from '../peers/peer-link.ts'
+import type { PeerLink } from '../peers/peer-link.ts'
 import type { RegionsPort } from '../regions-port.ts'
 
 export interface LeadershipOptions {
@@ -169,14 +170,18 @@ export class Leadership {
    * treated as no leader.
    * @throws RequestError NoLeader, LeaderChanged, or the leader's error
    */
-  async callLeader(name: PeerCall, body: Buffer, timeoutMs = this.#options.requestTimeoutMs): Promise<Buffer> {
+  async callLeader<Name extends CallOf<'member'>>(
+    name: Name,
+    request: RequestInitOf<Name>,
+    timeoutMs = this.#options.requestTimeoutMs,
+  ): Promise<ResponseOf<Name>> {
     const { consensus, memberId, peers } = this.#options
     const { leader } = consensus
     if (leader === 0n || leader === memberId) throw new RequestError('NoLeader')
     const to = this.#routeTo(leader, name)
     try {
       return await this.untilLeaderChanges(
-        peers.call(to, name, body, timeoutMs),
+        peers.call(to, name, request, timeoutMs),
         () => this.#routeTo(leader, name) === to,
       )
     } catch (error) {
@@ -207,15 +212,15 @@ export class Leadership {
     }
   }
 
-  /** True if this member passes the `relayedCalls` of member `from` on to the leader. The leader never passes them further. */
+  /** True if this member passes the relayed calls of member `from` on to the leader. The leader never passes them further. */
   relaysFor(from: bigint): boolean {
     return !this.isLeader && this.#options.regions?.isRegionLeaderOf(from) === true
   }
 
   /** The direct route has priority, because a region leader of release 0.5 or earlier responds with `NoLeader`. */
-  #routeTo(leader: bigint, name: PeerCall): bigint {
+  #routeTo(leader: bigint, name: CallOf<'member'>): bigint {
     const { regions } = this.#options
-    return regions !== undefined && relayedCalls.some((each) => each === name) ? regions.routeTo(leader) : leader
+    return regions !== undefined && isRelayed(name) ? regions.routeTo(leader) : leader
   }
 
   /**

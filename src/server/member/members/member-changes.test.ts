@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import type { ConfChangeV1 } from '../../../consensus/raft/conf-state.ts'
 import { MemberChangeKind as Kind } from '../../../generated/keelson/lifecycle.ts'
@@ -106,10 +107,11 @@ test("with one of three members down, etcd's check rejects a learner, but the qu
 
 test("a follower forwards changes that the leader must check, and returns the guard's reason", async () => {
   const leader = setUp({ guard: () => '1 of 3 voters are active' })
-  const leadership = {
+  const peers = fakePeerCalls(() => ({ memberChange: (request) => leader.changes.handlePeerRequest(request) }))
+  const leadership: MemberChangesOptions['leadership'] = {
     ...leading,
     isLeader: false,
-    callLeader: (_: string, body: Buffer) => leader.changes.handlePeerRequest(body),
+    callLeader: (name, request) => peers.call(2n, name, request, 0),
   }
   const { changes } = setUp({ leadership, guard: () => 'this member is not the leader' })
   await assert.rejects(changes.execute(learner), {

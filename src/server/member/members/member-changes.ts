@@ -18,7 +18,7 @@ import type { ProposeResult } from '../../../consensus/raft/ready.ts'
 import {
   MemberChangeKind as Kind,
   LifecycleChangeRequest,
-  LifecycleChangeResponse,
+  type LifecycleChangeResponseInit,
 } from '../../../generated/keelson/lifecycle.ts'
 import { MemberChange } from '../../../generated/keelson/raft.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
@@ -129,18 +129,17 @@ export class MemberChanges {
    * Serves `execute` on the peer port. Errors lose their cause on the wire, so the guard's reason is sent in the
    * response.
    */
-  async handlePeerRequest(request: Buffer): Promise<Buffer> {
+  async handlePeerRequest(request: Change): Promise<LifecycleChangeResponseInit> {
     try {
-      return LifecycleChangeResponse.encode(await this.execute(LifecycleChangeRequest.decode(request)))
+      return await this.execute(request)
     } catch (error) {
       if (!(error instanceof RequestError) || error.reason !== 'QuorumAtRisk') throw error
-      return LifecycleChangeResponse.encode({ held: causeMessage(error) })
+      return { held: causeMessage(error) }
     }
   }
 
   async #forward(change: Change): Promise<ChangeResult> {
-    const response = await this.#options.leadership.callLeader('memberChange', LifecycleChangeRequest.encode(change))
-    const { held, ...changed } = LifecycleChangeResponse.decode(response)
+    const { held, ...changed } = await this.#options.leadership.callLeader('memberChange', change)
     if (held !== '') throw new RequestError('QuorumAtRisk', { cause: new Error(held) })
     return changed
   }

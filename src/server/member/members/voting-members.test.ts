@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { startHosts, until } from '../../../../test/support/host-cluster.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
-import { ConditionResponse } from '../../../generated/keelson/repair.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { MemberCondition } from '../condition/member-condition.ts'
 import { findVotingMembers } from './voting-members.ts'
@@ -17,8 +17,9 @@ for (const [name, response, counts] of [
   ['is frozen', new PeerCallError('timeout', 'no response'), false],
 ] as const) {
   test(`a connected member that ${name} ${counts ? 'counts' : 'does not count'} for the quorum`, async () => {
-    const call = async (): Promise<Buffer> =>
-      typeof response === 'string' ? ConditionResponse.encode({ condition: response }) : Promise.reject(response)
+    const { call } = fakePeerCalls(() => ({
+      condition: () => (typeof response === 'string' ? { condition: response } : Promise.reject(response)),
+    }))
     const peers = { call, connectivity: { isConnected: (id: bigint) => id !== 3n, isStablyConnected: () => true } }
     const members = [{ id: 1n }, { id: 2n }, { id: 3n }]
     const voting = await findVotingMembers(

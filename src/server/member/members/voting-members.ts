@@ -5,11 +5,12 @@
  * that repair needs a quorum without it. So the peers are asked for their conditions. The leader's record of responses
  * would do without calls, but followers and regions check changes too, and a new leader has no such record yet.
  */
+
 import { hexId } from '../../../base/bytes.ts'
+import { isUnknownCall } from '../../../consensus/peer/calls.ts'
 import { majoritySize } from '../../../consensus/raft/quorum.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { type Condition, conditionTable } from '../condition/permits.ts'
-import { isUnknownCall } from '../history/messages.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import { readCondition } from '../peers/queries.ts'
 

@@ -1,12 +1,11 @@
 /** Questions to a peer that change nothing there. Each function throws the error of its call. */
-import { crc32c } from '../../../base/crc32c.ts'
-import type { Log } from '../../../consensus/raft/log.ts'
-import { MemberListRequest, MemberListResponse } from '../../../generated/etcdserverpb/cluster.ts'
-import { ConditionRequest, ConditionResponse } from '../../../generated/keelson/repair.ts'
-import { allConditions, type Condition } from '../condition/permits.ts'
-import type { PeerLink } from './peer-link.ts'
 
-type Caller = Pick<PeerLink, 'call'>
+import { crc32c } from '../../../base/crc32c.ts'
+import type { PeerCaller } from '../../../consensus/peer/calls.ts'
+import type { Log } from '../../../consensus/raft/log.ts'
+import type { MemberListResponse } from '../../../generated/etcdserverpb/cluster.ts'
+import type { ConditionResponse } from '../../../generated/keelson/repair.ts'
+import { type Condition, parseCondition } from '../condition/permits.ts'
 
 export const queryTimeoutMs = 2_000
 
@@ -23,15 +22,12 @@ export function reportEntry({ raftLog }: { readonly raftLog: Log }, index: numbe
 }
 
 /** Fails for a member without a state, and for release 0.4 and earlier. */
-export async function readCondition(peers: Caller, id: bigint, entryIndex = 0): Promise<ConditionReport> {
-  const body = await peers.call(id, 'condition', ConditionRequest.encode({ entryIndex }), queryTimeoutMs)
-  const response = ConditionResponse.decode(body)
-  // A later release may have more conditions.
-  return { ...response, condition: allConditions.find((known) => known === response.condition) ?? 'halted' }
+export async function readCondition(peers: PeerCaller, id: bigint, entryIndex = 0): Promise<ConditionReport> {
+  const response = await peers.call(id, 'condition', { entryIndex }, queryTimeoutMs)
+  return { ...response, condition: parseCondition(response.condition) }
 }
 
 /** Resolves only if the member follows a leader with a quorum, and has applied what that leader has committed. */
-export async function readMembers(peers: Caller, id: bigint, timeoutMs: number): Promise<MemberListResponse> {
-  const request = MemberListRequest.encode({ linearizable: true })
-  return MemberListResponse.decode(await peers.call(id, 'memberList', request, timeoutMs))
+export function readMembers(peers: PeerCaller, id: bigint, timeoutMs: number): Promise<MemberListResponse> {
+  return peers.call(id, 'memberList', { linearizable: true }, timeoutMs)
 }

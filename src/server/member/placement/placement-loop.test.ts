@@ -5,7 +5,7 @@ import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { Placement } from './placement.ts'
 import { PlacementLoop } from './placement-loop.ts'
 import { idleReport, isQuorum } from './report.fixture.ts'
-import { type VitalsReport, vitalsReport } from './report.ts'
+import type { VitalsReport } from './report.ts'
 
 const defaults = {
   isLeader: true,
@@ -94,10 +94,10 @@ function setUp(changes: Partial<typeof defaults> = {}) {
         isStablyConnected: (id: bigint) => id !== state.unstable,
       },
       roundTripMs: (id: bigint) => (id === state.unmeasured ? Number.POSITIVE_INFINITY : state.roundTripMs),
-      call: async (_to: bigint, _name: string, body: Buffer) => {
+      call: async (_to: bigint, _name: string, report: VitalsReport) => {
         if (state.callError !== undefined) throw state.callError
-        sent.push(vitalsReport.decode(body))
-        return vitalsReport.encode(idleReport)
+        sent.push(report)
+        return idleReport
       },
     },
     leadership: {
@@ -240,8 +240,8 @@ test('reports are sent only when due, and a failed exchange is logged', async ()
 
 test("a peer's first report is recorded, and gets this member's in response", () => {
   const { loop, placement } = setUp()
-  const response = loop.serve(2n, vitalsReport.encode({ ...idleReport, priority: 7 }))
-  assert.deepEqual([vitalsReport.decode(response).priority, placement.fitnessOf(2n).priority], [1, 7])
+  const response = loop.serve(2n, { ...idleReport, priority: 7 })
+  assert.deepEqual([response.priority, placement.fitnessOf(2n).priority], [1, 7])
 })
 
 test("peers learn the term of an operator's choice at once, unless the transfer fails", async () => {
@@ -261,5 +261,5 @@ test('a stopped loop has no timer, and exchanges no reports', async () => {
   loop.stop()
   await loop.moveLeader(2n, 1_000)
   assert.deepEqual([clock.nextTimerMs, sent], [undefined, []])
-  assert.throws(() => loop.serve(2n, vitalsReport.encode(idleReport)), { reason: 'Stopped' })
+  assert.throws(() => loop.serve(2n, idleReport), { reason: 'Stopped' })
 })

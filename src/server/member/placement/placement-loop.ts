@@ -2,8 +2,10 @@
  * Performs the I/O of `Placement`: takes samples, exchanges reports with peers, and transfers leadership. It runs on a
  * timer of its own, and reads what the WAL and the transport record anyway, so it adds no work to a request.
  */
+
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
+import type { RequestOf } from '../../../consensus/peer/calls.ts'
 import type { Timer } from '../../../platform/io/clock.ts'
 import type { SlowCause } from '../condition/transitions.ts'
 import type { LogFlush } from '../loop/log.ts'
@@ -12,7 +14,7 @@ import type { Leadership } from '../members/leadership.ts'
 import type { LeavePermits } from '../members/leave-permits.ts'
 import { queryTimeoutMs } from '../peers/queries.ts'
 import type { Placement, Tenure, Transfer } from './placement.ts'
-import { vitalsReport } from './report.ts'
+import { parseReport, type VitalsReport } from './report.ts'
 import { roundMs, sampleDelayMs } from './vitals.ts'
 
 type LoopParts = Pick<
@@ -67,11 +69,11 @@ export class PlacementLoop {
   }
 
   /** Serves the peer call `vitals`. */
-  serve(from: bigint, body: Buffer): Buffer {
+  serve(from: bigint, report: RequestOf<'vitals'>): VitalsReport {
     const { placement, clock } = this.#parts
     if (this.#timer === undefined) throw new RequestError('Stopped')
-    const response = vitalsReport.encode(placement.reportTo(from, clock.monotonicMs()))
-    placement.onReport(from, vitalsReport.decode(body), clock.monotonicMs())
+    const response = placement.reportTo(from, clock.monotonicMs())
+    placement.onReport(from, parseReport(report), clock.monotonicMs())
     return response
   }
 
@@ -166,9 +168,9 @@ export class PlacementLoop {
   async #exchange(id: bigint): Promise<void> {
     const { placement, peers, clock, logger } = this.#parts
     try {
-      const request = vitalsReport.encode(placement.reportTo(id, clock.monotonicMs()))
+      const request = placement.reportTo(id, clock.monotonicMs())
       const response = await peers.call(id, 'vitals', request, queryTimeoutMs)
-      placement.onReport(id, vitalsReport.decode(response), clock.monotonicMs())
+      placement.onReport(id, parseReport(response), clock.monotonicMs())
     } catch (error) {
       logger.debug('a peer has not reported its vitals', { 'remote-peer-id': hexId(id), error })
     }

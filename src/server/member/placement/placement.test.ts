@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { vitalsReport } from '../../../consensus/peer/call-messages.ts'
 import { rankSuccessors } from '../../../consensus/raft/successors.ts'
 import type { SlowCause } from '../condition/transitions.ts'
 import { type Machine, ModelCluster, type Scenario } from './cluster.fixture.ts'
-import { vitalsReport } from './report.ts'
 
 const faultSecond = 20
 const slowDisk = { syncMs: 500 }

@@ -1,7 +1,7 @@
-/** The request and the response of the peer call `vitals`. Release 0.5 does not serve it. */
-import { allConditions, type Condition } from '../condition/permits.ts'
-import { array, boolean, integerFrom, jsonCodec, object, string } from '../history/json-codec.ts'
-import type { SharedHistory, TransferRecord } from './transfer-history.ts'
+/** The request and the response of the peer call `vitals`. */
+import type { RequestOf } from '../../../consensus/peer/calls.ts'
+import { type Condition, parseCondition } from '../condition/permits.ts'
+import type { SharedHistory } from './transfer-history.ts'
 import type { Vitals } from './vitals.ts'
 
 export interface VitalsReport extends SharedHistory {
@@ -15,28 +15,6 @@ export interface VitalsReport extends SharedHistory {
   readonly suspectsDisk: boolean
 }
 
-const count = integerFrom(0)
-
-export const vitalsReport = jsonCodec(
-  'VitalsReport',
-  object<VitalsReport>({
-    vitals: object<Vitals>({
-      syncMs: count,
-      lastSyncMs: count,
-      lagMs: count,
-      cpuPercent: count,
-      starvedPercent: count,
-      distanceMs: count,
-      linkDelayMs: count,
-      connectedPeers: count,
-    }),
-    // A later release may have more conditions.
-    condition: (value) => allConditions.find((known) => known === value) ?? 'halted',
-    priority: count,
-    isSlow: boolean,
-    isOverloaded: boolean,
-    suspectsDisk: boolean,
-    transfers: array(object<TransferRecord>({ kind: string, version: count, count, ageMs: count })),
-    chosenTerm: count,
-  }),
-)
+export function parseReport(report: RequestOf<'vitals'>): VitalsReport {
+  return { ...report, condition: parseCondition(report.condition) }
+}

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pollUntil } from '../../../../test/support/eventually.ts'
+import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { emptyConfState } from '../../../consensus/raft/conf-state.ts'
 import { noData } from '../../../consensus/raft/entry.ts'
 import { newMessage } from '../../../consensus/raft/message.ts'
-import { ConditionResponse, StateRequest } from '../../../generated/keelson/repair.ts'
+import type { StateRequest } from '../../../generated/keelson/repair.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { MemberCondition } from '../condition/member-condition.ts'
@@ -33,10 +34,10 @@ test("a member without a state accepts only the requested snapshot, which reache
     history: noRepairs,
     peers: {
       mayLackData: () => false,
-      call: async (to, name, body) => {
-        if (name === 'repairSend') requests.push(StateRequest.decode(body))
-        return ConditionResponse.encode({ condition: 'healthy', isLeader: to === 3n, lastIndex: 9 })
-      },
+      ...fakePeerCalls((id) => ({
+        condition: () => ({ condition: 'healthy', isLeader: id === 3n, lastIndex: 9 }),
+        repairSend: (request) => void requests.push(request),
+      })),
     },
     clock,
     logger: silentLogger,

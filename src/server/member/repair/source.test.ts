@@ -17,8 +17,7 @@ async function askForState(member: TestHost, source: TestHost): Promise<void> {
 test('one member swaps at a time, and only while the others are a quorum', async () => {
   await using cluster = await startHosts(['a', 'b', 'c', 'd', 'e'], { autoRepair: false })
   const { a, b, c, d, e } = cluster
-  const askAsLegacy = (member: TestHost) =>
-    peersOf(member).call(a.host.memberId, 'repairStatus', Buffer.alloc(0), 30_000)
+  const askAsLegacy = (member: TestHost) => peersOf(member).call(a.host.memberId, 'repairStatus', undefined, 30_000)
   await askAsLegacy(d)
   await assert.rejects(askAsLegacy(e), { reason: 'QuorumAtRisk' })
   assert.equal(await askForSwap(b, a), '')

@@ -1,16 +1,11 @@
 /** The leader's side of a repair: it supplies the state, and lets one member at a time swap. */
+
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
-import type { PeerRpc } from '../../../consensus/peer/handlers.ts'
+import type { CallHandlers } from '../../../consensus/peer/calls.ts'
 import { newMessage } from '../../../consensus/raft/message.ts'
 import { AlarmAction, AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
-import {
-  ConditionRequest,
-  ConditionResponse,
-  StateRequest,
-  SwapRequest,
-  SwapResponse,
-} from '../../../generated/keelson/repair.ts'
+import type { ConditionRequest, ConditionResponseInit, StateRequest } from '../../../generated/keelson/repair.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { toPromise } from '../../../protocols/api/member-port.ts'
 import { isKind } from '../../../state/cluster/origin.ts'
@@ -19,7 +14,7 @@ import type { SwapTime } from '../members/leave-permits.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import { readMembers, reportEntry } from '../peers/queries.ts'
 import { bootstrapTerm } from '../start/bootstrap.ts'
-import { legacyStatus, repairContext } from './calls.ts'
+import { repairContext } from './calls.ts'
 
 export interface SourceOptions {
   /** Returns the running member, or throws. */
@@ -31,40 +26,37 @@ export interface SourceOptions {
 
 type RepairCall = 'condition' | 'repairSend' | 'repairSwap' | 'repairStatus'
 
-export function repairHandlers(options: SourceOptions): Record<RepairCall, PeerRpc> {
-  const serve = (handle: (member: Member, from: bigint, body: Buffer) => Promise<Buffer>): PeerRpc => ({
-    from: 'members',
-    handle: async (from, body) => handle(options.member(), from, body),
-  })
+export function repairHandlers(options: SourceOptions): CallHandlers<RepairCall> {
   return {
-    condition: serve(async (member, from, body) => reportCondition(member, from, ConditionRequest.decode(body))),
-    repairSend: serve(async (member, to, body) => {
+    condition: (request, { from }) => reportCondition(options.member(), from, request),
+    repairSend: async (request, { from: to }) => {
+      const member = options.member()
       if (options.isSendingTo(to)) throw new RequestError('SnapshotBusy')
-      await confirmSource(member, to, StateRequest.decode(body))
+      await confirmSource(member, to, request)
       options.peers.send([newMessage({ type: 'MsgSnap', to, from: member.memberId, context: repairContext })])
-      return Buffer.alloc(0)
-    }),
-    repairSwap: serve(async (member, from, body) => {
-      if (!SwapRequest.decode(body).isFinished)
-        return SwapResponse.encode({ denial: await grantSwap(options, member, from, 'now') })
+    },
+    repairSwap: async ({ isFinished }, { from }) => {
+      const member = options.member()
+      if (!isFinished) return { denial: await grantSwap(options, member, from, 'now') }
       member.leavePermits.finishSwap(from)
-      return SwapResponse.encode({})
-    }),
+      return {}
+    },
     // A member of release 0.4 may close as soon as this call succeeds, so the response is its permit to swap.
-    repairStatus: serve(async (member, from) => {
+    repairStatus: async (_, { from }) => {
+      const member = options.member()
       requireSource(member, from)
       if ((await grantSwap(options, member, from, 'possibly')) !== undefined) throw new RequestError('QuorumAtRisk')
-      return legacyStatus.encode({ appliedIndex: member.machine.appliedIndex, isLeader: true })
-    }),
+      return { appliedIndex: member.machine.appliedIndex, isLeader: true }
+    },
   }
 }
 
-function reportCondition(member: Member, from: bigint, { entryIndex }: ConditionRequest): Buffer {
+function reportCondition(member: Member, from: bigint, { entryIndex }: ConditionRequest): ConditionResponseInit {
   if (member.stopping) throw new RequestError('Stopped')
   const { condition, consensus, isLeader } = member
   const { origin } = member.machine.membership
   const comparedInstances = member.history.comparison.comparedPeers.get(from)
-  return ConditionResponse.encode({
+  return {
     condition: condition.ofData,
     claimsQueueKeys: true,
     isSick: !condition.permits.keepsClients,
@@ -75,7 +67,7 @@ function reportCondition(member: Member, from: bigint, { entryIndex }: Condition
     comparedInstances,
     neverHadLeader: consensus.term === bootstrapTerm,
     emptyOriginId: isKind(origin, 'empty') ? origin.id : '',
-  })
+  }
 }
 
 /** @throws RequestError if the state of `member` must not repair `receiver` */

@@ -4,12 +4,13 @@
  *
  * In both cases the member starts with only the member list and its own id, and the leader sends it a snapshot.
  */
+
 import { hexId } from '../../../base/bytes.ts'
 import { PeerAuthenticator } from '../../../consensus/peer/authenticator.ts'
+import { sendCall } from '../../../consensus/peer/calls.ts'
 import { PeerCallError, PeerClient } from '../../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
 import { emptyConfState } from '../../../consensus/raft/conf-state.ts'
-import { MemberAddRequest, MemberAddResponse } from '../../../generated/etcdserverpb/cluster.ts'
 import { canonicalUrl } from '../../../platform/io/canonical-url.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
@@ -233,10 +234,8 @@ async function tryToJoin(client: PeerClient, urls: Set<string>, options: JoinOpt
   try {
     // Use only the peer that returned the list. It forwards the request to its leader, whereas another URL may belong
     // to a different cluster.
-    const request = MemberAddRequest.encode({ peerUrls: [...advertisePeerUrls], isLearner: true })
-    const added = MemberAddResponse.decode(
-      await client.call(url, 'memberAdd', request, { timeoutMs: peerRequestTimeoutMs }),
-    )
+    const request = { peerUrls: [...advertisePeerUrls], isLearner: true }
+    const added = await sendCall(client, url, 'memberAdd', request, { timeoutMs: peerRequestTimeoutMs })
     if (added.member === undefined) throw new Error('the response contains no member')
     return { clusterId, memberId: added.member.id, members: added.members }
   } catch (cause) {

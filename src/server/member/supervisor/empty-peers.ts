@@ -12,7 +12,6 @@ import { hexId } from '../../../base/bytes.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { isEmpty } from '../history/evidence.ts'
-import { historyCalls } from '../history/messages.ts'
 import { type Hearing, judge } from '../history/opinion.ts'
 import { WrongDirectory } from '../identity/wrong-directory.ts'
 import type { Member } from '../member.ts'
@@ -140,10 +139,9 @@ export class EmptyPeers {
   /** A member whose state does not open has nothing to compare, but needs this peer for its repair once the peer holds keys. */
   async #hearWithoutState(id: bigint): Promise<'cleared' | undefined> {
     const { peers, logger } = this.#options
-    const { request, response } = historyCalls.historyEvidence
-    const question = request.encode({ keys: [], withValues: false, revision: 0 })
+    const question = { keys: [], withValues: false, revision: 0 }
     try {
-      const evidence = response.decode(await peers.call(id, 'historyEvidence', question, queryTimeoutMs))
+      const evidence = await peers.call(id, 'historyEvidence', question, queryTimeoutMs)
       return isEmpty(evidence) ? undefined : 'cleared'
     } catch (error) {
       logger.debug('cannot ask a peer whether it holds keys', { 'remote-peer-id': hexId(id), error })

@@ -1,3 +1,4 @@
+import type { CallOf, CallRoutes } from '../../../consensus/peer/calls.ts'
 import type { PeerTransport } from '../../../consensus/peer/transport.ts'
 import type { FileReader } from '../../../platform/io/files.ts'
 import type { Resources } from '../../../resources/resources.ts'
@@ -9,7 +10,7 @@ import type { OpenMemberOptions } from '../open-member.ts'
 import type { RepairStatus } from '../repair/status.ts'
 import type { LockedDataDirectory } from '../start/data-directory.ts'
 import type { StartConfig, StartSources } from '../start/prepare-start.ts'
-import type { PeerObserver, PeersOptions } from './peers.ts'
+import type { PeerObserver } from './peers.ts'
 
 export interface HostConfig extends StartConfig {
   readonly dataDir: string
@@ -27,10 +28,11 @@ export interface HostOptions
   readonly deviceReader?: FileReader
   /** Defaults to a worker thread for each job. */
   readonly startBulkJob?: StartJob
-  /** The controller's RPCs, which are served on the peer port. */
-  readonly lifecycle?: PeersOptions['extraCalls']
-  /** Peer RPCs made by other members' consoles and Clients services. */
-  readonly consoleCalls?: PeersOptions['extraCalls']
+  /** The controller's calls, which only a managed pod serves. */
+  readonly lifecycle?: CallRoutes<CallOf<'lifecycle'>> | undefined
+  readonly accessCalls?: CallRoutes<CallOf<'access'>> | undefined
+  /** The calls of other members' consoles and Clients services. */
+  readonly serviceCalls?: CallRoutes<CallOf<'console' | 'clients'>> | undefined
   /** The member is about to be replaced. Watch streams carry over; other streams have to be closed. */
   readonly onReplaced: () => void
   /** The condition or the progress of a repair may have changed. Also called while `Host.open` is pending. */

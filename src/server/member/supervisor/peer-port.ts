@@ -108,7 +108,7 @@ export class PeerPort {
       onSnapshot,
       observe: observePeers,
       tracer,
-      extraCalls: { ...this.#options.consoleCalls, ...this.#options.lifecycle },
+      extraCalls: { ...this.#options.serviceCalls, ...this.#options.accessCalls, ...this.#options.lifecycle },
     })
   }
 }

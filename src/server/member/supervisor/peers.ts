@@ -3,18 +3,25 @@
 import { hexId } from '../../../base/bytes.ts'
 import { toError } from '../../../base/error-message.ts'
 import { RequestError } from '../../../base/errors.ts'
-import type { PeerRpc } from '../../../consensus/peer/handlers.ts'
+import { shape } from '../../../base/shape.ts'
+import {
+  type CallHandler,
+  type CallHandlers,
+  type CallName,
+  type CallOf,
+  type CallRoutes,
+  callNames,
+  isRelayed,
+  type RelayedCall,
+  type RequestInitOf,
+  type ResponseOf,
+  sendCall,
+  serveCalls,
+  type UnsignedCallName,
+} from '../../../consensus/peer/calls.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
 import { PeerTransport } from '../../../consensus/peer/transport.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
-import { MemberListRequest, MemberListResponse } from '../../../generated/etcdserverpb/cluster.ts'
-import {
-  LeaseKeepAliveRequest,
-  LeaseKeepAliveResponse,
-  LeaseTimeToLiveRequest,
-  LeaseTimeToLiveResponse,
-} from '../../../generated/etcdserverpb/lease.ts'
-import { HashKVRequest, HashKVResponse } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
@@ -25,7 +32,7 @@ import { historyHandlers } from '../history/handlers.ts'
 import { peerLimits } from '../limits.ts'
 import type { Member } from '../member.ts'
 import { peerCodec } from '../peers/peer-codec.ts'
-import { isUrgent, type PeerCall, type PeerLink, type RelayedCall } from '../peers/peer-link.ts'
+import { isUrgent, type PeerLink } from '../peers/peer-link.ts'
 import { type PeerStreamMessage, peerStreamCodec } from '../peers/peer-stream-codec.ts'
 import { RoundTrips } from '../peers/round-trips.ts'
 import { isRepairSnapshot } from '../repair/calls.ts'
@@ -33,6 +40,7 @@ import { repairHandlers } from '../repair/source.ts'
 import type { InitialMember, MemberIdentity } from '../start/bootstrap.ts'
 import { countChunks, startSnapshotSendSpan } from '../tracing/snapshot-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
+import type { SnapshotFormat, SnapshotOffer } from '../transfer/file-offer.ts'
 import { DirectoryCheck, type DirectoryCheckOptions } from './directory-check.ts'
 import { EmptyPeers } from './empty-peers.ts'
 import { memberChangeHandlers } from './member-change-handlers.ts'
@@ -43,25 +51,6 @@ const stableConnectionMs = 5_000
 const versionTimeoutMs = 2_000
 /** How long the connection to a removed member is kept. */
 const removalLingerMs = 1_000
-/** Idempotent calls, which can be retried and therefore share pooled connections. */
-const idempotentCalls: ReadonlySet<PeerCall> = new Set([
-  'leaseRenew',
-  'leaseRenewMany',
-  'leaseTimeToLive',
-  'leaseDeadlines',
-  'watchedRevision',
-  'compactToFit',
-  'hashKv',
-  'memberList',
-  'snapshotOffer',
-  'condition',
-  'vitals',
-  'repairStatus',
-  'repairSwap',
-  'historySample',
-  'historyHash',
-  'historyEvidence',
-])
 
 export interface PeersOptions extends Pick<DirectoryCheckOptions, 'onOutvoted' | 'onWrongDirectory'> {
   readonly identity: MemberIdentity
@@ -86,13 +75,13 @@ export interface PeersOptions extends Pick<DirectoryCheckOptions, 'onOutvoted' |
   readonly onRemoved: () => void
   readonly onFatal: (error: unknown) => void
   /** Returns the format in which this member wants a large snapshot. */
-  readonly onSnapshotOffer: (offer: Buffer) => Promise<string>
+  readonly onSnapshotOffer: (offer: SnapshotOffer) => Promise<SnapshotFormat>
   /** Handles an incoming snapshot. Resolves once it is installed. */
   readonly onSnapshot: (message: TracedMessage, chunks: AsyncIterable<Buffer>) => Promise<void>
   readonly observe: PeerObserver
   readonly tracer: Tracer | undefined
-  /** Additional RPCs to serve, for the controller and the console. */
-  readonly extraCalls?: Readonly<Record<string, PeerRpc>> | undefined
+  /** The calls that other parts of the server handle. */
+  readonly extraCalls?: Partial<CallRoutes<Exclude<CallName, CallOf<'member'>>>> | undefined
 }
 
 /** Receives peer latency measurements. */
@@ -157,7 +146,7 @@ export class Peers implements PeerLink {
         isRemoved: (id) => options.member()?.cluster.shouldRejectAsRemoved(id) ?? false,
         members: () => membersJson(options.member()?.machine.membership.storedMembers() ?? []),
         versions: options.versions,
-        rpc: { ...this.#calls(), ...options.extraCalls },
+        rpc: { ...serveCalls(this.#withRelay(this.#handlers())), ...options.extraCalls },
         onRoundTrip: (id, seconds) => {
           this.#roundTrips.record(id, seconds * 1000)
           options.observe.onRoundTrip(id, seconds)
@@ -251,8 +240,13 @@ export class Peers implements PeerLink {
     this.transport.send(to, { type: 'parcel', bytes }, urgent)
   }
 
-  call(to: bigint, name: PeerCall, body: Buffer, timeoutMs: number): Promise<Buffer> {
-    return this.transport.call(to, name, body, { timeoutMs, idempotent: idempotentCalls.has(name) })
+  call<Name extends UnsignedCallName>(
+    to: bigint,
+    name: Name,
+    request: RequestInitOf<Name>,
+    timeoutMs: number,
+  ): Promise<ResponseOf<Name>> {
+    return sendCall(this.transport, to, name, request, { timeoutMs })
   }
 
   async versionOf(id: bigint): Promise<string> {
@@ -332,38 +326,37 @@ export class Peers implements PeerLink {
     })
   }
 
-  /** The RPCs that this member serves to its peers. */
-  #calls(): Readonly<Record<PeerCall, PeerRpc>> {
-    const member = (): Member => {
-      const running = this.#options.member()
-      if (running === undefined) throw new RequestError('Stopped')
-      return running
-    }
-    const serveOrRelay = (name: RelayedCall, serve: (body: Buffer) => Promise<Buffer>): PeerRpc => ({
-      from: 'members',
-      handle: async (from, body) => {
-        const { leadership } = member()
-        return leadership.relaysFor(from) ? leadership.callLeader(name, body) : serve(body)
-      },
-    })
+  #requireMember(): Member {
+    const member = this.#options.member()
+    if (member === undefined) throw new RequestError('Stopped')
+    return member
+  }
+
+  /** Passes the relayed calls on to the leader, if this member is the caller's region leader. */
+  #withRelay(handlers: CallHandlers<CallOf<'member'>>): CallHandlers<CallOf<'member'>> {
+    const serveOrRelay =
+      <Name extends RelayedCall>(name: Name): CallHandler<Name> =>
+      (request, source) => {
+        const { leadership } = this.#requireMember()
+        return leadership.relaysFor(source.from)
+          ? leadership.callLeader(name, request)
+          : handlers[name](request, source)
+      }
+    return { ...handlers, ...Object.fromEntries(callNames.filter(isRelayed).map((name) => [name, serveOrRelay(name)])) }
+  }
+
+  #handlers(): CallHandlers<CallOf<'member'>> {
+    const member = (): Member => this.#requireMember()
     return {
-      leaseRenew: serveOrRelay('leaseRenew', async (body) => {
-        const { id } = LeaseKeepAliveRequest.decode(body)
-        return LeaseKeepAliveResponse.encode({ id, ttl: await member().leases.lessor.renew(id) })
-      }),
-      leaseRenewMany: serveOrRelay('leaseRenewMany', (body) => member().leases.calls.localRenewBatch(body)),
-      leaseTimeToLive: serveOrRelay('leaseTimeToLive', async (body) => {
-        const { id, keys: withKeys } = LeaseTimeToLiveRequest.decode(body)
+      leaseRenew: async ({ id }) => ({ id, ttl: await member().leases.lessor.renew(id) }),
+      leaseRenewMany: (ids) => member().leases.calls.localRenewBatch(ids),
+      leaseTimeToLive: async ({ id, keys: withKeys }) => {
         const found = await member().leases.calls.localTimeToLive(id, withKeys)
         const { remainingSeconds = -1, grantedSeconds = 0, keys = [] } = found ?? {}
-        return LeaseTimeToLiveResponse.encode({ id, ttl: remainingSeconds, grantedTtl: grantedSeconds, keys })
-      }),
-      leaseDeadlines: {
-        from: 'members',
-        handle: async (_from, body) => {
-          await member().leases.deadlines.receive(body)
-          return Buffer.alloc(0)
-        },
+        return { id, ttl: remainingSeconds, grantedTtl: grantedSeconds, keys }
+      },
+      leaseDeadlines: async (times) => {
+        await member().leases.deadlines.receive(times)
       },
       ...memberChangeHandlers(member),
       ...historyHandlers(member, (from) => this.#emptyPeers.onPeerHasKeys(from)),
@@ -373,48 +366,36 @@ export class Peers implements PeerLink {
         isSendingTo: (id) => this.#sending.has(id),
         logger: this.#options.logger,
       }),
-      memberList: {
-        from: 'anyone',
-        handle: async (_from, body) => {
-          const { clusterId, memberId } = this.#options.identity
-          // A member that has lost its data would take such a list as proof that it is new.
-          if (member().machine.membership.hasOnlyIds) throw new RequestError('StateDamaged')
-          if (MemberListRequest.decode(body).linearizable) await member().confirmLeader()
-          return MemberListResponse.encode({ header: { clusterId, memberId }, members: member().cluster.members() })
-        },
+      memberList: async ({ linearizable }) => {
+        const { clusterId, memberId } = this.#options.identity
+        // A member that has lost its data would take such a list as proof that it is new.
+        if (member().machine.membership.hasOnlyIds) throw new RequestError('StateDamaged')
+        if (linearizable) await member().confirmLeader()
+        return { header: { clusterId, memberId }, members: member().cluster.members() }
       },
-      replica: {
-        from: 'members',
-        handle: async (_from, body) => {
-          const { replica } = member()
-          if (replica === undefined) throw new RequestError('NotCapable')
-          return replica.serveLeaderRequest(body)
-        },
+      replica: (request) => {
+        const { replica } = member()
+        if (replica === undefined) throw new RequestError('NotCapable')
+        return replica.serveLeaderRequest(request)
       },
-      vitals: { from: 'members', handle: async (from, body) => member().placement.serve(from, body) },
-      watchedRevision: { from: 'members', handle: async () => member().background.fit.serveWatchedRevision() },
-      compactToFit: { from: 'members', handle: async (from, body) => member().background.fit.serveRequest(from, body) },
-      snapshotOffer: {
-        from: 'members',
-        handle: async (_from, body) => Buffer.from(await this.#options.onSnapshotOffer(body)),
-      },
-      hashKv: {
-        from: 'members',
-        handle: async (_from, body) => {
-          const { revision } = HashKVRequest.decode(body)
-          const { hash, compactRevision, hashRevision } = await member().background.corruption.serveHash(revision)
-          return HashKVResponse.encode({ hash, compactRevision, hashRevision })
-        },
+      vitals: (report, { from }) => member().placement.serve(from, report),
+      watchedRevision: () => ({ revision: member().background.fit.watched.readOwn() }),
+      compactToFit: (compaction, { from }) => member().background.fit.serveRequest(from, compaction),
+      snapshotOffer: (offer) => this.#options.onSnapshotOffer(offer),
+      hashKv: async ({ revision }) => {
+        const { hash, compactRevision, hashRevision } = await member().background.corruption.serveHash(revision)
+        return { hash, compactRevision, hashRevision }
       },
     }
   }
 }
 
+const versionResponse = shape.pick({ etcdserver: shape.string, rules: shape.optional(shape.count) })
+
 function parseVersionResponse(response: unknown): string {
-  const { etcdserver: version, rules } = (response ?? {}) as { readonly etcdserver?: unknown; readonly rules?: unknown }
-  if (typeof version !== 'string') throw new Error('the /version response has no version')
+  const { etcdserver: version, rules } = versionResponse(response, '/version')
   // The field `rules` holds the protocol level. Early 0.1 builds do not send it.
-  return encodeVersion(version, Number.isSafeInteger(rules) ? Number(rules) : ProtocolLevel.Initial)
+  return encodeVersion(version, rules ?? ProtocolLevel.Initial)
 }
 
 /** Encodes members as etcd's peer API does. Ids are bare 64-bit numbers, which JSON.stringify cannot write. */

@@ -27,7 +27,7 @@ import { keepLog, promisesToKeep, restartLog } from '../repair/running-target.ts
 import { StatelessTarget } from '../repair/stateless-target.ts'
 import { walOptions } from '../start-options.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
-import { chooseFormat } from '../transfer/file-offer.ts'
+import { chooseFormat, type SnapshotFormat, type SnapshotOffer } from '../transfer/file-offer.ts'
 import { swapInNextState } from '../transfer/incoming-state.ts'
 import type { Generation } from './generation.ts'
 import type { MarkerQueue } from './marker-queue.ts'
@@ -70,7 +70,7 @@ export class StateInstaller {
     this.repairs = await readHistory(this.#options.files, this.#options.directory.member)
   }
 
-  onOffer(offer: Buffer): Promise<string> {
+  onOffer(offer: SnapshotOffer): Promise<SnapshotFormat> {
     const { config, files, directory } = this.#options
     const receiver = {
       files,

@@ -2,15 +2,15 @@
  * Negotiates the format of a large snapshot. The sender offers its files in the peer call `snapshotOffer`, and the
  * receiver chooses files or rows. A release that does not know the call gets rows.
  */
-import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
+import { isUnknownCall, type PeerCaller, type RequestOf, type ResponseOf } from '../../../consensus/peer/calls.ts'
 import { type Files, readFreeBytes } from '../../../platform/io/files.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
 import { fileFormat } from '../../../storage/engine/rocksdb-files.ts'
 import { spareDiskBytes } from '../bulk/state-copies.ts'
-import type { PeerLink } from '../peers/peer-link.ts'
 import { noSpaceError } from './receiver-space.ts'
 
-export type SnapshotFormat = 'files' | 'rows'
+export type SnapshotOffer = RequestOf<'snapshotOffer'>
+export type SnapshotFormat = ResponseOf<'snapshotOffer'>
 
 /** The approximate disk space that the receiver needs for each format. Files also hold deleted rows. */
 export interface SnapshotSizes {
@@ -21,16 +21,11 @@ export interface SnapshotSizes {
 const offerTimeoutMs = 10_000
 
 /** @throws PeerCallError if the receiver is unreachable, or has no space for the snapshot */
-export async function offerFiles(
-  peers: Pick<PeerLink, 'call'>,
-  to: bigint,
-  sizes: SnapshotSizes,
-): Promise<SnapshotFormat> {
-  const offer = Buffer.from(JSON.stringify({ format: fileFormat, ...sizes }))
+export async function offerFiles(peers: PeerCaller, to: bigint, sizes: SnapshotSizes): Promise<SnapshotFormat> {
   try {
-    return (await peers.call(to, 'snapshotOffer', offer, offerTimeoutMs)).toString() === 'files' ? 'files' : 'rows'
+    return await peers.call(to, 'snapshotOffer', { format: fileFormat, ...sizes }, offerTimeoutMs)
   } catch (error) {
-    if (error instanceof PeerCallError && error.status === 404) return 'rows'
+    if (isUnknownCall(error)) return 'rows'
     throw error
   }
 }
@@ -47,9 +42,8 @@ export interface OfferReceiver {
 /** @throws Error if neither format fits on the disk, because a full disk would make this member's own writes fail */
 export async function chooseFormat(
   { files, directory, engineKind, isReceiving }: OfferReceiver,
-  offer: Buffer,
+  { format, fileBytes, rowBytes }: SnapshotOffer,
 ): Promise<SnapshotFormat> {
-  const { format, fileBytes, rowBytes } = JSON.parse(offer.toString()) as SnapshotSizes & { readonly format: unknown }
   const free = await readFreeBytes(files, directory)
   if (engineKind === 'rocksdb' && format === fileFormat && fileBytes + spareDiskBytes <= free) return 'files'
   // The transport rejects a second snapshot, and that rejection makes it abort the first one sooner if it has stalled.

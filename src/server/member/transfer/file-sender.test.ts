@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
@@ -15,7 +16,7 @@ function scene() {
     logicalBytes: () => 1,
     copies: { isWorthCopying: () => true, copy: async () => ({ directory: '/', applied, remove: async () => {} }) },
     files: new SimulatedDisk(0).start(),
-    peers: { call: async () => Buffer.from('files') },
+    peers: fakePeerCalls(() => ({ snapshotOffer: () => 'files' })),
     clock,
     logger: silentLogger,
   })

@@ -1,12 +1,13 @@
 /** Snapshots of files, from a real RocksDB to a real worker thread. */
+
 import assert from 'node:assert/strict'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, type TestContext, test } from 'node:test'
+import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { createBulkParts, openLargeState } from '../../../../test/support/fixtures/large-state.ts'
 import { dumpReplicatedRows } from '../../../../test/support/fixtures/state-machine.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
-import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
 import { draftMessage } from '../../../consensus/raft/message.ts'
 import { realClock } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
@@ -76,12 +77,11 @@ function connect(t: TestContext, setup: Setup = {}) {
         return realClock.setTimer(0, run)
       },
     },
-    peers: {
-      call: async (_to, name, body) => {
-        if (setup.isOlderRelease) throw new PeerCallError('refused', `unknown call ${name}`, { status: 404 })
-        return Buffer.from(await chooseFormat({ files, directory, engineKind, isReceiving: false }, body))
-      },
-    },
+    peers: fakePeerCalls(() =>
+      setup.isOlderRelease
+        ? {}
+        : { snapshotOffer: (offer) => chooseFormat({ files, directory, engineKind, isReceiving: false }, offer) },
+    ),
   })
   const from = {
     engine,
@@ -299,6 +299,6 @@ test('a receiver with space for the tables but not for the index checkpoint gets
 
 test('a receiver does not report a lack of space while another snapshot occupies its disk', async () => {
   const receiver = { files: withFreeBytes(0), directory: '', engineKind: 'rocksdb', isReceiving: true } as const
-  const offer = Buffer.from(JSON.stringify({ format: fileFormat, fileBytes: 1, rowBytes: 1 }))
+  const offer = { format: fileFormat, fileBytes: 1, rowBytes: 1 }
   assert.equal(await chooseFormat(receiver, offer), 'rows')
 })

@@ -18,7 +18,7 @@ interface MemberProps {
   readonly member: ClusterMember
 }
 
-const replicationNames = { probe: 'probing', replicate: 'streaming', snapshot: 'snapshot' } as const
+const replicationNames: Readonly<Record<string, string>> = { probe: 'probing', replicate: 'streaming' }
 
 function formatOrDash(value: number | null | undefined, format: (value: number) => string): string {
   return typeof value === 'number' ? format(value) : '–'
@@ -107,7 +107,7 @@ export function MemberDetails({ cluster, member }: MemberProps) {
     Role: describeRole(member),
     'Entries behind': formatOrDash(lag, formatCount),
     'Received, not applied': formatOrDash(status?.applyBacklog, formatCount),
-    Replication: replication?.connected ? replicationNames[replication.state] : '–',
+    Replication: replication?.connected ? (replicationNames[replication.state] ?? replication.state) : '–',
   }
   const load = Object.fromEntries(Object.entries(loadFigures).map(([name, show]) => [name, show(member)]))
   const findings = cluster.findings.filter((finding) => finding.member === member.name && isProblem(finding))
