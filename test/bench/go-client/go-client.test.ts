@@ -45,6 +45,7 @@ const groups = [
     flags: ['--only=steady', '--scale=0.02'],
     rows: ['early commit: write p50, ms', 'default: write p99, ms', 'default: resident memory, MiB'],
   },
+  { flags: ['--only=ceiling', '--scale=0.1'], rows: ['1000 in flight: its main thread, us'] },
   { flags: ['--only=repair', '--scale=0.02'], rows: ['repair / new member'] },
   // The well-behaved client has a fixed rate, so it needs more time to send any request.
   { flags: ['--only=neighbor-1', '--overloads=lists', '--scale=0.2'], rows: ['lists: put p99, ms'] },

@@ -8,6 +8,7 @@ import { etcdMissing } from '../../support/etcd-process.ts'
 import { buildGenerators, type Overload } from '../../support/load-generators.ts'
 import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
 import { apiServerWrites } from './api-server.ts'
+import { ceiling } from './ceiling.ts'
 import { everyday, everydayInCgroups } from './everyday.ts'
 import { sixGigabytes, twentyGigabytes, twentyGigabytesOnThree } from './large-stores.ts'
 import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from './overload.ts'
@@ -36,6 +37,7 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   leases-3   three members with mutual TLS: a fill with 50,000 objects of 1 KiB, then node lease renewals, cold and
              after 12 s, with the members' CPU time, fsyncs, system calls and wake-ups
   leases-1   the same on one member
+  ceiling    the leader's main-thread time per renewal on three members, with 64 and 1,000 in flight
   api-server the same members under a real kube-apiserver (npm run tools -- kubernetes), whose 32 clients update
              Leases and 5 KB ConfigMaps
   cost       one member's CPU time per lease renewal: by default, with the audit log of writes, and with 1,000 quotas,
@@ -108,6 +110,7 @@ const workloads: Readonly<Record<string, Workload>> = {
   },
   'leases-3': { run: (name, plan) => compare(name, plan, (run) => leases(run, 3)) },
   'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1)) },
+  ceiling: { run: (name, plan) => compare(name, plan, ceiling) },
   'api-server': { run: (name, plan) => compare(name, plan, apiServerWrites) },
   cost: { run: (name, plan) => compareRequestCost(name, plan, featureCosts) },
   'tracing-1': { run: (name, plan) => compareRequestCost(name, plan, tracingCost(1)) },
