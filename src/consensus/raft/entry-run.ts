@@ -1,5 +1,7 @@
 /** Consecutive entries in memory. They follow `base`, a truncated entry whose term is still known. */
+
 import { assert } from '../../base/assert.ts'
+import { lastOf } from '../../base/last-of.ts'
 import { countFitting, type Entry, type EntryId, type Index, noEntries, type Term } from './entry.ts'
 
 export class EntryRun {
@@ -51,7 +53,7 @@ export class EntryRun {
     if (first === undefined) return
     const last = first + entries.length - 1
     assert(first <= this.lastIndex + 1, 'the log has no holes', first, this.lastIndex)
-    assert(entries.at(-1)?.index === last, 'entries are consecutive', first, last)
+    assert(lastOf(entries)?.index === last, 'entries are consecutive', first, last)
     const from = Math.max(first, this.#base.index + 1)
     if (from > last) return
     if (from <= this.lastIndex) {

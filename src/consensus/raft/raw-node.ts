@@ -12,6 +12,7 @@
  */
 
 import { assert } from '../../base/assert.ts'
+import { lastOf } from '../../base/last-of.ts'
 import { locate } from './accept.ts'
 import { campaign } from './campaign.ts'
 import { encodeConfChange } from './conf-change-codec.ts'
@@ -164,7 +165,7 @@ export class RawNode {
   /** Reports that the `committed` entries of one Ready are applied. */
   onApplied(entries: readonly Entry[]): void {
     const { core } = this
-    const last = entries.at(-1)
+    const last = lastOf(entries)
     if (last === undefined) return
     core.log.onApplied(last.index, entries)
     core.leadership?.onApplied(entries)

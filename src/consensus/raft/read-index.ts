@@ -8,6 +8,7 @@
  *   read a, read b -> round 1 sent,  read c -> round 2 sent
  *   two of three voters acknowledge round 2 -> a, b and c are confirmed
  */
+import { lastOf } from '../../base/last-of.ts'
 import type { Index, MemberId } from './entry.ts'
 import { reachedByQuorum, type VoterSets } from './quorum.ts'
 
@@ -60,7 +61,7 @@ export class ReadIndex {
 
   /** True if a read is waiting for a round that has not been sent yet. */
   get wantsRound(): boolean {
-    const newest = this.#waiting[this.#waiting.length - 1]
+    const newest = lastOf(this.#waiting)
     return newest !== undefined && newest.round > this.#round
   }
 

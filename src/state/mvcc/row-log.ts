@@ -5,6 +5,7 @@
  * applied index stored with them. Exact row counts are maintained alongside.
  */
 
+import { lastOf } from '../../base/last-of.ts'
 import { Slab } from '../../base/slab.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { EngineWrite } from '../../storage/engine/engine.ts'
@@ -109,7 +110,7 @@ export class RowLog {
   take(index: number, revision: number): EngineWrite[] {
     const ops = this.#ops
     this.#ops = []
-    const last = this.#batchesInFlight.at(-1)
+    const last = lastOf(this.#batchesInFlight)
     if (last?.index === index) this.#batchesInFlight[this.#batchesInFlight.length - 1] = { index, revision }
     else this.#batchesInFlight.push({ index, revision })
     return ops

@@ -5,6 +5,7 @@
  * record can therefore be encoded as soon as it is added, although the length, offset and segment of its flush are
  * known only when the flush starts.
  */
+import { lastOf } from '../../base/last-of.ts'
 import type { HardState, LogEntry, LogSlot, LogWrite, SnapshotMarker } from './entry.ts'
 import { flushAlignment, flushMarkerBytes, putFlushMarker } from './flush-marker.ts'
 import { alignUp, entryBytes, putEntry, putHardState, putSlot, putSnapshot, recordBytes } from './record.ts'
@@ -122,7 +123,7 @@ export class RecordBatch {
   }
 
   #addEntries(entries: readonly LogEntry[]): void {
-    const last = entries.at(-1)
+    const last = lastOf(entries)
     if (last === undefined) return
     let size = 0
     for (const entry of entries) size += entryBytes(entry)

@@ -5,7 +5,9 @@
  * Elections prefer the log with the later last term. A log with a partial start could therefore win an election while
  * missing the remaining entries, which may be committed.
  */
+
 import { defined } from '../../../base/assert.ts'
+import { lastOf } from '../../../base/last-of.ts'
 import type { Entry, Index } from '../entry.ts'
 import type { Log } from '../log.ts'
 
@@ -21,7 +23,7 @@ export class TermStartEntries {
 
   /** If `entries` end inside a start, extends them to the end of that start, ignoring the message size limit. */
   extendToEndOfStart(entries: readonly Entry[]): readonly Entry[] {
-    let last = entries.at(-1)
+    let last = lastOf(entries)
     if (last?.mark !== 'recovered') return entries
     const whole = [...entries]
     while (last.mark === 'recovered') {

@@ -24,6 +24,7 @@
 import { defined } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
+import { lastOf } from '../../../base/last-of.ts'
 import type { ConfChange } from '../../../consensus/raft/conf-state.ts'
 import { totalDataBytes } from '../../../consensus/raft/entry.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
@@ -584,7 +585,7 @@ export class Consensus {
 
   /** Sends before it applies, so that a follower whose client waits for a commit notice applies in parallel. */
   #dispatch({ messages, write, committed }: Ready): void {
-    const lastCommitted = committed.at(-1)
+    const lastCommitted = lastOf(committed)
     if (write !== undefined) this.#work.append(write)
     if (lastCommitted !== undefined) {
       this.#commitTimes.onCommitted(lastCommitted.index)
