@@ -40,7 +40,7 @@ test('a committed entry may have another term on a leader that recovered it from
   assert.deepEqual(append(2, 2, [3, '2/3', 'recovered'], [3, '']), [3])
 })
 
-test('the same holds after the leader has restarted without the fast path, which removes its marks', () => {
+test('the same holds after a leader of 0.6 has restarted without the fast path, which removes its marks', () => {
   assert.deepEqual(append(3, 3, [3, 'put'], [3, '']), [5])
   assert.deepEqual(append(2, 2, [3, '2/3'], [3, '']), [3])
 })

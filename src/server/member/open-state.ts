@@ -38,7 +38,7 @@ export async function readDisk(engine: Engine, log: OpenedWal, options: StartOpt
     })
   }
   if (log.needsFastPath && !walOptions(options).fastPath) {
-    logger.info('the WAL still contains undecided fast-path writes', {
+    logger.info('the WAL still contains fast-path writes', {
       advice: 'before downgrading to a release without the fast path, restart this member once more',
     })
   }

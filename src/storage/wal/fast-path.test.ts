@@ -107,7 +107,7 @@ test('wal: a log switches to version 2 when opened with the fast path, and back 
   }
 })
 
-test('wal: a log opened without the fast path keeps uncommitted slots and marks', async () => {
+test('wal: a log opened without the fast path keeps its slots and marks', async () => {
   for (const write of [
     { entries: [fast], slots: [] },
     { entries: [], slots: [slot(1)] },
@@ -119,18 +119,24 @@ test('wal: a log opened without the fast path keeps uncommitted slots and marks'
   }
 })
 
-test('wal: a crash at any step of removing the marks loses nothing, and the next startup completes it', async () => {
+test('wal: a committed start keeps its marks without the fast path, so that a leader does not split it', async () => {
+  const disk = await written([{ entries: start }, committing(2)])
+  await reopened(disk, false)
+  assert.deepEqual((await reopened(disk, false)).entries, start)
+})
+
+test('wal: a crash at any step of the conversion to version 1 loses nothing, and the next startup completes it', async () => {
   for (let step = 1, done = false; !done; step++) {
     const disk = await written([{ slots: [slot(1)] }, { entries: start }, committing(2)], { seed: step })
+    const { wal } = await reopened(disk, true)
+    await wal.markSnapshot({ index: 1, term: 2, data })
+    await wal.close()
     const options = optionsOn(disk, false)
     disk.stopAt = { operation: disk.operations + step, how: 'power' }
     done = await ends(Wal.open(options))
     await reopened(disk, false)
     const { entries, state, fastPath } = await readLog(disk.start(), directory)
-    assert.deepEqual(
-      entries,
-      start.map(({ mark: _, ...entry }) => entry),
-    )
+    assert.deepEqual(entries, start.slice(1))
     assert.deepEqual([state.hardState.commit, fastPath.anywhere], [2, false])
   }
 })

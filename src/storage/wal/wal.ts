@@ -26,7 +26,6 @@ import { WalClosedError, WalWriteError } from './errors.ts'
 import { LogHistory } from './history.ts'
 import { listSegments, type RecoveredLog, type RecoveredSegment, readLog, type TornTail } from './reader.ts'
 import {
-  committedIndex,
   type LogState,
   stateAfterEntry,
   stateAfterReceivedSnapshot,
@@ -359,16 +358,18 @@ export class Wal {
     return this.#closing
   }
 
-  /** Converts the files to match `WalOptions.fastPath`. Returns true if they use the fast path format afterwards. */
-  async #convertFastPathFormat({ fastPath, state, entries, slots }: RecoveredLog): Promise<boolean> {
+  /**
+   * Converts the files to match `WalOptions.fastPath`. Returns true if they use the fast path format afterwards. Even a committed entry
+   * keeps its mark, which tells a leader not to end an append inside a term's start. A clean stop leaves no such entry.
+   */
+  async #convertFastPathFormat({ fastPath, entries, slots }: RecoveredLog): Promise<boolean> {
     if (this.#options.fastPath) {
       if (!fastPath.lastHeader) await this.#switchSegment()
       return true
     }
     if (!fastPath.anywhere) return false
-    const committed = committedIndex(state)
-    if (slots.length > 0 || entries.some(({ index, mark }) => mark !== undefined && index > committed)) return true
-    await this.#rewrite(entries.map(({ term, index, type, data }) => ({ term, index, type, data })))
+    if (slots.length > 0 || entries.some(({ mark }) => mark !== undefined)) return true
+    await this.#rewrite(entries)
     return false
   }
 
