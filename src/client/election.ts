@@ -130,8 +130,13 @@ export class Leadership implements AsyncDisposable {
   }
 
   /** A comparison to include in every transaction that only the leader may perform. */
-  isHeld() {
+  heldComparison() {
     return this.#entry.stillExists()
+  }
+
+  /** @deprecated The result is a comparison, which is always truthy. Use `heldComparison`. */
+  isHeld() {
+    return this.heldComparison()
   }
 
   /**
@@ -140,7 +145,7 @@ export class Leadership implements AsyncDisposable {
    */
   async proclaim(value: Bytes): Promise<Header> {
     const { header, succeeded } = await this.#session.client.kv.txn({
-      compare: [this.isHeld()],
+      compare: [this.heldComparison()],
       success: [op.put(this.key, value, { leaseId: this.#session.leaseId })],
     })
     if (!succeeded) throw new NotLeading()

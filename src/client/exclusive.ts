@@ -25,6 +25,8 @@ export interface Ownership {
   /** Greater than the token of every earlier holder. Other systems can use it to reject a former holder's writes. */
   readonly fencingToken: number
   /** Returns a transaction comparison that is true only while the lock or leadership is held. */
+  heldComparison(): CompareInit
+  /** @deprecated The result is a comparison, which is always truthy. Use `heldComparison`. */
   isHeld(): CompareInit
 }
 
@@ -107,7 +109,8 @@ async function runOnce<T>(
 
   using running = new AbortScope(signal, held.signal)
   running.signal.throwIfAborted()
-  const ownership = { signal: running.signal, fencingToken: entry.revision, isHeld: () => entry.stillExists() }
+  const heldComparison = (): CompareInit => entry.stillExists()
+  const ownership = { signal: running.signal, fencingToken: entry.revision, heldComparison, isHeld: heldComparison }
   const [result] = await Promise.allSettled([(async () => work(ownership))()])
   return { result, loss: held.signal.reason ?? (await findLoss(session, entry)) }
 }

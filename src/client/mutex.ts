@@ -63,8 +63,13 @@ export class Lock implements AsyncDisposable {
    * A comparison to include in every transaction that the lock protects. It fails if the lock has been lost in the
    * meantime, which the client cannot detect reliably by itself.
    */
-  isHeld() {
+  heldComparison() {
     return this.#entry.stillExists()
+  }
+
+  /** @deprecated The result is a comparison, which is always truthy. Use `heldComparison`. */
+  isHeld() {
+    return this.heldComparison()
   }
 
   async unlock(): Promise<void> {

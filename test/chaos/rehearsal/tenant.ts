@@ -119,7 +119,7 @@ export class TypeScriptTenant implements Tenant {
     const before = await client.kv.get(guardedKey).catch(() => undefined)
     if (before === undefined) return
     await this.#site.scope.pause(holdMs)
-    const txn = { compare: [lock.isHeld()], success: [op.put(guardedKey, 'typescript', { prevKv: true })] }
+    const txn = { compare: [lock.heldComparison()], success: [op.put(guardedKey, 'typescript', { prevKv: true })] }
     const [put] = (await client.kv.txn(txn).catch(() => undefined))?.results ?? []
     if (put?.kind !== 'put') return
     const [read, replaced] = [before.kvs[0]?.modRevision, put.prevKv?.modRevision]

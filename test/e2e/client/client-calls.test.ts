@@ -92,10 +92,10 @@ test('lock excludes calls of the same client, with increasing fencing tokens, an
   const run = (i: number) =>
     client.lock(
       'l/one',
-      async ({ fencingToken, isHeld }) => {
+      async ({ fencingToken, heldComparison }) => {
         assert.equal(++holders, 1)
         tokens.push(fencingToken)
-        assert.ok((await client.kv.txn({ compare: [isHeld()] })).succeeded)
+        assert.ok((await client.kv.txn({ compare: [heldComparison()] })).succeeded)
         holders--
         return i
       },
@@ -117,10 +117,10 @@ test('a lost lock aborts the signal, fails its comparison, and rejects the call'
   let stillHeld: boolean | undefined
   const locked = client.lock(
     'l/lost',
-    async ({ signal, isHeld }) => {
+    async ({ signal, heldComparison }) => {
       await expire('l/lost/')
       await aborted(signal)
-      stillHeld = (await client.kv.txn({ compare: [isHeld()] })).succeeded
+      stillHeld = (await client.kv.txn({ compare: [heldComparison()] })).succeeded
     },
     { ttlSeconds },
   )

@@ -124,10 +124,10 @@ export const features: Readonly<Record<string, Feature>> = {
     const holding = awaitedLater(
       client.lock(
         'held',
-        async ({ isHeld }) => {
+        async ({ heldComparison }) => {
           isHolding = true
           await done.opened
-          return (await client.kv.txn({ compare: [isHeld()] }, retried)).succeeded
+          return (await client.kv.txn({ compare: [heldComparison()] }, retried)).succeeded
         },
         { ttlSeconds },
       ),

@@ -56,7 +56,7 @@ test('an aborted lock or campaign leaves no key, even if its request is applied 
   await assert.rejects(session.mutex('job').lock({ signal: AbortSignal.timeout(100) }))
   proxy.restore()
   await remote.put('after the aborted request', '')
-  assert.ok((await remote.kv.txn({ compare: [lock.isHeld()] })).succeeded, 'a lock that is held stays')
+  assert.ok((await remote.kv.txn({ compare: [lock.heldComparison()] })).succeeded, 'a lock that is held stays')
 })
 
 test('an unlock that fails during an outage is completed afterwards', limit, async (t) => {
