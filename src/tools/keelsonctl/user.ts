@@ -1,4 +1,6 @@
 /** The `user` commands. */
+import { errorMessage } from '../../base/error-message.ts'
+import { hasReason } from '../../client/errors.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { bool, text } from '../../platform/command-line/flags.ts'
@@ -94,8 +96,26 @@ const passwd = command({
     const name = singleArgument(args, 'user passwd command requires user name as its argument')
     const password = await readPassword(session, name, flags.interactive)
     await callAndPrint(session, methods.userChangePassword, { name, password }, 'Password updated')
+    await warnIfPasswordIsUnused(session, name, password)
   },
 })
+
+/** As in etcd, the change succeeds for a user who has `--no-password`, and sets nothing. Only a login reveals that. */
+async function warnIfPasswordIsUnused(session: Session, name: string, password: string): Promise<void> {
+  try {
+    await session.call(methods.authenticate, { name, password })
+  } catch (error) {
+    if (hasReason(error, 'NoPasswordUser')) {
+      session.printStderr(
+        `Warning: user ${name} was created with --no-password, and still cannot log in with a password. ` +
+          'Delete the user, add it with a password, and grant its roles again. ' +
+          "For root, run 'auth disable' before that and 'auth enable' after it.",
+      )
+    } else if (!hasReason(error, 'AuthNotEnabled') && !hasReason(error, 'VerifyOnly')) {
+      session.printStderr(`Warning: cannot check the new password with a login: ${errorMessage(error)}`)
+    }
+  }
+}
 
 const grantRole = command({
   name: 'grant-role',

@@ -453,6 +453,22 @@ test("keelsonctl make-mirror: an error names the destination's flag", async () =
   assert.match(stderr, /--dest-cacert \/dev\/null is empty/)
 })
 
+test('keelsonctl user passwd: warns if the user cannot log in with any password', async () => {
+  await using server = await freshServer()
+  const run = (line: string) => keelsonctl(['--endpoints', server.endpoint, ...line.split(' ')], { stdin: 'new\n' })
+  for (const line of ['user add root:old', 'user grant-role root root', 'user add bot --no-password', 'auth enable']) {
+    assert.equal((await run(line)).status, 0, line)
+  }
+  const { status, stderr } = await run('--user root:old user passwd bot --interactive=false')
+  assert.equal(status, 0)
+  assert.match(stderr, /user bot was created with --no-password/)
+  assert.deepEqual(await run('--user root:old user passwd root --interactive=false'), {
+    status: 0,
+    stdout: 'Password updated\n',
+    stderr: '',
+  })
+})
+
 test('keelsonctl make-mirror: copies from one server to another until interrupted', async () => {
   await using other = await freshServer()
   await onShared(['put', 'mirrored/1', 'one'])
