@@ -136,7 +136,10 @@ const usageRows: [argv: string[], want: string][] = [
     '2 invalid value "ftp://a:1" for flag -listen-peer-urls: URL scheme must be http, https, unix, or unixs: ftp://a:1',
   ],
   [['--storage-engine=bbolt'], '2 invalid value "bbolt" for flag -storage-engine: invalid value'],
-  [['start'], '1 failed to verify flags: "start" is not a valid flag'],
+  [['start'], '1 "start" is not a valid flag. To start a member, run keelson with only flags, or with none.'],
+  [['help'], '1 "help" is not a valid flag. Did you mean keelson --help?'],
+  [['version'], '1 "version" is not a valid flag. Did you mean keelson --version?'],
+  [['put', 'a', 'b'], '1 "put" is not a valid flag. keelson is the server. To use a running one, try keelsonctl put.'],
   [['--pre-vote', 'false'], '1 failed to verify flags: "false" is not a valid flag'],
   [['--', 'x'], '1 failed to verify flags: "x" is not a valid flag'],
 ]

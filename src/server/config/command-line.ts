@@ -19,6 +19,7 @@ import { scanFlags } from './go-flags.ts'
 import { helpText } from './help.ts'
 import { parseInitialCluster } from './initial-cluster.ts'
 import { joinGates } from './old-names.ts'
+import { strayWordError } from './stray-word.ts'
 import { parseUrls, type Url } from './urls.ts'
 import { versionText } from './version.ts'
 
@@ -89,7 +90,7 @@ function parse(
   log.push(...scanned.log)
   if (scanned.help) return { kind: 'exit', code: 0, stdout: helpText(), stderr: '', log: [] }
   const stray = scanned.rest[0]
-  if (stray !== undefined) throw invalidConfigError(`${JSON.stringify(stray)} is not a valid flag`)
+  if (stray !== undefined) throw strayWordError(stray, argv)
   if (scanned.given.get('version') !== undefined && scanned.given.get('version') !== 'false') {
     return { kind: 'exit', code: 0, stdout: versionText(), stderr: '', log: [] }
   }

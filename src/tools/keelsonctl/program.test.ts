@@ -47,6 +47,11 @@ const refusals = [
     want: /^unknown command "grnt" for "keelsonctl lease"\n\nDid you mean this\?\n\tgrant\n/,
   },
   { words: ['de'], want: /^unknown command "de" for "keelsonctl"\n\nDid you mean this\?\n\tdel\n\tdefrag\n/ },
+  { words: ['set', 'a', 'b'], want: /Did you mean this\?\n\tput\n\n/ },
+  { words: ['ls'], want: /Did you mean this\?\n\tget --prefix --keys-only PREFIX\n\n/ },
+  { words: ['delete', 'a'], want: /Did you mean this\?\n\tdel\n\n/ },
+  { words: ['member', 'ls'], want: /Did you mean this\?\n\tlist\n\n/ },
+  { words: ['lease', 'delete'], want: /Did you mean this\?\n\trevoke\n\n/ },
   { words: ['qqqqqqqq'], want: /^unknown command "qqqqqqqq" for "keelsonctl"\nRun 'keelsonctl --help' for usage\.$/ },
 ]
 

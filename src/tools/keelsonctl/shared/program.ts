@@ -182,15 +182,33 @@ interface Named {
   readonly aliases?: readonly string[]
 }
 
+/** The words of other tools, and of etcdctl's v2 API, with the commands that do their job. The first one that the group has is suggested. */
+const synonyms = new Map(
+  Object.entries({
+    set: ['put'],
+    mk: ['put'],
+    create: ['put', 'add', 'grant'],
+    ls: ['list', 'get --prefix --keys-only PREFIX'],
+    list: ['get --prefix --keys-only PREFIX'],
+    keys: ['get --prefix --keys-only PREFIX'],
+    delete: ['del', 'remove', 'revoke'],
+    remove: ['del', 'delete', 'revoke'],
+    rm: ['del', 'remove', 'delete', 'revoke'],
+  }),
+)
+
 /** Finds an entry by exact name, or by unique prefix. */
 function findEntry<T extends Named>(parentName: string, entries: readonly T[], name: string): T {
   const exact = entries.find((entry) => entry.name === name || (entry.aliases ?? []).includes(name))
   if (exact !== undefined) return exact
   const names = entries.map((entry) => entry.name)
   const matches = entries.filter((entry) => entry.name.startsWith(name))
-  if (matches.length === 1 && matches[0] !== undefined) return matches[0]
-  const near = suggestName(name, names)
-  const suggestions = matches.length > 1 ? matches.map((entry) => entry.name) : near === undefined ? [] : [near]
+  // A synonym wins over a prefix, so that `set` does not run `set-aside`.
+  const synonym = synonyms.get(name)?.find((line) => names.includes(line.split(' ')[0] ?? ''))
+  if (synonym === undefined && matches.length === 1 && matches[0] !== undefined) return matches[0]
+  const near = synonym ?? suggestName(name, names)
+  const suggestions =
+    synonym === undefined && matches.length > 1 ? matches.map((entry) => entry.name) : near === undefined ? [] : [near]
   const hint =
     suggestions.length === 0 ? '' : `\n\nDid you mean this?\n${suggestions.map((each) => `\t${each}\n`).join('')}`
   throw new Failure(
