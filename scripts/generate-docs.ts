@@ -4,6 +4,7 @@ import { metricsPage, metricsPagePath } from '../src/platform/telemetry/metrics-
 import { configurationPage } from '../src/server/config/configuration-page.ts'
 import { program } from '../src/tools/keelsonctl/program.ts'
 import { referencePage } from '../src/tools/keelsonctl/shared/reference-page.ts'
+import { errorsPage } from './errors-page.ts'
 import { dashboardPath, dashboardText } from './grafana/write-dashboard.mjs'
 import { programsPage } from './programs-page.ts'
 
@@ -11,6 +12,7 @@ const reference = new URL('../docs/reference/', import.meta.url)
 
 writeFileSync(new URL('configuration.md', reference), configurationPage())
 writeFileSync(new URL('keelsonctl-reference.md', reference), referencePage(program))
+writeFileSync(new URL('errors.md', reference), errorsPage())
 writeFileSync(new URL('programs.md', reference), await programsPage())
 writeFileSync(metricsPagePath, metricsPage())
 writeFileSync(dashboardPath, dashboardText())

@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { errorsPage } from '../scripts/errors-page.ts'
 import { programsPage } from '../scripts/programs-page.ts'
 import { dataNames, memberNames, stateNames } from '../src/server/member/data-files.ts'
 import { startupExitCodes } from '../src/server/member/start/startup-error.ts'
@@ -183,4 +184,8 @@ test('the reference lists every protocol level', () => {
 
 test('docs/reference/programs.md is up to date (npm run generate -- docs)', async () => {
   assert.equal(read('docs/reference/programs.md'), await programsPage())
+})
+
+test('docs/reference/errors.md is up to date (npm run generate -- docs)', () => {
+  assert.equal(read('docs/reference/errors.md'), errorsPage())
 })

@@ -1,0 +1,166 @@
+/** What the manual says about each request error. A row of `errorTable` without a note here does not compile. */
+import type { Reason } from '../src/base/errors.ts'
+
+/** Whether the request that got the error has changed anything. */
+export type Effect = 'No' | 'Maybe' | 'Yes'
+
+/** Links are relative to docs/reference. */
+export type Note = readonly [effect: Effect, causes: string, remedy: string]
+
+const runbook = (title: string): string => `[${title}](../runbooks.md#${title.toLowerCase().replaceAll(' ', '-')})`
+const retrySafely = '[Retry safely](guarantees.md#a-write-that-times-out)'
+const atSource = 'Make the change at the source'
+const replicaStatus = 'Run `keelsonctl replica status`'
+const downgrade = 'See [Downgrades](../guides/upgrade.md#downgrades)'
+
+// biome-ignore format: one row for each error
+const availability = {
+  Overloaded: ['No', 'The member is stalled, cut off or halted, or has restarted without a quorum. Or the client has too many requests in flight', `Retry, at another member if possible. ${runbook('No connection available')} tells the causes apart`],
+  Timeout: ['Maybe', 'No quorum stored the write in time, or this member applies too slowly', `${retrySafely}. ${runbook('No leader')}, ${runbook('Slow requests')}`],
+  TimeoutDueToLeaderFail: ['Maybe', 'The leader changed while the request waited', `${retrySafely}. ${runbook('Frequent leader changes')}`],
+  TimeoutDueToConnectionLost: ['Maybe', 'The member lost its connection to the leader or to a quorum while the request waited', `${retrySafely}. ${runbook('Member down')}`],
+  DeadlineExceeded: ['Maybe', "The client's deadline passed, or the member had no leader for a whole request timeout", `${retrySafely}. ${runbook('No leader')}, ${runbook('Slow requests')}`],
+  Canceled: ['Maybe', 'The client canceled the call, or closed its connection', retrySafely],
+  Stopped: ['Maybe', 'The member is stopping or replacing its state. A call of `Lock` or `Campaign` also gets it after a minute at a sick member', `${retrySafely}, at another member`],
+  NoLeader: ['No', 'The call requires a leader, and the member has none or cannot reach it', `Try another member. ${runbook('No leader')}`],
+  LeaderChanged: ['Maybe', 'The leader changed during the request', retrySafely],
+  ProposalDropped: ['No', 'The member had no leader that accepted proposals, as during a leadership transfer', 'Retry'],
+  TooManyRequests: ['No', 'Too many writes wait to be committed or applied', `Retry after a pause. ${runbook('Slow disk')}`],
+  NoQuorum: ['No', 'The member has started, but has not reached a majority', `Start the other members. ${runbook('No leader')}`],
+  CutOff: ['No', 'A read reached a member that has lost its links to the leader', `Try another member. ${runbook('Sick member')}`],
+  DiskStalled: ['Maybe', "The member's disk operations neither finish nor fail", `Try another member. ${runbook('Stalled disk')}`],
+  DiskFailed: ['Maybe', "The member's disk is full, or has reported an error", runbook('Full or failing disk')],
+  StateDamaged: ['Maybe', 'The member has found damage in its files, and repairs them from the leader', `Try another member. ${runbook('Damaged files')}`],
+  HistoryUnconfirmed: ['No', "The member has not yet compared its data with a majority's", `Start the other members. ${runbook('Members have different data')}`],
+  HistoryDiffers: ['Maybe', 'The members were restored from different backups or disk copies', runbook('Members have different data')],
+  Corrupt: ['No', 'A CORRUPT alarm is raised, or a promoted replica has fenced this cluster', runbook('CORRUPT alarm')],
+  NotSupportedForLearner: ['No', 'The member is a learner', 'Send the request to a voter'],
+  NotCapable: ['No', 'The cluster has not agreed on its version yet, or the request needs a higher [protocol level](protocol-levels.md)', 'Start or upgrade all members'],
+  AuditUnavailable: ['No', 'The audit log cannot be written, and its policy rejects requests', runbook('Audit log failing')],
+  ClientBlocked: ['No', 'An administrator has blocked the client', runbook('One client overloads the cluster')],
+} as const
+
+// biome-ignore format: one row for each error
+const space = {
+  NoSpace: ['Maybe', 'The store has reached its quota or its memory budget. As in etcd, the write that crosses the quota is applied', `${runbook('Quota nearly full')}, ${runbook('Memory nearly full')}`],
+  QuotaExceeded: ['No', 'The write would exceed the size or key limit of a prefix', runbook('Prefix quota nearly full')],
+  QuotaRateExceeded: ['No', 'The prefix has used up its [write rate](../guides/quotas.md#write-rate)', 'Retry after a pause, or raise the rate'],
+  RequestTooLarge: ['No', 'The request exceeds `--max-request-bytes`', 'Split the value, or raise the limit on all members'],
+  RangeTooLargeForMemory: ['No', "The range's keys do not fit the member's [memory](member.md#memory)", 'Read in pages, or delete in smaller ranges'],
+  ResponseTooLargeForMemory: ['Yes', 'The data grew after the write was checked', 'Do not repeat the write. Read the keys in pages'],
+  EventsTooLargeForMemory: ['No', "One revision's events do not fit the member's memory", 'Watch with fragments, or without previous values'],
+  CompactBeforeDeleting: ['No', 'The history of deleted keys would exceed the memory budget', runbook('Memory nearly full')],
+} as const
+
+// biome-ignore format: one row for each error
+const keys = {
+  Compacted: ['No', 'The revision is older than the last compaction', 'List the keys again, and continue from the revision of that list'],
+  FutureRevision: ['No', 'The member has not reached the revision. It is behind, or the cluster was restored', 'Retry as a linearizable read. After a restore, list the keys again'],
+  EmptyKey: ['No', 'The key is empty', 'Give a key. A range over all keys starts at the byte 0'],
+  KeyNotFound: ['No', 'A put with `ignore_value` or `ignore_lease` names a missing key', 'Put the key without those options'],
+  ValueProvided: ['No', 'A put has both a value and `ignore_value`', 'Leave one out'],
+  LeaseProvided: ['No', 'A put has both a lease and `ignore_lease`', 'Leave one out'],
+  TooManyOps: ['No', 'A transaction exceeds `--max-txn-ops`', 'Split it, or raise the limit on all members'],
+  DuplicateKey: ['No', 'A transaction could put a key twice, or both put and delete it', 'Write each key once'],
+  InvalidSortOption: ['No', 'A range has an unknown sort order or target', 'Use a value that the API defines'],
+  RangeStreamSort: ['No', '`RangeStream` returns keys only in ascending order', 'Use `Range`'],
+  RangeStreamFilter: ['No', '`RangeStream` has no revision filters', 'Use `Range`'],
+  LeaseNotFound: ['No', 'The lease has expired or was revoked', 'Grant a new lease, and put its keys again'],
+  LeaseExist: ['No', 'The requested lease ID is in use', 'Let the server choose the ID'],
+  LeaseTtlTooLarge: ['No', 'The TTL exceeds nine billion seconds', 'Use a shorter TTL'],
+  WatchCanceled: ['No', 'The client has closed its watch stream', 'Watch again from the revision after the last event'],
+  InvalidClientApiVersion: ['No', 'The metadata `client-api-version` is not UTF-8', 'Correct the client'],
+} as const
+
+// biome-ignore format: one row for each error
+const access = {
+  AuthFailed: ['No', 'The user does not exist, or the password is wrong', runbook('Authentication fails')],
+  NoPasswordUser: ['No', 'The user was created with `--no-password`', 'Use its client certificate'],
+  InvalidAuthToken: ['No', "The token has expired, or the user's password has changed", 'Log in again. Most clients do that by themselves'],
+  AuthOldRevision: ['No', 'Users or roles have changed since the login, or during the request', 'Log in again, and retry'],
+  UserEmpty: ['No', 'Authentication is enabled, and the request has no token or client certificate. Or a new user has no name', 'Log in, or give a name'],
+  PermissionDenied: ['No', "No role of the user covers the keys, or the call needs the root role", 'See [who may call each method](access-control.md)'],
+  AccessChanged: ['No', 'The user of a stream has lost a permission', 'Open the stream again'],
+  AuthNotEnabled: ['No', 'A client logs in although authentication is disabled', 'Continue without a login'],
+  VerifyOnly: ['No', 'This member has only the public key for JWTs', 'Log in at a member that has the private key'],
+  RootUserNotExist: ['No', '`auth enable` needs the user `root`', 'Add that user'],
+  RootRoleNotExist: ['No', '`auth enable` needs `root` to have the role `root`', 'Grant that role'],
+  InvalidAuthManagement: ['No', 'The change would take the root user or role away while authentication is enabled, or a permission has an invalid range', 'Disable authentication first, or correct the range'],
+  UserAlreadyExist: ['No', 'The name is taken', 'Change the existing user'],
+  UserNotFound: ['No', 'No user has that name', 'See `keelsonctl user list`'],
+  RoleAlreadyExist: ['No', 'The name is taken', 'Change the existing role'],
+  RoleNotFound: ['No', 'No role has that name', 'See `keelsonctl role list`'],
+  RoleEmpty: ['No', 'A new role has no name', 'Give a name'],
+  RoleNotGranted: ['No', 'The user does not have the role', 'See `keelsonctl user get`'],
+  PermissionNotGiven: ['No', 'A grant has no permission', 'Give a key range and a type'],
+  PermissionNotGranted: ['No', 'The role has no permission with exactly that range', 'See `keelsonctl role get`'],
+  PasswordTooLong: ['No', 'bcrypt accepts at most 72 bytes', 'Use a shorter password'],
+  NameTooLong: ['No', 'etcd could not store such a name', 'Use a shorter name'],
+  HoldsTooMuch: ['No', 'One role or user has too many entries', 'Split it into several'],
+} as const
+
+// biome-ignore format: one row for each error
+const administration = {
+  Unhealthy: ['No', 'The membership change would leave too few connected voters', `First start or remove the member that is down. ${runbook('Member down')}`],
+  MemberNotEnoughStarted: ['No', 'The change would leave too few voters that have ever started', 'Start or remove the member that was added last'],
+  QuorumAtRisk: ['No', "The controller's guard finds too few healthy voters", runbook('Quorum at risk')],
+  MembersChanged: ['No', 'Another membership change came first', 'List the members, and decide again'],
+  MemberExist: ['No', 'The new ID is in use', 'Retry'],
+  PeerUrlExist: ['No', 'Another member has the peer URL', `Remove that member first. ${runbook('Replace a member')}`],
+  MemberBadUrls: ['No', 'A peer URL cannot be parsed', 'Use the form `https://HOST:PORT`'],
+  MemberNotFound: ['No', 'No member has the ID', 'See `keelsonctl member list`'],
+  MemberNotLearner: ['No', 'The member is a voter already', 'None'],
+  LearnerNotReady: ['No', 'The learner has not caught up', `Retry later. ${runbook('Member behind')}`],
+  TooManyLearners: ['No', 'The cluster has `--max-learners` learners', 'Promote or remove one'],
+  RegionChangeRefused: ['No', 'The rest of the message gives the reason', 'See [Changing regions and members](../guides/multi-region.md#changing-regions-and-members)'],
+  NotLeader: ['No', 'Only the leader serves the call', 'Send it to the leader'],
+  BadLeaderTransferee: ['No', 'The target is a learner, or not a member', 'Choose a voter'],
+  LeaderTransferTimeout: ['Maybe', 'The target did not catch up or win in time', 'See who leads with `keelsonctl endpoint status`, and retry'],
+  UnknownMethod: ['No', 'The request has an action that this member does not know', 'Correct the request, or upgrade the member'],
+  TooManyBlockedClients: ['No', 'The list of blocks is full', 'Lift a block'],
+  InvalidQuota: ['No', 'The rest of the message names the value', 'See [Set a quota](../guides/quotas.md#set-a-quota)'],
+  QuotaNotFound: ['No', 'The prefix has no quota', 'See `keelsonctl quota list`'],
+  TooManyQuotas: ['No', 'The list of quotas is full', 'Remove one'],
+  QuotasNotSupported: ['No', 'A member is down, or runs a release without quotas', 'Start or upgrade it'],
+  WrongDowngradeVersionFormat: ['No', 'The target is not a version', 'Give an etcd API version, such as `3.6`'],
+  InvalidDowngradeTargetVersion: ['No', 'The target is not one minor version below the cluster version', downgrade],
+  ClusterVersionUnavailable: ['No', 'The members have not agreed on a version yet', 'Start all members'],
+  DowngradeInProcess: ['No', 'A downgrade is enabled already', downgrade],
+  DowngradeWithQuotas: ['No', 'The cluster has quotas', 'Remove them'],
+  DowngradeWithRemote: ['No', 'The cluster follows, feeds or fences another', 'Finish the move, and run `keelsonctl replica forget`'],
+  DowngradeWithRegions: ['No', 'The member runs C-Raft on release 0.5 or earlier', 'Send the command to a member of a later release'],
+} as const
+
+// biome-ignore format: one row for each error
+const replicas = {
+  SourceUnavailable: ['Maybe', 'The replica cannot reach its source, to which it forwards writes and linearizable reads', runbook('Replica behind')],
+  NotPrimary: ['No', 'The cluster was demoted while the write was in flight', 'Retry'],
+  ReplicaDiverged: ['No', 'The replica no longer copies its source', runbook('Replica diverged')],
+  SourceUsersChanged: ['No', "The replica has diverged, and cannot check logins against its source's users", runbook('Replica diverged')],
+  ReplicaStateChanged: ['Maybe', 'A promotion, demotion or other change of the replica happened during the request', replicaStatus],
+  CompactionHeld: ['No', 'The cluster that this one feeds still needs the revisions', `Retry later. ${replicaStatus}`],
+  AuthChangeOnReplica: ['No', 'A replica copies its users and roles', atSource],
+  QuotaChangeOnReplica: ['No', 'A replica copies its quotas', atSource],
+  AuthChangeWhileFeeding: ['No', 'The feed to another cluster does not carry users and roles', 'End the feed first'],
+} as const
+
+/** Errors between members, or from etcd, which a client of Keelson never gets. */
+type Unlisted = 'ClusterIdMismatch' | 'TimeoutWaitAppliedIndex' | 'NotAuthorized' | 'SnapshotBusy' | 'SnapshotStale'
+
+export const errorNotes: Readonly<Record<Exclude<Reason, Unlisted>, Note>> = {
+  ...availability,
+  ...space,
+  ...keys,
+  ...access,
+  ...administration,
+  ...replicas,
+}
+
+export const sections: Readonly<Record<string, Partial<Record<Reason, Note>>>> = {
+  Availability: availability,
+  'Space and size': space,
+  'Keys, leases and watches': keys,
+  'Users and roles': access,
+  Administration: administration,
+  Replicas: replicas,
+}
