@@ -209,6 +209,7 @@ function createCorruptionCheck(
     memberId: parts.memberId,
     others: () => machine.membership.members().flatMap(({ id }) => (id === parts.memberId ? [] : [id])),
     isLeader,
+    store: machine.store,
     hashKv: (revision) => fullScans.hashKv(revision),
     hashesAreComparable: () => machine.membership.protocolLevel >= ProtocolLevel.UniformEmptyHash,
     raiseCorrupt: (id) => raiseCorrupt(parts, id),

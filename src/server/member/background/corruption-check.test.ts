@@ -2,8 +2,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
+import { sleep } from '../../../platform/io/clock.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
-import { CorruptionCheck } from './corruption-check.ts'
+import { CorruptionCheck, type CorruptionCheckOptions } from './corruption-check.ts'
 
 const own = { hash: 77, compactRevision: 5, hashRevision: 9, revision: 9 }
 
@@ -12,12 +13,13 @@ interface SetUp {
   readonly hashesAreComparable?: boolean
   /** This member's compaction hashes. */
   readonly compactions?: readonly (typeof own)[]
+  readonly override?: (clock: SimulatedClock) => Partial<CorruptionCheckOptions>
 }
 
 /** Members 2, 3, ... respond with the entries of `answers`. Undefined means unreachable. */
 function setUp(
   answers: readonly (Partial<typeof own> | undefined)[],
-  { isLeader = true, hashesAreComparable = true, compactions = [] }: SetUp = {},
+  { isLeader = true, hashesAreComparable = true, compactions = [], override }: SetUp = {},
 ) {
   const clock = new SimulatedClock()
   const raised: bigint[] = []
@@ -28,6 +30,7 @@ function setUp(
     memberId: 1n,
     others: () => answers.map((_, i) => BigInt(i + 2)),
     isLeader: () => isLeader,
+    store: { revision: own.revision, rowBytes: 0 },
     hashKv: async () => own,
     hashesAreComparable: () => hashesAreComparable,
     raiseCorrupt: (id) => raised.push(id),
@@ -44,6 +47,7 @@ function setUp(
         return { ...(compaction ?? own), ...answer }
       },
     })),
+    ...override?.(clock),
   })
   return { clock, check, raised, asked }
 }
@@ -137,4 +141,49 @@ test('no hashes are compared or served while members use different hash algorith
     await assert.rejects(check.serveHash(0), { reason: 'NotCapable' })
     check.stop()
   }
+})
+
+/** A store of 20 GB, which this member hashes in 200 seconds. Returns the diverged members, and when the check ended. */
+async function checkLargeStore(peerHash: (clock: SimulatedClock) => Promise<typeof own>) {
+  const { clock, check } = setUp([{}], {
+    override: (clock) => ({
+      store: { revision: own.revision, rowBytes: 20e9 },
+      callTimeoutMs: 7_000,
+      hashKv: () => sleep(clock, 200_000).then(() => own),
+      peers: {
+        call: (_id, _name, _request, timeoutMs) =>
+          Promise.race([peerHash(clock), sleep(clock, timeoutMs).then(() => assert.fail('timed out'))]) as never,
+      },
+    }),
+  })
+  let diverged: bigint[] | undefined
+  const checked = check.findDivergedMembers().then((ids) => (diverged = ids))
+  let seconds = 0
+  for (; diverged === undefined; seconds++) {
+    await new Promise((resolve) => setImmediate(resolve))
+    clock.advance(1_000)
+  }
+  return { diverged: await checked, seconds }
+}
+
+test("a large store is compared although a peer's hash outlasts the call timeout and the next compaction", async () => {
+  const { diverged } = await checkLargeStore(async (clock) => {
+    const compactRevision = clock.monotonicMs() < 100_000 ? own.compactRevision : own.hashRevision
+    await sleep(clock, 400_000)
+    return { ...own, compactRevision, hash: 1 }
+  })
+  assert.deepEqual(diverged, [2n])
+})
+
+test('a peer that has not applied the revision yet is asked again', async () => {
+  const { diverged } = await checkLargeStore(async (clock) => {
+    assert.ok(clock.monotonicMs() >= 1_000, 'the revision is in the future')
+    return { ...own, hash: 1 }
+  })
+  assert.deepEqual(diverged, [2n])
+})
+
+test('a peer that never responds delays the check by a multiple of its own duration', async () => {
+  const { diverged, seconds } = await checkLargeStore(() => new Promise(() => undefined))
+  assert.deepEqual([diverged, Math.round(seconds / 100)], [[], 10])
 })

@@ -16,9 +16,10 @@
  * case, so the alarm is raised for member 0.
  */
 import { hexId } from '../../../base/bytes.ts'
+import { toError } from '../../../base/error-message.ts'
 import { RequestError } from '../../../base/errors.ts'
 import type { HashKVResponse } from '../../../generated/etcdserverpb/maintenance.ts'
-import type { Clock, Timer } from '../../../platform/io/clock.ts'
+import { type Clock, sleep, type Timer } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { HashKv } from '../../../protocols/api/member-port.ts'
 import { Vote } from '../history/vote.ts'
@@ -31,6 +32,7 @@ export interface CorruptionCheckOptions {
   readonly memberId: bigint
   readonly others: () => readonly bigint[]
   readonly isLeader: () => boolean
+  readonly store: { readonly revision: number; readonly rowBytes: number }
   readonly hashKv: (revision: number) => Promise<HashKv>
   /** True if all members use the same hash algorithm. */
   readonly hashesAreComparable: () => boolean
@@ -44,6 +46,11 @@ export interface CorruptionCheckOptions {
   /** 0 disables the check. */
   readonly compactionCheckIntervalMs: number
 }
+
+/** A peer may take this many times as long for a hash as this member, on top of the call timeout. */
+const slowPeerFactor = 4
+/** Only ends a call that nobody waits for. It is about a fiftieth of the usual speed. */
+const hashedBytesPerMsMin = 2_000
 
 export class CorruptionCheck {
   readonly #options: CorruptionCheckOptions
@@ -74,9 +81,8 @@ export class CorruptionCheck {
    * @returns the members whose data differs from this member's
    */
   async findDivergedMembers(): Promise<bigint[]> {
-    const own = await this.#options.hashKv(0)
-    const { groups } = await this.#vote(own)
-    return [...groups].flatMap(([hash, ids]) => (hash === own.hash ? [] : ids))
+    const { own, vote } = await this.#voteOnCurrentState()
+    return [...vote.groups].flatMap(([hash, ids]) => (hash === own.hash ? [] : ids))
   }
 
   /**
@@ -105,9 +111,9 @@ export class CorruptionCheck {
   }
 
   async #checkNow(): Promise<void> {
-    const { hashKv, logger, raiseCorrupt } = this.#options
-    const own = await hashKv(0)
-    const { groups, majority, responses } = await this.#vote(own)
+    const { logger, raiseCorrupt } = this.#options
+    const { own, vote } = await this.#voteOnCurrentState()
+    const { groups, majority, responses } = vote
     const trustedHash = majority ?? own.hash
     for (const [hash, ids] of groups) if (hash !== trustedHash) for (const id of ids) raiseCorrupt(id)
     logger.info('finished peer corruption check', { 'number-of-peers-checked': responses.size - 1 })
@@ -121,7 +127,7 @@ export class CorruptionCheck {
     for (const own of compactionHashes().toReversed()) {
       if (own.hashRevision <= this.#comparedRevision) break
       checked++
-      const vote = await this.#vote(own)
+      const vote = await this.#vote(own, (id) => this.#requestHash(id, own.hashRevision))
       if (vote.groups.size > 1) {
         this.#reportMismatch(own, vote)
         break
@@ -151,21 +157,52 @@ export class CorruptionCheck {
     }
   }
 
+  /**
+   * All members hash at the same time. A large store takes minutes, so peers that were asked afterwards would have compacted since. A peer
+   * that fails at first, usually because it has not applied the revision yet, is asked again once this member is done.
+   */
+  async #voteOnCurrentState(): Promise<{ readonly own: HashKv; readonly vote: Vote<number> }> {
+    const { clock, store, others, hashKv, hashesAreComparable, callTimeoutMs } = this.#options
+    const { revision } = store
+    const startMs = clock.monotonicMs()
+    const hashing = hashKv(revision)
+    const askTwice = async (id: bigint): Promise<HashKVResponse | Error> => {
+      const first = await this.#requestHash(id, revision)
+      if (!(first instanceof Error)) return first
+      await Promise.allSettled([hashing])
+      return this.#requestHash(id, revision)
+    }
+    const responses = new Map(hashesAreComparable() ? others().map((id) => [id, askTwice(id)]) : [])
+    const own = await hashing
+    const waitMs = callTimeoutMs + slowPeerFactor * (clock.monotonicMs() - startMs)
+    const done = new AbortController()
+    const timeout = sleep(clock, waitMs, done.signal).then(() => new Error(`no hash within ${Math.round(waitMs)} ms`))
+    const vote = await this.#vote(own, (id) => Promise.race([responses.get(id) ?? askTwice(id), timeout]))
+    done.abort()
+    return { own, vote }
+  }
+
   /** Groups all members, including this one, by hash. As in etcd, learners count towards the quorum. */
-  async #vote(own: HashKv): Promise<Vote<number>> {
+  async #vote(own: HashKv, hashOf: (id: bigint) => Promise<HashKVResponse | Error>): Promise<Vote<number>> {
     const { memberId, others, hashesAreComparable } = this.#options
     const vote = new Vote<number>([memberId, ...others()])
     vote.cast(memberId, own.hash)
-    if (hashesAreComparable()) vote.ask(others(), (id) => this.#fetchComparableHash(id, own))
+    if (hashesAreComparable()) vote.ask(others(), async (id) => this.#comparableHash(id, own, await hashOf(id)))
     await vote.wait()
     return vote
   }
 
-  async #fetchComparableHash(id: bigint, own: HashKv): Promise<number | undefined> {
+  #comparableHash(id: bigint, own: HashKv, response: HashKVResponse | Error): number | undefined {
     const { memberId, logger } = this.#options
-    const response = await this.#fetchHash(id, own.hashRevision)
-    if (response?.compactRevision !== own.compactRevision || response.hashRevision !== own.hashRevision)
+    if (response instanceof Error) {
+      logger.warn('failed hash kv request', {
+        'remote-peer-id': hexId(id),
+        'requested-revision': own.hashRevision,
+        error: response,
+      })
       return undefined
+    }
+    if (response.compactRevision !== own.compactRevision || response.hashRevision !== own.hashRevision) return undefined
     if (response.hash !== own.hash) {
       logger.error('found hash mismatch with another member', {
         'local-member-id': hexId(memberId),
@@ -178,13 +215,9 @@ export class CorruptionCheck {
     return response.hash
   }
 
-  async #fetchHash(id: bigint, revision: number): Promise<HashKVResponse | undefined> {
-    const { peers, callTimeoutMs, logger } = this.#options
-    try {
-      return await peers.call(id, 'hashKv', { revision }, callTimeoutMs)
-    } catch (error) {
-      logger.warn('failed hash kv request', { 'remote-peer-id': hexId(id), 'requested-revision': revision, error })
-      return undefined
-    }
+  #requestHash(id: bigint, revision: number): Promise<HashKVResponse | Error> {
+    const { peers, store, callTimeoutMs } = this.#options
+    const timeoutMs = callTimeoutMs + Math.ceil(store.rowBytes / hashedBytesPerMsMin)
+    return peers.call(id, 'hashKv', { revision }, timeoutMs).catch(toError)
   }
 }
