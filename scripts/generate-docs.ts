@@ -1,9 +1,10 @@
 /** `npm run generate -- docs`: writes the reference pages and the Grafana dashboard. Tests fail if they are out of date. */
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { metricsPage, metricsPagePath } from '../src/platform/telemetry/metrics-page.ts'
 import { configurationPage } from '../src/server/config/configuration-page.ts'
 import { program } from '../src/tools/keelsonctl/program.ts'
 import { referencePage } from '../src/tools/keelsonctl/shared/reference-page.ts'
+import { withDoctorTable } from './doctor-table.ts'
 import { errorsPage } from './errors-page.ts'
 import { dashboardPath, dashboardText } from './grafana/write-dashboard.mjs'
 import { programsPage } from './programs-page.ts'
@@ -14,5 +15,7 @@ writeFileSync(new URL('configuration.md', reference), configurationPage())
 writeFileSync(new URL('keelsonctl-reference.md', reference), referencePage(program))
 writeFileSync(new URL('errors.md', reference), errorsPage())
 writeFileSync(new URL('programs.md', reference), await programsPage())
+const keelsonctlPage = new URL('keelsonctl.md', reference)
+writeFileSync(keelsonctlPage, withDoctorTable(readFileSync(keelsonctlPage, 'utf8')))
 writeFileSync(metricsPagePath, metricsPage())
 writeFileSync(dashboardPath, dashboardText())

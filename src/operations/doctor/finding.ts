@@ -6,9 +6,44 @@ import { getMemberDisplayName } from './cluster-view.ts'
 const severities = ['ok', 'note', 'warning', 'critical'] as const
 export type Severity = (typeof severities)[number]
 
+export type CheckName =
+  | 'quorum'
+  | 'members'
+  | 'endpoints'
+  | 'directory'
+  | 'size'
+  | 'learners'
+  | 'regions'
+  | 'leader'
+  | 'alarms'
+  | 'replica'
+  | 'lag'
+  | 'quota'
+  | 'memory'
+  | 'compaction'
+  | 'defrag'
+  | 'overload'
+  | 'sick'
+  | 'network'
+  | 'cpu'
+  | 'disk'
+  | 'history'
+  | 'damage'
+  | 'kept'
+  | 'scrub'
+  | 'versions'
+  | 'fast-path'
+  | 'clocks'
+  | 'certificates'
+  | 'shared-ca'
+  | 'tls-files'
+  | 'files'
+  | 'connections'
+  | 'hash'
+  | 'backups'
+
 export interface Finding {
-  /** The name of the check, such as `quorum` or `disk`. */
-  readonly check: string
+  readonly check: CheckName
   readonly severity: Severity
   /** The affected member, or undefined for the whole cluster. */
   readonly member?: string
@@ -18,12 +53,12 @@ export interface Finding {
   readonly advice?: string
 }
 
-export function clusterFinding(check: string, severity: Severity, finding: string, advice?: string): Finding {
+export function clusterFinding(check: CheckName, severity: Severity, finding: string, advice?: string): Finding {
   return { check, severity, finding, ...(advice !== undefined && { advice }) }
 }
 
 export function memberFinding(
-  check: string,
+  check: CheckName,
   severity: Severity,
   member: Member,
   finding: string,
