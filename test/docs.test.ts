@@ -4,8 +4,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { withDoctorTable } from '../scripts/doctor-table.ts'
 import { errorsPage } from '../scripts/errors-page.ts'
 import { programsPage } from '../scripts/programs-page.ts'
+import { conditionTable } from '../src/server/member/condition/permits.ts'
 import { dataNames, memberNames, stateNames } from '../src/server/member/data-files.ts'
 import { startupExitCodes } from '../src/server/member/start/startup-error.ts'
 import { ProtocolLevel } from '../src/state/cluster/protocol-level.ts'
@@ -188,4 +190,16 @@ test('docs/reference/programs.md is up to date (npm run generate -- docs)', asyn
 
 test('docs/reference/errors.md is up to date (npm run generate -- docs)', () => {
   assert.equal(read('docs/reference/errors.md'), errorsPage())
+})
+
+test("the table of doctor's checks is up to date (npm run generate -- docs)", () => {
+  const page = read('docs/reference/keelsonctl.md')
+  assert.equal(page, withDoctorTable(page))
+})
+
+test('the reference lists every condition of a member, with its permits', () => {
+  const rows = read('docs/reference/conditions.md').matchAll(/^\| `(\w+)` \|[^|]+\| (\w+) \| ([^|]+) \|/gm)
+  const listed = [...rows].map(([, name, votes, leads]) => [name, votes === 'Yes', leads === 'Yes'])
+  const permitted = Object.entries(conditionTable).map(([name, { votes, leads }]) => [name, votes, leads])
+  assert.deepEqual(listed.slice(1).sort(), permitted.filter(([name]) => name !== 'healthy').sort())
 })
