@@ -9,7 +9,7 @@ import {
   SortTarget,
   type TxnRequest,
 } from '../../generated/etcdserverpb/kv.ts'
-import { putsCollide } from './txn-keys.ts'
+import { writesKeyTwice } from './txn-keys.ts'
 
 export function checkRange(request: RangeRequest): RequestError | undefined {
   if (request.key.length === 0) return new RequestError('EmptyKey')
@@ -68,7 +68,7 @@ const maxTxnDepth = 49
 export function checkTxn(request: TxnRequest, opsMax: number): RequestError | undefined {
   const error = checkTxnOps(request, opsMax, maxTxnDepth)
   if (error !== undefined) return error
-  return putsCollide(request.success) || putsCollide(request.failure) ? new RequestError('DuplicateKey') : undefined
+  return writesKeyTwice(request) ? new RequestError('DuplicateKey') : undefined
 }
 
 /** @param levels the remaining nesting levels that may have operations, including this one */

@@ -1,113 +1,114 @@
 /**
  * Detects keys that a transaction would write twice.
  *
- * Operations that can run together must not put a key twice, or both put and delete it. That covers one operation list
- * and the transactions nested in it. The two branches of a nested transaction never run together, so both may put the
- * same key.
+ * The rule: a put must not follow a put or a delete of its key in any run of the transaction. For this rule, the
+ * operations of a list count in the order deletes, nested transactions, puts. That order, and `deletedEnd`, keep two
+ * gaps of etcd's check, which clients can observe:
+ * - A nested transaction may delete a key that an earlier nested transaction puts.
+ * - A delete to the end of the key space (`range_end` is a zero byte) conflicts with nothing.
  *
- * etcd's check has two gaps. Clients can observe them, so this check keeps them:
- * - A delete to the end of the key space (`range_end` is a zero byte) is treated as empty, as is any range whose end is
- *   not greater than its key.
- * - A nested transaction's puts are compared with the deletes of this list and of earlier nested transactions, but not
- *   of later ones.
+ * The number of runs is exponential, so they are not enumerated. Instead, the writes are numbered twice: `position` takes
+ * the success branch of each transaction first, and `rank` takes the failure branch first. Two writes from opposite
+ * branches swap places between the numberings, and no others do. So one write precedes another in some run exactly if
+ * both of its numbers are lower.
+ *
+ *   delete a, if (...) { put b } else { put b }, put c
+ *   position  0              1              2      3
+ *   rank      0              2              1      3
+ *
+ * One pass by position, which remembers the lowest rank that has written each key, then takes O(n log n) at any depth.
  */
 import { openEnd } from '../../base/bytes.ts'
-import type { DeleteRangeRequest, RequestOp } from '../../generated/etcdserverpb/kv.ts'
+import type { DeleteRangeRequest, RequestOp, TxnRequest } from '../../generated/etcdserverpb/kv.ts'
 
-/** True if a put in this list or a nested transaction conflicts with another put or a delete of the same key. */
-export function putsCollide(ops: readonly RequestOp[]): boolean {
+interface Write {
+  readonly key: string
+  /** The exclusive end of a delete. Undefined for a put. */
+  readonly end: string | undefined
+  rank: number
+}
+
+export function writesKeyTwice(txn: TxnRequest): boolean {
   // Each branch of a Kubernetes transaction has at most one operation.
-  if (ops.length <= 1 && ops[0]?.request?.case !== 'requestTxn') return false
-  return collectWrites(ops) === undefined
+  if (isTrivial(txn.success) && isTrivial(txn.failure)) return false
+  const writes: Write[] = []
+  numberWrites(txn, writes)
+  const putRanks = new Map<string, number>()
+  const deleteRanks = new RangeMinimums(writes.flatMap(({ key, end }) => (end === undefined ? [] : [key, end])))
+  for (const { key, end, rank } of writes) {
+    if (end !== undefined) deleteRanks.lower(key, end, rank)
+    else if (Math.min(putRanks.get(key) ?? rank, deleteRanks.at(key)) < rank) return true
+    else putRanks.set(key, rank)
+  }
+  return false
 }
 
-interface Writes {
-  readonly puts: Set<string>
-  readonly deletes: KeyRanges
+function isTrivial(ops: readonly RequestOp[]): boolean {
+  return ops.length <= 1 && ops[0]?.request?.case !== 'requestTxn'
 }
 
-/** Collects the writes of a list. Returns undefined if it writes a key twice. */
-function collectWrites(ops: readonly RequestOp[]): Writes | undefined {
-  const deletes = new KeyRanges()
-  for (const { request } of ops) {
-    if (request?.case === 'requestDeleteRange') deletes.add(request.value)
+/** Appends the writes of a transaction. A write's position is its index in `writes`. */
+function numberWrites({ success, failure }: TxnRequest, writes: Write[]): void {
+  const start = writes.length
+  appendBranch(success, writes)
+  const middle = writes.length
+  appendBranch(failure, writes)
+  // The branches swap ranks, as two blocks.
+  for (const write of writes.slice(start, middle)) write.rank += writes.length - middle
+  for (const write of writes.slice(middle)) write.rank -= middle - start
+}
+
+function appendBranch(ops: readonly RequestOp[], writes: Write[]): void {
+  const append = (key: string, end?: string): number => writes.push({ key, end, rank: writes.length })
+  for (const { request } of ops)
+    if (request?.case === 'requestDeleteRange') append(request.value.key, deletedEnd(request.value))
+  for (const { request } of ops) if (request?.case === 'requestTxn') numberWrites(request.value, writes)
+  for (const { request } of ops) if (request?.case === 'requestPut') append(request.value.key)
+}
+
+/** An end that is not above the key makes the range empty. That includes the zero byte. */
+function deletedEnd({ key, rangeEnd }: DeleteRangeRequest): string {
+  return rangeEnd === '' ? key + openEnd : rangeEnd
+}
+
+/** Maps every key to a number, at first infinity. A segment tree over the gaps between the bounds of the ranges. */
+class RangeMinimums {
+  readonly #bounds: readonly string[]
+  /** Node `n` covers the nodes `2n` and `2n + 1`. The leaves are the second half. */
+  readonly #nodes: number[]
+
+  /** @param bounds the start and the end of every range that will be lowered, in any order */
+  constructor(bounds: readonly string[]) {
+    this.#bounds = bounds.toSorted()
+    this.#nodes = new Array<number>(2 * (bounds.length + 1)).fill(Infinity)
   }
 
-  const puts = new Set<string>()
-  for (const { request } of ops) {
-    if (request?.case !== 'requestTxn') continue
-    const success = collectWrites(request.value.success)
-    const failure = collectWrites(request.value.failure)
-    if (success === undefined || failure === undefined) return undefined
-    for (const key of success.puts) {
-      if (puts.has(key) || deletes.has(key)) return undefined
+  /** Lowers the keys from `from` (inclusive) to `to` (exclusive) to at most `value`. */
+  lower(from: string, to: string, value: number): void {
+    for (let left = this.#leafOf(from), right = this.#leafOf(to); left < right; left >>= 1, right >>= 1) {
+      if (left % 2 === 1) this.#lowerNode(left++, value)
+      if (right % 2 === 1) this.#lowerNode(--right, value)
     }
-    for (const key of failure.puts) {
-      if (puts.has(key) || deletes.has(key)) return undefined
-    }
-    // The branches are mutually exclusive, so check both against earlier writes before adding either.
-    for (const key of success.puts) puts.add(key)
-    for (const key of failure.puts) puts.add(key)
-    deletes.addAll(success.deletes)
-    deletes.addAll(failure.deletes)
   }
 
-  for (const { request } of ops) {
-    if (request?.case !== 'requestPut') continue
-    const { key } = request.value
-    if (puts.has(key) || deletes.has(key)) return undefined
-    puts.add(key)
-  }
-  return { puts, deletes }
-}
-
-interface HalfOpenRange {
-  readonly from: string
-  readonly to: string
-}
-
-/**
- * A set of half-open key ranges. It is sorted and merged lazily at the first lookup after a change, so a transaction
- * with 100,000 nested operations costs O(n log n).
- */
-class KeyRanges {
-  #ranges: HalfOpenRange[] = []
-  #merged = true
-
-  add({ key, rangeEnd }: DeleteRangeRequest): void {
-    const to = rangeEnd === '' ? key + openEnd : rangeEnd
-    if (to <= key) return
-    this.#ranges.push({ from: key, to })
-    this.#merged = false
+  at(key: string): number {
+    let lowest = Infinity
+    for (let node = this.#leafOf(key); node > 0; node >>= 1) lowest = Math.min(lowest, this.#nodes[node] ?? Infinity)
+    return lowest
   }
 
-  addAll(other: KeyRanges): void {
-    if (other.#ranges.length === 0) return
-    for (const range of other.#ranges) this.#ranges.push(range)
-    this.#merged = false
+  #lowerNode(node: number, value: number): void {
+    this.#nodes[node] = Math.min(this.#nodes[node] ?? Infinity, value)
   }
 
-  has(key: string): boolean {
-    if (!this.#merged) this.#merge()
-    let low = 0
-    let high = this.#ranges.length
+  /** Keys share a leaf if the same number of bounds is at or below them. */
+  #leafOf(key: string): number {
+    let [low, high] = [0, this.#bounds.length]
     while (low < high) {
       const middle = (low + high) >>> 1
-      if ((this.#ranges[middle]?.from ?? '') <= key) low = middle + 1
+      if ((this.#bounds[middle] ?? '') <= key) low = middle + 1
       else high = middle
     }
-    const candidate = this.#ranges[low - 1]
-    return candidate !== undefined && key < candidate.to
-  }
-
-  #merge(): void {
-    const merged: HalfOpenRange[] = []
-    for (const range of this.#ranges.sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0))) {
-      const last = merged.at(-1)
-      if (last === undefined || range.from > last.to) merged.push(range)
-      else if (range.to > last.to) merged[merged.length - 1] = { from: last.from, to: range.to }
-    }
-    this.#ranges = merged
-    this.#merged = true
+    return this.#nodes.length / 2 + low
   }
 }
