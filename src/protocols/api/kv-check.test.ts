@@ -12,15 +12,8 @@ import { Command, readCommand } from '../../generated/keelson/raft.ts'
 import { DecodeError } from '../../generated/runtime/codec.ts'
 import { Reader } from '../../generated/runtime/reader.ts'
 import { putCost, txnPutCost } from '../../state/quota/backend-cost.ts'
-import {
-  checkDeleteRange,
-  checkPut,
-  checkRange,
-  checkRangeStream,
-  checkTxn,
-  isReadOnly,
-  isSerializable,
-} from './kv-check.ts'
+import { checkDeleteRange, checkPut, checkRange, checkRangeStream, checkTxn } from './kv-check.ts'
+import { routeTxn, TxnRoute } from './txn-route.ts'
 
 const value = Buffer.from('v')
 const opsMax = 128
@@ -264,17 +257,16 @@ test('checkTxn: tens of thousands of nested operations do not take quadratic tim
 test('a read-only transaction has only ranges, and is serializable if all of them are', () => {
   const local: RequestOpInit = { request: { case: 'requestRange', value: { key: 'a', serializable: true } } }
   const rows = [
-    { request: {}, readOnly: true, serializable: true },
-    { request: { compare: [{ key: 'a' }] }, readOnly: true, serializable: true },
-    { request: { success: [local], failure: [local] }, readOnly: true, serializable: true },
-    { request: { success: [local], failure: [get('a')] }, readOnly: true, serializable: false },
-    { request: { success: [get('a'), del('b')] }, readOnly: false, serializable: false },
-    { request: { success: [txn([local])] }, readOnly: false, serializable: false },
+    { request: {}, route: TxnRoute.Local },
+    { request: { compare: [{ key: 'a' }] }, route: TxnRoute.Local },
+    { request: { success: [local], failure: [local] }, route: TxnRoute.Local },
+    { request: { success: [local], failure: [get('a')] }, route: TxnRoute.Linearized },
+    { request: { success: [get('a'), del('b')] }, route: TxnRoute.Replicated },
+    { request: { success: [del('b')], failure: [get('a'), local] }, route: TxnRoute.Replicated },
+    { request: { success: [txn([local])] }, route: TxnRoute.Replicated },
   ]
-  for (const { request, readOnly, serializable } of rows) {
-    assert.equal(isReadOnly(TxnRequest.create(request)), readOnly, JSON.stringify(request))
-    assert.equal(isSerializable(TxnRequest.create(request)), serializable, JSON.stringify(request))
-  }
+  for (const { request, route } of rows)
+    assert.equal(routeTxn(TxnRequest.create(request)), route, JSON.stringify(request))
 })
 
 test('a put costs its size plus 256, and a transaction costs the puts of its larger branch', () => {

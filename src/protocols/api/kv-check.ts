@@ -104,21 +104,3 @@ function checkOp({ request }: RequestOp, opsMax: number, levels: number): Reques
       return new RequestError('KeyNotFound')
   }
 }
-
-/** A transaction with only ranges is not replicated. A nested transaction, even a read-only one, counts as a write. */
-export function isReadOnly(request: TxnRequest): boolean {
-  return request.success.every(isRange) && request.failure.every(isRange)
-}
-
-function isRange(op: RequestOp): boolean {
-  return op.request?.case === 'requestRange'
-}
-
-/** True if a read-only transaction may be served from local state. That includes a transaction without operations. */
-export function isSerializable(request: TxnRequest): boolean {
-  return request.success.every(isSerializableRange) && request.failure.every(isSerializableRange)
-}
-
-function isSerializableRange({ request }: RequestOp): boolean {
-  return request?.case === 'requestRange' && request.value.serializable
-}

@@ -29,20 +29,13 @@ import type {
 import { putCost, txnPutCost } from '../../state/quota/backend-cost.ts'
 import { ClientRead } from './client-read.ts'
 import { header } from './header.ts'
-import {
-  checkDeleteRange,
-  checkPut,
-  checkRange,
-  checkRangeStream,
-  checkTxn,
-  isReadOnly,
-  isSerializable,
-} from './kv-check.ts'
+import { checkDeleteRange, checkPut, checkRange, checkRangeStream, checkTxn } from './kv-check.ts'
 import { LargeResponseSender, readStreamedChunk } from './large-responses.ts'
 import type { Done, MemberPort } from './member-port.ts'
 import { rangeReturnsValues, txnReturnsValues, writeReturnsValues } from './response-shape.ts'
 import { sendAll } from './send-all.ts'
 import { type Handlers, type ResponseStream, runOrFail, type UnaryCall } from './service.ts'
+import { routeTxn, TxnRoute } from './txn-route.ts'
 
 type Send<Result, Response> = (call: UnaryCall<Response>, result: Result, read?: ClientRead) => void
 
@@ -96,13 +89,14 @@ export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
     txn(request, call) {
       const rejection = checkTxnQuota(backend, request) ?? checkTxn(request, backend.limits.maxTxnOps)
       if (rejection !== undefined) return call.fail(rejection)
-      const isRead = isReadOnly(request)
+      const route = routeTxn(request)
       const start = (): void =>
         largeResponses.whenClientReads(call, request, txnReturnsValues, () => {
-          if (isRead) whenMayScan(backend, call, () => serveReadTxn(backend, request, call, largeResponses))
+          if (route !== TxnRoute.Replicated)
+            whenMayScan(backend, call, () => serveReadTxn(backend, request, call, largeResponses))
           else backend.propose({ case: 'txn', value: request }, call, respondToWrite(backend, call, sendTxn))
         })
-      if (isRead && !isSerializable(request)) afterLinearize(backend, call, start)
+      if (route === TxnRoute.Linearized) afterLinearize(backend, call, start)
       else start()
     },
 

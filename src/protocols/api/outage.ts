@@ -8,6 +8,7 @@
  * apart: a read after any `Unavailable`, and a write only after the text of `Overloaded`. It reopens its renewal stream
  * after any error, and its watch stream after any `Unavailable` except `NoLeader`. It retries no other stream.
  */
+
 import { RequestError } from '../../base/errors.ts'
 import { rpcTable } from '../../base/rpc-table.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
@@ -16,8 +17,8 @@ import { KvService, type TxnRequest } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import { WatchService } from '../../generated/etcdserverpb/watch.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
-import { isReadOnly, isSerializable } from './kv-check.ts'
 import type { Call, MemberPort, Outage } from './member-port.ts'
+import { routeTxn, TxnRoute } from './txn-route.ts'
 
 export const goClientAttempts = 100
 export const watchPath = WatchService.methods.watch.path
@@ -68,7 +69,7 @@ export function staysLocal(outage: Outage, { path }: MethodDefinition, request: 
   const { kind, recovery, isLocal, isAlwaysSerializable = false } = rpcTable.get(path) ?? {}
   if (kind === 'probe' || isLocal || path === watchPath) return true
   if (path === renewalPath) return outage.reason === 'DiskStalled'
-  if (path === KvService.methods.txn.path) return [isReadOnly, isSerializable].every((is) => is(request as TxnRequest))
+  if (path === KvService.methods.txn.path) return routeTxn(request as TxnRequest) === TxnRoute.Local
   const { serializable, linearizable } = request as { readonly serializable?: boolean; readonly linearizable?: boolean }
   if (path === ClusterService.methods.memberList.path) return linearizable !== true
   return serializable === true || ((isAlwaysSerializable || recovery === 'resume') && !outage.hasServingPeer)
