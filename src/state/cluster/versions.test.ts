@@ -1,13 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeVersion } from './protocol-level.ts'
-import {
-  checkDowngrade,
-  decideClusterVersion,
-  isCompatibleWithCluster,
-  isDowngraded,
-  parseVersion,
-} from './versions.ts'
+import { allRunVersion, checkDowngrade, isCompatibleWithCluster, parseVersion, planClusterVersion } from './versions.ts'
 
 const decisions = [
   { name: 'a new cluster uses the version of its oldest member', members: ['3.7.1', '3.6.4', '3.7.0'], want: '3.6.0' },
@@ -111,7 +105,7 @@ const decisions = [
 ]
 for (const { name, cluster, members, to = '', neededLevel = 3, want } of decisions) {
   test(`cluster version: ${name}`, () =>
-    assert.equal(decideClusterVersion({ cluster, members, downgradeTarget: to, neededLevel }), want))
+    assert.equal(planClusterVersion({ cluster, members, downgradeTarget: to, neededLevel }), want))
 }
 
 test('a downgrade must target the previous minor version, and only one may be in progress', () => {
@@ -134,9 +128,9 @@ test('a downgrade must target the previous minor version, and only one may be in
 })
 
 test('a downgrade is finished when every member runs the target version', () => {
-  assert.ok(isDowngraded(['3.6.1', '3.6.0'], '3.6.0'))
-  assert.ok(!isDowngraded(['3.6.1', '3.7.1'], '3.6.0'))
-  assert.ok(!isDowngraded(['3.6.1', undefined], '3.6.0'))
+  assert.ok(allRunVersion(['3.6.1', '3.6.0'], '3.6.0'))
+  assert.ok(!allRunVersion(['3.6.1', '3.7.1'], '3.6.0'))
+  assert.ok(!allRunVersion(['3.6.1', undefined], '3.6.0'))
 })
 
 test('a server must not be older than its cluster or have a different major version', () => {

@@ -33,13 +33,17 @@ export function shortVersion(clusterVersion: string): string {
   return clusterVersion.split('.').slice(0, 2).join('.')
 }
 
-function compare(a: Version, b: Version): number {
-  return a.major - b.major || a.minor - b.minor
+/**
+ * How many minor versions `a` is ahead of `b`. Every rule below is a condition on this distance. It is NaN, which
+ * satisfies none of them, if a version is unknown or the major versions differ.
+ */
+function minorsAhead(a: Version | undefined, b: Version | undefined): number {
+  return a !== undefined && a.major === b?.major ? a.minor - b.minor : Number.NaN
 }
 
-/** The previous minor version, which is the only valid downgrade target. */
-function previousMinorVersion({ major, minor }: Version): Version {
-  return { major, minor: minor - 1 }
+/** Parses a version that is encoded with its protocol level. */
+function decodeVersion(encoded: string | undefined): Version | undefined {
+  return encoded === undefined ? undefined : parseVersion(stripLevel(encoded))
 }
 
 export interface KnownVersions {
@@ -53,42 +57,53 @@ export interface KnownVersions {
   readonly neededLevel: number
 }
 
+/** What every member supports. */
+interface CommonSupport {
+  /** The oldest member's version. Undefined if any member's version is unknown. */
+  readonly version: Version | undefined
+  readonly level: number
+}
+
+function findCommonSupport(members: KnownVersions['members']): CommonSupport {
+  const versions = members.flatMap((each) => decodeVersion(each) ?? [])
+  const [oldest] = versions.sort((a, b) => a.major - b.major || a.minor - b.minor)
+  return {
+    version: versions.length === members.length ? oldest : undefined,
+    level: Math.min(...members.map((each) => decodeLevel(each ?? ''))),
+  }
+}
+
 /**
  * The cluster version that the leader should set, encoded with its protocol level. Undefined if it should not change.
+ *
+ * | The members' common version is | and the downgrade target is | so the cluster moves to |
+ * |--------------------------------|-----------------------------|-------------------------|
+ * | ahead of the cluster's         | absent                      | the common version      |
+ * | the cluster's                  | one minor version behind    | the target              |
  */
-export function decideClusterVersion(known: KnownVersions): string | undefined {
-  const { cluster, members, downgradeTarget, neededLevel } = known
-  const plain = (text: string | undefined): string | undefined => (text === undefined ? undefined : stripLevel(text))
-  const version = decideVersion({ ...known, cluster: plain(cluster), members: members.map(plain) }) ?? cluster
-  if (version === undefined) return undefined
-  const commonLevel = Math.min(neededLevel, ...members.map((text) => decodeLevel(text ?? '')))
-  const decided = encodeVersion(
-    version,
-    downgradeTarget === '' ? Math.max(commonLevel, decodeLevel(cluster ?? '')) : ProtocolLevel.Initial,
+export function planClusterVersion({
+  cluster,
+  members,
+  downgradeTarget,
+  neededLevel,
+}: KnownVersions): string | undefined {
+  const common = findCommonSupport(members)
+  const [current, target] = [decodeVersion(cluster), parseVersion(downgradeTarget)]
+  const lead = minorsAhead(common.version, current)
+  let next: Version | undefined
+  if (cluster === undefined || (lead > 0 && target === undefined)) next = common.version
+  else if (lead === 0 && minorsAhead(current, target) === 1) next = target
+  const level = Math.max(decodeLevel(cluster ?? ''), Math.min(neededLevel, common.level))
+  const planned = encodeVersion(
+    next === undefined ? (cluster ?? lowestClusterVersion) : formatClusterVersion(next),
+    downgradeTarget === '' ? level : ProtocolLevel.Initial,
   )
-  return decided === cluster ? undefined : decided
+  return planned === cluster ? undefined : planned
 }
 
-function decideVersion({ cluster, members, downgradeTarget }: KnownVersions): string | undefined {
-  const lowest = findLowestVersion(members)
-  if (cluster === undefined) return lowest === undefined ? lowestClusterVersion : formatClusterVersion(lowest)
-  const current = parseVersion(cluster)
-  if (lowest === undefined || current === undefined) return undefined
-  const target = parseVersion(downgradeTarget)
-  if (target !== undefined) {
-    const oneStep = compare(target, previousMinorVersion(current)) === 0
-    return oneStep && compare(target, previousMinorVersion(lowest)) === 0 ? formatClusterVersion(target) : undefined
-  }
-  return current.major === lowest.major && current.minor < lowest.minor ? formatClusterVersion(lowest) : undefined
-}
-
-/** True if every member runs the downgrade's target version. */
-export function isDowngraded(members: readonly (string | undefined)[], target: string): boolean {
-  const wanted = parseVersion(target)
-  return members.every((text) => {
-    const version = text === undefined ? undefined : parseVersion(stripLevel(text))
-    return wanted !== undefined && version !== undefined && compare(version, wanted) === 0
-  })
+/** True if every member runs the minor version of `target`. */
+export function allRunVersion(members: KnownVersions['members'], target: string): boolean {
+  return members.every((each) => minorsAhead(decodeVersion(each), parseVersion(target)) === 0)
 }
 
 /**
@@ -99,9 +114,9 @@ export function checkDowngrade(
   target: Version,
   { cluster, downgradeTarget }: Pick<KnownVersions, 'cluster' | 'downgradeTarget'>,
 ): Reason | undefined {
-  const current = cluster === undefined ? undefined : parseVersion(stripLevel(cluster))
+  const current = decodeVersion(cluster)
   if (current === undefined) return 'ClusterVersionUnavailable'
-  if (compare(target, previousMinorVersion(current)) !== 0) return 'InvalidDowngradeTargetVersion'
+  if (minorsAhead(current, target) !== 1) return 'InvalidDowngradeTargetVersion'
   return downgradeTarget === '' ? undefined : 'DowngradeInProcess'
 }
 
@@ -113,18 +128,5 @@ export function isCompatibleWithCluster({
   readonly server: string
   readonly cluster: string
 }): boolean {
-  if (decodeLevel(server) < decodeLevel(cluster)) return false
-  const [own, wanted] = [parseVersion(stripLevel(server)), parseVersion(stripLevel(cluster))]
-  return own !== undefined && wanted !== undefined && own.major === wanted.major && compare(own, wanted) >= 0
-}
-
-/** Returns the lowest version, or undefined if any member's version is unknown. */
-function findLowestVersion(members: readonly (string | undefined)[]): Version | undefined {
-  let lowest: Version | undefined
-  for (const text of members) {
-    const version = text === undefined ? undefined : parseVersion(text)
-    if (version === undefined) return undefined
-    if (lowest === undefined || compare(version, lowest) < 0) lowest = version
-  }
-  return lowest
+  return decodeLevel(server) >= decodeLevel(cluster) && minorsAhead(decodeVersion(server), decodeVersion(cluster)) >= 0
 }

@@ -12,11 +12,11 @@ import { isKind } from '../../../state/cluster/origin.ts'
 import { decodeLevel, defaultLevel, ProtocolLevel, stripLevel } from '../../../state/cluster/protocol-level.ts'
 import { acceptsWrites, standaloneState } from '../../../state/cluster/replica-state.ts'
 import {
+  allRunVersion,
   checkDowngrade,
-  decideClusterVersion,
   formatClusterVersion,
-  isDowngraded,
   parseVersion,
+  planClusterVersion,
   shortVersion,
 } from '../../../state/cluster/versions.ts'
 
@@ -115,7 +115,7 @@ export class VersionMonitor {
     const { membership } = this.#options
     if (membership.protocolLevel >= neededLevel) return true
     const members = await this.#fetchMemberVersions()
-    const ver = decideClusterVersion({ ...this.#currentVersions(), members, neededLevel })
+    const ver = planClusterVersion({ ...this.#currentVersions(), members, neededLevel })
     if (ver !== undefined && decodeLevel(ver) >= neededLevel) await this.#propose(this.#versionCommand(ver))
     return membership.protocolLevel >= neededLevel
   }
@@ -130,7 +130,7 @@ export class VersionMonitor {
     const members = membership.members().length > 1 ? await this.#fetchMemberVersions() : [this.#options.serverVersion]
     this.#polling = false
     if (this.#stopped || !isLeader()) return
-    const version = decideClusterVersion({ ...this.#currentVersions(), members, neededLevel: this.#neededLevel() })
+    const version = planClusterVersion({ ...this.#currentVersions(), members, neededLevel: this.#neededLevel() })
     if (version !== undefined) this.#proposeVersion(version)
     const delayMs = version !== undefined || members.includes(undefined) ? retryMs : checkMs
     this.#next = clock.setTimer(delayMs, () => void this.#check()) // never rejects
@@ -185,7 +185,7 @@ export class VersionMonitor {
     const { membership, logger } = this.#options
     const members = await this.#fetchMemberVersions()
     const { targetVersion } = membership.downgrade
-    if (this.#stopped || targetVersion === '' || !isDowngraded(members, targetVersion)) return
+    if (this.#stopped || targetVersion === '' || !allRunVersion(members, targetVersion)) return
     logger.info('the cluster has been downgraded', { 'cluster-version': targetVersion })
     await this.#setDowngrade('').catch((error: unknown) => logger.warn('failed to cancel downgrade', { error }))
   }
