@@ -22,7 +22,7 @@ import type { CertificateKeeper } from './certificate-keeper.ts'
 import { settledCondition } from './health.ts'
 import { getShutdownIntent, type Intent, mustLeaveCluster } from './intent.ts'
 import type { Kube } from './kube.ts'
-import { LeaderElector } from './lease.ts'
+import { ControllerLease } from './lease.ts'
 import type { LifecycleSecretKeeper } from './lifecycle-secret-keeper.ts'
 import { type Observation, Observer, type ObserverOptions, toObservedSet } from './observe.ts'
 import { plan, withLeaderRejection } from './plan.ts'
@@ -61,7 +61,7 @@ export class Controller {
   readonly #options: ControllerOptions
   readonly #observer: Observer
   readonly #reporter: Reporter
-  readonly #elector: LeaderElector
+  readonly #lease: ControllerLease
   readonly #trace: ScaleTrace | undefined
   #timer: Timer | undefined
   /** When the next pass begins. */
@@ -84,7 +84,7 @@ export class Controller {
     this.#trace = options.tracer && new ScaleTrace({ tracer: options.tracer, nowMs: () => clock.monotonicMs() })
     this.#observer = new Observer(options)
     this.#reporter = new Reporter({ kube, clock, logger, statefulSet })
-    this.#elector = new LeaderElector({
+    this.#lease = new ControllerLease({
       lease: kube.lease,
       clock,
       identity,
@@ -109,7 +109,7 @@ export class Controller {
   start(): void {
     const { clock, lease } = this.#options
     const renewLease = (): void => {
-      this.#elector.tryAcquireOrRenew().then(() => {
+      this.#lease.hold().then(() => {
         if (!this.#stopped) this.#leaseTimer = clock.setTimer(lease.retryMs, renewLease)
       }, this.#options.onFatal)
     }
@@ -120,16 +120,16 @@ export class Controller {
     this.#stopped = true
     this.#timer?.cancel()
     this.#leaseTimer?.cancel()
-    if (!this.#elector.leading) return
+    if (!this.#lease.leading) return
     try {
-      await this.#elector.resign()
+      await this.#lease.release()
     } catch (error) {
       this.#options.logger.info('failed to release the lease; the next controller waits for it to expire', { error })
     }
   }
 
   get leading(): boolean {
-    return this.#elector.leading
+    return this.#lease.leading
   }
 
   /** Schedules a pass soon, because something has changed. */
@@ -176,7 +176,7 @@ export class Controller {
     this.#timer?.cancel()
     this.#timer = undefined
     this.#dueMs = Number.POSITIVE_INFINITY
-    if (this.#stopped || !this.#elector.leading) return
+    if (this.#stopped || !this.#lease.leading) return
     this.#dueMs = this.#options.clock.monotonicMs() + ms
     this.#timer = this.#options.clock.setTimer(ms, () => {
       this.#runPass().catch(this.#options.onFatal)
@@ -216,11 +216,11 @@ export class Controller {
     const observation = await this.#observer.observe()
     const { access, onFatal } = this.#options
     const isBootstrapping = observation.observed.bootstrapRecord?.phase === 'permit'
-    if (this.#elector.leading) access?.reconcile(observation.leaderUrl, isBootstrapping).catch(onFatal)
+    if (this.#lease.leading) access?.reconcile(observation.leaderUrl, isBootstrapping).catch(onFatal)
     const planned = plan(observation.observed)
     this.#updateMetrics(planned)
     this.#trace?.onPlan(planned)
-    const step = this.#elector.leading ? planned.step : undefined
+    const step = this.#lease.leading ? planned.step : undefined
     const outcome = step && (await this.#executeStep(step, observation, planned))
     const reported =
       outcome?.kind === 'held' && step !== undefined && 'slot' in step

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LeaderElector, type LeaseClient, type LeaseRecord } from './lease.ts'
+import { ControllerLease, type LeaseClient, type LeaseRecord } from './lease.ts'
 
 class FakeLease implements LeaseClient {
   now: LeaseRecord | undefined
@@ -30,8 +30,8 @@ function world() {
     setTimer: () => ({ cancel: () => undefined }),
     every: () => ({ cancel: () => undefined }),
   }
-  const elector = (identity: string): LeaderElector =>
-    new LeaderElector({
+  const elector = (identity: string): ControllerLease =>
+    new ControllerLease({
       lease,
       clock,
       identity,
@@ -42,9 +42,9 @@ function world() {
     })
   const [a, b] = [elector('a'), elector('b')]
   /** Advances the clock while these electors try to acquire or renew the lease. */
-  const live = async (seconds: number, ...who: LeaderElector[]): Promise<void> => {
+  const live = async (seconds: number, ...who: ControllerLease[]): Promise<void> => {
     for (let second = 0; second < seconds; second += 2) {
-      for (const each of who) await each.tryAcquireOrRenew()
+      for (const each of who) await each.hold()
       nowMs += 2_000
     }
   }
@@ -86,7 +86,7 @@ test('a holder that cannot renew stops leading before another controller can tak
 test('resigning lets the other controller take over immediately', async () => {
   const { a, b, live } = world()
   await live(10, a, b)
-  await a.resign()
+  await a.release()
   await live(2, b)
   assert.deepEqual([a.leading, b.leading], [false, true])
 })

@@ -4,6 +4,9 @@
  * The election avoids duplicate work but is not needed for safety. Every step is safe to run concurrently with another
  * controller's, so if a faulty clock lets two controllers lead, at worst a member rejects a step as outdated.
  *
+ * The Lease is reconciled like any other object: read it, plan a write with a pure function, and make that write unless
+ * the Lease has changed meanwhile.
+ *
  * Clocks are never compared: a standby controller uses its own clock to measure how long the Lease is unchanged.
  */
 import type { Clock } from '../../platform/io/clock.ts'
@@ -17,14 +20,16 @@ export interface LeaseRecord {
   readonly version: string
 }
 
+export type LeaseSpec = Omit<LeaseRecord, 'version'>
+
 export interface LeaseClient {
   /** Returns undefined if the Lease does not exist. */
   read(): Promise<LeaseRecord | undefined>
   /** `previous` is the Lease as it was read. Returns false on a write conflict. */
-  write(lease: Omit<LeaseRecord, 'version'>, previous: LeaseRecord | undefined): Promise<boolean>
+  write(lease: LeaseSpec, previous: LeaseRecord | undefined): Promise<boolean>
 }
 
-export interface LeaderElectorOptions {
+export interface ControllerLeaseOptions {
   readonly lease: LeaseClient
   readonly clock: Clock
   readonly identity: string
@@ -36,59 +41,89 @@ export interface LeaderElectorOptions {
   readonly onError: (error: unknown) => void
 }
 
-export class LeaderElector {
-  readonly #options: LeaderElectorOptions
-  #lastObserved: { readonly version: string; readonly sinceMs: number } | undefined
-  #renewedAtMs = Number.NEGATIVE_INFINITY
-  #leading = false
+type Goal = 'hold' | 'release'
 
-  constructor(options: LeaderElectorOptions) {
+interface LeaseObservation {
+  readonly record: LeaseRecord | undefined
+  /** How long this controller has seen the same resource version. */
+  readonly unchangedMs: number
+}
+
+/** What the Lease means to one controller. A missing Lease is vacant, and so is one that its holder has not renewed in time. */
+function classify({ record, unchangedMs }: LeaseObservation, identity: string): 'own' | 'vacant' | 'taken' {
+  if (record === undefined) return 'vacant'
+  if (record.holder === identity) return 'own'
+  return record.holder === '' || unchangedMs >= record.durationSeconds * 1000 ? 'vacant' : 'taken'
+}
+
+/** Returns the Lease to write, or undefined to leave it as it is. */
+function planLease(
+  goal: Goal,
+  observation: LeaseObservation,
+  { identity, durationMs }: Pick<ControllerLeaseOptions, 'identity' | 'durationMs'>,
+): LeaseSpec | undefined {
+  // The first holder of a new Lease is not a transition.
+  const transitions = observation.record?.transitions ?? -1
+  const held = { holder: identity, durationSeconds: Math.ceil(durationMs / 1000) }
+  const plans = {
+    own: { hold: { ...held, transitions }, release: { holder: '', durationSeconds: 1, transitions } },
+    vacant: { hold: { ...held, transitions: transitions + 1 }, release: undefined },
+    taken: { hold: undefined, release: undefined },
+  }
+  return plans[classify(observation, identity)][goal]
+}
+
+export class ControllerLease {
+  readonly #options: ControllerLeaseOptions
+  #seen: { readonly version?: string; readonly sinceMs: number } = { sinceMs: 0 }
+  /** While this controller leads: the time from which an error ends its leadership. */
+  #graceEndMs: number | undefined
+
+  constructor(options: ControllerLeaseOptions) {
     this.#options = options
   }
 
   get leading(): boolean {
-    return this.#leading
+    return this.#graceEndMs !== undefined
   }
 
-  /** Tries to acquire or renew the lease. Call it about every two seconds. */
-  async tryAcquireOrRenew(): Promise<void> {
+  /** Takes or renews the Lease, unless another controller holds it. Call it about every two seconds. */
+  async hold(): Promise<void> {
     const { clock, renewDeadlineMs, onError } = this.#options
-    const startMs = clock.monotonicMs()
+    // Other controllers may see the write long before its response arrives, so the time counts from before the request.
+    const graceEndMs = clock.monotonicMs() + renewDeadlineMs
     try {
-      const acquired = await this.#acquire()
-      if (acquired) this.#renewedAtMs = startMs
-      this.#setLeading(acquired)
+      this.#leadUntil((await this.#reconcile('hold')) ? graceEndMs : undefined)
     } catch (error) {
       onError(error)
-      if (clock.monotonicMs() - this.#renewedAtMs >= renewDeadlineMs) this.#setLeading(false)
+      if (clock.monotonicMs() >= (this.#graceEndMs ?? 0)) this.#leadUntil(undefined)
     }
   }
 
-  /** Releases the lease, so that another controller need not wait for it to expire. */
-  async resign(): Promise<void> {
-    const { lease, identity } = this.#options
-    this.#setLeading(false)
-    const current = await lease.read()
-    if (current?.holder === identity) await lease.write({ ...current, holder: '', durationSeconds: 1 }, current)
+  /** Stops leading and vacates the Lease, so that another controller need not wait for it to expire. */
+  async release(): Promise<void> {
+    this.#leadUntil(undefined)
+    await this.#reconcile('release')
   }
 
-  async #acquire(): Promise<boolean> {
-    const { lease, clock, identity, durationMs } = this.#options
-    const current = await lease.read()
-    const durationSeconds = Math.ceil(durationMs / 1000)
-    if (current === undefined) return lease.write({ holder: identity, durationSeconds, transitions: 0 }, undefined)
-    const now = clock.monotonicMs()
-    if (this.#lastObserved?.version !== current.version) this.#lastObserved = { version: current.version, sinceMs: now }
-    const isHolder = current.holder === identity
-    const isFree = current.holder === '' || now - this.#lastObserved.sinceMs >= current.durationSeconds * 1000
-    if (!isHolder && !isFree) return false
-    const transitions = current.transitions + (isHolder ? 0 : 1)
-    return lease.write({ holder: identity, durationSeconds, transitions }, current)
+  /** Returns true if it wrote the Lease. */
+  async #reconcile(goal: Goal): Promise<boolean> {
+    const observation = await this.#observe()
+    const planned = planLease(goal, observation, this.#options)
+    return planned !== undefined && this.#options.lease.write(planned, observation.record)
   }
 
-  #setLeading(leading: boolean): void {
-    if (this.#leading === leading) return
-    this.#leading = leading
-    this.#options.onLeading(leading)
+  async #observe(): Promise<LeaseObservation> {
+    const record = await this.#options.lease.read()
+    const nowMs = this.#options.clock.monotonicMs()
+    if (record !== undefined && record.version !== this.#seen.version)
+      this.#seen = { version: record.version, sinceMs: nowMs }
+    return { record, unchangedMs: nowMs - this.#seen.sinceMs }
+  }
+
+  #leadUntil(graceEndMs: number | undefined): void {
+    const wasLeading = this.leading
+    this.#graceEndMs = graceEndMs
+    if (this.leading !== wasLeading) this.#options.onLeading(this.leading)
   }
 }
