@@ -10,11 +10,13 @@
  *     through the presented certificates in any order.
  *  3. One path must satisfy the extended key usages, name constraints and policies of all its certificates.
  */
+
 import type { Certificate } from './certificate.ts'
 import { parseCachedCertificate } from './certificate-cache.ts'
 import { CertificateError } from './der.ts'
 import { checkNameConstraints } from './name-constraints.ts'
 import { coversHost, formatIp } from './names.ts'
+import { type PathRules, requirePath } from './path-building.ts'
 import { hasValidPolicies } from './policies.ts'
 import { checkSignature, rsaBitsMax, rsaBitsMin } from './signature.ts'
 import type { TrustStore } from './trust-store.ts'
@@ -30,8 +32,6 @@ export interface VerifyOptions {
 }
 
 const extendedKeyUsages = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2', any: '2.5.29.37.0' }
-/** Bounds the path search, because its input comes from an unauthenticated peer. */
-const signatureChecksMax = 100
 
 /**
  * @param presented the DER certificates that the peer sent
@@ -44,90 +44,16 @@ export function verifyChain(presented: readonly Buffer[], options: VerifyOptions
   checkKeys([leaf, ...others])
   checkValidity(leaf, options.nowMs)
   if (options.serverHost !== undefined) checkHost(leaf, options.serverHost)
-  if (options.anchors.has(leaf)) checkPath([leaf], options)
-  else new PathSearch(others, options).run(leaf)
+  requirePath(leaf, { anchors: options.anchors, presented: others }, pathRules(options))
   return [leaf, ...others]
 }
 
-/** A depth-first search for one acceptable path. */
-class PathSearch {
-  readonly #intermediates: readonly Certificate[]
-  readonly #options: VerifyOptions
-  #signatureChecks = 0
-  /** The first error of each kind, from most to least specific: a rejected path, an invalid CA, a bad signature. */
-  #pathError: CertificateError | undefined
-  #issuerError: CertificateError | undefined
-  #signatureHint = ''
-
-  constructor(intermediates: readonly Certificate[], options: VerifyOptions) {
-    const distinct = new Map(intermediates.map((each) => [each.encoded.toString('latin1'), each]))
-    this.#intermediates = [...distinct.values()]
-    this.#options = options
+function pathRules(options: VerifyOptions): PathRules {
+  return {
+    signature: ({ certificate, issued }) => checkSignedBy(issued.certificate, certificate),
+    issuer: ({ certificate, isAnchor, depth }) => checkIssuer(certificate, isAnchor, depth - 1, options.nowMs),
+    path: (path) => checkPath(path, options),
   }
-
-  /** @throws CertificateError with the most specific reason */
-  run(leaf: Certificate): void {
-    if (this.#extend([leaf], leaf)) return
-    const unknown = `x509: certificate signed by unknown authority${this.#signatureHint}`
-    throw this.#pathError ?? this.#issuerError ?? new CertificateError(unknown)
-  }
-
-  #extend(path: readonly Certificate[], last: Certificate): boolean {
-    // Key identifiers only order the candidates: a match comes first, then a missing identifier, then a mismatch. The
-    // order must be Go's, because it decides which paths are found within the limit.
-    const { authorityKeyId = '' } = last
-    const rank = ({ subjectKeyId = '' }: Certificate): number =>
-      subjectKeyId === authorityKeyId ? 0 : subjectKeyId === '' || authorityKeyId === '' ? 1 : 2
-    const ordered = (candidates: readonly Certificate[]) => candidates.toSorted((a, b) => rank(a) - rank(b))
-    for (const anchor of ordered(this.#options.anchors.withSubject(last.issuer))) {
-      if (!this.#canAppend(path, last, anchor, true)) continue
-      const error = catchCertificateError(() => checkPath([...path, anchor], this.#options))
-      if (error === undefined) return true
-      this.#pathError ??= error
-    }
-    return ordered(this.#intermediates.filter(({ subject }) => subject === last.issuer)).some(
-      (issuer) => this.#canAppend(path, last, issuer, false) && this.#extend([...path, issuer], issuer),
-    )
-  }
-
-  #canAppend(path: readonly Certificate[], last: Certificate, issuer: Certificate, isAnchor: boolean): boolean {
-    if (++this.#signatureChecks > signatureChecksMax) {
-      throw new CertificateError('x509: signature check attempts limit reached while verifying certificate chain')
-    }
-    if (isInPath(issuer, path)) return false
-    const unsigned = catchCertificateError(() => checkSignedBy(last, issuer))
-    if (unsigned !== undefined) {
-      const [why, name] = [unsigned.message, issuer.commonName].map((text) => JSON.stringify(text))
-      this.#signatureHint ||= ` (possibly because of ${why} while trying to verify candidate authority certificate ${name})`
-      return false
-    }
-    const invalid = catchCertificateError(() => checkIssuer(issuer, isAnchor, path.length - 1, this.#options.nowMs))
-    this.#issuerError ??= invalid
-    return invalid === undefined
-  }
-}
-
-function catchCertificateError(check: () => void): CertificateError | undefined {
-  try {
-    check()
-    return undefined
-  } catch (error) {
-    if (error instanceof CertificateError) return error
-    throw error
-  }
-}
-
-/**
- * Cross-signed copies of one CA must not form a loop. As in Go, the comparison ends at the first copy if only one of the
- * two has alternative names. Such a loop then ends at the limit of signature checks.
- */
-function isInPath({ subject, publicKey, encodedNames }: Certificate, path: readonly Certificate[]): boolean {
-  for (const other of path) {
-    if (other.subject !== subject || !other.publicKey.encoded.equals(publicKey.encoded)) continue
-    if (other.encodedNames === encodedNames) return true
-    if (other.encodedNames === undefined || encodedNames === undefined) return false
-  }
-  return false
 }
 
 function checkKeys(presented: Chain): void {
