@@ -1,10 +1,13 @@
 /**
- * Executes a transaction: the compares select a branch, which is validated and then executed.
+ * Executes a transaction: the compares select a list of operations, which is validated and then executed.
  *
  * All compares, including those of nested transactions, see the state before the first operation. So does validation
  * (leases and keys exist, revisions are readable), which makes the transaction all-or-nothing. Most transactions are
  * short and find everything in memory, and `trySync` executes them synchronously. The others run in steps (see
  * `steps.ts`).
+ *
+ * Since no compare depends on an operation, nesting matters only to the selection and to the shape of the response. In
+ * between, a transaction is a flat list with one cursor, at which `steps` continues where `trySync` has stopped.
  *
  * Size quotas apply to the net effect of the transaction. A lone put is checked before it runs. The effect of several
  * writes is known only afterwards, so they run with an undo log and are rolled back if they exceed a limit.
@@ -20,7 +23,6 @@ import {
   type PutRequest,
   type PutResult,
   quotaExceeded,
-  type RangeRequest,
   type ReadControl,
   type RequestOp,
   type TxnRequest,
@@ -31,17 +33,23 @@ import type { OperationContext } from './state.ts'
 import { type Steps, yieldOnly } from './steps.ts'
 import type { Writer } from './writer.ts'
 
-/** The branch that a transaction selected, with the decisions of its nested transactions in order. */
-interface Decision {
+/** What the compares of a transaction have selected. */
+interface Plan {
   readonly succeeded: boolean
+  /** The operations in the order of execution, with those of nested transactions in their place. */
   readonly ops: readonly RequestOp[]
-  readonly nested: readonly Decision[]
+  /** Undefined if the responses need no nesting. */
+  readonly outline: Outline | undefined
+}
+
+/** The shape of a response. A number is the index of an operation in the plan. */
+interface Outline {
+  readonly succeeded: boolean
+  readonly items: readonly (number | Outline)[]
 }
 
 /** Any operation except a nested transaction. */
 type Operation = Exclude<RequestOp['request'], undefined | { readonly case: 'requestTxn' }>
-
-const notNested: readonly Decision[] = []
 
 export class TxnExecution {
   readonly #request: TxnRequest
@@ -50,9 +58,9 @@ export class TxnExecution {
   readonly #lists: ResultLists
   /** The store's revision before the first operation. */
   readonly #revision: number
-  #decision: Decision | undefined = undefined
+  #plan: Plan | undefined = undefined
   readonly #responses: OpResult[] = []
-  /** The number of operations that `trySync` has executed. */
+  /** The number of the plan's operations that have been executed. */
   #done = 0
   /** True if a put uses `ignoreValue` or `ignoreLease`, which fails if an earlier operation deletes its key. */
   #mayFail = false
@@ -74,12 +82,12 @@ export class TxnExecution {
 
   /** Returns the outcome if it takes one step and everything needed is in memory. Otherwise continue with `steps`. */
   trySync(): Outcome<TxnResult> | undefined {
-    const decision = this.#tryDecideSync()
-    if (decision === undefined) return undefined
-    const failure = this.#begin(decision)
+    const plan = this.#tryPlanSync()
+    if (plan === undefined) return undefined
+    const failure = this.#begin(plan)
     if (failure !== undefined) return failure
-    for (const { request } of decision.ops) {
-      if (request !== undefined && request.case !== 'requestTxn') {
+    for (const { request } of plan.ops) {
+      if (isOperation(request)) {
         const response = this.#tryExecuteOp(request)
         if (response === undefined) return undefined
         this.#responses.push(response)
@@ -88,31 +96,38 @@ export class TxnExecution {
       if (this.#failed !== undefined || this.#context.budget.shouldYield(1)) return undefined
     }
     if (this.#findExcess() !== undefined) return undefined
-    return this.#writer?.hasManyLeases === true ? undefined : this.#commit(decision)
+    return this.#writer?.hasManyLeases === true ? undefined : this.#commit(plan)
   }
 
   *steps(): Steps<Outcome<TxnResult>> {
-    let decision = this.#decision
-    if (decision === undefined) {
-      decision = yield* this.#decide(this.#request)
-      const failure = this.#begin(decision)
+    let plan = this.#plan
+    if (plan === undefined) {
+      const ops: RequestOp[] = []
+      const outline = yield* this.#select(this.#request, ops)
+      plan = { succeeded: outline.succeeded, ops, outline }
+      const failure = this.#begin(plan)
       if (failure !== undefined) return failure
     }
-    yield* this.#execute(decision, this.#responses, this.#done)
+    while (this.#done < plan.ops.length && this.#failed === undefined) {
+      const request = plan.ops[this.#done++]?.request
+      if (isOperation(request))
+        this.#responses.push(this.#tryExecuteOp(request) ?? (yield* this.#executeOpInSteps(request)))
+      if (this.#context.budget.shouldYield(1)) yield yieldOnly
+    }
     const failure = this.#failed === undefined ? this.#findExcess() : { failed: this.#failed }
     if (failure !== undefined) {
       yield* this.#requireWriter().rollback()
       return failure
     }
     if (this.#writer?.hasManyLeases === true) yield* this.#writer.settleLeases()
-    return this.#commit(decision)
+    return this.#commit(plan)
   }
 
   /**
    * Returns undefined if the branch has a nested transaction, or if the compares exceed one step or need values from
    * disk.
    */
-  #tryDecideSync(): Decision | undefined {
+  #tryPlanSync(): Plan | undefined {
     const { compare, success, failure } = this.#request
     let succeeded = true
     for (const condition of compare) {
@@ -123,10 +138,11 @@ export class TxnExecution {
     }
     const ops = succeeded ? success : failure
     for (const { request } of ops) if (request?.case === 'requestTxn') return undefined
-    return { succeeded, ops, nested: notNested }
+    return { succeeded, ops, outline: undefined }
   }
 
-  *#decide({ compare, success, failure }: TxnRequest): Steps<Decision> {
+  /** Appends the selected operations to `ops`. */
+  *#select({ compare, success, failure }: TxnRequest, ops: RequestOp[]): Steps<Outline> {
     let succeeded = true
     for (const condition of compare) {
       succeeded =
@@ -135,24 +151,28 @@ export class TxnExecution {
       if (this.#context.budget.shouldYield(1)) yield yieldOnly
       if (!succeeded) break
     }
-    const ops = succeeded ? success : failure
-    const nested: Decision[] = []
-    for (const { request } of ops) if (request?.case === 'requestTxn') nested.push(yield* this.#decide(request.value))
-    return { succeeded, ops, nested }
+    const items: (number | Outline)[] = []
+    for (const op of succeeded ? success : failure) {
+      if (op.request?.case === 'requestTxn') items.push(yield* this.#select(op.request.value, ops))
+      else if (op.request !== undefined) items.push(ops.push(op) - 1)
+    }
+    return { succeeded, items }
   }
 
   /**
    * Validates the branch and begins the write. Returns the first error in operation order, in which case nothing has
    * begun.
    */
-  #begin(decision: Decision): Outcome<never> | undefined {
-    const failed = this.#check(decision)
-    if (failed !== undefined) return { failed }
+  #begin(plan: Plan): Outcome<never> | undefined {
+    for (const { request } of plan.ops) {
+      const failed = isOperation(request) ? this.#admit(request) : undefined
+      if (failed !== undefined) return { failed }
+    }
     if (this.#trackedPut !== undefined && !this.#mayExceedQuota) {
       const excess = this.#context.state.usage.checkPut(this.#trackedPut)
       if (excess !== undefined) return quotaExceeded(excess)
     }
-    this.#decision = decision
+    this.#plan = plan
     this.#writer?.begin(this.#mayFail || this.#mayExceedQuota)
     return undefined
   }
@@ -167,61 +187,23 @@ export class TxnExecution {
     return excess && quotaExceeded(excess)
   }
 
-  #check({ ops, nested }: Decision): Reason | undefined {
-    let nestedAt = 0
-    for (const { request } of ops) {
-      let failed: Reason | undefined
-      switch (request?.case) {
-        case 'requestPut':
-          this.#puts++
-          this.#mayFail ||= request.value.ignoreValue || request.value.ignoreLease
-          if (this.#context.state.usage.match(request.value.key) !== undefined) this.#trackedPut = request.value
-          failed = checkPut(this.#context.state, request.value)
-          break
-        case 'requestRange':
-          this.#ranges++
-          failed = this.#checkRange(request.value)
-          break
-        case 'requestDeleteRange':
-          this.#deletes++
-          break
-        case 'requestTxn':
-          failed = this.#check(nested[nestedAt++] as Decision)
-          break
-        case undefined:
-          break
-      }
-      if (failed !== undefined) return failed
-    }
-    return undefined
-  }
-
-  /**
-   * Unlike a standalone Range, a range in a transaction rejects a negative revision once the store has been compacted.
-   */
-  #checkRange({ revision }: RangeRequest): Reason | undefined {
+  /** Counts an operation, and returns the reason why it cannot run on the state before the transaction. */
+  #admit({ case: kind, value }: Operation): Reason | undefined {
     const { state } = this.#context
-    if (revision === 0) return undefined
-    if (revision > state.revision) return 'FutureRevision'
-    return revision < state.compactRevision ? 'Compacted' : undefined
-  }
-
-  /** @param from the index of the first operation that has not been executed */
-  *#execute({ ops, nested }: Decision, responses: OpResult[], from: number): Steps<void> {
-    let nestedAt = 0
-    for (const { request } of from === 0 ? ops : ops.slice(from)) {
-      if (this.#failed !== undefined) return
-      if (request?.case === 'requestTxn') {
-        const inner = nested[nestedAt++] as Decision
-        const innerResponses: OpResult[] = []
-        yield* this.#execute(inner, innerResponses, 0)
-        responses.push({
-          case: 'responseTxn',
-          value: { revision: 0, succeeded: inner.succeeded, responses: innerResponses },
-        })
-      } else if (request !== undefined)
-        responses.push(this.#tryExecuteOp(request) ?? (yield* this.#executeOpInSteps(request)))
-      if (this.#context.budget.shouldYield(1)) yield yieldOnly
+    switch (kind) {
+      case 'requestPut':
+        this.#puts++
+        this.#mayFail ||= value.ignoreValue || value.ignoreLease
+        if (state.usage.match(value.key) !== undefined) this.#trackedPut = value
+        return checkPut(state, value)
+      case 'requestRange':
+        this.#ranges++
+        if (value.revision > state.revision) return 'FutureRevision'
+        // Unlike a standalone Range, this also rejects a negative revision once the store has been compacted.
+        return value.revision !== 0 && value.revision < state.compactRevision ? 'Compacted' : undefined
+      case 'requestDeleteRange':
+        this.#deletes++
+        return undefined
     }
   }
 
@@ -270,17 +252,33 @@ export class TxnExecution {
     return { revision: writer.revision, prevKv }
   }
 
-  #commit({ succeeded }: Decision): Outcome<TxnResult> {
+  #commit({ succeeded, outline }: Plan): Outcome<TxnResult> {
     const { stats } = this.#context.state
     stats.puts += this.#puts
     stats.deletes += this.#deletes
     stats.ranges += this.#ranges
     if (this.#puts + this.#deletes + this.#ranges > 1) stats.txns++
     const revision = this.#writer?.commit() ?? this.#revision
-    return { ok: this.#lists.finish('responseTxn', { revision, succeeded, responses: this.#responses }) }
+    const responses = outline === undefined ? this.#responses : nestResponses(outline, this.#responses)
+    return { ok: this.#lists.finish('responseTxn', { revision, succeeded, responses }) }
   }
 
   #requireWriter(): Writer {
     return defined(this.#writer, 'a read-only transaction has no puts or deletes')
   }
+}
+
+function isOperation(request: RequestOp['request']): request is Operation {
+  return request !== undefined && request.case !== 'requestTxn'
+}
+
+function nestResponses({ items }: Outline, flat: readonly OpResult[]): OpResult[] {
+  return items.map((item) =>
+    typeof item === 'number'
+      ? defined(flat[item], 'every operation of the plan has a response')
+      : {
+          case: 'responseTxn',
+          value: { revision: 0, succeeded: item.succeeded, responses: nestResponses(item, flat) },
+        },
+  )
 }
