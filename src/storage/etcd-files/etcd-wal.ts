@@ -76,9 +76,14 @@ async function isEtcdLog(files: Files, path: string): Promise<boolean> {
 
 /**
  * @param names the paths of the WAL files, oldest first
+ * @param onEntry receives what `readEtcdEntries` yields
  * @throws Error if the log is damaged or has no member metadata
  */
-export async function readEtcdLog(files: Files, names: readonly string[]): Promise<EtcdLog> {
+export async function readEtcdLog(
+  files: Files,
+  names: readonly string[],
+  onEntry?: (entry: WalEntry) => void,
+): Promise<EtcdLog> {
   let metadata: WalMetadata | undefined
   let [lastIndex, term, hasHistory] = [0, 0, false]
   const configuration = new ConfigurationReader()
@@ -89,6 +94,7 @@ export async function readEtcdLog(files: Files, names: readonly string[]): Promi
     if (type !== recordTypes.entry) continue
     const entry = WalEntry.decode(data)
     configuration.onEntry(entry)
+    onEntry?.(entry)
     // The log may start at a later index, and a new leader may have overwritten its tail.
     hasHistory ||= entry.type === normalEntry || (lastIndex === 0 && entry.index > 1)
     lastIndex = entry.index

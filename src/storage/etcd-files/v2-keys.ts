@@ -5,9 +5,11 @@
  * the same, but does not model the store's modification indexes or its directories. If a request's outcome depends on them, the key
  * counts as present, so the result may have a key too many but never lacks one.
  */
+
 import { join } from 'node:path'
 import { crc32c } from '../../base/crc32c.ts'
-import { RaftSnapshot, SnapFile, V2Request } from '../../generated/keelson/etcd_files.ts'
+import { RaftSnapshot, SnapFile, V2Request, type WalEntry } from '../../generated/keelson/etcd_files.ts'
+import { DecodeError } from '../../generated/runtime/codec.ts'
 import type { Files } from '../../platform/io/files.ts'
 import { readEtcdEntries } from './etcd-wal.ts'
 
@@ -26,6 +28,8 @@ interface V2Key {
   readonly expiresMs: number
 }
 
+type LoggedRequest = Pick<WalEntry, 'index' | 'data'>
+
 /** A node of the store, as etcd writes it in JSON. Only a directory has children. */
 interface StoredNode {
   readonly Path: string
@@ -41,20 +45,43 @@ interface StoredNode {
  * @throws Error if the log is damaged
  */
 export async function findV2Keys(files: Files, snapDirectory: string, log: readonly string[]): Promise<string[]> {
+  const finder = await V2KeyFinder.open(files, snapDirectory)
+  for await (const entry of readEtcdEntries(files, log)) finder.onEntry(entry)
+  return finder.result()
+}
+
+/** `findV2Keys` for a caller that reads the log itself. */
+export class V2KeyFinder {
+  readonly #snapshot: RaftSnapshot | undefined
+  readonly #requests: LoggedRequest[] = []
+
+  private constructor(snapshot: RaftSnapshot | undefined) {
+    this.#snapshot = snapshot
+  }
+
+  static async open(files: Files, snapDirectory: string): Promise<V2KeyFinder> {
+    return new V2KeyFinder(await readNewestSnapshot(files, snapDirectory))
+  }
+
+  onEntry({ index, type, data }: WalEntry): void {
+    // A new leader may have overwritten the tail of the log.
+    while ((this.#requests.at(-1)?.index ?? -1) >= index) this.#requests.pop()
+    const isNew = type === 0 && index > (this.#snapshot?.metadata?.index ?? 0)
+    // The copy releases the WAL file's buffer.
+    if (isNew && v2RequestHead.test(data.toString('latin1', 0, v2RequestHeadBytes)))
+      this.#requests.push({ index, data: Buffer.from(data) })
+  }
+
+  result(): string[] {
+    return replay(this.#snapshot, this.#requests)
+  }
+}
+
+function replay(snapshot: RaftSnapshot | undefined, requests: readonly LoggedRequest[]): string[] {
   const keys = new Map<string, V2Key>()
-  const snapshot = await readNewestSnapshot(files, snapDirectory)
   if (snapshot !== undefined && snapshot.data.length > 0) {
     const { Root } = JSON.parse(snapshot.data.toString()) as { Root: StoredNode }
     addStoredKeys(keys, Root)
-  }
-  const requests: { readonly index: number; readonly data: Buffer }[] = []
-  for await (const { index, type, data } of readEtcdEntries(files, log)) {
-    // A new leader may have overwritten the tail of the log.
-    while ((requests.at(-1)?.index ?? -1) >= index) requests.pop()
-    const isNew = type === 0 && index > (snapshot?.metadata?.index ?? 0)
-    // The copy releases the WAL file's buffer.
-    if (isNew && v2RequestHead.test(data.toString('latin1', 0, v2RequestHeadBytes)))
-      requests.push({ index, data: Buffer.from(data) })
   }
   // The leader expires keys by logging its time.
   let expiredUntilMs = 0
@@ -94,9 +121,10 @@ function decodeSnapFile(bytes: Buffer): RaftSnapshot | undefined {
   let file: SnapFile
   try {
     file = SnapFile.decode(bytes)
-  } catch {
+  } catch (error) {
     // A truncated file is as damaged as one with a wrong checksum.
-    return undefined
+    if (error instanceof DecodeError) return undefined
+    throw error
   }
   return file.data.length > 0 && crc32c(file.data) === file.crc ? RaftSnapshot.decode(file.data) : undefined
 }

@@ -6,8 +6,8 @@ import { EtcdDatabase } from '../../../state/etcd-database/database.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { filterConfiguredMembers } from '../../../storage/etcd-files/configuration.ts'
-import { etcdLogFiles, readEtcdLog } from '../../../storage/etcd-files/etcd-wal.ts'
-import { findV2Keys } from '../../../storage/etcd-files/v2-keys.ts'
+import { type EtcdLog, etcdLogFiles, readEtcdLog } from '../../../storage/etcd-files/etcd-wal.ts'
+import { V2KeyFinder } from '../../../storage/etcd-files/v2-keys.ts'
 import { etcdDatabasePath } from '../data-files.ts'
 import { type FirstWrite, type MemberIdentity, writeInitialState } from './bootstrap.ts'
 import { copyState } from './import-backup.ts'
@@ -39,12 +39,17 @@ export interface EtcdImportResult extends MemberIdentity {
 }
 
 /**
- * Returns the keys that an import would leave behind.
+ * Reads etcd's log, and finds the keys of the v2 API, which an import would leave behind.
  * @throws Error if etcd is running, or its log is damaged
  */
-export async function findKeysLeftBehind(files: Files, { database, log }: EtcdData): Promise<string[]> {
-  await ensureEtcdStopped(files, database)
-  return findV2Keys(files, dirname(database), log)
+export async function inspectEtcdData(
+  files: Files,
+  data: EtcdData,
+): Promise<{ readonly log: EtcdLog; readonly v2Keys: string[] }> {
+  await ensureEtcdStopped(files, data.database)
+  const finder = await V2KeyFinder.open(files, dirname(data.database))
+  const log = await readEtcdLog(files, data.log, (entry) => finder.onEntry(entry))
+  return { log, v2Keys: finder.result() }
 }
 
 /**
@@ -54,11 +59,13 @@ export async function findKeysLeftBehind(files: Files, { database, log }: EtcdDa
 export async function importEtcdData(options: {
   readonly files: Files
   readonly data: EtcdData
+  /** From `inspectEtcdData`. */
+  readonly log: EtcdLog
   readonly engine: Engine
 }): Promise<EtcdImportResult> {
   const { files, engine, data } = options
   await ensureEtcdStopped(files, data.database)
-  const { memberId, clusterId, lastIndex, hasHistory, ...log } = await readEtcdLog(files, data.log)
+  const { memberId, clusterId, lastIndex, hasHistory, ...log } = options.log
   const bytes = (await files.stat(data.database))?.bytes ?? 0
   await using database = await EtcdDatabase.open(files, data.database, { bytes })
   const listed = await database.members()

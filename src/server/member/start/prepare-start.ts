@@ -25,7 +25,7 @@ import { changeEngine } from './change-engine.ts'
 import type { DataDirectory } from './data-directory.ts'
 import { type ForceNewClusterMode, findInterruptedForceNewCluster, runForceNewCluster } from './force-new-cluster.ts'
 import { importBackup } from './import-backup.ts'
-import { type EtcdData, findEtcdData, findKeysLeftBehind, importEtcdData } from './import-etcd-data.ts'
+import { type EtcdData, findEtcdData, importEtcdData, inspectEtcdData } from './import-etcd-data.ts'
 import { requireCompleteEtcdData } from './incomplete-etcd-data.ts'
 import { type InitialLog, initializeMember } from './initialize-member.ts'
 import { rejectMissingWal, removeUnfinishedLog } from './interrupted-start.ts'
@@ -235,10 +235,11 @@ async function fillFromBackup(
  */
 async function importFromEtcd(options: PrepareOptions, data: EtcdData): Promise<{ readonly bootstrapped: boolean }> {
   const { files, logger, directory, config } = options
+  const { log, v2Keys } = await inspectEtcdData(files, data)
   // Checked first, because the import's other errors advise a snapshot, which lacks these keys too.
-  rejectV2Keys(await findKeysLeftBehind(files, data), config, logger)
+  rejectV2Keys(v2Keys, config, logger)
   const { revision, members, memberId, clusterId } = await initialize(options, (engine) =>
-    importEtcdData({ files, data, engine }),
+    importEtcdData({ files, data, log, engine }),
   )
   await moveEtcdLogAside(files, directory.wal)
   logger.info("imported etcd's data; its files are kept but no longer needed", {
