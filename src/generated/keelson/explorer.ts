@@ -2469,6 +2469,8 @@ export interface ChangesRequest {
   readonly deletesOnly: boolean
   /** End the period at about this time, in Unix milliseconds. `seconds` counts back from it. If 0, the period ends now. */
   readonly untilMs: number
+  /** Leave out the keys under these prefixes, of which there can be 16. Members up to release 0.6 ignore them. */
+  readonly excludedPrefixes: readonly string[]
 }
 
 /** To be encoded: what is missing has its default. */
@@ -2479,6 +2481,7 @@ export interface ChangesRequestInit {
   readonly limit?: number | undefined
   readonly deletesOnly?: boolean | undefined
   readonly untilMs?: number | undefined
+  readonly excludedPrefixes?: readonly string[] | undefined
 }
 
 export const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit> = {
@@ -2531,6 +2534,11 @@ export function sizeChangesRequest(m: ChangesRequestInit): number {
   if (m.untilMs !== undefined && m.untilMs !== 0) {
     bytes += 1 + sizeNumber(m.untilMs)
   }
+  if (m.excludedPrefixes !== undefined) {
+    for (const item of m.excludedPrefixes) {
+      bytes += 1 + sizeLatin1(item)
+    }
+  }
   return bytes
 }
 
@@ -2560,6 +2568,12 @@ export function writeChangesRequest(m: ChangesRequestInit, buffer: Buffer, start
     buffer[at++] = 48
     at = writeNumber(buffer, at, m.untilMs)
   }
+  if (m.excludedPrefixes !== undefined) {
+    for (const item of m.excludedPrefixes) {
+      buffer[at++] = 58
+      at = writeLatin1(buffer, at, item)
+    }
+  }
   return at
 }
 
@@ -2570,6 +2584,7 @@ const fieldsOfChangesRequest: FieldNames = {
   4: 'limit',
   5: 'deletes_only',
   6: 'until_ms',
+  7: 'excluded_prefixes',
 }
 
 export function readChangesRequest(r: Reader): ChangesRequest {
@@ -2579,6 +2594,7 @@ export function readChangesRequest(r: Reader): ChangesRequest {
   let limit: number = 0
   let deletesOnly: boolean = false
   let untilMs: number = 0
+  const excludedPrefixes: string[] = []
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -2601,11 +2617,14 @@ export function readChangesRequest(r: Reader): ChangesRequest {
       case 48:
         untilMs = r.int64Number()
         break
+      case 58:
+        excludedPrefixes.push(r.latin1())
+        break
       default:
         r.skip(tag, 'keelson.explorer.ChangesRequest', fieldsOfChangesRequest)
     }
   }
-  return { prefix, seconds, before, limit, deletesOnly, untilMs }
+  return { prefix, seconds, before, limit, deletesOnly, untilMs, excludedPrefixes }
 }
 
 export function createChangesRequest(init?: ChangesRequestInit): ChangesRequest {
@@ -2616,6 +2635,7 @@ export function createChangesRequest(init?: ChangesRequestInit): ChangesRequest 
     limit: init?.limit ?? 0,
     deletesOnly: init?.deletesOnly ?? false,
     untilMs: init?.untilMs ?? 0,
+    excludedPrefixes: [...(init?.excludedPrefixes ?? [])],
   }
 }
 
@@ -2627,6 +2647,8 @@ export function toJsonChangesRequest(m: ChangesRequestInit, _lists?: ListsToJson
   if (m.limit !== undefined && m.limit !== 0) json['limit'] = m.limit
   if (m.deletesOnly !== undefined && m.deletesOnly) json['deletes_only'] = m.deletesOnly
   if (m.untilMs !== undefined && m.untilMs !== 0) json['until_ms'] = String(m.untilMs)
+  if (m.excludedPrefixes !== undefined && m.excludedPrefixes.length > 0)
+    json['excluded_prefixes'] = m.excludedPrefixes.map((item) => latin1ToBase64(item))
   return json
 }
 
@@ -2640,6 +2662,11 @@ export function fromJsonChangesRequest(json: unknown, depth = 0): ChangesRequest
     limit: fromUint32(pick(from, 'limit', 'limit'), 'keelson.explorer.ChangesRequest.limit'),
     deletesOnly: fromBool(pick(from, 'deletes_only', 'deletesOnly'), 'keelson.explorer.ChangesRequest.deletes_only'),
     untilMs: fromInt64Number(pick(from, 'until_ms', 'untilMs'), 'keelson.explorer.ChangesRequest.until_ms'),
+    excludedPrefixes: fromList(
+      pick(from, 'excluded_prefixes', 'excludedPrefixes'),
+      'keelson.explorer.ChangesRequest.excluded_prefixes',
+      fromBase64Latin1,
+    ),
   }
 }
 

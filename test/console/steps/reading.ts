@@ -51,6 +51,40 @@ export const readingSteps: Steps = {
     await tab.inspect('weight')
   },
 
+  async 'the weight screen opens a folder that has nearly everything'({ tab, client }) {
+    await write(client, { '/k8s/registry/pods/a': 'p'.repeat(500), '/k8s/registry/secrets/a': 's'.repeat(400) })
+    await tab.go('weight//k8s/')
+    await tab.row('/k8s/registry/secrets/').waitFor()
+    await tab.go('weight//k8s/?depth=1')
+    await tab.row('/k8s/registry/secrets/').waitFor({ state: 'detached' })
+  },
+
+  async "a comparison folds managedFields, and the changes can hide a prefix and Kubernetes' leases"({ tab, client }) {
+    for (const [replicas, manager] of [
+      [3, 'helm'],
+      [0, 'kubectl'],
+    ] as const) {
+      const deployment = { metadata: { managedFields: [{ manager }] }, spec: { replicas } }
+      await write(client, { '/registry/deployments/web': JSON.stringify(deployment) })
+    }
+    await write(client, { '/registry/leases/node-1': 'renewed', '/registry/events/1': 'scaled' })
+    await tab.go('history//registry/deployments/web')
+    await tab.sees('"replicas": 0')
+    assert.equal(await tab.page.getByText('kubectl').count(), 0)
+    await tab.click('Show managedFields (1 changed line)')
+    await tab.sees('kubectl')
+
+    await tab.go('changes//registry/')
+    await tab.row('/registry/leases/node-1').waitFor()
+    await tab.page.getByLabel('Hide Kubernetes leases').check()
+    await tab.row('/registry/leases/node-1').waitFor({ state: 'detached' })
+    // The next step's shortcuts do not work in a form field.
+    await tab.page.getByLabel('Hide Kubernetes leases').blur()
+    await tab.go('changes//registry/?hide=/registry/events/')
+    await tab.row('/registry/leases/node-1').waitFor()
+    assert.equal(await tab.row('/registry/events/1').count(), 0)
+  },
+
   async 'the keyboard opens help and search; search marks matches, explains a bad pattern and can be canceled'({
     tab,
   }) {

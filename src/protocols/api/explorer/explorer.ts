@@ -35,6 +35,9 @@ const stalePreviewError = failure(
   'keelson: the keys have changed since the preview, and nothing was written: preview again',
 )
 
+/** Each is compared with every changed key. */
+const excludedPrefixesMax = 16
+
 export class Explorer {
   readonly #ports: ExplorerPorts
   readonly #backend: MemberPort
@@ -92,6 +95,13 @@ export class Explorer {
   }
 
   async changes(request: Wire.ChangesRequest): Promise<Wire.ChangesResponseInit> {
+    const { length } = request.excludedPrefixes
+    if (length > excludedPrefixesMax) {
+      throw failure(
+        Code.InvalidArgument,
+        `keelson: ${length} prefixes are excluded: give at most ${excludedPrefixesMax}`,
+      )
+    }
     const reader = this.#openReader()
     const { start = 0, end } = this.#ports.times?.findPeriod(request.seconds, request.untilMs) ?? {}
     const before = end === undefined ? request.before : Math.min(end + 1, request.before > 0 ? request.before : end + 1)

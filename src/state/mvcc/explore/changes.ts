@@ -10,6 +10,7 @@ export interface ChangesQuery {
   /** The maximum number of revisions. */
   readonly limit: number
   readonly deletesOnly?: boolean
+  readonly excludedPrefixes?: readonly string[]
 }
 
 export interface ChangedRevision {
@@ -27,7 +28,7 @@ const maxKeysPerRevision = 10
 /** Returns the revisions newest first. Memory is proportional to the limit, however long the history is. */
 export async function listChanges(
   reader: KeyspaceReader,
-  { prefix, after, before, limit, deletesOnly = false }: ChangesQuery,
+  { prefix, after, before, limit, deletesOnly = false, excludedPrefixes = [] }: ChangesQuery,
 ): Promise<{ revisions: ChangedRevision[]; more: boolean }> {
   const { index } = reader
   const newest = before > 0 ? Math.min(before - 1, reader.revision) : reader.revision
@@ -40,8 +41,10 @@ export async function listChanges(
       for (let record = reader.recordAt(slot, newest); record !== notFound; ) {
         const revision = index.mainRevisionOf(slot, record)
         if (revision <= floor) break
+        const key = index.slots.keyOf(slot)
+        if (excludedPrefixes.some((excluded) => key.startsWith(excluded))) break
         const version = index.versionOf(slot, record)
-        if (version === 0 || !deletesOnly) addChange(found, revision, index.slots.keyOf(slot), version)
+        if (version === 0 || !deletesOnly) addChange(found, revision, key, version)
         for (const displaced of found.size > 2 * limit ? sortFound().slice(limit) : []) {
           found.delete(displaced.revision)
           floor = Math.max(floor, displaced.revision)

@@ -56,3 +56,26 @@ export function markChangedWords(text: string, other: string): DiffSegment[] {
   if (changes === undefined) return [{ text, changed: true }]
   return changes.filter(({ added }) => !added).map(({ value, removed }) => ({ text: value, changed: removed }))
 }
+
+/**
+ * Returns the positions of the rows within `metadata.managedFields`, in YAML or JSON. The API server rewrites that field with most
+ * updates, and it precedes the fields that the update was about.
+ */
+export function findManagedFields(rows: readonly DiffRow[]): Set<number> {
+  const found = new Set<number>()
+  for (const side of ['left', 'right'] as const) {
+    let nested: string | undefined
+    for (const [at, { [side]: line }] of rows.entries()) {
+      if (line === undefined) continue
+      if (nested !== undefined && line.text.startsWith(nested)) found.add(at)
+      else nested = managedFieldsStarts.get(line.text)
+    }
+  }
+  return found
+}
+
+/** The field's first line, and the indentation of its content. */
+const managedFieldsStarts = new Map([
+  ['  managedFields:', ' '.repeat(4)],
+  ['    "managedFields": [', ' '.repeat(6)],
+])

@@ -20,6 +20,9 @@ import { Table } from '../ui/table.tsx'
 const periodNames = { hour: 'Last hour', minutes: 'Last 10 minutes', day: 'Last day', all: 'Since the last compaction' }
 const periodSeconds = new Map(Object.entries({ hour: 3600, minutes: 600, day: 86_400, all: 0 }))
 
+/** Nodes, controllers and API servers write here every few seconds. */
+const kubernetesLeasePrefixes = ['/registry/leases/', '/registry/masterleases/', '/registry/peerserverleases/']
+
 /** The step of the link to later changes. */
 const laterMinutes = 5
 /** With more keys, a row starts with the number of keys and their folder. */
@@ -112,19 +115,33 @@ function toUrl(fields: FormValues): string {
     period: fields('period'),
     until,
     deletes: fields('deletes'),
+    hide: fields('hide'),
+    noleases: fields('noleases'),
   })
 }
 
 export function ChangesScreen({ path, query }: PageLocation) {
   const period = query.get('period') ?? 'hour'
   const seconds = periodSeconds.get(period)
-  const filters = { period, until: query.get('until') ?? '', deletes: query.get('deletes') ?? '' }
+  const param = (name: string): string => query.get(name) ?? ''
+  const filters = {
+    period,
+    until: param('until'),
+    deletes: param('deletes'),
+    hide: param('hide'),
+    noleases: param('noleases'),
+  }
+  const excluded = [
+    ...(filters.hide ? [parseEscaped(filters.hide)] : []),
+    ...(filters.noleases ? kubernetesLeasePrefixes : []),
+  ]
   const untilMs = filters.until === '' ? undefined : parseTimeInput(filters.until, Date.now())
   const request = {
     prefix: btoa(path),
     seconds,
     before: parseRevisionParam(query, 'before'),
     deletes_only: filters.deletes !== '',
+    excluded_prefixes: excluded.map((prefix) => btoa(prefix)),
   }
   // `untilMs` is not an input, because a relative time in a typed URL differs on every render.
   const load = useLoad(
@@ -150,6 +167,7 @@ export function ChangesScreen({ path, query }: PageLocation) {
       </Heading>
       <NavigationForm action="Show" to={toUrl}>
         <Field label="Prefix" name="path" initial={escapeBytes(path)} placeholder="all keys" />
+        <Field label="Except under" name="hide" initial={filters.hide} placeholder="a prefix to hide" />
         <Select label="Period" name="period" initial={period} options={periodNames} />
         <Field
           label="Up to"
@@ -159,6 +177,9 @@ export function ChangesScreen({ path, query }: PageLocation) {
         />
         <Checkbox name="deletes" initial={request.deletes_only}>
           Only deletes
+        </Checkbox>
+        <Checkbox name="noleases" initial={filters.noleases !== ''}>
+          Hide Kubernetes leases
         </Checkbox>
       </NavigationForm>
       <Card

@@ -47,12 +47,30 @@ function Totals({ total, since_ms, since_revision }: WeighResponse) {
   return <Facts kind="tiles" facts={facts} />
 }
 
+/** A folder with this share of the whole says nothing until it is opened. */
+const dominantShare = 0.9
+const automaticLevelsMax = 4
+
+/** Without a `depth`, adds levels while one folder has nearly everything, as `/registry/` does in Kubernetes. */
+async function weigh(path: Bytes, order: Order, request: { depth: string | null }, signal: AbortSignal) {
+  for (let depth = 1; ; depth++) {
+    const response = await call<WeighResponse>(routes.weigh, { ...request, depth: request.depth || depth }, signal)
+    const [top = {}] = response.weights ?? []
+    const levels =
+      decodeBase64(top.prefix)
+        .slice(path.length)
+        .match(/[^/]\//g)?.length ?? 0
+    const isDominant = measures[order](top) > dominantShare * measures[order](response.total)
+    if (request.depth || !isDominant || levels < depth || depth === automaticLevelsMax) return response
+  }
+}
+
 export function WeightScreen({ path, query }: PageLocation) {
   const order = orders.find((one) => one === query.get('by')) ?? 'Total'
   const hours = query.get('hours') ?? '1'
-  const depth = query.get('depth') ?? 1
+  const depth = query.get('depth')
   const request = { prefix: btoa(path), depth, order: order.toUpperCase(), seconds: Number(hours) * 3600, limit: 100 }
-  const load = useLoad((signal) => call<WeighResponse>(routes.weigh, request, signal), request)
+  const load = useLoad((signal) => weigh(path, order, request, signal), request)
   const to = (prefix: Bytes, changed: Query = {}) =>
     buildPageUrl('weight', prefix, { ...Object.fromEntries(query), ...changed })
   const prefixes = load.value?.weights?.map(({ prefix = '' }) => prefix) ?? []
@@ -94,7 +112,7 @@ export function WeightScreen({ path, query }: PageLocation) {
         to={(fields) => to(parseEscaped(fields('path')), { depth: fields('depth'), hours: fields('hours') })}
       >
         <Field label="Prefix" name="path" initial={escapeBytes(path)} placeholder="all keys" />
-        <Field label="Levels" name="depth" type="number" initial={query.get('depth')} placeholder={String(depth)} />
+        <Field label="Levels" name="depth" type="number" initial={depth} placeholder="auto" />
         <Select
           label="Writes of"
           name="hours"

@@ -2,7 +2,14 @@
 import { Fragment } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Bytes } from '../../../../operations/key-files/bytes.ts'
-import { type DiffLine, type DiffRow, differs, markChangedWords, sideBySide } from '../formats/differences.ts'
+import {
+  type DiffLine,
+  type DiffRow,
+  differs,
+  findManagedFields,
+  markChangedWords,
+  sideBySide,
+} from '../formats/differences.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { renderView } from '../formats/views.ts'
 import { Button } from './parts.tsx'
@@ -56,15 +63,27 @@ export function Comparison({ before, after }: { before: ComparisonSide; after: C
     [before.value, after.value, view],
   )
   const [whole, setWhole] = useState(false)
-  const wanted = useMemo(() => [...rows.entries()].filter(([at]) => whole || isNearChange(rows, at)), [rows, whole])
+  const [showsManaged, setShowsManaged] = useState(false)
+  const folded = useMemo(() => (showsManaged ? new Set<number>() : findManagedFields(rows)), [rows, showsManaged])
+  const unfolded = useMemo(() => [...rows.entries()].filter(([at]) => !folded.has(at)), [rows, folded])
+  const wanted = useMemo(() => {
+    const visible = unfolded.map(([, row]) => row)
+    return unfolded.filter((_, i) => whole || isNearChange(visible, i))
+  }, [unfolded, whole])
+  const foldedChanges = rows.filter((row, at) => folded.has(at) && differs(row)).length
   const [shown, more] = useShowMore(wanted, 300)
   return (
     <div class="viewer">
       <div class="row spread">
         {choice}
-        {wanted.length < rows.length && (
+        {wanted.length < unfolded.length && (
           <Button kind="quiet" onClick={() => setWhole(true)}>
-            Show {formatQuantity(rows.length - wanted.length, 'unchanged line')}
+            Show {formatQuantity(unfolded.length - wanted.length, 'unchanged line')}
+          </Button>
+        )}
+        {folded.size > 0 && (
+          <Button kind="quiet" onClick={() => setShowsManaged(true)}>
+            Show managedFields{foldedChanges > 0 && ` (${formatQuantity(foldedChanges, 'changed line')})`}
           </Button>
         )}
         <span class="muted">{summaryOf(rows, before.value === after.value)}</span>
