@@ -2,11 +2,17 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
+import { RequestError } from '../../../base/errors.ts'
 import { sleep } from '../../../platform/io/clock.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { CorruptionCheck, type CorruptionCheckOptions } from './corruption-check.ts'
 
 const own = { hash: 77, compactRevision: 5, hashRevision: 9, revision: 9 }
+
+function hashAt(revision: number): typeof own {
+  if (revision !== 0 && revision < own.compactRevision) throw new RequestError('Compacted')
+  return own
+}
 
 interface SetUp {
   readonly isLeader?: boolean
@@ -57,6 +63,20 @@ test('a member is blamed only if its hash differs at the same revision and compa
   const { check, asked } = setUp(rows)
   assert.deepEqual(await check.findDivergedMembers(), [3n])
   assert.deepEqual(new Set(asked), new Set([9]), 'everybody is asked for the revision that was hashed here')
+})
+
+test('a member that applies a compaction before its hash begins compares its newest revision', async () => {
+  const { check } = setUp([], {
+    override: () => ({
+      others: () => [2n, 3n],
+      store: { revision: own.compactRevision - 1, rowBytes: 0 },
+      hashKv: async (revision) => hashAt(revision),
+      peers: fakePeerCalls((id) => ({
+        hashKv: ({ revision }) => ({ ...hashAt(revision), hash: id === 2n ? own.hash : 1 }),
+      })),
+    }),
+  })
+  assert.deepEqual(await check.findDivergedMembers(), [3n])
 })
 
 test('the leader raises the alarm at the interval, and a follower runs no check', async () => {

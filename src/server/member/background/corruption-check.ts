@@ -165,12 +165,17 @@ export class CorruptionCheck {
     const { clock, store, others, hashKv, hashesAreComparable, callTimeoutMs } = this.#options
     const { revision } = store
     const startMs = clock.monotonicMs()
-    const hashing = hashKv(revision)
+    // A member that is catching up may apply a later compaction before its hash begins.
+    const hashing = hashKv(revision).catch((error: unknown) => {
+      if (error instanceof RequestError && error.reason === 'Compacted') return hashKv(0)
+      throw error
+    })
     const askTwice = async (id: bigint): Promise<HashKVResponse | Error> => {
       const first = await this.#requestHash(id, revision)
-      if (!(first instanceof Error)) return first
-      await Promise.allSettled([hashing])
-      return this.#requestHash(id, revision)
+      const [hashed] = await Promise.allSettled([hashing])
+      if (hashed.status === 'rejected') return first
+      const { hashRevision } = hashed.value
+      return first instanceof Error || hashRevision !== revision ? this.#requestHash(id, hashRevision) : first
     }
     const responses = new Map(hashesAreComparable() ? others().map((id) => [id, askTwice(id)]) : [])
     const own = await hashing
