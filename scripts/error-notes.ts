@@ -22,7 +22,7 @@ const availability = {
   DeadlineExceeded: ['Maybe', "The client's deadline passed, or the member had no leader for a whole request timeout", `${retrySafely}. ${runbook('No leader')}, ${runbook('Slow requests')}`],
   Canceled: ['Maybe', 'The client canceled the call, or closed its connection', retrySafely],
   Stopped: ['Maybe', 'The member is stopping or replacing its state. A call of `Lock` or `Campaign` also gets it after a minute at a sick member', `${retrySafely}, at another member`],
-  NoLeader: ['No', 'The call requires a leader, and the member has none or cannot reach it', `Try another member. ${runbook('No leader')}`],
+  NoLeader: ['Maybe', 'The call requires a leader, and the member has none or cannot reach it. A write to keys, users or roles has had no effect. A membership change or a `replica` command may have reached the leader', `Try another member. Before you repeat a membership change, list the members. ${runbook('No leader')}`],
   LeaderChanged: ['Maybe', 'The leader changed during the request', retrySafely],
   ProposalDropped: ['No', 'The member had no leader that accepted proposals, as during a leadership transfer', 'Retry'],
   TooManyRequests: ['No', 'Too many writes wait to be committed or applied', `Retry after a pause. ${runbook('Slow disk')}`],
