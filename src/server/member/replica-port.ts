@@ -43,6 +43,6 @@ export interface ReplicaPort {
   status(): ReplicaStatus
   /** Performs a call of the Replica service on the leader, forwarding it if necessary. */
   request(request: NonNullable<ReplicaLeaderRequest['request']>): Promise<ReplicaStatus>
-  /** Handles a forwarded call. `body` is an encoded ReplicaLeaderRequest. */
+  /** Handles a call that another member has forwarded to this leader. */
   serveLeaderRequest(request: ReplicaLeaderRequest): Promise<ReplicaLeaderResponseInit>
 }
