@@ -50,6 +50,7 @@ const refusals = [
   { words: ['set', 'a', 'b'], want: /Did you mean this\?\n\tput\n\n/ },
   { words: ['ls'], want: /Did you mean this\?\n\tget --prefix --keys-only PREFIX\n\n/ },
   { words: ['delete', 'a'], want: /Did you mean this\?\n\tdel\n\n/ },
+  { words: ['user', 'keys'], want: /^(?!.*--prefix)unknown command/s },
   { words: ['member', 'ls'], want: /Did you mean this\?\n\tlist\n\n/ },
   { words: ['lease', 'delete'], want: /Did you mean this\?\n\trevoke\n\n/ },
   { words: ['qqqqqqqq'], want: /^unknown command "qqqqqqqq" for "keelsonctl"\nRun 'keelsonctl --help' for usage\.$/ },

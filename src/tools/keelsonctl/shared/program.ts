@@ -182,15 +182,17 @@ interface Named {
   readonly aliases?: readonly string[]
 }
 
+const listKeys = 'get --prefix --keys-only PREFIX'
+
 /** The words of other tools, and of etcdctl's v2 API, with the commands that do their job. The first one that the group has is suggested. */
 const synonyms = new Map(
   Object.entries({
     set: ['put'],
     mk: ['put'],
     create: ['put', 'add', 'grant'],
-    ls: ['list', 'get --prefix --keys-only PREFIX'],
-    list: ['get --prefix --keys-only PREFIX'],
-    keys: ['get --prefix --keys-only PREFIX'],
+    ls: ['list', listKeys],
+    list: [listKeys],
+    keys: [listKeys],
     delete: ['del', 'remove', 'revoke'],
     remove: ['del', 'delete', 'revoke'],
     rm: ['del', 'remove', 'delete', 'revoke'],
@@ -204,7 +206,9 @@ function findEntry<T extends Named>(parentName: string, entries: readonly T[], n
   const names = entries.map((entry) => entry.name)
   const matches = entries.filter((entry) => entry.name.startsWith(name))
   // A synonym wins over a prefix, so that `set` does not run `set-aside`.
-  const synonym = synonyms.get(name)?.find((line) => names.includes(line.split(' ')[0] ?? ''))
+  const synonym = synonyms
+    .get(name)
+    ?.find((line) => names.includes(line) || (line === listKeys && names.includes('put')))
   if (synonym === undefined && matches.length === 1 && matches[0] !== undefined) return matches[0]
   const near = synonym ?? suggestName(name, names)
   const suggestions =
