@@ -150,7 +150,12 @@ export class EmptyPeers {
   }
 }
 
-/** `behind`: the peer's log ends before this member's commit index. `cleared`: Raft and the comparisons can handle it. */
+/**
+ * - `startedOver`: the peer has another origin, or has published itself but is in the bootstrap term again. It is ignored until
+ *   a leader is elected without it, because a quorum of the two would acknowledge writes that vanish when its volume is mounted.
+ * - `behind`: the peer's log ends before this member's commit index.
+ * - `cleared`: Raft and the comparisons can handle it.
+ */
 type EmptyPeerOpinion = 'differs' | 'startedOver' | 'behind' | 'cleared'
 
 /** Returns undefined if the peer cannot be compared. */
