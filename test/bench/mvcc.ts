@@ -6,7 +6,8 @@
  * that generates rows.
  */
 import { memoryUsage } from 'node:process'
-import { IndexCheckpointReader, writeIndex } from '../../src/state/mvcc/index-checkpoint.ts'
+import { IndexCheckpointWriter } from '../../src/state/mvcc/index-checkpoint.ts'
+import { IndexCheckpointReader } from '../../src/state/mvcc/index-checkpoint-reader.ts'
 import { KeyIndex } from '../../src/state/mvcc/key-index.ts'
 import type { KeyValue } from '../../src/state/mvcc/key-value.ts'
 import type { PutRequest, RangeRequest } from '../../src/state/mvcc/requests.ts'
@@ -261,8 +262,8 @@ function checkpointIndex(index: KeyIndex): void {
   const revision = keys + 1
   const blocks: Buffer[] = []
   const written = perSecond(keys, () => {
-    for (const block of writeIndex({ index, revision, compactRevision: -1, revisionNow: () => revision })) {
-      blocks.push(Buffer.from(block))
+    for (const block of new IndexCheckpointWriter({ index, revision, revisionNow: () => revision }).blocks()) {
+      if (block.length > 0) blocks.push(Buffer.from(block))
     }
   })
   line('copy of the key index, written', written, 'keys a second')
@@ -270,7 +271,7 @@ function checkpointIndex(index: KeyIndex): void {
     const again = new KeyIndex()
     const reader = new IndexCheckpointReader(again)
     for (const block of blocks) reader.readBlock(block)
-    again.finishRestore(reader.keys, reader.parts)
+    Array.from(again.finishRestore())
     if (again.liveKeys !== keys) throw new Error(`not all keys are in the copy: ${again.liveKeys}`)
   })
   line('copy of the key index, read', read, 'keys a second')

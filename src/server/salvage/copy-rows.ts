@@ -1,9 +1,10 @@
 /** Copies the rows that a source can read into an empty engine, and works out which ones are missing. */
 import { emptyConfState } from '../../consensus/raft/conf-state.ts'
 import { encodeConfState } from '../../state/cluster/conf-state-record.ts'
-import { scheduledCompactionKey } from '../../state/mvcc/row-log.ts'
+import { isJournalKey } from '../../state/mvcc/checkpoint-journal.ts'
+import { finishedCompactionKey, scheduledCompactionKey } from '../../state/mvcc/row-log.ts'
 import { type Applied, appliedKey, decodeApplied, encodeApplied, RowCounter } from '../../storage/engine/applied.ts'
-import type { Engine } from '../../storage/engine/engine.ts'
+import type { Engine, Row } from '../../storage/engine/engine.ts'
 import { countedSpaces, keyspace, parseRevisionKey, spaceOf } from '../../storage/engine/keyspace.ts'
 import type { Findings, RowVersion } from '../../storage/engine/salvage/source.ts'
 import { newerFormatError } from '../../storage/engine/storage-error.ts'
@@ -13,6 +14,9 @@ export interface CopiedState extends Findings {
   readonly appliedIndex: number
   /** False if applying the log could repeat a write, or misjudge a permission, a lease or a duplicate. */
   readonly canReplay: boolean
+  /** The journal of the index checkpoint, and the last compaction that it covers completely, or -1. */
+  readonly journal: readonly Row[]
+  readonly finishedCompactRevision: number
 }
 
 const noRecord: Applied = { index: 0, term: 0, confState: encodeConfState(emptyConfState), rows: [] }
@@ -50,13 +54,17 @@ export async function copyRows(
   const isIntact = faults.length === 0
   if (!isIntact) for (const range of survey.missingRevisions) faults.push(`missing: ${range}`)
   const lacksOnlyKeys = isCurrent && sequence > 0 && differing.every((space) => space === 'revisions')
-  return { ...findings, appliedIndex: applied.index, canReplay: isIntact || lacksOnlyKeys }
+  const { journal, finishedCompactRevision } = survey
+  const canReplay = isIntact || lacksOnlyKeys
+  return { ...findings, appliedIndex: applied.index, canReplay, journal, finishedCompactRevision }
 }
 
 class RowSurvey {
   readonly counts = new RowCounter()
   /** Only those after the last compaction. */
   readonly missingRevisions: string[] = []
+  readonly journal: Row[] = []
+  finishedCompactRevision = -1
   lastSequence = 0
   readonly #directory: string
   #revision = 1
@@ -72,12 +80,15 @@ class RowSurvey {
     const space = spaceOf(row.key)
     if (space === undefined) throw newerFormatError(this.#directory, `key space ${row.key[0]}`)
     if (space === 'applied' && row.key.equals(appliedKey)) this.#ownRow = row
+    if (row.value !== undefined && isJournalKey(row.key))
+      this.journal.push({ key: Buffer.from(row.key), value: Buffer.from(row.value) })
     if (!keyspace[space].replicated) return false
     this.counts.add(space, 1)
     this.lastSequence = Math.max(this.lastSequence, row.sequence)
     if (row.note !== undefined) this.#notedRow = row
     if (space === 'revisions') this.#addRevision(parseRevisionKey(row.key).main)
     else if (row.key.equals(scheduledCompactionKey)) this.#revision = Number(row.value?.readBigUInt64BE())
+    else if (row.key.equals(finishedCompactionKey)) this.finishedCompactRevision = Number(row.value?.readBigUInt64BE())
     return true
   }
 

@@ -63,7 +63,7 @@ export async function salvageDirectory(options: SalvageOptions): Promise<Salvage
     location.kind === 'memory' ? openDumpSource(location.state) : await openRocksDbSource(location.state)
   const rebuildFrom = (read: StateSource['rows']) => rebuild(read.bind(source), location, options)
   const all = await rebuildFrom(source.rows)
-  const { faults, damagedValues } = all.copied
+  const { faults } = all.copied
   if (faults.length === 0) return summarize(all, location, [])
   try {
     const older = source.rowsBeforeDamage && (await rebuildFrom(source.rowsBeforeDamage))
@@ -73,7 +73,7 @@ export async function salvageDirectory(options: SalvageOptions): Promise<Salvage
       return summarize(older, location, [])
     }
     if (older !== undefined) await discard(older)
-    const keys = await describeLostKeys(all.machine, location.state, damagedValues)
+    const keys = await describeLostKeys(all.machine, location.state, all.copied)
     return summarize(all, location, [...faults, ...keys])
   } catch (error) {
     await all.machine.engine.close()

@@ -8,15 +8,15 @@
  * `--compaction-sleep-interval`). Unless a client or another compaction waits for it, it also rests between slices
  * (`compaction-rests.ts`).
  *
- * Every compaction walks the whole index, and does the work of all earlier ones. Compactions that wait for a running one
- * therefore collapse into the newest.
+ * Every compaction visits all keys that have a history or a tombstone, and does the work of all earlier compactions. Those
+ * that wait for a running one therefore collapse into the newest.
  *
  * A key's rows are deleted oldest first, so a crash never leaves a put whose tombstone is gone. Two markers store the
  * revisions of the last scheduled and the last finished compaction. If a restart finds the scheduled marker ahead, the
  * compaction runs again.
  */
 import { CompactionRests, restMs } from './compaction-rests.ts'
-import { type CompactionCursor, type DroppedRows, initialCompactionCursor } from './key-index.ts'
+import { DroppedRows } from './key-index.ts'
 import { finishedCompactionKey } from './row-log.ts'
 import type { StoreState } from './state.ts'
 import { storeClosedBefore } from './store-closed.ts'
@@ -52,6 +52,8 @@ export interface CompactorOptions {
   readonly flush: () => Promise<void>
   readonly signal: AbortSignal
   readonly onCompacted: () => void
+  /** Called for each slice, before its deletes are written. */
+  readonly onDropped: (dropped: DroppedRows) => void
   /**
    * Called before any row is deleted, to inspect the rows up to `revision`. `previous` is the previous compact
    * revision. It awaits `waitForSlice` between its slices.
@@ -119,7 +121,7 @@ export class Compactor {
 
   async #run({ revision, previous, isAwaited }: WaitingCompaction): Promise<void> {
     const { index, log, pins, stats, waitForTurn } = this.#state
-    const { pace, flush, signal, onCompacted, onBegin } = this.#options
+    const { pace, flush, signal, onCompacted, onDropped, onBegin } = this.#options
     const { observer } = pace
     const nowMs = (): number => observer?.nowMs() ?? 0
     const startMs = nowMs()
@@ -130,7 +132,7 @@ export class Compactor {
       await waitForTurn()
     }
     if (previous !== undefined) await onBegin(revision, previous, waitForSlice)
-    let next: CompactionCursor | undefined = initialCompactionCursor
+    let next: number | undefined = 0
     let batch = 0
     let rowsAddedBefore = log.rowsAdded
     while (next !== undefined) {
@@ -146,12 +148,13 @@ export class Compactor {
       const rowsMax = Math.min(Math.floor(growth * sliceRows), pace.batchRows - batch)
       const bytesBefore = index.rowBytes
       const sliceMs = nowMs()
-      const dropped: DroppedRows = { mains: [], subs: [], tombstones: [] }
+      const dropped = new DroppedRows()
       next = index.compact(next, { keysMax, rowsMax, revision }, dropped)
       const indexedMs = nowMs()
       for (const [i, main] of dropped.mains.entries()) {
         log.drop(main, dropped.subs[i] as number, dropped.tombstones[i] as boolean)
       }
+      onDropped(dropped)
       stats.compactedRows += dropped.mains.length
       stats.compactedBytes += bytesBefore - index.rowBytes
       if (log.waitingOps >= sliceRows) await flush()

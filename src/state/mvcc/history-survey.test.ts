@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Random } from '../../../test/support/random.ts'
 import { type RevisionSpan, surveyHistory } from './history-survey.ts'
-import { initialCompactionCursor, KeyIndex } from './key-index.ts'
+import { DroppedRows, KeyIndex } from './key-index.ts'
 
 function survey(index: KeyIndex, span: RevisionSpan) {
   const steps = surveyHistory(index, span)
@@ -11,7 +11,7 @@ function survey(index: KeyIndex, span: RevisionSpan) {
 
 function compact(index: KeyIndex, revision: number): void {
   const limits = { keysMax: Number.POSITIVE_INFINITY, rowsMax: Number.POSITIVE_INFINITY, revision }
-  index.compact(initialCompactionCursor, limits, { mains: [], subs: [], tombstones: [] })
+  index.compact(0, limits, new DroppedRows())
 }
 
 test('a survey predicts the bytes and keys that each compaction frees, and the memory that the last one frees', () => {

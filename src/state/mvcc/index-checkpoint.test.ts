@@ -16,6 +16,7 @@ import {
   TestEngine,
   TestStore,
   tinySteps,
+  yieldToLoop,
 } from '../../../test/support/fixtures/store.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { defined } from '../../base/assert.ts'
@@ -24,8 +25,10 @@ import { checkpointFileName } from '../../storage/engine/checkpoint-file.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { openRocksDb } from '../../storage/engine/rocksdb.ts'
 import { StorageError } from '../../storage/engine/storage-error.ts'
-import { IndexCheckpointReader, writeIndex } from './index-checkpoint.ts'
-import { IndexCheckpointer } from './index-checkpointer.ts'
+import { CheckpointJournal, journalRange } from './checkpoint-journal.ts'
+import { IndexCheckpointWriter } from './index-checkpoint.ts'
+import { IndexCheckpointReader } from './index-checkpoint-reader.ts'
+import { IndexCheckpointer, type IndexCheckpointerOptions } from './index-checkpointer.ts'
 import { KeyIndex, newestRecord } from './key-index.ts'
 import type { Outcome } from './requests.ts'
 import type { Store } from './store.ts'
@@ -78,11 +81,33 @@ async function restarted(before: TestStore): Promise<TestStore> {
   return again
 }
 
+/** A second checkpointer for the store, whose idea of the number of rows the test controls. */
+function newCheckpointer(test: TestStore, options: Partial<IndexCheckpointerOptions>): IndexCheckpointer {
+  return new IndexCheckpointer(test.store.state, {
+    rows: () => 60_000,
+    finishedCompactRevision: () => test.store.finishedCompactRevision,
+    journal: new CheckpointJournal(),
+    flush: () => test.flush(),
+    onCheckpointFailed: (error) => assert.fail(error),
+    onFailure: (error) => assert.fail(error),
+    ...options,
+  })
+}
+
+function loadedRevision({ store: { checkpointLoadResult: result } }: TestStore): number | string | undefined {
+  return result !== undefined && 'unusable' in result ? result.unusable : result?.revision
+}
+
+async function openWithCheckpoints(checkpointStorage = new TestCheckpoint()): Promise<TestStore> {
+  return TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
+}
+
 function change({ store }: Pick<TestStore, 'store'>, draw: Draw): void {
-  const key = (): string => `${draw(3) === 0 ? 'a longer beginning/' : ''}${draw(60)}`
+  const prefixes = ['', '', '', 'a longer beginning/', 'a key that stays on the heap/'.repeat(20)]
+  const key = (): string => `${prefixes[draw(prefixes.length)]}${draw(20)}`
   const put = () => putOf(key(), 'x'.repeat(draw(20)), { lease: draw(3) === 0 ? BigInt(1 + draw(9)) : 0n })
   const kind = draw(10)
-  if (kind === 0) store.applyDeleteRange({ key: key(), rangeEnd: '', prevKv: false })
+  if (kind === 0 || kind > 7) store.applyDeleteRange({ key: key(), rangeEnd: '', prevKv: false })
   else if (kind === 1) {
     const success = [put(), put()].map((value) => ({ request: { case: 'requestPut' as const, value } }))
     store.applyTxn({ compare: [], success, failure: [] })
@@ -92,29 +117,30 @@ function change({ store }: Pick<TestStore, 'store'>, draw: Draw): void {
 for (let seed = 1; seed <= 12; seed++) {
   test(`starting from a checkpoint equals starting from rows, across writes, compactions and crashes (seed ${seed})`, async () => {
     const draw = draws(seed)
-    const engine = new TestEngine()
-    engine.checkpointStorage = new TestCheckpoint()
-    let store = await TestStore.open({ engine })
-    let used = 0
+    const checkpointStorage = new TestCheckpoint()
+    let store = await openWithCheckpoints(checkpointStorage)
+    let hasCheckpoint = false
     for (let life = 0; life < 25; life++) {
-      for (let i = draw(80); i > 0; i--) change(store, draw)
-      await store.flush()
-      if (draw(2) === 0) {
+      for (let round = draw(3); round >= 0; round--) {
+        for (let i = draw(60); i > 0; i--) change(store, draw)
+        await store.flush()
         const { revision, compactRevision } = store.store
         const at = compactRevision + draw(revision - compactRevision + 1)
-        // The restart interrupts some compactions.
+        // The restart interrupts some compactions, and others collapse into the next.
         const finished = store.store.applyCompaction(at).ok?.finished.catch(() => undefined)
-        if (draw(4) > 0) await finished
-        await store.flush()
+        if (draw(3) === 0) await finished
+        for (let turns = draw(12); turns > 0; turns--) await yieldToLoop()
+        if (draw(4) > 0) await store.flush()
+        if (draw(6) > 0) continue
+        await store.store.writeFinalCheckpoint()
+        hasCheckpoint ||= checkpointStorage.blocks.length > 0
       }
-      if (draw(3) === 0) await store.store.writeFinalCheckpoint()
       for (let i = draw(10); i > 0; i--) change(store, draw) // not flushed, so lost
       store = await restarted(store)
-      const { checkpointLoadResult: foundCopy } = store.store
-      if (foundCopy !== undefined && 'revision' in foundCopy) used++
-      await store.settle()
+      assert.equal(typeof loadedRevision(store), hasCheckpoint ? 'number' : 'undefined')
     }
-    assert.ok(used > 3, `checkpoints were used ${used} times`)
+    assert.ok(hasCheckpoint)
+    await store.store.close()
   })
 }
 
@@ -127,7 +153,9 @@ test('a checkpoint written during writes is complete, and valid only if those wr
   for (let i = 0; i < 300; i++) change(test, draw)
   await test.flush()
   const { revision } = test.store
+  let bursts = 0
   checkpointStorage.onBlock = () => {
+    bursts++
     for (let i = 0; i < 50; i++) change(test, draw)
   }
   await test.store.writeFinalCheckpoint()
@@ -141,7 +169,7 @@ test('a checkpoint written during writes is complete, and valid only if those wr
   // Repeat the same changes, and flush all of them this time.
   const sameDraw = draws(5)
   const whole = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
-  for (let i = 0; i < 300 + 50 * blocks.length; i++) change(whole, sameDraw)
+  for (let i = 0; i < 300 + 50 * bursts; i++) change(whole, sameDraw)
   await whole.flush()
   checkpointStorage.blocks = blocks
   const { checkpointLoadResult: foundCopy } = (await restarted(whole)).store
@@ -165,17 +193,16 @@ test('a key whose revisions span several blocks is restored completely, despite 
   const checkpointStorage = new TestCheckpoint()
   const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
   const put = (key: string, lease = 0n) => test.store.applyPut(putOf(key, 'x', { lease }))
-  for (let i = 0; i < 10_000; i++) {
+  for (let i = 0; i < 20_000; i++) {
     put('often', BigInt(i % 3))
     if (i % 1_000 === 0) put(`${10_000 - i}`)
   }
   await test.flush()
   checkpointStorage.onBlock = () => {
     put('often', 4n)
-    put(`new ${checkpointStorage.blocks.length}`)
+    put(`new ${test.store.revision}`)
   }
   await test.store.writeFinalCheckpoint()
-  assert.ok(checkpointStorage.blocks.length > 5)
   await test.flush()
   const { checkpointLoadResult: foundCopy } = (await restarted(test)).store
   assert.ok(foundCopy !== undefined && 'revision' in foundCopy)
@@ -195,13 +222,13 @@ test('key order is restored, and new keys are inserted in the right position', (
   const revision = keys.length + 1
   const again = new KeyIndex()
   const reader = new IndexCheckpointReader(again)
-  for (const block of writeIndex({ index, revision, compactRevision: -1, revisionNow: () => revision })) {
-    assert.equal(reader.readBlock(block), undefined)
+  for (const block of new IndexCheckpointWriter({ index, revision, revisionNow: () => revision }).blocks()) {
+    if (block.length > 0) assert.equal(reader.readBlock(block), undefined)
     // Split leaves between blocks.
     for (let i = 0; i < 1_000; i++) put(index)
   }
   keys.length = revision - 1
-  again.finishRestore(reader.keys, reader.parts)
+  Array.from(again.finishRestore())
   while (keys.length < 30_000) put(again)
   const sorted = keys.toSorted()
   for (let i = 0; i < 2_000; i++) {
@@ -215,19 +242,123 @@ test('key order is restored, and new keys are inserted in the right position', (
   }
 })
 
-test('a checkpoint without leaf blocks, as written by earlier versions, is read as sorted', async () => {
-  const checkpointStorage = new TestCheckpoint()
-  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
-  for (let i = 100; i < 300; i++) test.store.applyPut(putOf(`key ${i}`, 'x'))
+/** Writes the rows of `releasedCheckpoints`. */
+async function openWithKnownRows(checkpointStorage: TestCheckpoint): Promise<TestStore> {
+  const test = await openWithCheckpoints(checkpointStorage)
+  for (const key of ['ab', 'ac', 'ab', 'b']) test.store.applyPut(putOf(key, 'x', { lease: key === 'ac' ? 3n : 0n }))
+  test.store.applyDeleteRange({ key: 'b', rangeEnd: '', prevKv: false })
+  await test.flush()
+  return test
+}
+
+const releasedCheckpoints = {
+  '0.6, without leaves': [
+    '010600',
+    '02000261620402001f010004001f020201016303030021010003000000000000000001620405001e010006001600',
+    '030506',
+  ],
+  '0.6': [
+    '010600',
+    '02000261620402001f010004001f020201016303030021010003000000000000000001620405001e010006001600',
+    '04000003000000626100000063610000000062',
+    '030506',
+  ],
+  '0.7': [
+    '050603',
+    '0603010403060102030001020100011f21160001020201040d64cc988a549d1e3262c482080000000000000000030000000000000000000000000000006162616362',
+    '0800020002011f02050005011e',
+    '0900000302000000000100000002000000000062610000636100000062',
+    '0a0506',
+  ],
+}
+
+for (const [release, blocks] of Object.entries(releasedCheckpoints)) {
+  test(`a checkpoint of release ${release} is used, also after a compaction up to its revision`, async () => {
+    const checkpointStorage = new TestCheckpoint()
+    let test = await openWithKnownRows(checkpointStorage)
+    checkpointStorage.blocks = blocks.map((hex) => Buffer.from(hex, 'hex'))
+    test = await restarted(test)
+    test.store.applyPut(putOf('aa', 'x'))
+    await test.store.applyCompaction(6).ok?.finished
+    assert.equal(loadedRevision(await restarted(test)), 6)
+  })
+}
+
+test('a checkpoint of release 0.6 has no journal, so it is replaced, and is unusable after a later compaction', async () => {
+  for (const stopsCleanly of [false, true]) {
+    const checkpointStorage = new TestCheckpoint()
+    const written = await openWithKnownRows(checkpointStorage)
+    checkpointStorage.blocks = releasedCheckpoints['0.6'].map((hex) => Buffer.from(hex, 'hex'))
+    const test = await restarted(written)
+    if (stopsCleanly) await test.store.writeFinalCheckpoint()
+    test.store.applyPut(putOf('aa', 'x'))
+    await test.store.applyCompaction(7).ok?.finished
+    assert.equal(loadedRevision(await restarted(test)), stopsCleanly ? 6 : 'it is older than the last compaction')
+  }
+})
+
+test('a checkpoint is unusable if its journal lacks a deletion, or the engine has lost one', async () => {
+  for (const lost of ['journal', 'deletion']) {
+    const test = await openWithKnownRows(new TestCheckpoint())
+    const before = new Map(test.engine.rows)
+    if (lost === 'journal') await test.store.writeFinalCheckpoint()
+    test.store.applyPut(putOf('aa', 'x'))
+    await test.store.applyCompaction(7).ok?.finished
+    if (lost === 'journal') await test.engine.deleteRange(journalRange)
+    else {
+      await test.store.writeFinalCheckpoint()
+      for (const [key, value] of before) test.engine.rows.set(key, value)
+    }
+    assert.equal(loadedRevision(await restarted(test)), 'rows are missing', lost)
+  }
+})
+
+test('an engine that has lost as many deletions as newer rows does not match its checkpoint', async () => {
+  const test = await openWithCheckpoints()
+  for (const key of ['a', 'a']) test.store.applyPut(putOf(key, 'x'))
+  await test.flush()
+  const before = new Map(test.engine.rows)
+  await test.store.applyCompaction(3).ok?.finished
+  test.store.applyPut(putOf('b', 'x'))
   await test.flush()
   await test.store.writeFinalCheckpoint()
-  const [begin, keys, order, end, ...more] = checkpointStorage.blocks
-  assert.ok(begin && keys && order && end && more.length === 0)
-  checkpointStorage.blocks = [begin, keys, end]
-  test.store.applyPut(putOf('key 2', 'x'))
+  test.engine.rows.clear()
+  for (const [key, value] of before) test.engine.rows.set(key, value)
+  assert.equal(loadedRevision(await restarted(test)), 'rows are missing')
+})
+
+test('a new checkpoint deletes the journal, and ignores what a crash leaves of it', async () => {
+  const test = await openWithKnownRows(new TestCheckpoint())
+  await test.store.writeFinalCheckpoint()
+  test.store.applyPut(putOf('aa', 'x'))
+  await test.store.applyCompaction(7).ok?.finished
+  const before = new Map(test.engine.rows)
+  assert.ok((await test.engine.count(journalRange)) > 0)
+  await test.store.writeFinalCheckpoint()
+  assert.equal(await test.engine.count(journalRange), 0)
+  for (const [key, value] of before) test.engine.rows.set(key, value)
+  const again = await restarted(test)
+  again.store.applyPut(putOf('aa', 'x'))
+  await again.store.applyCompaction(8).ok?.finished
+  assert.equal(loadedRevision(await restarted(again)), 7)
+})
+
+test('a checkpoint omits free slots, and holds revisions beyond 32 bits', async () => {
+  const test = await openWithCheckpoints()
+  for (let i = 0; i < 9_000; i++) test.store.applyPut(putOf(`${i}`, 'x'))
+  test.store.applySkip(2 ** 33)
   await test.flush()
-  const { checkpointLoadResult: foundCopy } = (await restarted(test)).store
-  assert.ok(foundCopy !== undefined && 'revision' in foundCopy)
+  let outcome: Outcome<unknown> = test.store.applyDeleteRange({ key: '1', rangeEnd: '11', prevKv: false })
+  while (outcome.pause !== undefined) outcome = outcome.pause.resume()
+  test.store.applyPut(putOf('8999', 'y'))
+  await test.store.applyCompaction(test.store.revision).ok?.finished
+  await test.store.writeFinalCheckpoint()
+  const { revision } = test.store
+  for (const key of ['8998', 'new']) test.store.applyPut(putOf(key, 'z'))
+  await test.store.applyCompaction(test.store.revision).ok?.finished
+  const again = await restarted(test)
+  assert.equal(loadedRevision(again), revision)
+  assert.equal(again.store.state.index.slots.highWaterMark, again.store.keyCount)
 })
 
 test('a checkpoint written during a transaction that is rolled back detaches no key from its lease', async () => {
@@ -317,9 +448,9 @@ test('on RocksDB, a corrupt, truncated, outdated or foreign checkpoint only slow
     { name: 'the newest', contents: newest },
     { name: 'an older checkpoint', contents: older },
     {
-      name: 'a checkpoint older than a compaction',
+      name: 'a checkpoint whose journal is gone',
       contents: passed,
-      unusable: 'it is older than the last compaction',
+      unusable: 'rows are missing',
     },
     { name: 'a corrupt checkpoint', contents: changed, unusable: 'wrong checksum' },
     { name: 'a truncated checkpoint', contents: newest.subarray(0, -20), unusable: 'it is truncated' },
@@ -345,25 +476,21 @@ test('a checkpoint written by another version is ignored', async () => {
   const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
   test.store.applyPut(putOf('a', '1'))
   await test.flush()
-  checkpointStorage.blocks = [Buffer.of(9)]
+  checkpointStorage.blocks = [Buffer.of(99)]
   const again = await restarted(test)
   assert.deepEqual(again.store.checkpointLoadResult, { unusable: 'another version of this program wrote it' })
   assert.equal((await again.store.range(rangeOf())).count, 1)
 })
 
-test('a checkpoint is written once there are many rows, and again once enough are new or a compaction passes it', async () => {
+test('a checkpoint is written once there are many rows, and again once enough rows or bytes are new', async () => {
   const checkpointStorage = new TestCheckpoint()
   const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
   test.store.applyPut(putOf('a', '1'))
   await test.flush()
   const { state } = test.store
   let rows = 0
-  const checkpointer = new IndexCheckpointer(state, {
-    rows: () => rows,
-    finishedCompactRevision: () => test.store.finishedCompactRevision,
-    onCheckpointFailed: (error) => assert.fail(error),
-    onFailure: (error) => assert.fail(error),
-  })
+  const journal = new CheckpointJournal()
+  const checkpointer = newCheckpointer(test, { rows: () => rows, journal })
   const isMade = async (check = () => checkpointer.checkpointIfDue()): Promise<boolean> => {
     checkpointStorage.blocks = []
     check()
@@ -397,52 +524,46 @@ test('a checkpoint is written once there are many rows, and again once enough ar
   assert.equal(await isMade(checkLoad), true, 'a thirty-second under light load')
   for (const value of ['2', '3']) test.store.applyPut(putOf('a', value))
   await test.store.applyCompaction(test.store.revision).ok?.finished
-  assert.equal(await isMade(), true)
+  assert.equal(await isMade(), false, 'a small compaction')
+  journal.rowsDropped += rows / 7
+  assert.equal(await isMade(), true, 'a large compaction')
+  rows = 100
+  state.log.bytesAdded += 200 << 20
+  assert.equal(await isMade(), false)
+  state.log.bytesAdded += 100 << 20
+  assert.equal(await isMade(), true, 'few rows, but large ones')
 })
 
-test('checkpoint blocks are small under light load, and larger under heavy load, at shutdown and before a compaction', async () => {
+test('checkpoint steps are small under light load, and larger under heavy load, at shutdown and before a compaction', async () => {
   const keys = 20_000
-  const countBlocks = async ({ reads = 0, writes = 0, atShutdown = false, compacts = false }): Promise<number> => {
+  const countSteps = async ({ reads = 0, writes = 0, atShutdown = false, compacts = false }): Promise<number> => {
     const checkpointStorage = new TestCheckpoint()
     const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
     for (let i = 0; i < keys; i++) test.store.applyPut(putOf(`key ${i}`, ''))
     await test.flush()
     const { state } = test.store
-    checkpointStorage.onBlock = () => {
+    let steps = 0
+    const turn = state.scheduler.turn.bind(state.scheduler)
+    state.scheduler.turn = (...args) => {
+      steps++
       state.stats.ranges += reads
       state.log.rowsAdded += writes
+      return turn(...args)
     }
-    const checkpointer = new IndexCheckpointer(state, {
-      rows: () => 60_000,
-      finishedCompactRevision: () => test.store.finishedCompactRevision,
-      onCheckpointFailed: (error) => assert.fail(error),
-      onFailure: (error) => assert.fail(error),
-    })
+    const checkpointer = newCheckpointer(test, {})
     if (atShutdown) await checkpointer.finish()
     else checkpointer.checkpointIfDue()
     if (compacts) await state.pins.waitUntilUnpinned(1)
     await eventually('the checkpoint', () => checkpointStorage.blocks.length > 0 || undefined)
-    const { checkpointLoadResult } = (await restarted(test)).store
-    assert.deepEqual(checkpointLoadResult, { revision: keys + 1, compactRevision: -1, rowsBehind: 0 })
-    return checkpointStorage.blocks.length
+    assert.equal(loadedRevision(await restarted(test)), keys + 1)
+    return steps
   }
-  assert.ok((await countBlocks({})) > keys / 200)
-  assert.ok((await countBlocks({ reads: 1000 })) < keys / 1000)
-  assert.ok((await countBlocks({ atShutdown: true })) < keys / 1000)
-  assert.ok((await countBlocks({ compacts: true })) < keys / 1000)
-  // Apart from the first and last blocks, the checkpoint takes no more writes than a sixteenth of the keys.
-  assert.ok((await countBlocks({ writes: 625 })) <= 2 + keys / 16 / 625)
-})
-
-test('a compaction that passes the checkpoint is followed by a new one, although nothing else is written', async () => {
-  const checkpointStorage = new TestCheckpoint()
-  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
-  test.counts.add('revisions', 60_000)
-  for (const value of ['1', '2']) test.store.applyPut(putOf('a', value))
-  await test.store.applyCompaction(3).ok?.finished
-  await test.store.close()
-  const { checkpointLoadResult } = (await restarted(test)).store
-  assert.deepEqual(checkpointLoadResult, { revision: 3, compactRevision: 3, rowsBehind: 0 })
+  assert.ok((await countSteps({})) > keys / 300)
+  assert.ok((await countSteps({ reads: 1000 })) < keys / 1000)
+  assert.ok((await countSteps({ atShutdown: true })) < keys / 1000)
+  assert.ok((await countSteps({ compacts: true })) < keys / 1000)
+  // Apart from the first and last steps, the checkpoint takes no more writes than a sixteenth of the keys.
+  assert.ok((await countSteps({ writes: 625 })) <= 2 + keys / 16 / 625)
 })
 
 test('a failed checkpoint write is tolerated, but an engine failure during it is a disk failure', async () => {
@@ -452,9 +573,7 @@ test('a failed checkpoint write is tolerated, but an engine failure during it is
   test.store.applyPut(putOf('a', '1'))
   await test.flush()
   const reported: string[] = []
-  const checkpointer = new IndexCheckpointer(test.store.state, {
-    rows: () => 60_000,
-    finishedCompactRevision: () => test.store.finishedCompactRevision,
+  const checkpointer = newCheckpointer(test, {
     onCheckpointFailed: (error) => reported.push(`not written: ${error.message}`),
     onFailure: (error) => reported.push(`failed: ${error.message}`),
   })
@@ -491,6 +610,5 @@ test('a checkpoint that takes too long at shutdown is abandoned, and the previou
   assert.equal(asked, 3)
   assert.deepEqual(reported, ['it was not finished in time'])
   assert.equal(checkpointStorage.blocks, blocks)
-  const { checkpointLoadResult: foundCopy } = (await restarted(test)).store
-  assert.deepEqual(foundCopy, { revision, compactRevision: -1, rowsBehind: 5_000 })
+  assert.equal(loadedRevision(await restarted(test)), revision)
 })

@@ -1,353 +1,329 @@
 /**
  * Serializes the key index into blocks for the index checkpoint, which the storage engine keeps next to its rows.
  *
- * A checkpoint describes the index at one revision. At startup, later rows are read from the engine and a later
- * compaction is replayed, so a checkpoint stays usable until a compaction passes its revision. It is written
- * concurrently with other work. Writes made in the meantime are omitted. However, the index keeps only each key's
- * newest lease, so the checkpoint lacks the lease of a key that such a write changed. The checkpoint is therefore
- * usable only if the engine also holds the rows of those writes.
+ * A checkpoint describes the index at one revision. At startup, later rows are read from the engine, and later deletions
+ * from the journal (`checkpoint-journal.ts`). It is written concurrently with other work, except compaction. Writes made
+ * in the meantime are omitted. However, the index keeps only each key's newest lease, so the checkpoint lacks the lease
+ * of a key that such a write changed. The checkpoint is therefore usable only if the engine also holds those writes.
  *
- * Keys are written in slot order, followed by the tree leaves that define their sort order. Visiting them in key order
- * would be several times slower, for both writing and reading, because of random memory access. For two million keys
- * put in random order, writing alone would take 6.5 s of CPU time instead of 1.3 s.
+ * A page has the columns of the index's own pages, so a reader copies them and neither decodes nor hashes any key. Keys
+ * are written in slot order, but without the free slots. A key's position in the checkpoint is its slot in the reader.
  *
- *   | 1 | revision | compactRevision + 1 |                               first block
- *   | 2 | key, key, ... |                                                any number of blocks
- *   | 4 | leaf, leaf, ... |                                              all keys in order; if absent, the keys were written sorted
- *   | 3 | number of revisions | newest revision seen while writing |     last block
+ *   | 5 | revision | at least the number of keys |                        first block
+ *   | 6 | number of keys | column ... | key bytes |                       a page, followed by its blocks 7 and 8
+ *   | 7 | position | key length | key | ...                               the keys whose length in the page is 0
+ *   | 8 | position | main | sub | create | version | rowBytes | ...       older revisions, oldest first for each key
+ *   | 9 | leaf ... |                                                      all keys in order, after the last page
+ *   | 10 | number of revisions | newest revision seen while writing |     last block
  *
- *   key        | shared prefix length | suffix length | suffix | revisions * 2 + leased | revision ... | lease i64le, if leased |
- *   revision   | main | sub | rowBytes | version | main - createRevision, unless it is a tombstone |              oldest first
- *   leaf       | length of from | from | skip | number of keys | position, head u32le | ...                        see LeafPart
- *   position   the key's ordinal in the checkpoint, as a zigzag-encoded delta from the previous position + 1
+ *   columns   main, create, version, rowBytes, sub, key length, key hash, lease
+ *   column    | width u8 | one little-endian value of that width per key |
+ *   leaf      | length of from | from | skip | number of keys | live keys | position i32le ... | head u32le ... |
  *
- * A key equal to the previous key continues that key's revisions. All numbers except leases and heads are varints.
+ * Width 0 means that all values are 0, and width 8 holds doubles, or the i64 of a lease. All other numbers are varints.
+ * Any change, also to the size of a page or to `hashKey`, needs new tags.
  */
 
+import { hashKeyBytes } from './key-hash.ts'
 import { numbersPerRecord } from './key-history.ts'
 import { type KeyIndex, newestRecord, notFound } from './key-index.ts'
-import { KeyBytes } from './key-store.ts'
+import { KeyBytes, offHeapKeyBytesMax } from './key-store.ts'
 import type { LeafPart } from './key-tree.ts'
-import { VarintReader, varintBytesMax, writeVarint } from './varint.ts'
+import { pageSlots } from './slot-page.ts'
+import { varintBytesMax, writeVarint } from './varint.ts'
 
-const beginTag = 1
-const keysTag = 2
-const endTag = 3
-const leavesTag = 4
+export const tags = { begin: 5, page: 6, longKeys: 7, history: 8, leaves: 9, end: 10 } as const
 
-/** The revisions, or leaf keys, in a full block: a few milliseconds of work. */
-export const blockRevisionsMax = 4096
-const leaseBytes = 8
-const headBytes = 4
+/** The array of each column width. */
+export const columnArrays = { 1: Uint8Array, 2: Uint16Array, 4: Uint32Array, 8: Float64Array } as const
 
-/** A revision that no store reaches. Recording it as the required revision marks a checkpoint as unusable. */
-export const unreachableRevision = Number.MAX_SAFE_INTEGER
+/** The revisions, or leaf keys, in a full step: a millisecond or two of work. */
+export const stepRevisionsMax = 4096
+/** A block other than a page is finished at this size. */
+const blockBytes = 128 << 10
+/** Copying this many bytes of a long key counts as one revision. */
+const keyBytesPerRevision = 64
+/** Skipping this many free slots counts as one revision. */
+const freeSlotsPerRevision = 16
+
+const pause = Buffer.alloc(0)
 
 export interface IndexCheckpointSource {
+  /** No compaction may change it until the checkpoint is finished. */
   readonly index: KeyIndex
   /** The checkpoint's revision. All rows up to it are durable in the storage engine. */
   readonly revision: number
-  /**
-   * The revision of the last finished compaction, or -1. No other compaction may start until the checkpoint is
-   * finished.
-   */
-  readonly compactRevision: number
-  /**
-   * Returns the revision of the newest change in the index, or `unreachableRevision` if that change may be rolled back.
-   * After a rollback, a reader could not tell whether the rows stored at that revision come from that change or from a
-   * later one that reused the revision.
-   */
+  /** Returns the revision of the newest change in the index. Throws if that change may be rolled back. */
   readonly revisionNow: () => number
-  /** Returns the number of revisions for the next block. Defaults to `blockRevisionsMax`. */
-  readonly nextBlockRevisions?: () => number
+  /** Returns the number of revisions for the next step. Defaults to `stepRevisionsMax`. */
+  readonly nextStepRevisions?: () => number
 }
 
-/** Each block is valid only until the next one is requested. */
-export function* writeIndex({
-  index,
-  revision,
-  compactRevision,
-  revisionNow,
-  nextBlockRevisions = () => blockRevisionsMax,
-}: IndexCheckpointSource): Generator<Buffer> {
-  const block = new BlockWriter(index, nextBlockRevisions)
-  block.begin(beginTag)
-  block.number(revision)
-  block.number(compactRevision + 1)
-  yield block.bytes
-  // Slot numbers are stable while the checkpoint is written: every key that it includes keeps its slot. A slot that is
-  // allocated in the meantime belongs to a key that is newer than the checkpoint, and is omitted.
-  const positions = new Int32Array(index.slots.highWaterMark)
-  let keys = 0
-  let revisions = 0
-  let newestSeen = revision
-  block.begin(keysTag)
-  for (let slot = 0; slot < positions.length; slot++) {
-    const count = countRevisionsAt(index, slot, revision)
-    if (count === 0) continue
-    positions[slot] = ++keys
-    revisions += count
-    for (let written = 0; written < count; ) {
-      if (block.isFull) {
-        newestSeen = Math.max(newestSeen, revisionNow())
-        yield block.bytes
-        block.begin(keysTag)
+/** The position of each slot's key in a checkpoint. */
+export class KeyPositions {
+  /** 1 + the position, negated for a deleted key. 0 if the checkpoint has no key from the slot. */
+  readonly #encoded: Int32Array
+
+  constructor(slots: number) {
+    this.#encoded = new Int32Array(slots)
+  }
+
+  set(slot: number, position: number, isLive: boolean): void {
+    this.#encoded[slot] = isLive ? position + 1 : -position - 1
+  }
+
+  /** -1 if the checkpoint has no key from the slot. */
+  of(slot: number): number {
+    return slot < this.#encoded.length ? Math.abs(this.#encoded[slot] as number) - 1 : -1
+  }
+
+  wasLive(slot: number): boolean {
+    return (this.#encoded[slot] as number) > 0
+  }
+}
+
+export class IndexCheckpointWriter {
+  /** Complete once all blocks are written. Undefined if each key's position is its slot. */
+  positions: KeyPositions | undefined
+  readonly #source: IndexCheckpointSource
+  readonly #block = new BlockWriter()
+  readonly #page = new PageColumns()
+  readonly #key = new KeyBytes()
+  /** The keys of the current page that have further blocks. */
+  #longKeySlots: number[] = []
+  #histories: { readonly slot: number; readonly end: number }[] = []
+  #keys = 0
+  #revisions = 0
+  #stepRevisionsLeft = 0
+
+  constructor(source: IndexCheckpointSource) {
+    this.#source = source
+  }
+
+  /** Each block is valid only until the next one is requested. An empty block ends a step. */
+  *blocks(): Generator<Buffer> {
+    const { index, revision, revisionNow } = this.#source
+    const block = this.#block
+    // Every key of the checkpoint keeps its slot meanwhile. A slot that is allocated later belongs to a newer key.
+    const slots = index.slots.highWaterMark
+    const positions = new KeyPositions(slots)
+    yield block.begin(tags.begin).number(revision).number(index.slots.allocatedCount).bytes
+    yield* this.#endStep()
+    let newestSeen = revision
+    let isDense = true
+    for (let slot = 0; slot < slots; ) {
+      for (; slot < slots && this.#stepRevisionsLeft > 0 && this.#page.count < pageSlots; slot++) {
+        if (this.#addKey(slot, positions)) isDense &&= this.#keys === slot + 1
       }
-      written = block.key(slot, written, count)
+      newestSeen = Math.max(newestSeen, revisionNow())
+      if (this.#page.count === pageSlots || slot === slots) yield* this.#finishPage(positions)
+      if (this.#stepRevisionsLeft <= 0) yield* this.#endStep()
     }
-  }
-  newestSeen = Math.max(newestSeen, revisionNow())
-  yield block.bytes
-  block.begin(leavesTag)
-  for (let next: string | undefined = ''; next !== undefined; ) {
-    if (block.isFull) {
-      yield block.bytes
-      block.begin(leavesTag)
+    block.begin(tags.leaves)
+    for (let next: string | undefined = ''; next !== undefined; ) {
+      const part = index.leafPartFrom(next)
+      this.#addLeaf(part, positions)
+      next = part.next
+      yield* this.#afterRecord(tags.leaves)
     }
-    const part = index.leafPartFrom(next)
-    block.leaf(part, positions)
-    next = part.next
+    yield block.bytes
+    this.positions = isDense ? undefined : positions
+    yield block.begin(tags.end).number(this.#revisions).number(newestSeen).bytes
   }
-  yield block.bytes
-  block.begin(endTag)
-  block.number(revisions)
-  block.number(newestSeen)
-  yield block.bytes
+
+  /** Adds the slot's key to the page, as it was at the checkpoint's revision. Returns false if it had no such key. */
+  #addKey(slot: number, positions: KeyPositions): boolean {
+    const { index, revision } = this.#source
+    const record = index.mainRevisionOf(slot, newestRecord) === 0 ? notFound : index.recordAt(slot, revision)
+    this.#stepRevisionsLeft -= record === notFound ? 1 / freeSlotsPerRevision : 1
+    if (record === notFound) return false
+    const page = this.#page
+    const at = page.count++
+    page.mains[at] = index.mainRevisionOf(slot, record)
+    page.creates[at] = index.createRevisionOf(slot, record)
+    page.versions[at] = index.versionOf(slot, record)
+    page.rowBytes[at] = index.rowBytesOf(slot, record)
+    page.subs[at] = index.subRevisionOf(slot, record)
+    if (record === newestRecord && index.slots.page(slot).leases !== undefined)
+      page.setLease(at, index.slots.leaseOf(slot))
+    const keyLength = index.slots.keys.lengthOf(slot)
+    if (keyLength > 0 && keyLength <= offHeapKeyBytesMax) {
+      index.slots.keys.locate(slot, this.#key)
+      page.setKey(at, this.#key)
+    } else this.#longKeySlots.push(slot)
+    const end = record === newestRecord ? index.olderRecordsEnd(slot) : record
+    if (end > 0) this.#histories.push({ slot, end })
+    this.#revisions += 1 + end / numbersPerRecord
+    positions.set(slot, this.#keys++, (page.versions[at] as number) > 0)
+    return true
+  }
+
+  *#finishPage(positions: KeyPositions): Generator<Buffer> {
+    if (this.#page.count === 0) return
+    const { index } = this.#source
+    const block = this.#block
+    this.#page.moveTo(block.begin(tags.page))
+    yield block.bytes
+
+    block.begin(tags.longKeys)
+    for (const slot of this.#longKeySlots) {
+      const key = index.slots.keyOf(slot)
+      block.number(positions.of(slot)).text(key)
+      this.#stepRevisionsLeft -= key.length / keyBytesPerRevision
+      yield* this.#afterRecord(tags.longKeys)
+    }
+    if (this.#longKeySlots.length > 0) yield block.bytes
+    this.#longKeySlots = []
+
+    block.begin(tags.history)
+    for (const { slot, end } of this.#histories) {
+      for (let record = 0; record < end; record += numbersPerRecord) {
+        block.number(positions.of(slot))
+        for (let i = 0; i < numbersPerRecord; i++) block.number(index.slots.histories.numberAt(slot, record + i))
+        if (--this.#stepRevisionsLeft <= 0 || block.length >= blockBytes) yield* this.#afterRecord(tags.history)
+      }
+    }
+    if (this.#histories.length > 0) yield block.bytes
+    this.#histories = []
+  }
+
+  /** Omits the keys that are newer than the checkpoint. */
+  #addLeaf({ from, skip, slots, heads }: LeafPart, positions: KeyPositions): void {
+    this.#stepRevisionsLeft -= slots.length
+    const [keptPositions, keptHeads] = [new Int32Array(slots.length), new Uint32Array(slots.length)]
+    let count = 0
+    let live = 0
+    for (let i = 0; i < slots.length; i++) {
+      const slot = slots[i] as number
+      const position = positions.of(slot)
+      if (position < 0) continue
+      if (positions.wasLive(slot)) live++
+      keptPositions[count] = position
+      keptHeads[count++] = heads[i] as number
+    }
+    if (count === 0) return
+    this.#block.text(from).number(skip).number(count).number(live)
+    this.#block.copy(keptPositions.subarray(0, count)).copy(keptHeads.subarray(0, count))
+  }
+
+  /** Starts another block if this one is full, and another step if this one is over. */
+  *#afterRecord(tag: number): Generator<Buffer> {
+    if (this.#block.length >= blockBytes) {
+      yield this.#block.bytes
+      this.#block.begin(tag)
+    }
+    if (this.#stepRevisionsLeft <= 0) yield* this.#endStep()
+  }
+
+  *#endStep(): Generator<Buffer> {
+    yield pause
+    this.#stepRevisionsLeft = this.#source.nextStepRevisions?.() ?? stepRevisionsMax
+  }
 }
 
-/** The number of revisions that a slot's key had at `revision`, or 0 for a free slot. */
-function countRevisionsAt(index: KeyIndex, slot: number, revision: number): number {
-  if (index.mainRevisionOf(slot, newestRecord) === 0) return 0
-  const last = index.recordAt(slot, revision)
-  if (last === notFound) return 0
-  const older = last === newestRecord ? index.olderRecordsEnd(slot) : last
-  return older / numbersPerRecord + 1
+/** Collects the keys of one page. */
+class PageColumns {
+  count = 0
+  readonly mains = new Float64Array(pageSlots)
+  readonly creates = new Float64Array(pageSlots)
+  readonly versions = new Float64Array(pageSlots)
+  readonly rowBytes = new Float64Array(pageSlots)
+  readonly subs = new Float64Array(pageSlots)
+  readonly #keyLengths = new Float64Array(pageSlots)
+  readonly #hashes = new Float64Array(pageSlots)
+  #leases: BigInt64Array | undefined = undefined
+  readonly #keys = new BlockWriter()
+  /** Keys that are adjacent in the index, and have not been copied yet. */
+  readonly #run = new KeyBytes()
+
+  setLease(at: number, lease: bigint): void {
+    if (lease === 0n) return
+    this.#leases ??= new BigInt64Array(pageSlots)
+    this.#leases[at] = lease
+  }
+
+  setKey(at: number, key: KeyBytes): void {
+    this.#keyLengths[at] = key.length
+    this.#hashes[at] = hashKeyBytes(key) >>> 0
+    const run = this.#run
+    if (key.bytes !== run.bytes || key.start !== run.start + run.length) {
+      this.#copyRun()
+      run.bytes = key.bytes
+      run.start = key.start
+    }
+    run.length += key.length
+  }
+
+  /** Writes the page, and starts an empty one. */
+  moveTo(block: BlockWriter): void {
+    const { count } = this
+    block.number(count)
+    const { mains, creates, versions, rowBytes, subs } = this
+    for (const column of [mains, creates, versions, rowBytes, subs, this.#keyLengths, this.#hashes]) {
+      block.column(column.subarray(0, count))
+      column.fill(0)
+    }
+    if (this.#leases === undefined) block.number(0)
+    else block.number(BigInt64Array.BYTES_PER_ELEMENT).copy(this.#leases.subarray(0, count))
+    this.#copyRun()
+    block.copy(this.#keys.bytes)
+    this.#keys.length = this.count = 0
+    this.#leases = undefined
+  }
+
+  #copyRun(): void {
+    const run = this.#run
+    this.#keys.copy(run.bytes.subarray(run.start, run.start + run.length))
+    run.start += run.length
+    run.length = 0
+  }
 }
 
 class BlockWriter {
-  readonly #index: KeyIndex
-  readonly #nextCapacity: () => number
-  #capacity = 0
-  #buffer = Buffer.allocUnsafeSlow(256 << 10)
-  #at = 0
-  /** The number of revisions, or leaf keys, in this block. */
-  #written = 0
-  /** The last key written, possibly in an earlier block. */
-  #previousKey = new KeyBytes()
-  #key = new KeyBytes()
-  #expectedPosition = 0
-
-  constructor(index: KeyIndex, nextCapacity: () => number) {
-    this.#index = index
-    this.#nextCapacity = nextCapacity
-  }
+  length = 0
+  #buffer = Buffer.allocUnsafeSlow(blockBytes)
 
   get bytes(): Buffer {
-    return this.#buffer.subarray(0, this.#at)
+    return this.#buffer.subarray(0, this.length)
   }
 
-  get isFull(): boolean {
-    return this.#written >= this.#capacity
+  begin(tag: number): this {
+    this.length = 0
+    return this.number(tag)
   }
 
-  begin(tag: number): void {
-    this.#at = 0
-    this.#written = 0
-    this.#capacity = this.#nextCapacity()
-    this.number(tag)
-  }
-
-  number(value: number): void {
+  number(value: number): this {
     this.#reserve(varintBytesMax)
-    this.#number(value)
+    this.length = writeVarint(this.#buffer, this.length, value)
+    return this
   }
 
-  /**
-   * Writes as many of a key's revisions as fit in the block, starting at position `from`.
-   * @param count the total number of revisions to write
-   * @returns the number of revisions written so far
-   */
-  key(slot: number, from: number, count: number): number {
-    const { slots } = this.#index
-    const key = this.#key
-    slots.keys.locate(slot, key)
-    const until = Math.min(count, from + this.#capacity - this.#written)
-    this.#written += until - from
-    this.#reserve(key.length + (3 + (until - from) * numbersPerRecord) * varintBytesMax + leaseBytes)
-    this.#keySuffix(key, this.#previousKey)
-    this.#key = this.#previousKey
-    this.#previousKey = key
-    // The revision that was newest when the checkpoint started may have moved into the history.
-    const older = this.#index.olderRecordsEnd(slot) / numbersPerRecord
-    const lease = until > older ? slots.leaseOf(slot) : 0n
-    this.#number((until - from) * 2 + (lease === 0n ? 0 : 1))
-    for (let i = from; i < until; i++) this.#revision(slot, i < older ? i * numbersPerRecord : newestRecord)
-    if (lease !== 0n) this.#at = this.#buffer.writeBigInt64LE(lease, this.#at)
-    return until
+  text(latin1: string): this {
+    this.number(latin1.length).#reserve(latin1.length)
+    this.length += this.#buffer.write(latin1, this.length, 'latin1')
+    return this
   }
 
-  /** @param positions 1 + the position of each written key, indexed by slot; other keys are omitted */
-  leaf({ from, skip, slots, heads }: LeafPart, positions: Int32Array): void {
-    let written = 0
-    for (let i = 0; i < slots.length; i++) if (getPosition(positions, slots[i] as number) >= 0) written++
-    if (written === 0) return
-    this.#written += written
-    this.#reserve(from.length + 3 * varintBytesMax + written * (varintBytesMax + headBytes))
-    this.#number(from.length)
-    this.#at += this.#buffer.write(from, this.#at, 'latin1')
-    this.#number(skip)
-    this.#number(written)
-    for (let i = 0; i < slots.length; i++) {
-      const position = getPosition(positions, slots[i] as number)
-      if (position < 0) continue
-      const delta = position - this.#expectedPosition
-      this.#number(delta < 0 ? -2 * delta - 1 : 2 * delta)
-      this.#expectedPosition = position + 1
-      this.#at = this.#buffer.writeUInt32LE(heads[i] as number, this.#at)
-    }
+  copy({ buffer, byteOffset, byteLength }: ArrayBufferView): this {
+    this.#reserve(byteLength)
+    this.#buffer.set(new Uint8Array(buffer, byteOffset, byteLength), this.length)
+    this.length += byteLength
+    return this
   }
 
-  #keySuffix({ bytes, start, length }: KeyBytes, previous: KeyBytes): void {
-    const { bytes: previousBytes, start: previousStart } = previous
-    const sharedMax = Math.min(length, previous.length)
-    let shared = 0
-    while (shared < sharedMax && bytes[start + shared] === previousBytes[previousStart + shared]) shared++
-    this.#number(shared)
-    this.#number(length - shared)
-    const buffer = this.#buffer
-    let at = this.#at
-    for (let i = start + shared; i < start + length; i++) buffer[at++] = bytes[i] as number
-    this.#at = at
-  }
-
-  #revision(slot: number, record: number): void {
-    const index = this.#index
-    const main = index.mainRevisionOf(slot, record)
-    const version = index.versionOf(slot, record)
-    this.#number(main)
-    this.#number(index.subRevisionOf(slot, record))
-    this.#number(index.rowBytesOf(slot, record))
-    this.#number(version)
-    if (version > 0) this.#number(main - index.createRevisionOf(slot, record))
-  }
-
-  #number(value: number): void {
-    this.#at = writeVarint(this.#buffer, this.#at, value)
+  /** Writes the values at the smallest width that holds all of them. */
+  column(values: Float64Array): void {
+    let highest = 0
+    for (let i = 0; i < values.length; i++) if ((values[i] as number) > highest) highest = values[i] as number
+    const width = highest === 0 ? 0 : (([1, 2, 4] as const).find((bytes) => highest < 256 ** bytes) ?? 8)
+    this.number(width)
+    if (width !== 0) this.copy(new columnArrays[width](values))
   }
 
   #reserve(bytes: number): void {
-    if (this.#at + bytes <= this.#buffer.length) return
-    const larger = Buffer.allocUnsafeSlow(Math.max(this.#buffer.length * 2, this.#at + bytes))
-    this.#buffer.copy(larger, 0, 0, this.#at)
+    if (this.length + bytes <= this.#buffer.length) return
+    const larger = Buffer.allocUnsafeSlow(Math.max(this.#buffer.length * 2, this.length + bytes))
+    this.#buffer.copy(larger, 0, 0, this.length)
     this.#buffer = larger
-  }
-}
-
-function getPosition(positions: Int32Array, slot: number): number {
-  return slot < positions.length ? (positions[slot] as number) - 1 : -1
-}
-
-/** Loads the blocks of a checkpoint into an empty index. The caller must then call `finishRestore`. */
-export class IndexCheckpointReader extends VarintReader {
-  readonly #index: KeyIndex
-  /** The last key read, and its slot. */
-  readonly #key = new KeyBytes()
-  #slot = -1
-  #expectedPosition = 0
-  #keysInParts = 0
-  keys = 0
-  /** Undefined if the keys were written in sorted order. */
-  parts: LeafPart[] | undefined
-  /** The checkpoint's revision. 0 until the first block is read. */
-  revision = 0
-  compactRevision = -1
-  /** The revision that the engine's rows must reach. 0 until the last block is read. */
-  requiredRevision = 0
-  revisions = 0
-
-  constructor(index: KeyIndex) {
-    super()
-    this.#index = index
-  }
-
-  /** Reads one block. Returns the reason why the checkpoint is unusable, or undefined. */
-  readBlock(block: Buffer): string | undefined {
-    this.at = 0
-    switch (this.varint(block)) {
-      case beginTag:
-        this.revision = this.varint(block)
-        this.compactRevision = this.varint(block) - 1
-        return undefined
-      case keysTag:
-        while (this.at < block.length) this.#readKey(block)
-        return undefined
-      case leavesTag:
-        this.parts ??= []
-        while (this.at < block.length) this.parts.push(this.#readLeaf(block))
-        return undefined
-      case endTag: {
-        const revisions = this.varint(block)
-        this.requiredRevision = this.varint(block)
-        this.#index.finishCheckpoint()
-        if (revisions !== this.revisions) return `it has ${this.revisions} revisions, expected ${revisions}`
-        if (this.parts === undefined || this.#keysInParts === this.keys) return undefined
-        return `it has ${this.keys} keys, but its leaves have ${this.#keysInParts}`
-      }
-      default:
-        return 'another version of this program wrote it'
-    }
-  }
-
-  #readKey(block: Buffer): void {
-    const index = this.#index
-    const key = this.#key
-    const shared = this.varint(block)
-    const keyBytes = shared + this.varint(block)
-    let slot = shared === keyBytes && keyBytes === key.length ? this.#slot : -1
-    if (keyBytes > key.bytes.length) key.bytes = Buffer.concat([key.bytes], 2 * keyBytes)
-    const { bytes } = key
-    const offset = this.at - shared
-    for (let i = shared; i < keyBytes; i++) bytes[i] = block[offset + i] as number
-    this.at = offset + keyBytes
-    key.length = keyBytes
-    const counted = this.varint(block)
-    const revisions = counted >>> 1
-    for (let i = 0; i < revisions; i++) {
-      const main = this.varint(block)
-      const sub = this.varint(block)
-      const rowBytes = this.varint(block)
-      const version = this.varint(block)
-      const createRevision = version === 0 ? 0 : main - this.varint(block)
-      if (slot < 0) {
-        slot = index.restoreNew(key, main, sub, createRevision, version)
-        this.keys++
-      } else index.restoreNext(slot, main, sub, createRevision, version)
-      index.setRowBytes(slot, rowBytes)
-    }
-    this.#slot = slot
-    this.revisions += revisions
-    if ((counted & 1) === 0) return
-    index.slots.setLease(slot, block.readBigInt64LE(this.at))
-    this.at += leaseBytes
-  }
-
-  #readLeaf(block: Buffer): LeafPart {
-    const fromBytes = this.varint(block)
-    const from = block.toString('latin1', this.at, this.at + fromBytes)
-    this.at += fromBytes
-    const skip = this.varint(block)
-    const size = this.varint(block)
-    const slots = new Int32Array(size)
-    const heads = new Uint32Array(size)
-    for (let i = 0; i < size; i++) {
-      const delta = this.varint(block)
-      const position = this.#expectedPosition + (delta % 2 === 0 ? delta / 2 : -(delta + 1) / 2)
-      slots[i] = position
-      this.#expectedPosition = position + 1
-      heads[i] = block.readUInt32LE(this.at)
-      this.at += headBytes
-    }
-    this.#keysInParts += size
-    return { from, skip, slots, heads }
   }
 }

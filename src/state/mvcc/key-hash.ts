@@ -7,8 +7,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import type { KeySlots } from './key-slots.ts'
-import { KeyBytes } from './key-store.ts'
-import { pageSlots } from './slot-page.ts'
+import type { KeyBytes } from './key-store.ts'
 
 const shardCount = 64
 const bucketsMin = 64
@@ -51,30 +50,17 @@ export class KeyHash {
 
   /** Adds a key that is not yet in the table. */
   add(key: string, slot: number): void {
-    this.#add(hashKey(key), slot)
+    this.addHashed(hashKey(key), slot)
   }
 
-  /**
-   * Adds the keys of all slots to an empty table. Nearly every insert misses the CPU's caches, and the CPU can overlap
-   * these misses only if nothing else runs between them. A page of keys is therefore hashed first, and inserted next.
-   */
-  addAll(): void {
-    const { highWaterMark: count, keys } = this.#slots
-    const bucketsPerShard = 2 ** Math.ceil(Math.log2(Math.max(bucketsMin, count / shardCount / loadFactorMax)))
+  /** Sizes an empty table for about this many keys. */
+  reserve(keys: number): void {
+    const bucketsPerShard = 2 ** Math.ceil(Math.log2(Math.max(bucketsMin, keys / shardCount / loadFactorMax)))
     for (const shard of this.#shards) shard.buckets = emptyBuckets(bucketsPerShard)
-    const key = new KeyBytes()
-    const hashes = new Int32Array(pageSlots)
-    for (let first = 0; first < count; first += pageSlots) {
-      const size = Math.min(pageSlots, count - first)
-      for (let i = 0; i < size; i++) {
-        keys.locate(first + i, key)
-        hashes[i] = hashKeyBytes(key)
-      }
-      for (let i = 0; i < size; i++) this.#add(hashes[i] as number, first + i)
-    }
   }
 
-  #add(hash: number, slot: number): void {
+  /** Like `add`, for a key whose `hashKey` is known. */
+  addHashed(hash: number, slot: number): void {
     const shard = this.#shards[hash & (shardCount - 1)] as Shard
     if (2 * shard.filled >= loadFactorMax * shard.buckets.length) rebuild(shard, this.#slots)
     put(shard, hash, slot, this.#slots)
@@ -152,7 +138,10 @@ function emptyBuckets(count: number): Int32Array {
 const fnvOffset = 0x811c9dc5 | 0
 const fnvPrime = 0x01000193
 
-/** FNV-1a over the characters, with a final mix so that both low and high bits depend on the whole key. */
+/**
+ * FNV-1a over the characters, with a final mix so that both low and high bits depend on the whole key. Index checkpoints
+ * store these hashes, so another function needs another checkpoint format.
+ */
 export function hashKey(key: string): number {
   let hash = fnvOffset
   for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), fnvPrime)
@@ -160,7 +149,7 @@ export function hashKey(key: string): number {
 }
 
 /** Equal to `hashKey` of the same key. */
-function hashKeyBytes({ bytes, start, length }: KeyBytes): number {
+export function hashKeyBytes({ bytes, start, length }: KeyBytes): number {
   let hash = fnvOffset
   for (let i = start; i < start + length; i++) hash = Math.imul(hash ^ (bytes[i] as number), fnvPrime)
   return mix(hash)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { KeyHistories, numbersPerRecord } from './key-history.ts'
-import { initialCompactionCursor, KeyIndex } from './key-index.ts'
+import { DroppedRows, KeyIndex } from './key-index.ts'
 
 test('a long history supports reads, undo and compaction', () => {
   const index = new KeyIndex()
@@ -12,8 +12,8 @@ test('a long history supports reads, undo and compaction', () => {
   index.undo(slot)
 
   for (const revision of [2, 4_100, 4_101, 12_345, 19_990, last]) {
-    const dropped = { mains: [], subs: [], tombstones: [] }
-    index.compact(initialCompactionCursor, { keysMax: 1, rowsMax: Number.POSITIVE_INFINITY, revision }, dropped)
+    const dropped = new DroppedRows()
+    index.compact(0, { keysMax: 1, rowsMax: Number.POSITIVE_INFINITY, revision }, dropped)
     assert.equal(dropped.mains.at(-1) ?? 1, revision - 1)
     for (let at = revision; at <= last; at++)
       assert.equal(index.versionOf(slot, index.visibleRecordAt(slot, at)), at - 1)

@@ -19,7 +19,7 @@ const chunkHeapBytes = 256
 const arenaOverheadFactor = 1.4
 
 class LongHistory {
-  chunks: Float64Array[] = []
+  readonly chunks: Float64Array[] = []
   /** Offset of the first number in the first chunk. */
   #start = 0
 
@@ -38,7 +38,7 @@ class LongHistory {
 
   dropFirst(count: number): void {
     const position = this.#start + count
-    this.chunks = this.chunks.slice(Math.floor(position / chunkNumbers))
+    this.chunks.splice(0, Math.floor(position / chunkNumbers))
     this.#start = position % chunkNumbers
   }
 }
@@ -80,6 +80,11 @@ export class KeyHistories {
   lengthOf(slot: number): number {
     const page = this.#pages.find(slot)
     return page === undefined ? 0 : (page.counts[pageOffset(slot)] as number)
+  }
+
+  /** The `lengthOf` of each slot in the page of `slot`, or undefined if none of them ever had a history. */
+  lengthsInPage(slot: number): Uint32Array | undefined {
+    return this.#pages.find(slot)?.counts
   }
 
   /** `index` must be below `lengthOf(slot)`. */

@@ -2,14 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defined } from '../../base/assert.ts'
 import { hashKey } from './key-hash.ts'
-import {
-  type CompactionCursor,
-  type DroppedRows,
-  initialCompactionCursor,
-  KeyIndex,
-  newestRecord,
-  notFound,
-} from './key-index.ts'
+import { DroppedRows, KeyIndex, newestRecord, notFound } from './key-index.ts'
 import { KeySlots } from './key-slots.ts'
 import { sortSlots } from './key-sort.ts'
 
@@ -94,8 +87,8 @@ function collect(
 }
 
 function compactAll(index: KeyIndex, revision: number): number {
-  const dropped: DroppedRows = { mains: [], subs: [], tombstones: [] }
-  let next: CompactionCursor | undefined = initialCompactionCursor
+  const dropped = new DroppedRows()
+  let next: number | undefined = 0
   while (next !== undefined) {
     next = index.compact(next, { keysMax: 300, rowsMax: dropped.mains.length + 7, revision }, dropped)
   }
@@ -146,12 +139,14 @@ for (const seed of [1, 2, 3]) {
   })
 }
 
-test("compaction moves a key's history once, however many slices it takes", (t) => {
+test('a compaction inspects only the keys that have a history or a tombstone', (t) => {
   const index = new KeyIndex()
-  for (let main = 2; main < 2_002; main++) index.put('a key that changes often', main, 0)
-  const dropFirst = t.mock.method(index.slots.histories, 'dropFirst')
-  assert.equal(compactAll(index, 1_000), 998)
-  assert.equal(dropFirst.mock.callCount(), 1)
+  for (let main = 2; main < 10_002; main++) index.put(`${main}`, main, 0)
+  index.put('5000', 10_002, 0)
+  index.tombstone(index.find('9000'), 10_003, 0)
+  const recordAt = t.mock.method(index, 'recordAt')
+  assert.deepEqual([compactAll(index, 10_003), recordAt.mock.callCount()], [2, 2])
+  assert.deepEqual([compactAll(index, 10_004), recordAt.mock.callCount(), index.keys], [1, 3, 9_999])
 })
 
 test('keys inserted in order fill their leaves and can all be found', () => {
@@ -184,7 +179,7 @@ test('a restored index matches one built by writes', () => {
       0n,
     )
   }
-  restored.finishRestore()
+  Array.from(restored.finishRestore())
   const all = { from: '', to: undefined }
   for (const revision of [1, 100, 1999, 3999]) {
     assert.deepEqual(collect(restored, revision, all, false), collect(written, revision, all, false))
@@ -206,16 +201,30 @@ test('keys chosen to collide are found, including those that overflow the table'
 test('slots are sorted by key, including keys that differ only at the end', () => {
   const draw = draws(4)
   const alphabet = ['\0', 'a', 'b', '\xff', 'a long piece that many share/'.repeat(6)]
-  for (const count of [0, 1, 13, 200, 5000]) {
+  for (const count of [0, 1, 13, 200, 5000, 40_000]) {
     const keys = new Set<string>(Array.from({ length: Math.min(count, 60) }, (_, i) => `x${'\0'.repeat(i)}`))
     while (keys.size < count) keys.add(Array.from({ length: draw(12) + 1 }, () => alphabet[draw(5)]).join(''))
     const slots = new KeySlots()
     for (const key of keys) slots.allocate(key)
-    assert.deepEqual(
-      [...sortSlots(slots, keys.size)].map((slot) => slots.keyOf(slot)),
-      [...keys].sort(),
-    )
+    assert.deepEqual(sortKeys(slots).sorted, [...keys].sort())
   }
+})
+
+function sortKeys(slots: KeySlots): { sorted: string[]; steps: number } {
+  const sorting = sortSlots(slots, slots.highWaterMark)
+  for (let steps = 1; ; steps++) {
+    const step = sorting.next()
+    if (step.done === true) return { sorted: [...step.value].map((slot) => slots.keyOf(slot)), steps }
+  }
+}
+
+test('many keys are sorted in steps, also if one is the prefix of all others, which continue with zeros', () => {
+  const keys = ['p', ...Array.from({ length: 50_000 }, (_, i) => `p\0\0\0\0\0${(i * 7919) % 50_000}`)]
+  const slots = new KeySlots()
+  for (const key of keys) slots.allocate(key)
+  const { sorted, steps } = sortKeys(slots)
+  assert.deepEqual(sorted, keys.sort())
+  assert.ok(steps > 20, `${steps} steps`)
 })
 
 const disagreements: readonly { name: string; damage: (index: KeyIndex) => unknown; want: RegExp }[] = [

@@ -14,9 +14,9 @@
  *   put 2, put 5, delete 7, put 9   ->   history [2,0,2,1,60, 5,0,2,2,61, 7,0,0,0,24]   columns main 9, create 9, version 1
  */
 import { assert, verify } from '../../base/assert.ts'
-import { KeyHash } from './key-hash.ts'
+import { hashKeyBytes, KeyHash } from './key-hash.ts'
 import { numbersPerRecord } from './key-history.ts'
-import { KeySlots } from './key-slots.ts'
+import { KeySlots, type SlotColumns } from './key-slots.ts'
 import { sortSlots } from './key-sort.ts'
 import type { KeyBytes } from './key-store.ts'
 import { type KeySpan, KeyTree, type LeafPart } from './key-tree.ts'
@@ -29,26 +29,17 @@ import { pageOffset } from './slot-page.ts'
 export const newestRecord = -1
 export const notFound = -2
 
-/** Inserting one key costs about as much as sorting this many. */
-const sortedKeysPerInsert = 4
+/** Skipping this many slots without history takes as long as compacting one key. */
+const slotsSkippedPerKey = 64
+/** A few milliseconds of work. */
+const insertsPerStep = 2048
 
-/** The position at which a compaction resumes. */
-export interface CompactionCursor {
-  readonly key: string
-  /**
-   * How many of this key's revisions are already dropped. They stay in the history until the key is finished, so the
-   * remaining ones move only once.
-   */
-  readonly dropped: number
-}
-
-export const initialCompactionCursor: CompactionCursor = { key: '', dropped: 0 }
-
-/** The rows that compaction drops, as three parallel arrays, oldest first for each key. */
-export interface DroppedRows {
-  readonly mains: number[]
-  readonly subs: number[]
-  readonly tombstones: boolean[]
+/** The rows that compaction drops, as parallel arrays, oldest first for each key. */
+export class DroppedRows {
+  readonly slots: number[] = []
+  readonly mains: number[] = []
+  readonly subs: number[] = []
+  readonly tombstones: boolean[] = []
 }
 
 export class KeyIndex {
@@ -264,27 +255,37 @@ export class KeyIndex {
    * Compacts a batch of keys at `revision`. For each key, the newest revision not above `revision` is kept if it is a
    * put, or a tombstone at exactly `revision`. Everything older is dropped. A key with no revisions left is removed
    * from the index.
-   * @param from `initialCompactionCursor`, or the result of the previous call
+   * @param from the slot to start with: 0, or the result of the previous call
    * @param keysMax the approximate number of keys to inspect
    * @param rowsMax stop after dropping this many rows, even in the middle of a key
-   * @returns where to resume, or undefined when all keys are done
+   * @returns the slot at which to resume, or undefined when all keys are done
    */
   compact(
-    from: CompactionCursor,
+    from: number,
     { keysMax, rowsMax, revision }: { keysMax: number; rowsMax: number; revision: number },
     dropped: DroppedRows,
-  ): CompactionCursor | undefined {
-    const batch: number[] = []
-    const next = this.#tree.collect({ from: from.key, to: undefined }, keysMax, batch)
-    for (const slot of batch) {
-      const before = from.dropped > 0 && this.slots.keys.compare(slot, from.key) === 0 ? from.dropped : 0
+  ): number | undefined {
+    const { slots } = this
+    const end = Math.min(slots.highWaterMark, from + keysMax * slotsSkippedPerKey)
+    let keys = 0
+    for (let slot = slots.findCompactable(from, end); slot < end; slot = slots.findCompactable(slot + 1, end)) {
       const budget = rowsMax - dropped.mains.length
-      const after = budget <= 0 ? before : this.#compactKey(slot, { revision, before, budget, dropped })
-      if (after !== undefined) return { key: this.slots.keyOf(slot), dropped: after }
+      if (keys++ >= keysMax || budget <= 0 || !this.#compactKey(slot, revision, budget, dropped)) return slot
     }
-    if (next !== undefined) return { key: next, dropped: 0 }
+    if (end < slots.highWaterMark) return end
     verify(() => this.assertConsistent())
     return undefined
+  }
+
+  /** Drops a slot's oldest revision if that is (`main`, `sub`). Returns false if it is not. */
+  dropOldest(slot: number, main: number, sub: number): boolean {
+    if (slot >= this.slots.highWaterMark) return false
+    const record = this.olderRecordsEnd(slot) > 0 ? 0 : newestRecord
+    if (this.mainRevisionOf(slot, record) !== main || this.subRevisionOf(slot, record) !== sub) return false
+    this.#rowBytes -= this.rowBytesOf(slot, record)
+    if (record === newestRecord) this.#remove(slot)
+    else this.slots.histories.dropFirst(slot, numbersPerRecord)
+    return true
   }
 
   /** True if row (main, sub) of `key` survives a compaction at `revision`. */
@@ -307,36 +308,76 @@ export class KeyIndex {
     return slot
   }
 
-  /**
-   * Like `restore`, for a key's oldest revision in a checkpoint. Does not set the lease. `find` does not see the key
-   * until `finishCheckpoint` is called.
-   */
+  /** Like `restore`, for a key that is not in the index. Does not set the lease. */
   restoreNew(key: KeyBytes, main: number, sub: number, createRevision: number, version: number): number {
     const slot = this.slots.allocate(key)
     this.#setNewest(slot, main, sub, createRevision, version)
+    this.#hash.addHashed(hashKeyBytes(key), slot)
     return slot
-  }
-
-  /** Call it once, after the last `restoreNew` and before the first `restore`. */
-  finishCheckpoint(): void {
-    this.#hash.addAll()
   }
 
   /** Like `restore`, for a key's next revision. Does not set the lease. */
   restoreNext(slot: number, main: number, sub: number, createRevision: number, version: number): void {
+    const isInTree = slot < this.#tree.size
+    if (isInTree && this.isLive(slot) !== version > 0) this.#adjustLive(slot, version > 0 ? 1 : -1)
     this.#pushHistory(slot, main, sub)
     this.#setNewest(slot, main, sub, createRevision, version)
   }
 
+  /** Sizes an empty index for about this many keys. */
+  reserve(keys: number): void {
+    this.#hash.reserve(keys)
+  }
+
   /**
-   * Builds the tree from the restored keys. Call it once.
-   * @param inOrder how many keys, counted from the first one restored, have a known order
-   * @param parts that order; if omitted, those keys were restored in key order
+   * Adds a page of keys with their newest revisions. A key of length 0 needs a call of `restoreLongKey`.
+   * @param hashes the `hashKey` of each key
    */
-  finishRestore(inOrder = 0, parts?: readonly LeafPart[]): void {
-    const used = this.slots.highWaterMark
-    for (let slot = 0; slot < used; slot++) if (this.isLive(slot)) this.#live++
-    this.#loadTree(inOrder, parts)
+  restorePage(columns: SlotColumns, hashes: Int32Array): void {
+    const first = this.slots.addPage(columns)
+    const { keyLengths } = columns
+    const { rowBytes } = this.slots.page(first)
+    let bytes = 0
+    for (let at = 0; at < hashes.length; at++) {
+      bytes += rowBytes[at] as number
+      if (keyLengths[at] !== 0) this.#hash.addHashed(hashes[at] as number, first + at)
+    }
+    this.#rowBytes += bytes
+  }
+
+  restoreLongKey(slot: number, key: string): void {
+    this.slots.keys.add(slot, key)
+    this.#hash.add(key, slot)
+  }
+
+  /** Appends a revision to the history of a key from `restorePage`. */
+  restoreOlder(slot: number, main: number, sub: number, create: number, version: number, rowBytes: number): void {
+    this.slots.histories.push(slot, main, sub, create, version, rowBytes)
+    this.#rowBytes += rowBytes
+  }
+
+  /**
+   * Appends keys to the tree. All keys restored so far must be added in this way, in key order, or none of them.
+   * @param live how many of the keys exist, if that is known
+   */
+  restoreLeaf(part: LeafPart, live?: number): void {
+    this.#tree.appendPart(part, live)
+  }
+
+  /** Call it after the last `restoreLeaf`, and before the next `restore`. */
+  finishLeaves(): void {
+    this.#tree.finishParts()
+  }
+
+  /** Adds the restored keys to the tree, unless `restoreLeaf` has. Call it once. Each step takes a few milliseconds. */
+  *finishRestore(): Generator<void> {
+    const { slots } = this
+    if (this.#tree.size === 0) yield* this.#tree.load(yield* sortSlots(slots, slots.highWaterMark))
+    for (let slot = this.#tree.size; slot < slots.highWaterMark; slot++) {
+      this.#tree.insert(slots.keyOf(slot), slot, this.isLive(slot))
+      if (slot % insertsPerStep === 0) yield
+    }
+    this.#live = this.#tree.countLive({ from: '', to: undefined })
     verify(() => this.assertConsistent())
   }
 
@@ -363,17 +404,6 @@ export class KeyIndex {
     }
     assert(live === this.#live, 'the index counts the live keys', live, this.#live)
     assert(live === this.#tree.countLive(all), 'the leaves count the live keys', live)
-  }
-
-  #loadTree(inOrder: number, parts: readonly LeafPart[] | undefined): void {
-    const { highWaterMark: used } = this.slots
-    if (used - inOrder > inOrder / sortedKeysPerInsert) {
-      this.#tree.load(sortSlots(this.slots, used))
-      return
-    }
-    if (parts === undefined) this.#tree.load(Int32Array.from({ length: inOrder }, (_, slot) => slot))
-    else this.#tree.loadParts(parts, this.#live === used)
-    for (let slot = inOrder; slot < used; slot++) this.#tree.insert(this.slots.keyOf(slot), slot, this.isLive(slot))
   }
 
   #add(key: string, main: number, sub: number, createRevision: number, version: number): number {
@@ -428,29 +458,24 @@ export class KeyIndex {
     return this.slots.histories.numberAt(slot, at)
   }
 
-  /**
-   * Drops up to `budget` more revisions of a key. Returns undefined if the key is finished, or else the total dropped
-   * so far.
-   */
-  #compactKey(
-    slot: number,
-    { revision, before, budget, dropped }: { revision: number; before: number; budget: number; dropped: DroppedRows },
-  ): number | undefined {
+  /** Drops up to `budget` revisions of a key, and its tombstone. Returns true if the key is finished. */
+  #compactKey(slot: number, revision: number, budget: number, dropped: DroppedRows): boolean {
     const record = this.recordAt(slot, revision)
-    if (record === notFound) return undefined
+    if (record === notFound) return true
     const older = record === newestRecord ? this.olderRecordsEnd(slot) : record
-    const end = Math.min(older, (before + budget) * numbersPerRecord)
-    for (let at = before * numbersPerRecord; at < end; at += numbersPerRecord) this.#drop(slot, at, dropped)
-    if (end < older) return before + budget
-    const isOldTombstone = this.versionOf(slot, record) === 0 && this.mainRevisionOf(slot, record) < revision
-    if (isOldTombstone) this.#drop(slot, record, dropped)
-    if (isOldTombstone && record === newestRecord) this.#remove(slot)
-    else this.slots.histories.dropFirst(slot, isOldTombstone ? record + numbersPerRecord : older)
-    return undefined
+    const end = Math.min(older, budget * numbersPerRecord)
+    for (let at = 0; at < end; at += numbersPerRecord) this.#drop(slot, at, dropped)
+    const dropsTombstone =
+      end === older && this.versionOf(slot, record) === 0 && this.mainRevisionOf(slot, record) < revision
+    if (dropsTombstone) this.#drop(slot, record, dropped)
+    if (dropsTombstone && record === newestRecord) this.#remove(slot)
+    else this.slots.histories.dropFirst(slot, dropsTombstone ? end + numbersPerRecord : end)
+    return end === older
   }
 
   #drop(slot: number, record: number, dropped: DroppedRows): void {
     this.#rowBytes -= this.rowBytesOf(slot, record)
+    dropped.slots.push(slot)
     dropped.mains.push(this.mainRevisionOf(slot, record))
     dropped.subs.push(this.subRevisionOf(slot, record))
     dropped.tombstones.push(this.versionOf(slot, record) === 0)

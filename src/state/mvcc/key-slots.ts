@@ -5,6 +5,7 @@
  * revision (4), the lease (8) and the location of the history (10) and of the cached value (6) are allocated only in
  * pages where some key needs them. The tree adds about 12 bytes and the hash table 11 to 21.
  */
+import { assert } from '../../base/assert.ts'
 import { KeyHistories } from './key-history.ts'
 import { type KeyBytes, KeyStore } from './key-store.ts'
 import { pageNumber, pageOffset, pageSlots } from './slot-page.ts'
@@ -27,6 +28,19 @@ class SlotPage {
   /** Allocated on the first non-zero value, like `leases`. */
   subs: Uint32Array | undefined = undefined
   leases: BigInt64Array | undefined = undefined
+}
+
+/** The fields of up to a page of keys, with one element per key. An absent column is all zeros. */
+export interface SlotColumns {
+  readonly mains: ArrayLike<number>
+  readonly creates: ArrayLike<number>
+  readonly versions: ArrayLike<number>
+  readonly rowBytes: ArrayLike<number>
+  readonly subs: ArrayLike<number> | undefined
+  readonly leases: BigInt64Array | undefined
+  readonly keyLengths: ArrayLike<number>
+  /** The keys, one after the other. */
+  readonly keyBytes: Buffer
 }
 
 export class KeySlots {
@@ -63,6 +77,46 @@ export class KeySlots {
     else this.keys.addBytes(slot, key)
     this.#allocated++
     return slot
+  }
+
+  /** Allocates the next page, and copies the columns into it. Returns its first slot. */
+  addPage(columns: SlotColumns): number {
+    const first = this.#used
+    assert(first === this.#pages.length * pageSlots, 'the pages before a restored page are full', first)
+    const page = new SlotPage()
+    page.mains.set(columns.mains)
+    page.creates.set(columns.creates)
+    page.versions.set(columns.versions)
+    page.rowBytes.set(columns.rowBytes)
+    if (columns.subs !== undefined) {
+      page.subs = new Uint32Array(pageSlots)
+      page.subs.set(columns.subs)
+    }
+    if (columns.leases !== undefined) {
+      page.leases = new BigInt64Array(pageSlots)
+      page.leases.set(columns.leases)
+    }
+    this.#pages.push(page)
+    this.keys.restorePage(columns.keyLengths, columns.keyBytes)
+    this.#used += columns.mains.length
+    this.#allocated += columns.mains.length
+    return first
+  }
+
+  /** Returns the first slot in [from, end) that has a history or a tombstone, or `end`. */
+  findCompactable(from: number, end: number): number {
+    for (let slot = from; slot < end; ) {
+      const { mains, versions } = this.page(slot)
+      const historyLengths = this.histories.lengthsInPage(slot)
+      const first = slot - pageOffset(slot)
+      const stop = Math.min(end - first, pageSlots)
+      for (let at = slot - first; at < stop; at++) {
+        const isTombstone = versions[at] === 0 && mains[at] !== 0
+        if (isTombstone || (historyLengths !== undefined && historyLengths[at] !== 0)) return first + at
+      }
+      slot = first + stop
+    }
+    return end
   }
 
   release(slot: number): void {

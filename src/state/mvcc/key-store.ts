@@ -11,7 +11,7 @@ import { PageArena } from './page-arena.ts'
 import { pageNumber, pageOffset, pageSlots } from './slot-page.ts'
 
 /** Longer keys stay on the heap. */
-const offHeapKeyBytesMax = 512
+export const offHeapKeyBytesMax = 512
 
 /** A key as a part of a buffer. Bulk operations reuse one instance, instead of creating a string for each key. */
 export class KeyBytes {
@@ -58,6 +58,15 @@ export class KeyStore {
     const target = page.bytes
     // For a typical key, a loop is faster than a native copy.
     for (let i = 0; i < length; i++) target[targetStart + i] = bytes[start + i] as number
+  }
+
+  /** Adds the next page. `bytes` holds its keys, one after the other, and is copied. */
+  restorePage(lengths: ArrayLike<number>, bytes: Buffer): void {
+    const page = new KeyPage(bytes.length)
+    const longest = page.fill(lengths, bytes)
+    this.#pages.push(page)
+    this.offHeapBytes += bytes.length
+    this.copyHeapBytes = Math.max(this.copyHeapBytes, stringHeapBytes(longest))
   }
 
   /** Points `into` at the slot's key. Those bytes never change, even if the key is moved or removed. */

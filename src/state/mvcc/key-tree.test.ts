@@ -56,6 +56,7 @@ test('the sparse leaves of a checkpoint are merged when it is loaded', () => {
     return { from, skip, slots: Int32Array.of(slot), heads: Uint32Array.of(table.keys.headOf(slot, skip)) }
   })
   const tree = new KeyTree(table)
-  tree.loadParts(parts, true)
+  for (const part of parts) tree.appendPart(part)
+  tree.finishParts()
   assertHolds(tree, table, keys)
 })

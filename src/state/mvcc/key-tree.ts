@@ -22,6 +22,8 @@ const leafSlots = 512
 const mergedSlotsMax = leafSlots / 2
 /** The `skip` of a leaf whose heads must be recomputed. */
 const mixedSkip = -1
+/** Loading this many leaves takes a few milliseconds. */
+const leavesPerStep = 32
 
 class Leaf {
   readonly slots = new Int32Array(leafSlots)
@@ -66,9 +68,9 @@ export interface LeafPart {
 
 export class KeyTree {
   readonly #table: KeySlots
-  #leaves: Leaf[] = [new Leaf()]
+  readonly #leaves: Leaf[] = [new Leaf()]
   /** The first key of each leaf. The first leaf uses '' so that every key maps to a leaf. */
-  #firsts: string[] = ['']
+  readonly #firsts: string[] = ['']
   #size = 0
 
   constructor(table: KeySlots) {
@@ -98,7 +100,7 @@ export class KeyTree {
       right.skip = leaf.skip
       right.size = leafSlots - keep
       leaf.size = keep
-      this.#recount(right, leaf.live === leafSlots)
+      right.live = leaf.live === leafSlots ? right.size : this.#countLiveSlots(right.slots.subarray(0, right.size))
       leaf.live -= right.live
       this.#leaves.splice(at + 1, 0, right)
       this.#firsts.splice(at + 1, 0, right.size === 0 ? key : this.#table.keyOf(right.at(0)))
@@ -241,55 +243,46 @@ export class KeyTree {
   }
 
   /**
-   * Loads sorted parts into an empty tree, and merges sparse neighbors.
-   * @param allLive true if no key is deleted
+   * Adds keys that sort after all others, and merges sparse neighbors.
+   * @param live how many of the keys exist, if that is known, which saves a cache miss for each key
    */
-  loadParts(parts: readonly LeafPart[], allLive: boolean): void {
-    assert(this.#size === 0, 'only an empty tree is loaded', this.#size)
-    let last = new Leaf()
-    this.#leaves = [last]
-    this.#firsts = ['']
-    for (const part of parts) {
-      if (last.size > 0 && last.size + part.slots.length > mergedSlotsMax) {
-        last = new Leaf()
-        this.#leaves.push(last)
-        this.#firsts.push(part.from)
-      }
-      last.append(part)
-      this.#size += part.slots.length
+  appendPart(part: LeafPart, live = this.#countLiveSlots(part.slots)): void {
+    let at = this.#leaves.length - 1
+    const { size } = this.#leaf(at)
+    if (size > 0 && size + part.slots.length > mergedSlotsMax) {
+      this.#leaves.push(new Leaf())
+      this.#firsts.push(part.from)
+      // The previous leaf now has an upper bound, and with it a shared prefix.
+      this.#updateHeads(at++)
     }
-    for (const leaf of this.#leaves) this.#recount(leaf, allLive)
-    // A leaf's successor may have changed, and with it the shared prefix.
-    for (let at = 0; at < this.#leaves.length; at++) this.#updateHeads(at)
+    const leaf = this.#leaf(at)
+    leaf.append(part)
+    leaf.live += live
+    this.#size += part.slots.length
   }
 
-  /** Loads slots, given in key order, into an empty tree, leaving free space in each leaf. */
-  load(inOrder: ArrayLike<number>): void {
+  /** Call it after the last `appendPart`, and before any search. */
+  finishParts(): void {
+    this.#updateHeads(this.#leaves.length - 1)
+  }
+
+  /** Loads slots, given in key order, into an empty tree, leaving free space in each leaf. Yields between leaves. */
+  *load(inOrder: Int32Array): Generator<void> {
     assert(this.#size === 0, 'only an empty tree is loaded', this.#size)
     const fill = leafSlots - leafSlots / 8
-    this.#leaves = []
-    this.#firsts = []
+    const heads = new Uint32Array(0)
     for (let start = 0; start < inOrder.length; start += fill) {
-      const leaf = new Leaf()
-      leaf.size = Math.min(fill, inOrder.length - start)
-      for (let i = 0; i < leaf.size; i++) leaf.slots[i] = inOrder[start + i] as number
-      this.#recount(leaf)
-      this.#leaves.push(leaf)
-      this.#firsts.push(start === 0 ? '' : this.#table.keyOf(leaf.at(0)))
+      const slots = inOrder.subarray(start, start + fill)
+      this.appendPart({ from: this.#table.keyOf(slots[0] as number), skip: mixedSkip, slots, heads })
+      if (this.#leaves.length % leavesPerStep === 0) yield
     }
-    if (this.#leaves.length === 0) {
-      this.#leaves.push(new Leaf())
-      this.#firsts.push('')
-    }
-    for (let at = 0; at < this.#leaves.length; at++) this.#recomputeHeads(at)
-    this.#size = inOrder.length
+    this.finishParts()
   }
 
-  /** @param allLive true if the leaf is known to have no deleted key, which saves a cache miss for each key */
-  #recount(leaf: Leaf, allLive = false): void {
-    leaf.live = leaf.size
-    if (allLive) return
-    for (let i = 0; i < leaf.size; i++) if (!this.#table.isLive(leaf.at(i))) leaf.live--
+  #countLiveSlots(slots: Int32Array): number {
+    let live = 0
+    for (let i = 0; i < slots.length; i++) if (this.#table.isLive(slots[i] as number)) live++
+    return live
   }
 
   #leaf(at: number): Leaf {

@@ -5,6 +5,7 @@
  * new buffer of a suitable size. Callers limit the size of a record, so a move takes a few milliseconds at most. Any
  * change may move the records, so callers must not keep `bytes`, `numbers` or an offset across one.
  */
+import { assert } from '../../base/assert.ts'
 import { pageSlots } from './slot-page.ts'
 
 const minBufferBytes = 1024
@@ -25,6 +26,23 @@ export class PageArena {
   constructor(expectedBytes = 0) {
     this.bytes = allocate(expectedBytes)
     this.numbers = new Float64Array(this.bytes.buffer)
+  }
+
+  /** Copies consecutive records into an empty arena that was created for their size. Returns the greatest length. */
+  fill(lengths: ArrayLike<number>, records: Buffer): number {
+    this.lengths.set(lengths)
+    this.bytes.set(records)
+    let end = 0
+    let longest = 0
+    for (let at = 0; at < lengths.length; at++) {
+      const length = this.lengths[at] as number
+      this.starts[at] = end
+      end += length
+      if (length > longest) longest = length
+    }
+    assert(end === records.length, 'the lengths of the records add up', end, records.length)
+    this.liveBytes = this.#end = end
+    return longest
   }
 
   /** Changes the length of a record and keeps its first bytes. Any added bytes are uninitialized. */

@@ -2,7 +2,7 @@
  * Rebuilds the key index at startup, either from the index checkpoint plus newer rows, or from all rows.
  *
  * Rows arrive in revision order, so each row only appends to its key. The keys are sorted into the tree once, at the
- * end. Values stay on disk and are read on demand.
+ * end. Values stay on disk and are read on demand. All work runs in short steps, so that the member responds to probes.
  */
 import { defined } from '../../base/assert.ts'
 import { newestRevision, RowCounter, readApplied } from '../../storage/engine/applied.ts'
@@ -10,8 +10,10 @@ import type { CheckpointStorage } from '../../storage/engine/checkpoint-file.ts'
 import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Engine, KeyRange, Row } from '../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange, spaceRange } from '../../storage/engine/keyspace.ts'
-import { IndexCheckpointReader } from './index-checkpoint.ts'
-import { type CompactionCursor, type DroppedRows, initialCompactionCursor, KeyIndex } from './key-index.ts'
+import { CheckpointJournal, journalRange } from './checkpoint-journal.ts'
+import { type CheckpointReader, loadCheckpoint } from './index-checkpoint-reader.ts'
+import { DroppedRows, KeyIndex } from './key-index.ts'
+import { LegacyCheckpointReader } from './legacy-checkpoint.ts'
 import { countRevisionRows, withReadAhead } from './read-ahead.ts'
 import { RowReader } from './row.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from './row-log.ts'
@@ -35,11 +37,23 @@ export interface RestoredIndex {
   readonly markers: readonly Buffer[]
 }
 
+export interface LoadedCheckpoint {
+  readonly revision: number
+  /** The number and the size of the rows that are newer than the checkpoint. */
+  readonly rowsBehind: number
+  readonly bytesBehind: number
+  /** True if release 0.6 or earlier wrote it. */
+  readonly isLegacy: boolean
+}
+
 /** The result of loading the index checkpoint at startup. */
-export type CheckpointLoadResult =
-  | { readonly revision: number; readonly compactRevision: number; readonly rowsBehind: number }
-  | { readonly unusable: string }
-  | undefined
+export type CheckpointLoadResult = LoadedCheckpoint | { readonly unusable: string } | undefined
+
+interface RestoredStore extends RestoredIndex {
+  readonly index: KeyIndex
+  readonly checkpoint: CheckpointLoadResult
+  readonly journal: CheckpointJournal
+}
 
 /** An empty index, and the function that yields to the event loop while it is filled. */
 type RestoreTarget = Pick<StoreState, 'index' | 'yieldToLoop'>
@@ -55,20 +69,20 @@ export async function restore(
   counts: RowCounter,
   yieldToLoop: StoreState['yieldToLoop'],
   provenRows?: number,
-): Promise<RestoredIndex & { readonly index: KeyIndex; readonly checkpoint: CheckpointLoadResult }> {
+): Promise<RestoredStore> {
   const { checkpointStorage } = engine
   let checkpoint: CheckpointLoadResult
   if (checkpointStorage !== undefined) {
-    const index = new KeyIndex()
-    const found = await restoreFromCheckpoint({ index, yieldToLoop }, engine, checkpointStorage, counts, provenRows)
-    if (found !== undefined && 'checkpoint' in found) return { ...found, index }
+    const found = await restoreFromCheckpoint(engine, checkpointStorage, { counts, yieldToLoop, provenRows })
+    if (found !== undefined && 'checkpoint' in found) return found
     // Remove the checkpoint before any write: although it does not match the current state, it could appear to match a
     // later one.
     if (found !== undefined) await checkpointStorage.remove()
     checkpoint = found
   }
   const index = new KeyIndex()
-  return { ...(await restoreIndex({ index, yieldToLoop }, await withReadAhead(engine), counts)), index, checkpoint }
+  const restored = await restoreIndex({ index, yieldToLoop }, await withReadAhead(engine), counts)
+  return { ...restored, index, checkpoint, journal: new CheckpointJournal() }
 }
 
 /** Returns the store's revision without building an index. */
@@ -91,7 +105,7 @@ export async function restoreIndex(
   counts.add('history', compaction.markers.length)
   const { last, rows } = await readRows(restoring, source.scan(spaceRange('revisions')))
   counts.add('revisions', rows)
-  restoring.index.finishRestore()
+  for (const _ of restoring.index.finishRestore()) await restoring.yieldToLoop()
   // Compaction may have deleted the newest rows, but the revision must never go backwards.
   return { ...compaction, revision: Math.max(last, compaction.scheduled, compaction.finished) }
 }
@@ -109,48 +123,86 @@ async function countReadableRows(engine: Engine): Promise<number> {
   }
 }
 
+interface CheckpointRestore extends Pick<StoreState, 'yieldToLoop'> {
+  readonly counts: RowCounter
+  readonly provenRows: number | undefined
+}
+
 /**
- * Fills an empty index from a checkpoint and the newer rows. Nothing may have been written since the engine was opened.
- * @returns undefined if there is no checkpoint; if it is unusable, the reason, and the index must then be discarded
+ * Builds an index from a checkpoint, its journal and the newer rows. Nothing may have been written since the engine was
+ * opened.
+ *
+ * Once the engine has reached the checkpoint's revision, its rows up to that revision only ever get fewer. Either they
+ * are a subset of the index's, or the engine has lost deletions and they are a superset. Equal numbers therefore prove
+ * that the index has exactly the engine's rows.
+ * @returns undefined if there is no checkpoint, or the reason why it is unusable
  */
 async function restoreFromCheckpoint(
-  { index, yieldToLoop }: RestoreTarget,
   engine: Engine,
   checkpointStorage: CheckpointStorage,
-  counts: RowCounter,
-  provenRows: number | undefined,
-): Promise<
-  (RestoredIndex & { readonly checkpoint: CheckpointLoadResult }) | { readonly unusable: string } | undefined
-> {
+  { counts, yieldToLoop, provenRows }: CheckpointRestore,
+): Promise<RestoredStore | { readonly unusable: string } | undefined> {
   const compaction = await readCompactionMarkers(engine)
-  const { scheduled, finished } = compaction
-  const reader = new IndexCheckpointReader(index)
+  const index = new KeyIndex()
   let counting = provenRows === undefined ? undefined : Promise.resolve(provenRows)
-  const read = await checkpointStorage.read((block) => {
-    const unusable = reader.readBlock(block)
-    if (unusable !== undefined) return unusable
-    if (scheduled !== finished) return 'a compaction was interrupted'
-    if (finished > reader.revision || finished < reader.compactRevision) return 'it is older than the last compaction'
+  const reader = await loadCheckpoint(checkpointStorage, index, (begun) => {
+    const objection = findObjection(begun, compaction)
+    if (objection !== undefined) return objection
     // Count rows on the thread pool while this thread fills the index.
     counting ??= countReadableRows(engine)
     counting.catch(() => undefined) // rethrown below if the checkpoint is intact
     return undefined
   })
-  if (read === 'missing') return undefined
-  if (read !== 'whole') return read
+  if (reader === undefined || 'unusable' in reader) return reader
   const count = defined(await counting, 'an intact checkpoint has at least one block')
   const newer = revisionRange(reader.revision + 1)
   const source = await withReadAhead(engine, newer, Math.max(0, count - reader.revisions))
-  const { last, rows } = await readRows({ index, yieldToLoop }, source.scan(newer))
-  index.finishRestore(reader.keys, reader.parts)
-  const dropped = finished > reader.compactRevision ? await replayCompaction(index, finished, yieldToLoop) : 0
-  const revision = Math.max(last, reader.revision)
+  const { last, rows, bytes } = await readRows({ index, yieldToLoop }, source.scan(newer))
+  for (const _ of index.finishRestore()) await yieldToLoop()
+  const isLegacy = reader instanceof LegacyCheckpointReader
+  const journal = new CheckpointJournal(isLegacy ? 0 : reader.revision)
+  if (!isLegacy && !(await replayJournal({ index, yieldToLoop }, engine, journal)))
+    return { unusable: 'its journal is damaged' }
+  const dropped =
+    isLegacy && compaction.finished > reader.compactRevision
+      ? await replayCompaction(index, compaction.finished, yieldToLoop)
+      : journal.rowsDropped
+  const revision = rows > 0 ? Math.max(last, compaction.scheduled, compaction.finished) : await readRevision(engine)
   if (reader.revisions + rows - dropped !== count || revision < reader.requiredRevision)
     return { unusable: 'rows are missing' }
   counts.add('history', compaction.markers.length)
   counts.add('revisions', count)
-  const found = { revision: reader.revision, compactRevision: reader.compactRevision, rowsBehind: rows }
-  return { ...compaction, revision, checkpoint: found }
+  const checkpoint = { revision: reader.revision, rowsBehind: rows, bytesBehind: bytes, isLegacy }
+  return { ...compaction, revision, index, checkpoint, journal }
+}
+
+/** Returns false if the journal is damaged, which the engine has then reported. */
+async function replayJournal(
+  { index, yieldToLoop }: RestoreTarget,
+  engine: Engine,
+  journal: CheckpointJournal,
+): Promise<boolean> {
+  try {
+    for await (const rows of engine.scan(journalRange)) {
+      journal.replay(index, rows)
+      await yieldToLoop()
+    }
+    return true
+  } catch (error) {
+    if (!isStateDamage(error)) throw error
+    return false
+  }
+}
+
+/** Without a journal, only a finished compaction up to the checkpoint's revision can be replayed. */
+function findObjection(
+  reader: CheckpointReader,
+  { scheduled, finished }: Omit<RestoredIndex, 'revision'>,
+): string | undefined {
+  if (!(reader instanceof LegacyCheckpointReader)) return undefined
+  if (scheduled !== finished) return 'a compaction was interrupted'
+  if (finished > reader.revision || finished < reader.compactRevision) return 'it is older than the last compaction'
+  return undefined
 }
 
 async function readCompactionMarkers(source: RevisionSource): Promise<Omit<RestoredIndex, 'revision'>> {
@@ -172,11 +224,12 @@ async function readCompactionMarkers(source: RevisionSource): Promise<Omit<Resto
   return { scheduled, finished, markers }
 }
 
-/** Adds rows to an index. Returns the last revision (1 if there are no rows) and the row count. */
+/** Adds rows to an index. Returns the last revision (1 if there are no rows) and the rows' number and size. */
 async function readRows(
   { index, yieldToLoop }: RestoreTarget,
   source: AsyncIterable<readonly Row[]>,
-): Promise<{ readonly last: number; readonly rows: number }> {
+): Promise<{ readonly last: number; readonly rows: number; readonly bytes: number }> {
+  const bytesBefore = index.rowBytes
   const reader = new RowReader()
   let last = 1
   let count = 0
@@ -193,7 +246,7 @@ async function readRows(
     }
     await yieldToLoop()
   }
-  return { last, rows: count }
+  return { last, rows: count, bytes: index.rowBytes - bytesBefore }
 }
 
 /**
@@ -206,8 +259,8 @@ async function replayCompaction(
   yieldToLoop: StoreState['yieldToLoop'],
 ): Promise<number> {
   let count = 0
-  for (let next: CompactionCursor | undefined = initialCompactionCursor; next !== undefined; ) {
-    const dropped: DroppedRows = { mains: [], subs: [], tombstones: [] }
+  for (let next: number | undefined = 0; next !== undefined; ) {
+    const dropped = new DroppedRows()
     next = index.compact(
       next,
       { keysMax: compactionKeysPerYield, rowsMax: Number.POSITIVE_INFINITY, revision },

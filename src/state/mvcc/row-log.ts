@@ -8,7 +8,7 @@
 import { lastOf } from '../../base/last-of.ts'
 import { Slab } from '../../base/slab.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
-import type { EngineWrite } from '../../storage/engine/engine.ts'
+import type { EngineWrite, WriteOp } from '../../storage/engine/engine.ts'
 import { revisionKey, spaceKey } from '../../storage/engine/keyspace.ts'
 import { UnflushedRows } from './unflushed-rows.ts'
 
@@ -25,6 +25,8 @@ export class RowLog {
   readonly slab = new Slab()
   /** Rows added since startup. */
   rowsAdded = 0
+  /** Their size, including rows that were rolled back. */
+  bytesAdded = 0
   readonly #counts: RowCounter
   readonly #existingMarkers = new Set<Buffer>()
   #ops: EngineWrite[] = []
@@ -53,6 +55,7 @@ export class RowLog {
   add(main: number, packed: Buffer, tombstone: boolean): void {
     this.unflushed.push(main, packed, tombstone)
     this.rowsAdded++
+    this.bytesAdded += packed.length
     if (this.#withheld !== undefined) {
       this.#withheld.push({ packed })
       return
@@ -82,6 +85,11 @@ export class RowLog {
   drop(main: number, sub: number, tombstone: boolean): void {
     this.#ops.push({ key: revisionKey(main, sub, tombstone), value: undefined })
     this.#counts.add('revisions', -1)
+  }
+
+  /** Writes a row that is local to this member, in the same batch as the preceding writes. */
+  writeLocal(row: WriteOp): void {
+    this.#ops.push(row)
   }
 
   writeCompactionMarker(marker: Buffer, revision: number): void {

@@ -13,6 +13,7 @@ import type { RowRef } from './requests.ts'
 import { RevisionPins } from './revision-pins.ts'
 import { decodeRow } from './row.ts'
 import type { RowLog } from './row-log.ts'
+import { pageSlots } from './slot-page.ts'
 import { defaultStepSizes, type StepBudget, type StepSizes } from './steps.ts'
 import { UsageTracker } from './usage-tracker.ts'
 import { ValueCache } from './value-cache.ts'
@@ -135,12 +136,16 @@ export class StoreState {
   }
 
   /** Attaches all live keys to their leases. Call it once, after a restore. */
-  attachLeases(): void {
+  async attachLeases(): Promise<void> {
     const { slots } = this.index
-    for (let slot = 0; slot < slots.highWaterMark; slot++) {
-      const lease = slots.leaseOf(slot)
-      if (lease === 0n || this.index.versionOf(slot, newestRecord) === 0) continue
-      if (this.leases.exists(lease)) this.leases.attach(lease, slots.keyOf(slot))
+    for (let first = 0; first < slots.highWaterMark; first += pageSlots) {
+      if (slots.page(first).leases === undefined) continue
+      for (let slot = first; slot < first + pageSlots; slot++) {
+        const lease = slots.leaseOf(slot)
+        if (lease !== 0n && slots.isLive(slot) && this.leases.exists(lease))
+          this.leases.attach(lease, slots.keyOf(slot))
+      }
+      await this.yieldToLoop()
     }
   }
 

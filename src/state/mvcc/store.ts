@@ -17,6 +17,7 @@ import type { WorkScheduler } from '../../resources/work-scheduler.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
 import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { Engine, EngineWrite } from '../../storage/engine/engine.ts'
+import { CheckpointJournal } from './checkpoint-journal.ts'
 import { readRange, runSteps } from './client-reads.ts'
 import { type CompactionPace, Compactor } from './compaction.ts'
 import { copyEvents } from './copy-events.ts'
@@ -59,7 +60,7 @@ export interface StoreOptions {
    * `takeOps` returns.
    */
   readonly counts: RowCounter
-  /** The number of revision rows, if a clean stop proves it. Startup from an index checkpoint then counts none. */
+  /** The number of revision rows, if the engine's files prove it. Startup from an index checkpoint then counts none. */
   readonly provenRows?: number | undefined
   /** The damage that has failed an earlier `open`. If set, the store knows only its revision, and fails every read. */
   readonly loadFailure?: Error | undefined
@@ -119,13 +120,12 @@ export class Store {
   #onSettled: (() => void)[] = []
 
   private constructor(options: StoreOptions, restored: Awaited<ReturnType<typeof restore>>) {
-    const { revision, scheduled, finished, markers, index, checkpoint } = restored
+    const { revision, scheduled, finished, markers, index, checkpoint, journal } = restored
     this.#options = options
     this.checkpointLoadResult = checkpoint
     this.#state = new StoreState({ ...options, index, log: new RowLog(options.counts, revision, markers) })
     this.#state.revision = this.#state.indexRevision = revision
     this.#state.compactRevision = Math.max(scheduled, finished)
-    this.#state.attachLeases()
     this.#writer = new Writer(this.#state)
     this.#compactor = new Compactor(this.#state, {
       ...options,
@@ -135,12 +135,15 @@ export class Store {
         options.onCompacted()
         this.#checkpointer.checkpointIfDue()
       },
+      onDropped: (dropped) => this.#checkpointer.recordDropped(dropped),
       onBegin: (revision, previous, waitForSlice) => this.#hashCompaction(revision, previous, waitForSlice),
     })
     this.#compactor.setFinishedRevision(finished)
     this.#checkpointer = new IndexCheckpointer(this.#state, {
       rows: () => options.counts.of('revisions'),
       finishedCompactRevision: () => this.finishedCompactRevision,
+      journal,
+      flush: options.flush,
       onCheckpointFailed: options.onCheckpointFailed,
       onFailure: options.onFailure,
     })
@@ -153,9 +156,13 @@ export class Store {
    */
   static async open(options: StoreOptions): Promise<Store> {
     const { engine, counts, yieldToLoop, provenRows, loadFailure } = options
-    if (loadFailure === undefined) return new Store(options, await restore(engine, counts, yieldToLoop, provenRows))
+    if (loadFailure === undefined) {
+      const store = new Store(options, await restore(engine, counts, yieldToLoop, provenRows))
+      await store.#state.attachLeases()
+      return store
+    }
     const empty = { index: new KeyIndex(), scheduled: -1, finished: -1, markers: [], checkpoint: undefined }
-    return new Store(options, { ...empty, revision: await readRevision(engine) })
+    return new Store(options, { ...empty, journal: new CheckpointJournal(), revision: await readRevision(engine) })
   }
 
   get loadFailure(): Error | undefined {

@@ -19,17 +19,17 @@ const fileHeader = Buffer.from('keelson kept copy 1\n')
 const lengthBytes = 4
 const crcBytes = 4
 /** The size of one read. The event loop runs between reads, which lets concurrent work advance. */
-const readBytes = 256 << 10
+const readBytes = 1 << 20
 /**
  * The file is synced after this many bytes. Blocks are then produced at disk speed, and no sync has to wait for the
  * whole file.
  */
 const bytesPerSync = 8 << 20
 /**
- * The file is also synced after this many blocks. Blocks are small while the member serves requests, and short syncs
+ * The file is also synced after this many pauses. Steps are small while the member serves requests, and short syncs
  * delay the WAL's syncs less.
  */
-const blocksPerSync = 64
+const pausesPerSync = 32
 
 export const checkpointFileName = 'kept.copy'
 const unfinishedName = 'kept.copy.unfinished'
@@ -42,7 +42,8 @@ export interface CheckpointStorage {
   /**
    * Replaces the checkpoint, and resolves once the new one is durable. The rows that it derives from must already be
    * durable, so that the engine never restarts older than its checkpoint.
-   * @param blocks non-empty blocks; each is written before the next is requested, so they may share memory
+   * @param blocks each is written before the next is requested, so they may share memory. An empty block is not stored,
+   * and marks a pause of the producer.
    */
   write(blocks: Blocks): Promise<void>
 
@@ -165,7 +166,7 @@ async function writeAll(
   let crc = crc32c(fileHeader)
   let position = fileHeader.length
   let synced = 0
-  let unsyncedBlocks = 0
+  let pauses = 0
   /** One sync runs while the next blocks are produced. */
   let syncing = Promise.resolve()
   const write = async (block: Buffer): Promise<void> => {
@@ -176,16 +177,19 @@ async function writeAll(
     trailer.writeUInt32LE(crc)
     await file.write([length, block, trailer], position)
     position += lengthBytes + block.length + crcBytes
-    if (++unsyncedBlocks < blocksPerSync && position - synced < bytesPerSync) return
-    await syncing
-    syncing = sync()
-    syncing.catch(() => undefined) // rethrown before the next sync
-    unsyncedBlocks = 0
-    synced = position
   }
   try {
     await write(owner)
-    for await (const block of blocks) await write(block)
+    for await (const block of blocks) {
+      if (block.length > 0) await write(block)
+      else pauses++
+      if (position - synced < (pauses < pausesPerSync ? bytesPerSync : 1)) continue
+      await syncing
+      syncing = sync()
+      syncing.catch(() => undefined) // rethrown before the next sync
+      pauses = 0
+      synced = position
+    }
     await write(Buffer.alloc(0))
   } finally {
     await syncing
@@ -220,35 +224,42 @@ async function* readBlocks(reader: ReadAheadFile, owner: Buffer | undefined): As
   }
 }
 
-/** Reads a file sequentially, prefetching one chunk. */
+/** Reads a file sequentially, prefetching one chunk. It reuses its buffers, because fresh memory costs more than the read. */
 class ReadAheadFile {
   readonly #file: OpenFile
   /** Bytes not yet returned, whether or not they have been read. */
   #left: number
-  #bytes: Buffer = Buffer.alloc(0)
-  #at = 0
+  /** The first buffer holds `#chunk`, and the second receives the next. */
+  readonly #buffers: [Buffer, Buffer]
+  /** What remains of the current chunk. */
+  #chunk: Buffer = Buffer.alloc(0)
+  /** Holds a result that spans chunks. */
+  #joined: Buffer = Buffer.alloc(0)
   #position = 0
   #next: Promise<Buffer>
 
   constructor(file: OpenFile, fileBytes: number) {
     this.#file = file
     this.#left = fileBytes
+    const bytes = Math.min(fileBytes, readBytes)
+    this.#buffers = [Buffer.allocUnsafeSlow(bytes), Buffer.allocUnsafeSlow(bytes)]
     this.#next = this.#read()
   }
 
   /** Returns the next `length` bytes, valid until the next call, or undefined if fewer remain. */
   async take(length: number): Promise<Buffer | undefined> {
     if (length > this.#left) return undefined
-    while (this.#bytes.length - this.#at < length) {
-      const chunk = await this.#next
-      if (chunk.length === 0) return undefined
-      this.#next = this.#read()
-      this.#bytes = Buffer.concat([this.#bytes.subarray(this.#at), chunk])
-      this.#at = 0
-    }
-    this.#at += length
     this.#left -= length
-    return this.#bytes.subarray(this.#at - length, this.#at)
+    if (length <= this.#chunk.length) return this.#takeFromChunk(length)
+    if (length > this.#joined.length) this.#joined = Buffer.allocUnsafeSlow(Math.max(length, 2 * this.#joined.length))
+    for (let filled = 0; ; ) {
+      filled += this.#takeFromChunk(length - filled).copy(this.#joined, filled)
+      if (filled === length) return this.#joined.subarray(0, length)
+      this.#chunk = await this.#next
+      if (this.#chunk.length === 0) return undefined
+      this.#buffers.reverse()
+      this.#next = this.#read()
+    }
   }
 
   /** Resolves when no read is in flight. */
@@ -256,11 +267,17 @@ class ReadAheadFile {
     await this.#next.catch(() => undefined) // thrown by `take`, or irrelevant if the caller stopped early
   }
 
+  #takeFromChunk(lengthMax: number): Buffer {
+    const taken = this.#chunk.subarray(0, lengthMax)
+    this.#chunk = this.#chunk.subarray(taken.length)
+    return taken
+  }
+
   #read(): Promise<Buffer> {
-    const chunk = Buffer.allocUnsafeSlow(readBytes)
+    const [, chunk] = this.#buffers
     const next = this.#file.read(chunk, this.#position).then((bytes) => chunk.subarray(0, bytes))
     next.catch(() => undefined) // rethrown when `take` reaches this chunk
-    this.#position += readBytes
+    this.#position += chunk.length
     return next
   }
 }

@@ -40,7 +40,7 @@ export const keyspace: { readonly [name in SpaceName]: Space } = {
   engine: {
     prefix: byte('!'),
     replicated: false,
-    doc: 'Member-local markers: the one written by `sync`, and the one that ties a log to the state.',
+    doc: 'Member-local rows: the markers of `sync` and of the log, and the journal of the index checkpoint.',
   },
   applied: { prefix: byte('A'), replicated: false, doc: 'The applied record: one row, written with every batch.' },
   cluster: {

@@ -13,6 +13,7 @@ import { errorCode, type Files } from '../../../platform/io/files.ts'
 import { memberItself } from '../../../resources/clients.ts'
 import type { WorkScheduler } from '../../../resources/work-scheduler.ts'
 import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
+import { isJournalKey } from '../../../state/mvcc/checkpoint-journal.ts'
 import { type Applied, appliedKey, encodeApplied, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { keyspace, spaceNames, spaceRange } from '../../../storage/engine/keyspace.ts'
@@ -183,11 +184,16 @@ function checkPosition(applied: Applied | undefined, { snapshot }: TracedMessage
   throw new SnapshotStreamError(`the snapshot is at index ${applied?.index ?? 0}, but its message has index ${index}`)
 }
 
-/** Deletes the rows that were local to the sender, except for the two that every installed state has. */
+/**
+ * Deletes the rows that were local to the sender, except for the two that every installed state has, and the journal that
+ * belongs to the index checkpoint.
+ */
 async function deleteSenderRows(engine: Engine): Promise<void> {
   for (const space of spaceNames.filter((name) => !keyspace[name].replicated)) {
     for await (const rows of engine.scan(spaceRange(space))) {
-      const local = rows.filter(({ key }) => !key.equals(appliedKey) && !key.equals(hasWalMarkerKey))
+      const local = rows.filter(
+        ({ key }) => !key.equals(appliedKey) && !key.equals(hasWalMarkerKey) && !isJournalKey(key),
+      )
       await engine.write(local.map(({ key }) => ({ key, value: undefined })))
     }
   }
