@@ -59,6 +59,20 @@ export class KeyHash {
     for (const shard of this.#shards) shard.buckets = emptyBuckets(bucketsPerShard)
   }
 
+  /**
+   * Loads the buckets of these hashes into the CPU's cache, and returns a meaningless number. Nearly every insert misses the
+   * cache, and the CPU can overlap such misses only in a loop that does nothing else.
+   */
+  prefetch(hashes: Int32Array): number {
+    let sum = 0
+    for (let i = 0; i < hashes.length; i++) {
+      const hash = hashes[i] as number
+      const { buckets } = this.#shards[hash & (shardCount - 1)] as Shard
+      sum ^= buckets[firstBucket(hash, buckets.length - 1)] as number
+    }
+    return sum
+  }
+
   /** Like `add`, for a key whose `hashKey` is known. */
   addHashed(hash: number, slot: number): void {
     const shard = this.#shards[hash & (shardCount - 1)] as Shard

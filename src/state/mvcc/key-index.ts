@@ -337,6 +337,7 @@ export class KeyIndex {
     const first = this.slots.addPage(columns)
     const { keyLengths } = columns
     const { rowBytes } = this.slots.page(first)
+    this.#hash.prefetch(hashes)
     let bytes = 0
     for (let at = 0; at < hashes.length; at++) {
       bytes += rowBytes[at] as number
