@@ -80,6 +80,13 @@ export async function openMachine(
   }
   rejectOlderServer(config.serverVersion, machine.membership)
   rejectMissingProposalTable(machine)
+  if (machine.store.loadFailure === undefined) {
+    await engine
+      .recordVerifiedStart?.()
+      .catch((error: unknown) =>
+        logger.info('cannot record the start: a start after a crash counts all rows', { error }),
+      )
+  }
   return machine
 }
 

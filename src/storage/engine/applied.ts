@@ -211,7 +211,7 @@ export function verifyRowCounts(
 export function findReasonToCount({ lastStop }: Pick<Engine, 'lastStop'>, applied: Applied): string | undefined {
   if (lastStop === undefined) return 'the storage engine records no clean stops'
   if ('unproven' in lastStop) return lastStop.unproven
-  if (lastStop.appliedIndex === applied.index) return undefined
+  if ('crashed' in lastStop || lastStop.appliedIndex === applied.index) return undefined
   return `the member stopped at entry ${lastStop.appliedIndex}, but its state ends at entry ${applied.index}`
 }
 

@@ -90,9 +90,10 @@ export interface EngineStats {
 
 /**
  * `appliedIndex` is the argument of the last `recordStopAndClose`, if the engine's files have provably not changed since.
- * Otherwise `unproven` gives the reason.
+ * `crashed` means that the files provably hold a prefix of the writes of a run that called `recordVerifiedStart`. Otherwise
+ * `unproven` gives the reason.
  */
-export type LastStop = { readonly appliedIndex: number } | { readonly unproven: string }
+export type LastStop = { readonly appliedIndex: number } | { readonly crashed: true } | { readonly unproven: string }
 
 /** Checks the files of an open engine. Damage goes to `Engine.damage`. Only errors that are not damage are thrown. */
 export interface LiveFiles {
@@ -222,6 +223,13 @@ export interface Engine extends AsyncDisposable {
 
   /** What the engine found when it was opened. Present if it implements `recordStopAndClose`. */
   readonly lastStop?: LastStop
+
+  /**
+   * Records that the rows match the counts in the applied record, for the `lastStop` after a crash. Every later write must
+   * keep the counts exact. Damage, a failure or `close` withdraws the record.
+   * @throws the file system's error
+   */
+  recordVerifiedStart?(): Promise<void>
 
   /**
    * Like `close`, and records the engine's files for `lastStop`. The rows must match the counts in the applied record

@@ -7,11 +7,13 @@ import { type TestContext, test } from 'node:test'
 import { eventually } from '../../../test/support/eventually.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { defined } from '../../base/assert.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
 import { findReasonToCount, readApplied } from './applied.ts'
 import type { Engine } from './engine.ts'
 import { revisionKey } from './keyspace.ts'
 import { openRocksDb } from './rocksdb.ts'
 import { CleanStop, cleanStopFileName } from './rocksdb-clean-stop.ts'
+import { takeRecord, writeRecord } from './rocksdb-file-records.ts'
 import { RocksDbHandle } from './rocksdb-handle.ts'
 import { loadRocksDb } from './rocksdb-loader.ts'
 import { readLog } from './rocksdb-log.ts'
@@ -85,6 +87,15 @@ test('a clean stop proves the counts to the next start only, and each later clea
   }
   assert.equal(await reasonToCount(directory), undefined)
   assert.equal(await reasonToCount(directory), 'no clean stop was recorded')
+})
+
+test('a clean stop proves the counts although the volume is attached as another device', async (t) => {
+  const directory = await stoppedDirectory(t)
+  const record = await takeRecord<{ files: Record<string, string> }>(directory, cleanStopFileName)
+  assert.ok(typeof record === 'object')
+  for (const [name, fingerprint] of Object.entries(record.files)) record.files[name] = `1${fingerprint}`
+  await writeRecord(realFiles, join(directory, cleanStopFileName), record)
+  assert.equal(await reasonToCount(directory), undefined)
 })
 
 test('a clean stop is recorded after flushes and merges, and although the tables had hard links', async (t) => {

@@ -239,7 +239,9 @@ class RocksDbEngine implements Engine {
     this.#readErrors = new ReadErrors(directory, (error) => {
       this.#reasonToCount ??= error.message
       this.damage.report(error)
+      void this.#withdrawRunRecord()
     })
+    this.damage.listen(() => void this.#withdrawRunRecord())
     const fail = (failure: StorageError): void => this.#fail(failure)
     this.liveFiles = new RocksDbLiveFiles({
       directory,
@@ -424,6 +426,16 @@ class RocksDbEngine implements Engine {
     )
   }
 
+  async recordVerifiedStart(): Promise<void> {
+    // The iterators of the macOS binary skip block checksums, so a damaged block can hide a row that only a count misses.
+    if (process.platform !== 'darwin') await this.#cleanStop?.runRecord.write(this.#files)
+  }
+
+  /** A record that remains, as on a disk that has become read-only, must still pass all its checks. */
+  async #withdrawRunRecord(): Promise<void> {
+    await Promise.allSettled([this.#cleanStop?.runRecord.withdraw(this.#files)])
+  }
+
   async recordStopAndClose(appliedIndex: number): Promise<string | undefined> {
     this.#mustBeOpen()
     const cleanStop = defined(this.#cleanStop, 'a member does not run on a read-only copy')
@@ -447,6 +459,7 @@ class RocksDbEngine implements Engine {
       const failed =
         this.failure !== undefined ||
         (this.#backgroundErrors.diagnosis !== undefined && this.damage.first === undefined)
+      await this.#withdrawRunRecord()
       await this.#handle.close({ failed })
       // A file that remains, as on a disk that has become read-only, costs a verification at most.
       if (this.#cleanStop !== undefined) await Promise.allSettled([forgetUncleanStarts(this.#files, this.directory)])
@@ -524,6 +537,7 @@ class RocksDbEngine implements Engine {
     if (this.#failure !== undefined) return
     this.#failure = failure
     this.damage.report(failure)
+    void this.#withdrawRunRecord()
     for (const reject of this.#waiting) reject(failure)
     // A worker thread opens only read-only copies, whose calls never wait for a flush.
     if (!isMainThread) return

@@ -85,6 +85,17 @@ test('a member that restarts every ten hours is scrubbed once a day, and the scr
   assert.match(damage.join(), /\.sst: the block at offset 0 fails its checksum/)
 })
 
+test('a crash brings the next scrub forward', async (t) => {
+  await using disk = await openFiles(t)
+  await disk.restart()
+  await disk.advance(hourMs)
+  Object.assign(disk.engine, { lastStop: { crashed: true } })
+  const { counters } = await disk.restart()
+  const { complete, verifiedBytes } = await disk.advance(hourMs)
+  await disk.advance(2 * hourMs)
+  assert.deepEqual([complete, counters.verifiedBytes], [true, verifiedBytes])
+})
+
 test('an interrupted scrub continues after the last table that it verified', async (t) => {
   await using disk = await openFiles(t)
   await writeScrubRecord(files, disk.engine.directory, { completedMs: 0, lastTable: Number.parseInt(disk.table, 10) })

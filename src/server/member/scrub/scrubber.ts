@@ -1,5 +1,6 @@
 /**
- * Finds damage before a client or a restart does. It checks the directories every few seconds, and all files once a day.
+ * Finds damage before a client or a restart does. It checks the directories every few seconds, and all files once a day
+ * and after a crash.
  *
  * Damage to the state goes to `Engine.damage`. Damage to a log is repaired here, because the member's memory still holds
  * everything that the log protects. Files are deleted all the time, so a fault counts only if its file is still in use.
@@ -212,6 +213,8 @@ export class Scrubber {
       return noScrubRecord
     })
     let checksWithDamage = 0
+    // The start has read none of the older tables, and a crash is a likely time for damage.
+    let owesCrashScrub = engine.lastStop !== undefined && 'crashed' in engine.lastStop
     for (; !signal.aborted; await sleep(clock, checkIntervalMs, signal)) {
       await this.#checkDirectories().catch((error: unknown) =>
         logger.debug('cannot check the data directory', { error }),
@@ -219,10 +222,11 @@ export class Scrubber {
       checksWithDamage = this.#hasDamagedLog ? checksWithDamage + 1 : 0
       if (checksWithDamage === checksBeforeAdvice) logger.error(neededSegmentAdvice)
       // The wall clock may have been set back.
-      const isDue = Math.abs(clock.wallMs() - this.completedMs) >= scrubIntervalMs
+      const isDue = owesCrashScrub || Math.abs(clock.wallMs() - this.completedMs) >= scrubIntervalMs
       if (!isDue || clock.monotonicMs() < earliestMs || this.isRunning) continue
       earliestMs = clock.monotonicMs() + retryMs
       this.#begin({ ...backgroundRate, lastTable: this.#record.lastTable })
+      owesCrashScrub = false
     }
   }
 
