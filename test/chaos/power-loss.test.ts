@@ -1,11 +1,12 @@
 /** Power failures under real members and RocksDB. Unlike `kill -9`, they discard whatever was not synced. */
 import assert from 'node:assert/strict'
 import { watch } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { realFiles } from '../../src/platform/io/real-files.ts'
 import { Markers } from '../../src/server/member/condition/markers.ts'
+import { runRecordFileName } from '../../src/storage/engine/rocksdb-run-record.ts'
 import { methods } from '../support/client.ts'
 import { type ClusterMember, TestCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
@@ -73,6 +74,30 @@ describe('no acknowledged write is lost when the power fails', { skip: volatileD
     test(`on all members ${moment}`, async () => {
       await reach(await cluster.leader())
       await cutPower(cluster.members)
+    })
+  }
+
+  for (const moment of ['during a compaction', 'while idle']) {
+    test(`on all members ${moment}, and each start uses its index checkpoint and its run record`, async () => {
+      // An empty store writes no checkpoint.
+      await load.assertIntact(cluster)
+      await Promise.all(cluster.members.map((member) => member.stop()))
+      await cluster.startAll()
+      for (const { dataDir } of cluster.members) {
+        // The kernel would write the record within half a minute.
+        await using record = await open(join(dataDir, 'member/state', runRecordFileName))
+        await record.sync()
+      }
+      await load.write(50)
+      if (moment === 'during a compaction') await load.compact((await cluster.leader()).endpoint)
+      else await Promise.all(cluster.members.map(({ client }) => client.call(methods.defragment, {})))
+      await cutPower(cluster.members)
+      for (const { running } of cluster.members) {
+        const loaded = running.lines.find(({ msg }) => /index checkpoint/.test(String(msg)))
+        assert.equal(loaded?.msg, 'loaded the index checkpoint')
+        // The power failure may leave RocksDB's newest log with a size but no contents.
+        assert.match(String(loaded['reason']), /^undefined$|log is (damaged|missing)$/)
+      }
     })
   }
 

@@ -74,6 +74,7 @@ export async function openMachine(
   } else if (checkpointResult !== undefined) {
     logger.info('loaded the index checkpoint', {
       'newer-rows': checkpointResult.rowsBehind,
+      'compacted-rows': checkpointResult.rowsDropped,
       'counted-rows': machine.reasonToCount !== undefined,
       reason: machine.reasonToCount,
     })

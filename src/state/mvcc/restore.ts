@@ -42,6 +42,8 @@ export interface LoadedCheckpoint {
   /** The number and the size of the rows that are newer than the checkpoint. */
   readonly rowsBehind: number
   readonly bytesBehind: number
+  /** The checkpoint's revisions that have been compacted since. */
+  readonly rowsDropped: number
   /** True if release 0.6 or earlier wrote it. */
   readonly isLegacy: boolean
 }
@@ -172,7 +174,7 @@ async function restoreFromCheckpoint(
     return { unusable: 'rows are missing' }
   counts.add('history', compaction.markers.length)
   counts.add('revisions', count)
-  const checkpoint = { revision: reader.revision, rowsBehind: rows, bytesBehind: bytes, isLegacy }
+  const checkpoint = { revision: reader.revision, rowsBehind: rows, bytesBehind: bytes, rowsDropped: dropped, isLegacy }
   return { ...compaction, revision, index, checkpoint, journal }
 }
 

@@ -117,6 +117,13 @@ export class Trial {
       await load.withClient(victim.endpoint, (client) => client.call(methods.defragment, {}))
     }
     await load.write(this.#random.between(5, 20))
+    // The stop writes an index checkpoint, and the compaction adds to its journal.
+    if (this.#random.chance(0.3)) {
+      await victim.stop()
+      this.#processes.push(await victim.start())
+      await load.write(this.#random.between(5, 20))
+      await load.compact(victim.endpoint)
+    }
     return versions
   }
 

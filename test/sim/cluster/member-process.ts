@@ -225,12 +225,10 @@ export class MemberProcess extends Process {
         runLog.count('differences found')
         runLog.fail('no false alarm about histories', `${this.#machine.name} logs ${line}`)
       }
+      if (/"compacted-rows":[1-9]/.test(line)) runLog.count('checkpoint journals replayed')
       runLog.trace(() => `${this.#machine.name} logs ${line.slice(line.indexOf('"msg"') + 6, -2)}`)
     }
-    return createLoggerTo(
-      { write, close: () => undefined },
-      { level: runLog.verbose ? 'info' : 'error', format: 'json' },
-    )
+    return createLoggerTo({ write, close: () => undefined }, { level: 'info', format: 'json' })
   }
 
   /** A fake hasher with similar latency. Real bcrypt runs on threads, which the seed cannot control. */
