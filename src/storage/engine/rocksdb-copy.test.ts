@@ -4,8 +4,9 @@ import { appendFile, copyFile, mkdir, readdir, readFile, rm, stat, truncate, wri
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
-import { readApplied } from './applied.ts'
+import { RowCounter, readApplied } from './applied.ts'
 import type { Engine } from './engine.ts'
+import { spaceKey } from './keyspace.ts'
 import { openRocksDb, openRocksDbCopy } from './rocksdb.ts'
 import { decompressSnappy } from './rocksdb-coding.ts'
 import { copyDatabase } from './rocksdb-copy.ts'
@@ -16,7 +17,7 @@ import { verifyTable } from './rocksdb-table.ts'
 import { batchOf, rowsPerBatch, scanChecked, verifiedIndex } from './rows.fixture.ts'
 
 const openCopy = (directory: string): Promise<Engine> =>
-  openRocksDbCopy(directory, { verifyTables: true, signal: new AbortController().signal })
+  openRocksDbCopy(directory, { counts: new RowCounter(), signal: new AbortController().signal })
 
 async function copy(engine: Engine, directory: string): Promise<number> {
   await mkdir(directory)
@@ -130,7 +131,7 @@ for (const [name, damage, message] of damages) {
 test('the loss of the older of two logs is detected, although the newer one has the last write', async (t) => {
   const root = testDirectory(t)
   const put = (engine: Engine, key: string): Promise<void> =>
-    engine.write([{ key: Buffer.from(key), value: Buffer.from('v') }])
+    engine.write([{ key: spaceKey('users', key), value: Buffer.from('v') }])
   {
     await using earlier = await openRocksDb(join(root, 'state'))
     await put(earlier, 'flushed by the next start')

@@ -22,7 +22,7 @@ import { parseLogNumber } from './rocksdb-files.ts'
 
 export const logBlockBytes = 32 << 10
 const headerBytes = 7
-const batchHeaderBytes = 12
+export const batchHeaderBytes = 12
 const kind = { whole: 1, first: 2, middle: 3, last: 4 }
 
 export interface LogRecord {

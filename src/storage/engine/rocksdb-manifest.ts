@@ -3,6 +3,7 @@
  * edits. Each edit is a sequence of tagged fields that add and delete table files (RocksDB's `db/version_edit.cc`).
  */
 import { join } from 'node:path'
+import { defined } from '../../base/assert.ts'
 import type { FileReader } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { FieldReader } from './rocksdb-coding.ts'
@@ -60,6 +61,7 @@ export class Manifest {
   readonly #directory: string
   readonly #reader: FileReader
   readonly #sequences = new Map<string, { readonly first: number; readonly last: number }>()
+  readonly #smallestKeys = new Map<string, Buffer>()
 
   constructor(directory: string, name: string, reader: FileReader = realFiles) {
     this.#reader = reader
@@ -100,6 +102,11 @@ export class Manifest {
   /** The lowest and the highest sequence number in a table file. Unbounded if the file is not live. */
   sequencesOf(table: string): { readonly first: number; readonly last: number } {
     return this.#sequences.get(table) ?? { first: 0, last: Number.POSITIVE_INFINITY }
+  }
+
+  /** The first key of a live table file, followed by its type and sequence number. */
+  smallestKeyOf(table: string): Buffer {
+    return defined(this.#smallestKeys.get(table), 'the table is live', table)
   }
 
   #apply(edit: FieldReader): void {
@@ -148,6 +155,7 @@ export class Manifest {
   #deleteTable(name: string): void {
     this.tables.delete(name)
     this.#sequences.delete(name)
+    this.#smallestKeys.delete(name)
   }
 
   #addTable(edit: FieldReader): void {
@@ -155,7 +163,7 @@ export class Manifest {
     const number = edit.varint()
     this.tableNumberMax = Math.max(this.tableNumberMax, number)
     this.tables.set(tableName(number), edit.varint())
-    edit.lengthPrefixed() // the smallest key
+    this.#smallestKeys.set(tableName(number), Buffer.from(edit.lengthPrefixed()))
     edit.lengthPrefixed() // the largest key
     this.#sequences.set(tableName(number), { first: edit.varint(), last: edit.varint() })
     while (edit.varint() !== endOfCustomFields) edit.lengthPrefixed()

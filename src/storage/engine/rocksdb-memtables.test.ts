@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { cleanUpLogs, logCleanups } from '../../../test/support/log-cleanup.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
-import { readApplied } from './applied.ts'
+import { RowCounter, readApplied } from './applied.ts'
 import { allKeys } from './keyspace.ts'
 import { openRocksDb, openRocksDbCopy } from './rocksdb.ts'
 import { readManifest } from './rocksdb-manifest.ts'
@@ -69,7 +69,7 @@ for (const how of logCleanups) {
       const directory = join(root, `${index}`)
       await mkdir(directory)
       await engine.copyFiles?.(directory, () => readApplied(engine))
-      await using copy = await openRocksDbCopy(directory, { verifyTables: true, signal: t.signal })
+      await using copy = await openRocksDbCopy(directory, { counts: new RowCounter(), signal: t.signal })
       assert.equal(await verifiedIndex(copy), index)
     }
   })

@@ -12,9 +12,10 @@
  * The index has the handles of the data blocks, and the meta index those of the other blocks (RocksDB's
  * `table/format.h`). The blocks must cover the whole file, so that every byte is checked.
  */
+import { defined } from '../../base/assert.ts'
 import type { FileReader, ReadableFile } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
-import { decompressSnappy, FieldReader } from './rocksdb-coding.ts'
+import { FieldReader, SnappyDecoder } from './rocksdb-coding.ts'
 import { maskedCrc } from './rocksdb-log.ts'
 
 const footerBytes = 53
@@ -52,30 +53,86 @@ export async function verifyTable(
 ): Promise<void> {
   const file = await reader.open(path, { mode: 'read' })
   try {
+    const blocks = await TableBlocks.open(file, bytes)
+    while (!blocks.isDone) {
+      if (!blocks.isLoaded) await blocks.load(pace)
+      blocks.skip()
+    }
+  } finally {
+    await file.close()
+  }
+}
+
+/** Verifies all blocks of a table, in the order of the file. Every call throws an Error that describes any damage. */
+export class TableBlocks {
+  readonly #reader: BlockReader
+  /** The data blocks come first. */
+  readonly #handles: readonly Handle[]
+  readonly #dataBlocks: number
+  readonly #bytes: number
+  #next = 0
+
+  private constructor(reader: BlockReader, handles: readonly Handle[], dataBlocks: number, bytes: number) {
+    this.#reader = reader
+    this.#handles = handles
+    this.#dataBlocks = dataBlocks
+    this.#bytes = bytes
+  }
+
+  static async open(file: ReadableFile, bytes: number): Promise<TableBlocks> {
     const footerAt = bytes - footerBytes
     const { version, indexes } = await readFooter(file, footerAt)
     if (indexes === undefined || !readableVersions.includes(version)) throw new Error('its footer is invalid')
     const { metaIndex, index } = indexes
-    const blocks = new BlockReader(file, footerAt)
-    const handles = [
-      metaIndex,
-      index,
-      ...decodeMetaIndex(await blocks.readContents(metaIndex)),
-      ...decodeIndex(await blocks.readContents(index)),
-    ]
+    const reader = new BlockReader(file, footerAt)
+    const others = [metaIndex, index, ...decodeMetaIndex(await reader.readContents(metaIndex))]
+    const data = [...decodeIndex(await reader.readContents(index))]
+    const handles = data.concat(others.sort((a, b) => a.offset - b.offset))
     let end = 0
-    for (const handle of handles.sort((a, b) => a.offset - b.offset)) {
-      if (handle.offset !== end) break
-      if (!blocks.isLoaded(handle)) {
-        await pace?.(Math.min(bytes - end, Math.max(readBytes, handle.size)))
-        await blocks.load(handle)
-      }
-      blocks.verify(handle)
-      end += handle.size + trailerBytes
+    for (const { offset, size } of handles) {
+      if (offset !== end) break
+      end += size + trailerBytes
     }
     if (end !== footerAt) throw new Error(`no block starts at offset ${end}`)
-  } finally {
-    await file.close()
+    return new TableBlocks(reader, handles, data.length, bytes)
+  }
+
+  get isDone(): boolean {
+    return this.#next === this.#handles.length
+  }
+
+  /** True if the next block has rows. */
+  get isData(): boolean {
+    return this.#next < this.#dataBlocks
+  }
+
+  /** `skip` and `take` need the next block to be loaded. */
+  get isLoaded(): boolean {
+    return this.#reader.isLoaded(this.#handle)
+  }
+
+  /** @param pace awaited before the read */
+  async load(pace?: (bytes: number) => Promise<void>): Promise<void> {
+    const { offset, size } = this.#handle
+    await pace?.(Math.min(this.#bytes - offset, Math.max(readBytes, size)))
+    await this.#reader.load(this.#handle)
+  }
+
+  /** Verifies the next block, and moves on. */
+  skip(): void {
+    this.#reader.verify(this.#handle)
+    this.#next++
+  }
+
+  /** Like `skip`, and returns the decompressed contents, which are valid until the next call. */
+  take(): Buffer {
+    const contents = this.#reader.contentsOf(this.#handle)
+    this.#next++
+    return contents
+  }
+
+  get #handle(): Handle {
+    return defined(this.#handles[this.#next], 'the table has another block')
   }
 }
 
@@ -146,6 +203,7 @@ export function readEntries(block: Buffer): FieldReader {
 class BlockReader {
   readonly #file: ReadableFile
   readonly #end: number
+  readonly #snappy = new SnappyDecoder()
   #buffer = Buffer.allocUnsafeSlow(readBytes)
   #from = 0
   #to = 0
@@ -181,8 +239,14 @@ class BlockReader {
   /** Returns a block's verified and decompressed contents, which are valid until the next read. */
   async readContents(handle: Handle): Promise<Buffer> {
     await this.load(handle)
+    return this.contentsOf(handle)
+  }
+
+  /** Like `readContents`, for a block that is loaded. */
+  contentsOf(handle: Handle): Buffer {
     this.verify(handle)
-    const contents = this.#buffer.subarray(0, handle.size)
-    return this.#buffer[handle.size] === snappyCompression ? decompressSnappy(contents) : contents
+    const at = handle.offset - this.#from
+    const contents = this.#buffer.subarray(at, at + handle.size)
+    return this.#buffer[at + handle.size] === snappyCompression ? this.#snappy.decompress(contents) : contents
   }
 }

@@ -4,21 +4,23 @@
  */
 import { basename, join } from 'node:path'
 import { realFiles } from '../../platform/io/real-files.ts'
+import type { RowCounter } from './applied.ts'
 import { checkpointFileName } from './checkpoint-file.ts'
 import { findFaultError } from './damage.ts'
 import { parseLogNumber } from './rocksdb-files.ts'
 import { findFirstWrite, findHole } from './rocksdb-log.ts'
 import { Manifest, readManifestName } from './rocksdb-manifest.ts'
+import { verifyRows } from './rocksdb-rows.ts'
 import { verifyTable } from './rocksdb-table.ts'
 
 export interface VerifyOptions {
-  /** Also verify every block of every table file, which reads the whole database. */
-  readonly verifyTables: boolean
+  /** If given, every block and row is verified too, which reads the whole database. The rows are added to it. */
+  readonly counts?: RowCounter | undefined
   readonly signal: AbortSignal
 }
 
 /** @throws Error that names the first damaged, missing or extra file */
-export async function verifyDatabaseFiles(directory: string, { verifyTables, signal }: VerifyOptions): Promise<void> {
+export async function verifyDatabaseFiles(directory: string, { counts, signal }: VerifyOptions): Promise<void> {
   await sizeOf(directory, 'CURRENT')
   const manifest = new Manifest(directory, await readManifestName(directory))
   const manifestBytes = await sizeOf(directory, manifest.name)
@@ -46,8 +48,9 @@ export async function verifyDatabaseFiles(directory: string, { verifyTables, sig
 
   for (const [name, bytes] of manifest.tables) {
     signal.throwIfAborted()
-    await checkTable(directory, name, bytes, { verifyBlocks: verifyTables })
+    await checkTable(directory, name, bytes, { verifyBlocks: false })
   }
+  if (counts !== undefined) await verifyRows(directory, manifest, { counts, signal })
 }
 
 /** @throws Error that names the table file if it is missing or damaged, or the file system's error */

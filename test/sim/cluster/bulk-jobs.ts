@@ -5,6 +5,7 @@
 import { join } from 'node:path'
 import type { Files } from '../../../src/platform/io/files.ts'
 import { type BulkJob, type RunningJob, runJob } from '../../../src/server/member/bulk/jobs.ts'
+import { countRows } from '../../../src/storage/engine/applied.ts'
 import { damageError } from '../../../src/storage/engine/damage.ts'
 import { openEngine } from '../../../src/storage/engine/open.ts'
 import { readBadBlock } from './platform/bad-block.ts'
@@ -29,7 +30,7 @@ export function startSimulatedJob(job: BulkJob, { owner, files, runLog }: JobCon
     if (isDamaged) await damageOneFile(job.directory, files, owner)
     try {
       await using engine = await openEngine({ kind: 'rocksdb', directory: job.directory, files })
-      yield* runJob(job, engine)
+      yield* runJob(job, engine, isVerification ? await countRows(engine) : undefined)
     } catch (error) {
       if (isDamaged) runLog.count('damaged file snapshots rejected')
       throw error

@@ -3,14 +3,14 @@
  * another thread (`start-thread.ts`), or inline in the simulator.
  */
 
+import { defined } from '../../../base/assert.ts'
 import { crc32c } from '../../../base/crc32c.ts'
 import { withoutOrigin } from '../../../state/cluster/membership.ts'
 import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'
 import { type HashPlan, hashPlannedRows } from '../../../state/mvcc/hash-kv.ts'
-import { splitRange } from '../../../state/mvcc/read-ahead.ts'
-import { encodeApplied, RowCounter, readApplied, verifyRowCounts } from '../../../storage/engine/applied.ts'
-import type { Engine, KeyRange } from '../../../storage/engine/engine.ts'
-import { allKeys, replicatedSpaces, spaceOf, spaceRange } from '../../../storage/engine/keyspace.ts'
+import { encodeApplied, type RowCounter, readApplied, verifyRowCounts } from '../../../storage/engine/applied.ts'
+import type { Engine } from '../../../storage/engine/engine.ts'
+import { replicatedSpaces, spaceRange } from '../../../storage/engine/keyspace.ts'
 
 export type BulkTask =
   /** Checks every file and row. Has no output. */
@@ -39,14 +39,21 @@ export interface RunningJob {
 
 export type StartJob = (job: BulkJob) => RunningJob
 
-/** Runs a job on its opened copy. Closing `engine` makes the job fail. */
-export async function* runJob({ task, applied: expected }: BulkJob, engine: Engine): AsyncGenerator<Buffer> {
+/**
+ * Runs a job on its opened copy. Closing `engine` makes the job fail.
+ * @param verifiedRows for the task `verify`: the rows that were checked before the copy was opened
+ */
+export async function* runJob(
+  { task, applied: expected }: BulkJob,
+  engine: Engine,
+  verifiedRows?: RowCounter,
+): AsyncGenerator<Buffer> {
   const applied = await readApplied(engine)
   if (applied === undefined || !encodeApplied(applied).equals(expected))
     throw new Error(`the files hold a different state, at index ${applied?.index ?? 0}`)
   switch (task.kind) {
     case 'verify':
-      return verifyRowCounts(applied.rows, await verifyRows(engine), engine.directory)
+      return verifyRowCounts(applied.rows, defined(verifiedRows, 'the rows have been checked'), engine.directory)
     case 'hash':
       return yield encodeHash(await hashEngine(engine))
     case 'hashKv':
@@ -65,32 +72,6 @@ function encodeHash(hash: number): Buffer {
   const bytes = Buffer.alloc(4)
   bytes.writeUInt32LE(hash)
   return bytes
-}
-
-/**
- * Reads and counts all rows. The scan verifies the checksum of each. It reads two halves at once, because a single scan
- * leaves this thread waiting for RocksDB half of the time.
- */
-async function verifyRows(engine: Engine): Promise<RowCounter> {
-  const counts = new RowCounter()
-  const [, secondHalf] = await splitRange(engine, spaceRange('revisions'), 2)
-  const middle = secondHalf?.from ?? spaceRange('revisions').from
-  await Promise.all([
-    countRows(engine, { ...allKeys, to: middle }, counts),
-    countRows(engine, { ...allKeys, from: middle }, counts),
-  ])
-  return counts
-}
-
-async function countRows(engine: Engine, range: KeyRange, counts: RowCounter): Promise<void> {
-  await using view = engine.view(range)
-  for await (const rows of view.scan(range)) {
-    for (const { key } of rows) {
-      const space = spaceOf(key)
-      if (space === undefined) throw new Error(`the row with key ${key.toString('hex')} is in no known key space`)
-      if (replicatedSpaces.includes(space)) counts.add(space, 1)
-    }
-  }
 }
 
 /** A CRC of all replicated rows. */

@@ -5,6 +5,7 @@ import { defined } from '../../../base/assert.ts'
 import { setYoungCollector } from '../../../base/buffer-garbage.ts'
 import { exitThread } from '../../../platform/io/exit-thread.ts'
 import { enableHardwareCrc } from '../../../platform/io/hardware-crc.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
 import { openRocksDbCopy } from '../../../storage/engine/rocksdb.ts'
 import { type BulkJob, runJob } from './jobs.ts'
 import type { FromThread, ToThread } from './start-thread.ts'
@@ -57,11 +58,12 @@ async function run(job: BulkJob): Promise<void> {
   // A server that is embedded in another program does not expose the collector.
   const { gc } = globalThis as { gc?: (options: { type: 'minor' }) => void }
   setYoungCollector(() => gc?.({ type: 'minor' }))
-  await using engine = await openRocksDbCopy(job.directory, { verifyTables: job.task.kind === 'verify', signal })
+  const counts = job.task.kind === 'verify' ? new RowCounter() : undefined
+  await using engine = await openRocksDbCopy(job.directory, { counts, signal })
   signal.throwIfAborted()
   // Closing interrupts a scan that has no output. `await using` waits for the same promise.
   signal.addEventListener('abort', () => void engine.close())
-  await sendOutput(runJob(job, engine))
+  await sendOutput(runJob(job, engine, counts))
 }
 
 port.on('message', (message: ToThread) => {
