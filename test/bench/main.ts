@@ -17,6 +17,7 @@ import { fastPath } from './fast-path.ts'
 import { formatDecimal, formatInteger, median, ratio, Table } from './figures.ts'
 import { growth } from './growth.ts'
 import { h2load, type LoadResult, warmUp, writeBody } from './h2load.ts'
+import { largeStore } from './large-store.ts'
 import { leases } from './leases.ts'
 import { overheads } from './overheads.ts'
 import { plainHttp } from './plain-http.ts'
@@ -44,6 +45,8 @@ Workloads that run only on request (--only growth, --only leases and so on):
                     overheads:start,memory runs only those
   growth            CPU time of single operations with many keys, revisions, watchers, leases, clients or users,
                     and with ten times as many; without etcd
+  large-store       start, kill, compaction, receiver, probes: the costs that could grow with the store; without etcd;
+                    large-store:start,kill runs only those
   console           a million keys: searches and size queries during puts, and the page in Chromium; without etcd
   fast-path         puts and gets at each member, with --enable-fast-path off and on, over delayed links;
                     with --nodes 3 or more, without etcd
@@ -59,7 +62,7 @@ Workloads that run only on request (--only growth, --only leases and so on):
   --starts N        starts of each kind, and failovers (20)
   --delays LIST     milliseconds between members, one way, for fast-path (10)
   --in-flight LIST  puts in flight, for fast-path (1,512)
-  --beside FOLDER   another build of Keelson, measured too; for overheads
+  --beside FOLDER   another build of Keelson, measured too; for overheads and large-store
   --profile         leave a CPU profile of Keelson in the current folder
   --help
 
@@ -265,6 +268,10 @@ function nodesText(): string {
 async function bench(): Promise<void> {
   if (onlyName === 'overheads') {
     await overheads({ rounds, parts: onlyParts?.split(','), beside: options.beside })
+    return
+  }
+  if (onlyName === 'large-store') {
+    await largeStore({ rounds, parts: onlyParts?.split(','), beside: options.beside })
     return
   }
   if (options.only === 'fast-path') {

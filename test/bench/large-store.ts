@@ -1,0 +1,211 @@
+/**
+ * Measures the costs that could grow with the store: `npm run bench -- --only large-store`. Each build gets its own store,
+ * whose rows are written without a server. CPU time covers all threads.
+ */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { methods } from '../support/client.ts'
+import { type ClusterMember, TestCluster } from '../support/cluster.ts'
+import { type Filling, filledKey, fillState } from '../support/fixtures/fill-state.ts'
+import { addLearner, installedFormat, shortLogArgs } from '../support/large-store.ts'
+import { temporaryDirectory } from '../support/temporary-directory.ts'
+import { formatDecimal, median, Table } from './figures.ts'
+import type { Figures } from './overhead-workloads.ts'
+import type { OverheadsOptions } from './overheads.ts'
+import { cpuSeconds, serverEnvironment } from './subjects.ts'
+
+/** Returns a cluster of one stopped member with these rows, and no index checkpoint. */
+type NewStore = (filling: Filling) => Promise<TestCluster>
+type Workload = (newStore: NewStore, rounds: number) => Promise<Figures>
+
+const workloads: Readonly<Record<string, Workload>> = { start, kill, compaction, receiver, probes }
+
+const startLimitMs = 600_000
+const halfGigabyte: Filling = { keys: 250_000, valueBytes: 2_000, isCompressible: true }
+
+export async function largeStore({ rounds, parts = Object.keys(workloads), beside }: OverheadsOptions): Promise<void> {
+  const programs = [undefined, ...(beside === undefined ? [] : [resolve(beside, 'dist/cli/keelson.js')])]
+  const table = new Table(`Medians of ${rounds} rounds`, [
+    { title: '', width: 70, align: 'left' },
+    ...['keelson', ...(beside === undefined ? [] : ['beside', 'ratio'])].map((title) => ({ title, width: 9 })),
+  ])
+  for (const part of parts) {
+    const work = workloads[part]
+    if (work === undefined)
+      throw new Error(`large-store has no part "${part}", only ${Object.keys(workloads).join(', ')}`)
+    const results: Figures[] = []
+    for (const program of programs) results.push(await run(work, program, rounds))
+    const [ours = {}, theirs] = results
+    for (const [row, figure] of Object.entries(ours)) {
+      const other = theirs?.[row]
+      table.row([
+        row,
+        ...[figure, ...(other === undefined ? [] : [other, figure / other])].map((n) => formatDecimal(n)),
+      ])
+    }
+  }
+}
+
+async function run(work: Workload, program: string | undefined, rounds: number): Promise<Figures> {
+  await using data = await temporaryDirectory()
+  await using clusters = new AsyncDisposableStack()
+  let stores = 0
+  return await work(async (filling) => {
+    const directory = join(data.path, `${stores++}`)
+    const args = ['--quota-backend-bytes=16000000000', ...shortLogArgs]
+    const options = { members: 1, directory, program, args, env: serverEnvironment, sizesV8Pool: true }
+    const cluster = clusters.use(await TestCluster.create(options))
+    const member = cluster.member(0)
+    await member.start()
+    await member.stop()
+    await fillState(member.dataDir, filling)
+    return cluster
+  }, rounds)
+}
+
+/** Returns the running member, once it has written its index checkpoint. */
+async function startFirst(cluster: TestCluster): Promise<ClusterMember> {
+  const member = cluster.member(0)
+  await member.start([], startLimitMs)
+  await untilIdle(member)
+  return member
+}
+
+async function untilIdle(member: ClusterMember): Promise<void> {
+  for (let before = Number.NEGATIVE_INFINITY; cpuMs(member) - before > 15; await pause(1_000)) before = cpuMs(member)
+}
+
+/** Unlike `cpuSeconds`, this has a resolution below 10 ms, but omits the threads that have exited. */
+function cpuMs({ running: { pid } }: ClusterMember): number {
+  const nanoseconds = (task: string) =>
+    Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'latin1'), 10)
+  return readdirSync(`/proc/${pid}/task`).reduce((sum, task) => sum + nanoseconds(task), 0) / 1e6
+}
+
+/** The CPU seconds and the megabytes read since the process started. */
+function usageOf({ running: { pid } }: ClusterMember): { cpu: number; read: number } {
+  const read = Number(/rchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'latin1'))?.[1]) / 1e6
+  return { cpu: cpuSeconds([pid]), read }
+}
+
+async function medianUsage(rounds: number, measure: () => Promise<{ cpu: number; read: number }>) {
+  const runs = []
+  for (let i = 0; i < rounds; i++) runs.push(await measure())
+  return { cpu: median(runs.map(({ cpu }) => cpu)), read: median(runs.map(({ read }) => read)) }
+}
+
+async function restart(member: ClusterMember, ending: 'stop' | 'kill') {
+  await member[ending]()
+  await member.start([], startLimitMs)
+  return usageOf(member)
+}
+
+async function start(newStore: NewStore, rounds: number): Promise<Figures> {
+  const member = await startFirst(await newStore({ keys: 2_000_000, valueBytes: 20 }))
+  const { cpu } = await medianUsage(rounds, () => restart(member, 'stop'))
+  return { 'CPU seconds of a start with 2 million keys': cpu }
+}
+
+async function kill(newStore: NewStore, rounds: number): Promise<Figures> {
+  const member = await startFirst(await newStore(halfGigabyte))
+  const clean = await medianUsage(rounds, () => restart(member, 'stop'))
+  const killed = await medianUsage(rounds, () => restart(member, 'kill'))
+  await member.stop()
+  const compacting = await medianUsage(rounds, async () => {
+    if (member.process !== undefined) await member.stop()
+    await member.start(['--compaction-batch-limit=100', '--compaction-sleep-interval=1h'], startLimitMs)
+    await untilIdle(member)
+    await member.client.call(methods.compact, { revision: await overwrite(member, halfGigabyte.keys) })
+    await untilIdle(member)
+    return restart(member, 'kill')
+  })
+  return {
+    '500 MB: CPU seconds of a start after a clean stop': clean.cpu,
+    '500 MB: CPU time of a start after a kill, relative to that': killed.cpu / clean.cpu,
+    '500 MB: the same after a kill during a compaction': compacting.cpu / clean.cpu,
+    '500 MB: MB read by a start after a clean stop': clean.read,
+    '500 MB: bytes read after a kill, relative to that': killed.read / clean.read,
+    '500 MB: bytes read after a kill during a compaction, relative to that': compacting.read / clean.read,
+  }
+}
+
+/** Overwrites 1,000 random keys, and returns the store's revision. */
+async function overwrite(member: ClusterMember, keys: number): Promise<number> {
+  let revision = 0
+  const write = async (): Promise<void> => {
+    const { header } = await member.client.put(filledKey(Math.floor(Math.random() * keys)), 'v')
+    revision = Math.max(revision, Number(header?.revision))
+  }
+  for (let i = 0; i < 20; i++) await Promise.all(Array.from({ length: 50 }, write))
+  return revision
+}
+
+async function compaction(newStore: NewStore, rounds: number): Promise<Figures> {
+  const measure = async (keys: number): Promise<number> => {
+    const member = await startFirst(await newStore({ keys, valueBytes: 20 }))
+    const usedMs: number[] = []
+    for (let i = 0; i < rounds; i++) {
+      const revision = await overwrite(member, keys)
+      await untilIdle(member)
+      const before = cpuMs(member)
+      await member.client.call(methods.compact, { revision, physical: true })
+      await untilIdle(member)
+      usedMs.push(cpuMs(member) - before)
+    }
+    await member.stop()
+    return median(usedMs)
+  }
+  const [small, large] = [await measure(200_000), await measure(1_500_000)]
+  return {
+    'CPU ms to compact 1,000 revisions among 200,000 keys': small,
+    'CPU ms to compact 1,000 revisions among 1.5 million keys': large,
+    'the second relative to the first': large / small,
+  }
+}
+
+async function receiver(newStore: NewStore, rounds: number): Promise<Figures> {
+  const cluster = await newStore(halfGigabyte)
+  const leader = await startFirst(cluster)
+  // After a restart, the leader's log no longer begins at its first entry.
+  await overwrite(leader, halfGigabyte.keys)
+  await restart(leader, 'stop')
+  const { cpu, read } = await medianUsage(rounds, async () => {
+    const learner = await addLearner(cluster)
+    await learner.start([], startLimitMs)
+    await installedFormat(learner)
+    const usage = usageOf(learner)
+    await learner.kill()
+    await leader.client.call(methods.memberRemove, { id: learner.id })
+    await cluster.forget(learner)
+    return usage
+  })
+  return { 'CPU seconds of a new member that receives 500 MB': cpu, 'MB that it reads, from the network too': read }
+}
+
+async function probes(newStore: NewStore): Promise<Figures> {
+  const member = (await newStore({ keys: 10_000_000, valueBytes: 20 })).member(0)
+  const fromRows = await slowestProbeMs(member)
+  await untilIdle(member)
+  await member.stop()
+  return {
+    '10 million keys: slowest /livez during a start from the rows, ms': fromRows,
+    '10 million keys: slowest /livez during a start from the checkpoint, ms': await slowestProbeMs(member),
+  }
+}
+
+async function slowestProbeMs(member: ClusterMember): Promise<number> {
+  let isStarting = true
+  const started = member.start([], startLimitMs).finally(() => {
+    isStarting = false
+  })
+  let slowestMs = 0
+  for (; isStarting; await pause(50)) {
+    const fromMs = performance.now()
+    // The port is closed at first. That failure is immediate.
+    await Promise.allSettled([fetch(`${member.clientUrl}/livez`).then((response) => response.text())])
+    slowestMs = Math.max(slowestMs, performance.now() - fromMs)
+  }
+  await started
+  return slowestMs
+}
