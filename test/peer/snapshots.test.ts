@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { connect, type Socket } from 'node:net'
 import { test } from 'node:test'
 import type { PeerHandlers } from '../../src/consensus/peer/handlers.ts'
+import { SnapshotWriter } from '../../src/consensus/peer/snapshot-format.ts'
 import { TcpProxy } from '../support/peer/proxy.ts'
 import { closedAfterTest, TestMember, testCluster } from './transport-harness.ts'
 
@@ -37,7 +38,8 @@ async function* chunksOf(
   }
 }
 
-test('64 MiB arrive intact, with backpressure from the receiver', { timeout }, async () => {
+test('64 MiB arrive intact, with backpressure from the receiver, and with the fast digest', { timeout }, async (t) => {
+  const end = t.mock.method(SnapshotWriter.prototype, 'end')
   const digest = createHash('sha256')
   let taken = 0
   let received = 0
@@ -63,6 +65,7 @@ test('64 MiB arrive intact, with backpressure from the receiver', { timeout }, a
   for await (const chunk of chunksOf(256, MiB / 4)) wanted.update(chunk)
   assert.equal(received, 64 * MiB)
   assert.equal(digest.digest('hex'), wanted.digest('hex'))
+  assert.equal((end.mock.calls[0]?.this as SnapshotWriter | undefined)?.mayUseFastDigest, true)
   // In flight are the kernel socket buffers on both sides of the proxy, plus one or two of our chunks.
   assert.ok(ahead < 40 * MiB, `the sender was ${ahead} bytes ahead`)
   assert.deepEqual([one.stats(2n).snapshotSendSuccesses, two.stats(1n).snapshotReceiveSuccesses], [1, 1])

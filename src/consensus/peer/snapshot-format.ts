@@ -4,33 +4,74 @@
  *   | bytes u32le | metadata | { | bytes u32le | chunk | } | 0 u32le | sha-256 of all preceding bytes, 32 bytes |
  *
  * The metadata and the chunks are opaque to the transport. Chunks are never empty, and their boundaries are preserved.
+ *
+ * SHA-256 takes more CPU time than the rest of a transfer on a processor without instructions for it. If the receiver has
+ * announced that it can follow, the sender therefore puts `switchMarker` in place of one length. All later bytes go into a
+ * GMAC, which is twenty times faster, and the SHA-256 covers its 128-bit tag instead of those bytes. Neither has a secret key:
+ * the digest detects corruption, and TLS prevents forgery.
  */
-import { createHash } from 'node:crypto'
+import { type CipherGCM, createCipheriv, createHash } from 'node:crypto'
 
 const digestBytes = 32
 const lengthBytes = 4
+/** Larger than any chunk, and not a pattern that damage tends to produce. */
+const switchMarker = 0xfa57_d16e
 
 /** The received data is not a valid, complete snapshot. */
 export class SnapshotError extends Error {
   override readonly name = 'SnapshotError'
 }
 
-export class SnapshotWriter {
+class StreamDigest {
   readonly #hash = createHash('sha256')
+  #gmac: CipherGCM | undefined
 
-  /** Returns the length prefix to send before `part`, and adds both to the digest. */
+  get isFast(): boolean {
+    return this.#gmac !== undefined
+  }
+
+  switchToFast(): void {
+    this.#gmac ??= createCipheriv('aes-128-gcm', Buffer.alloc(16), Buffer.alloc(12))
+  }
+
+  update(bytes: Buffer): void {
+    if (this.#gmac === undefined) this.#hash.update(bytes)
+    else this.#gmac.setAAD(bytes)
+  }
+
+  finish(): Buffer {
+    if (this.#gmac !== undefined) {
+      this.#gmac.final()
+      this.#hash.update(this.#gmac.getAuthTag())
+    }
+    return this.#hash.digest()
+  }
+}
+
+export class SnapshotWriter {
+  /** Set it once the receiver has announced that it knows the fast digest. Release 0.6 does not. */
+  mayUseFastDigest = false
+  readonly #digest = new StreamDigest()
+
+  /** Returns the bytes to send before `part`, and adds both to the digest. */
   encodeLengthPrefix(part: Buffer): Buffer {
-    const prefix = Buffer.allocUnsafe(lengthBytes)
-    prefix.writeUInt32LE(part.length)
-    this.#hash.update(prefix).update(part)
-    return prefix
+    const marker = this.mayUseFastDigest && !this.#digest.isFast ? this.#encodeLength(switchMarker) : undefined
+    if (marker !== undefined) this.#digest.switchToFast()
+    const prefix = this.#encodeLength(part.length)
+    this.#digest.update(part)
+    return marker === undefined ? prefix : Buffer.concat([marker, prefix])
   }
 
   /** Returns the terminator and the digest. Nothing may follow them. */
   end(): Buffer {
-    const end = Buffer.alloc(lengthBytes + digestBytes)
-    this.#hash.update(end.subarray(0, lengthBytes)).digest().copy(end, lengthBytes)
-    return end
+    return Buffer.concat([this.#encodeLength(0), this.#digest.finish()])
+  }
+
+  #encodeLength(length: number): Buffer {
+    const bytes = Buffer.allocUnsafe(lengthBytes)
+    bytes.writeUInt32LE(length)
+    this.#digest.update(bytes)
+    return bytes
   }
 }
 
@@ -38,7 +79,7 @@ type Part = 'metadata' | 'chunk' | 'digest' | 'nothing'
 
 /** Splits the body back into its parts, each in its own buffer. */
 export class SnapshotReader {
-  readonly #hash = createHash('sha256')
+  readonly #digest = new StreamDigest()
   readonly #chunkBytesMax: number
   #expects: Part = 'metadata'
   /** Collects the length prefix, or the part itself if `#inPart` is set. */
@@ -75,16 +116,21 @@ export class SnapshotReader {
   #onFull(parts: Buffer[]): void {
     const full = this.#buffer
     if (this.#expects === 'digest') {
-      if (!this.#hash.digest().equals(full)) throw new SnapshotError('the checksum of the snapshot is wrong')
+      if (!this.#digest.finish().equals(full)) throw new SnapshotError('the checksum of the snapshot is wrong')
       this.#expects = 'nothing'
       return
     }
-    this.#hash.update(full)
+    this.#digest.update(full)
     if (this.#inPart) {
       this.#onPart(full, parts)
       return
     }
     const bytes = full.readUInt32LE()
+    if (bytes === switchMarker && this.#expects === 'chunk' && !this.#digest.isFast) {
+      this.#digest.switchToFast()
+      this.#begin(lengthBytes, false)
+      return
+    }
     if (bytes > this.#chunkBytesMax) {
       throw new SnapshotError(`a snapshot chunk of ${bytes} bytes exceeds the limit of ${this.#chunkBytesMax} bytes`)
     }

@@ -8,6 +8,10 @@ import { discardBody } from './http-body.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { rejectRequest } from './peer-server.ts'
 import { SnapshotError, SnapshotReader } from './snapshot-format.ts'
+import { fastDigestHeader, snapshotPath } from './wire-names.ts'
+
+/** A smaller snapshot gains nothing from the fast digest. */
+const fastDigestBytesMin = 4 << 20
 
 export interface ReceiveSnapshotOptions {
   readonly request: IncomingMessage
@@ -67,19 +71,24 @@ interface Waiting {
 }
 
 async function* readParts(
-  { request, clock, onBytes }: ReceiveSnapshotOptions,
+  { request, response, clock, onBytes }: ReceiveSnapshotOptions,
   reader: SnapshotReader,
   waiting: Waiting,
 ): AsyncGenerator<Buffer, void> {
   // Keep the connection open after an early exit, so that the error response can be sent on it.
   const body = request.iterator({ destroyOnReturn: false })
   try {
-    for (;;) {
+    for (let bytes = 0; ; ) {
       waiting.sinceMs = clock.monotonicMs()
       const { done, value } = (await body.next()) as IteratorResult<Buffer, undefined>
       waiting.sinceMs = undefined
       if (done === true) break
       onBytes(value.length)
+      const wasSmall = bytes < fastDigestBytesMin
+      bytes += value.length
+      // Node.js sends no hints without a link.
+      if (wasSmall && bytes >= fastDigestBytesMin && !response.headersSent)
+        response.writeEarlyHints({ link: `<${snapshotPath}>; rel=self`, [fastDigestHeader]: 'gmac' })
       yield* reader.feed(value)
     }
   } catch (cause) {

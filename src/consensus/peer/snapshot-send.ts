@@ -7,6 +7,7 @@ import type { Clock } from '../../platform/io/clock.ts'
 import { readBody } from '../../platform/io/read-body.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { SnapshotWriter } from './snapshot-format.ts'
+import { fastDigestHeader } from './wire-names.ts'
 
 export interface OutgoingSnapshot {
   /** Metadata that the receiver uses to accept or reject the snapshot. It is sent before the first chunk. */
@@ -62,6 +63,9 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
   if (signal?.aborted === true) onAbort()
 
   const writer = new SnapshotWriter()
+  request.on('information', ({ headers }) => {
+    if (headers[fastDigestHeader] === 'gmac') writer.mayUseFastDigest = true
+  })
   /** Returns false if a response or an error has already arrived. */
   const send = async (part: Buffer): Promise<boolean> => {
     const head = writer.encodeLengthPrefix(part)

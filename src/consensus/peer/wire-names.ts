@@ -1,6 +1,8 @@
 /** Paths and headers of the peer port. */
 export const streamPath = '/keelson/stream'
 export const snapshotPath = '/keelson/snapshot'
+/** In a 103 response to a snapshot: the receiver knows the fast digest (`snapshot-format.ts`). */
+export const fastDigestHeader = 'keelson-fast-digest'
 export const callPath = '/keelson/rpc/'
 
 /** Sent in every response, as in etcd: the responding member's cluster id in hex. */
