@@ -10,7 +10,7 @@ import { runRecordFileName } from '../../src/storage/engine/rocksdb-run-record.t
 import { methods } from '../support/client.ts'
 import { type ClusterMember, TestCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
-import { fillStore, truncateLog } from '../support/large-store.ts'
+import { fillStore, readReceived, truncateLog, writeMebibytes } from '../support/large-store.ts'
 import { CheckedLoad } from '../support/workloads/checked-load.ts'
 import { VolatileDisk, volatileDiskMissing } from './volatile-disk.ts'
 
@@ -136,4 +136,20 @@ describe('no acknowledged write is lost when the power fails', { skip: volatileD
       })
     }
   }
+
+  test('on the members that keep several segments for a third', async () => {
+    const [absent, leader] = [cluster.member(0), cluster.member(1)]
+    for (const member of cluster.members) {
+      await member.stop()
+      member.args = [...member.args, '--snapshot-catchup-entries=5000']
+      await member.start()
+    }
+    await absent.stop()
+    await cluster.leader()
+    await writeMebibytes(leader, 'missed', 70)
+    await Promise.all(cluster.running.map(({ client }) => client.call(methods.defragment, {})))
+    await load.write(200)
+    await cutPower(cluster.members)
+    assert.equal((await readReceived(absent)).snapshots, 0)
+  })
 })

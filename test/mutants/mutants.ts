@@ -271,7 +271,8 @@ export const mutants: readonly Mutant[] = [
     ],
   }),
   ...mutate('server/member/background/log-retention.ts', {
-    'the first retained entry is released': ['(this.#budgetBytes) - 1', '(this.#budgetBytes)'],
+    'the first retained entry is released': ['forMembers - 1', 'forMembers'],
+    'the kept log ignores the free space': ['Math.min(bytes, this.#roomBytes)', 'bytes'],
     'the first entry on disk does not count': ['<= index + 1', '<= index'],
   }),
   ...mutate('server/member/bulk/bulk-jobs.ts', {
@@ -404,8 +405,15 @@ export const mutants: readonly Mutant[] = [
       '(checkpointFileName)',
     ],
   }),
+  ...mutate(
+    'storage/wal/log-index.ts',
+    {
+      'an overwrite of the last entry is missed': ['lowestIndex <= this.lastIndex', 'lowestIndex < this.lastIndex'],
+      'an older segment revives overwritten terms': ['index < termsEnd', 'true'],
+    },
+    'src/storage/wal/history.test.ts',
+  ),
   ...mutate('storage/wal/history.ts', {
-    'an overwrite of the last entry is missed': ['lowestIndex <= this.#lastIndex', 'lowestIndex < this.#lastIndex'],
     'a block returns overwritten entries': [', end - block.firstIndex)', ')'],
     'a finished read keeps its slot': ['this.#reads.delete(read)', ''],
   }),

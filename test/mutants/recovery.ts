@@ -67,7 +67,7 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['a member without a state doubts an empty peer for good', emptyPeers, 'isEmpty(evidence)', 'true', emptyPeers],
   ['rule 7: a lost row counts as another history', 'history/readings', 'hasLostRows(loadFailure)', 'false', 'open-state'],
   ['rule 10: an unreadable log exits the member', 'supervisor/unreadable-log', '!isLogUnreadable(error)', 'true', readError],
-  ['rule 10: a damaged leader withholds its log', 'background/log-retention', '!isOnlySource?.()', 'true', running],
+  ['rule 10: a damaged leader withholds its log', 'background/log-retention', 'isOnlySource?.()', 'false', running],
   ['directories: a record is ignored', 'identity/claims', 'contradicts(own, peer) || contradicts(peer, own)', 'false', directoryCheck],
   ['directories: a start forgets the records in the log', 'identity/own-directory', 'index > appliedIndex', 'false', directoryCheck],
   ['directories: a damaged file counts', 'identity/directory-file', 'formatLine(file) === line', 'true', directoryCheck],

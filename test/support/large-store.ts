@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { methods } from './client.ts'
 import type { ClusterMember, TestCluster } from './cluster.ts'
 import { eventually } from './eventually.ts'
+import { parseMetricSamples } from './metrics-session.ts'
 
 /** With these flags, a member that misses the writes of `truncateLog` needs a snapshot. */
 export const shortLogArgs = ['--snapshot-count=10', '--snapshot-catchup-entries=2']
@@ -80,4 +81,24 @@ export async function assertNoLeftovers({ name, dataDir }: ClusterMember): Promi
     )
     return true
   })
+}
+
+/** Writes `count` values of 1 MiB that do not compress. */
+export async function writeMebibytes({ client }: ClusterMember, prefix: string, count: number): Promise<void> {
+  for (let i = 0; i < count; i++) await client.put(`${prefix}/${i}`, randomBytes(1 << 20))
+}
+
+/** What the member's current process has received from its peers. */
+export async function readReceived({ clientUrl }: ClusterMember): Promise<{ bytes: number; snapshots: number }> {
+  const samples = [...parseMetricSamples(await (await fetch(`${clientUrl}/metrics`)).text())]
+  const sum = (metric: string): number =>
+    samples.reduce((total, [name, value]) => (name.startsWith(metric) ? total + value : total), 0)
+  return {
+    bytes: sum('etcd_network_peer_received_bytes_total'),
+    snapshots: sum('etcd_network_snapshot_receive_success'),
+  }
+}
+
+export async function countSegments({ dataDir }: ClusterMember): Promise<number> {
+  return (await readdir(join(dataDir, 'member/wal'))).filter((name) => name.endsWith('.wal')).length
 }

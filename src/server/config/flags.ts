@@ -102,7 +102,7 @@ export const flags = {
   'election-timeout': member(uint, 1000, 'Milliseconds without a leader before a member starts an election.'),
   'initial-election-tick-advance': member(bool, true, 'Skip part of the first election timeout, so that a newly started cluster elects a leader sooner.'),
   'snapshot-count': member(uint, 10_000, 'Number of applied entries between snapshots of the Raft log. Large entries cause earlier snapshots. 0 means the default.'),
-  'snapshot-catchup-entries': member(uint, 5000, 'Number of entries kept before a snapshot, so that slow followers can catch up. They take up to about 32 MiB, or 1/64 of the memory limit.'),
+  'snapshot-catchup-entries': member(uint, 5000, 'Number of entries kept before a snapshot, so that slow followers can catch up. They take up to about 32 MiB, or 1/64 of the memory limit. Below the default, a store under 256 MiB keeps no older entries on disk.'),
   'max-snapshots': member(uint, 5, 'Snapshot files to keep.', { ignored: true, warn: '--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8' }),
   'max-wals': member(uint, 5, 'WAL files to keep. Keelson deletes segments as soon as they are no longer needed.', noEffect),
   'quota-backend-bytes': member(intBytes, 0, 'Size in bytes of all keys and their history at which writes are rejected. 0 means 2 GiB, and a negative value disables the quota.'),

@@ -68,8 +68,8 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
   const core: RaftConfig = {
     ...raftConfig(options, { memberId, raftLog, machine, peers, memoryBudget }),
     slots: log.slots,
-    readOldEntries: retention?.read.bind(retention),
-    findOldConflict: retention && history.findConflict.bind(history),
+    readOldEntries: retention && ((index) => retention.read(index, truncator.pinnedIndex)),
+    findOldConflict: retention && history.index.findConflict.bind(history.index),
   }
   const regions = await options.openRegions?.({ options, core, machine, peers })
   const node = regions?.node ?? new RawNode({ ...core, readsConfirmLeader: true })
@@ -150,7 +150,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
         logger.warn('cannot read the log on disk: members that are behind get a snapshot', { error }),
     }
   }
-  const truncator = new LogTruncator(
+  const truncator: LogTruncator = new LogTruncator(
     {
       machine,
       raftLog,
@@ -191,6 +191,8 @@ function createLogRetention(
       }),
     // A damaged member sends no snapshot. One whose history is in doubt must not spread that history either way.
     isOnlySource: () => condition.needsRepair && !mayDiffer(condition.facts),
+    isWithheld: () => condition.is('disputed'),
+    keepEntries: config.snapshotCatchupEntries,
     budgetBytes: config.retainedLogBytes,
   })
 }

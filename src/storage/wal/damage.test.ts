@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { basename, join } from 'node:path'
 import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
 import { SimulatedDisk } from '../../../test/support/simulated/disk.ts'
 import { SeededEntropy } from '../../../test/support/simulated/entropy.ts'
@@ -335,4 +336,25 @@ test('wal: later segments from another log do not replace the earlier ones', asy
   const [own, foreign] = [await partlyCovered(), await partlyCovered({ metadata: 'else' })]
   const { refused } = await start(new Map([...own.slice(0, 2), ...foreign.slice(2)]))
   assert.match(refused?.message ?? '', /belongs to another log/)
+})
+
+test('wal: any damage to a covered segment neither stops the start nor yields a wrong entry', async () => {
+  const segments = await partlyCovered()
+  for (const [i, [name, bytes]] of segments.slice(0, 2).entries()) {
+    const flipped = (at: number): Buffer => Buffer.from(bytes).fill((bytes[at] ?? 0) ^ 1, at, at + 1)
+    for (const left of [...bytes.keys()].flatMap((at) => [flipped(at), bytes.subarray(0, at)])) {
+      const disk = new SimulatedDisk(1)
+      await disk.start().makeDirectory(directory)
+      for (const [file, contents] of segments.with(i, [name, left])) disk.poke(join(directory, file), contents)
+      const { wal, entries } = await Wal.open({ files: disk.start(), clock: new SimulatedClock(), directory })
+      assert.equal(entries.length, 2)
+      for (const index of [1, 2, 3, 4]) {
+        let result = wal.history.read(index)
+        for (; result === 'unavailable'; result = wal.history.read(index)) await setImmediate()
+        if (result !== 'compacted' || index === 4)
+          assert.deepEqual(result, { previousTerm: Math.min(1, index - 1), entries: flush(index, Buffer.from('data')) })
+      }
+      await wal.close()
+    }
+  }
 })

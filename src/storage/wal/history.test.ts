@@ -65,40 +65,59 @@ const step = fc.record({
   isSnapshot: fc.constantFrom(...Array(14).fill(false), true),
   sharesFlush: fc.boolean(),
   reads: fc.boolean(),
+  /** Writes a snapshot marker this many entries before the end, and reopens the log. */
+  reopens: fc.constantFrom(undefined, undefined, 0, 2),
 })
 
-test('the history returns the entries that the log holds, after any overwrites and received snapshots', async () => {
+test('the history returns the entries that the log holds, after any overwrites, received snapshots and restarts', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {
-      const wal = await Wal.create({ ...common, files: new MemoryFiles(), directory: '/wal', segmentBytes: 3_000_000 })
-      let base = { index: 0, term: 0 }
-      let model: LogEntry[] = []
-      let term = 1
-      const check = async () => {
-        await wal.append({ entries: [], mustSync: true })
-        assert.equal(await read(wal, base.index), 'compacted')
-        for (const [at, { index }] of model.entries()) {
-          const result = await read(wal, index)
-          assert.ok(result !== 'compacted', `entry ${index} is missing`)
-          assert.equal(result.previousTerm, (model[at - 1] ?? base).term)
-          // A failing `assert.deepEqual` would format a diff of megabytes at each step of shrinking.
-          const isEqual = isDeepStrictEqual(result.entries, model.slice(at, at + result.entries.length))
-          assert.ok(isEqual, `the entries from ${index} on differ`)
+    fc.asyncProperty(
+      fc.array(step, { minLength: 5, maxLength: 25 }),
+      fc.constantFrom(1, 600, 3_000_000),
+      async (steps, segmentBytes) => {
+        const options = { ...common, files: new MemoryFiles(), directory: '/wal', segmentBytes }
+        let wal = await Wal.create(options)
+        let markedIndex = 0
+        let base = { index: 0, term: 0 }
+        let model: LogEntry[] = []
+        let term = 1
+        const check = async () => {
+          await wal.append({ entries: [], mustSync: true })
+          assert.equal(await read(wal, base.index), 'compacted')
+          for (const [at, { index }] of model.entries()) {
+            const result = await read(wal, index)
+            assert.ok(result !== 'compacted', `entry ${index} is missing`)
+            assert.equal(result.previousTerm, (model[at - 1] ?? base).term)
+            // A failing `assert.deepEqual` would format a diff of megabytes at each step of shrinking.
+            const isEqual = isDeepStrictEqual(result.entries, model.slice(at, at + result.entries.length))
+            assert.ok(isEqual, `the entries from ${index} on differ`)
+          }
         }
-      }
-      for (const { overwritten, count, bytes, isSnapshot, sharesFlush, reads } of steps) {
-        if (isSnapshot || overwritten > 0) term++
-        if (isSnapshot) base = { index: base.index + 2, term }
-        model = isSnapshot ? [] : model.slice(0, Math.max(0, model.length - overwritten))
-        const entries = Array.from({ length: count }, (_, i) => entryAt(base.index + model.length + 1 + i, term, bytes))
-        model.push(...entries)
-        const snapshot = isSnapshot ? { ...base, data: Buffer.alloc(0) } : undefined
-        await wal.append({ entries, snapshot, mustSync: !sharesFlush })
-        if (reads) await check()
-      }
-      await check()
-      await wal.close()
-    }),
+        for (const { overwritten, count, bytes, isSnapshot, sharesFlush, reads, reopens } of steps) {
+          if (isSnapshot || overwritten > 0) term++
+          if (isSnapshot) base = { index: Math.max(base.index, markedIndex) + 2, term }
+          model = isSnapshot ? [] : model.slice(0, Math.max(0, markedIndex - base.index, model.length - overwritten))
+          const entries = Array.from({ length: count }, (_, i) =>
+            entryAt(base.index + model.length + 1 + i, term, bytes),
+          )
+          model.push(...entries)
+          const snapshot = isSnapshot ? { ...base, data: Buffer.alloc(0) } : undefined
+          await wal.append({ entries, snapshot, mustSync: !sharesFlush })
+          const marked = reopens === undefined ? undefined : model.at(-1 - reopens)
+          if (marked !== undefined && marked.index > markedIndex) {
+            markedIndex = marked.index
+            await wal.markSnapshot({ index: marked.index, term: marked.term, data: Buffer.alloc(0) })
+            await wal.close()
+            const opened = await Wal.open(options)
+            assert.ok(isDeepStrictEqual(opened.entries, model.slice(markedIndex - base.index)), 'a start loses entries')
+            wal = opened.wal
+          }
+          if (reads) await check()
+        }
+        await check()
+        await wal.close()
+      },
+    ),
     { numRuns: 40 },
   )
 })
@@ -114,7 +133,7 @@ test('entries are compacted once their segment is released, and sizes are counte
   await using directory = await temporaryDirectory()
   const wal = await openLog(directory.path)
   const firstIndexes = [0, 2_000_000, 1e9].map((bytes) => wal.history.firstIndexWithin(bytes))
-  assert.deepEqual(firstIndexes, [Number.POSITIVE_INFINITY, 10, 1])
+  assert.deepEqual(firstIndexes, [Number.POSITIVE_INFINITY, 7, 1])
   await wal.markSnapshot({ index: 12, term: 1, data: Buffer.alloc(0) })
   assert.equal(wal.history.read(2), 'unavailable')
   await wal.release(7)
@@ -136,6 +155,52 @@ test('a damaged segment is reported, and its entries are never returned', async 
   await wal.close()
 })
 
+/** Closes a log of `openLog` with a marker at entry 11, which covers the first three of its five segments. */
+async function writeKeptLog(directory: string): Promise<string[]> {
+  const wal = await openLog(directory)
+  await wal.markSnapshot({ index: 11, term: 1, data: Buffer.alloc(0) })
+  await wal.close()
+  return (await realFiles.list(directory)).map((name) => join(directory, name))
+}
+
+test('a start reads no covered segment, and the history reads them when they are needed', async (t) => {
+  await using directory = await temporaryDirectory()
+  const paths = await writeKeptLog(directory.path)
+  const readFile = t.mock.method(realFiles, 'readFile')
+  const { wal } = await Wal.open({ ...common, files: realFiles, directory: directory.path })
+  assert.deepEqual(readFile.mock.calls.map((call) => call.arguments[0]).sort(), paths.slice(3))
+  assert.deepEqual([wal.history.firstIndex, wal.history.firstIndexWithin(2_500_000)], [1, 4])
+  assert.ok(isDeepStrictEqual(await read(wal, 3), { previousTerm: 1, entries: [entryAt(3, 1, 400_000)] }))
+  await wal.close()
+})
+
+test('a damaged covered segment costs only its own entries and older ones', async () => {
+  await using directory = await temporaryDirectory()
+  const [, path = ''] = await writeKeptLog(directory.path)
+  await using file = await open(path, 'r+')
+  await file.write('damage', 500_000)
+  const { wal } = await Wal.open({ ...common, files: realFiles, directory: directory.path })
+  const failures: unknown[] = []
+  assert.equal(await read(wal, 2, failures), 'compacted')
+  assert.match(String(failures), new RegExp(`${path}.*checksum`))
+  assert.notEqual(await read(wal, 8), 'compacted')
+  await wal.close()
+})
+
+test('covered segments can be deleted from a closed log, as far as its last header proves', async () => {
+  await using directory = await temporaryDirectory()
+  await writeKeptLog(directory.path)
+  const options = { ...common, files: realFiles, directory: directory.path }
+  assert.equal(await Wal.deleteCovered(options), 0)
+  const { wal } = await Wal.open(options)
+  await wal.retire(4)
+  await wal.close()
+  assert.equal(await Wal.deleteCovered(options), 3)
+  const reopened = await Wal.open(options)
+  assert.equal(reopened.entries[0]?.index, 12)
+  await reopened.wal.close()
+})
+
 test('large flushes are neither read ahead nor cached together', async () => {
   const wal = await Wal.create({ ...common, files: new MemoryFiles(), directory: '/wal' })
   for (const index of [1, 2, 3]) await wal.append({ entries: [entryAt(index, 1, 10_000_000)], mustSync: true })
@@ -151,7 +216,7 @@ test('large flushes are neither read ahead nor cached together', async () => {
 test('the search for a conflict skips all entries of later terms', async () => {
   const wal = await Wal.create({ ...common, files: new MemoryFiles(), directory: '/wal' })
   await wal.append({ entries: [1, 1, 3, 3, 4, 4].map((term, i) => entryAt(i + 1, term, 1)), mustSync: true })
-  const found = [1, 2, 3, 4].map((term) => wal.history.findConflict({ index: 5, term }))
+  const found = [1, 2, 3, 4].map((term) => wal.history.index.findConflict({ index: 5, term }))
   assert.deepEqual(found, [2, 2, 4, 5])
   await wal.close()
 })

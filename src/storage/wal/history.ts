@@ -1,73 +1,76 @@
 /**
  * Reads old entries back from the segments, so that a leader can serve a follower whose entries have left memory.
  *
- * The WAL reports every write here. Consecutive flushes are grouped into blocks of about a megabyte, and only each
- * block's position and the indexes at which terms start stay in memory. The history covers what was written since the
- * log was opened, or since the last received snapshot.
- *
- * A block may contain entries that a later block overwrote. It is therefore responsible only for the indexes below the
- * next block's first index.
+ * The history covers the segments on disk, back to the last received snapshot. A start indexes the segments that it reads,
+ * and the WAL reports every later write. Older segments are indexed when a reader first needs them, newest first, because a
+ * later segment may overwrite or replace the entries of an earlier one.
  */
 import { defined } from '../../base/assert.ts'
+import { errorMessage } from '../../base/error-message.ts'
 import type { Files } from '../../platform/io/files.ts'
+import type { CoveredSegment } from './covered-segments.ts'
 import type { LogEntry } from './entry.ts'
-import { type FlushRange, readEntries } from './reader.ts'
+import { type Block, LogIndex } from './log-index.ts'
+import { readEntries } from './reader.ts'
+import { verifySegment } from './verify-segment.ts'
 
-const blockBytes = 1024 * 1024
 const blocksReadAhead = 2
 /** Enough for two followers at different positions. */
 const cachedBlocksMax = 8
 /** A block is at least one flush, so it can be much larger than `blockBytes`. The cache always accepts one block. */
 const cachedBytesMax = 16 * 1024 * 1024
 
-interface Block extends Omit<FlushRange, 'end'> {
-  readonly firstIndex: number
-  end: number
-}
-
 export interface HistoryListener {
   /** Called when a read has finished, successfully or not. */
   onRead(): void
-  /** The history has been discarded, so its readers fall back to a snapshot. */
+  /** The entries have been forgotten, so their readers fall back to a snapshot. */
   onReadFailed(error: unknown): void
 }
 
 export class LogHistory {
   listener: HistoryListener | undefined
+  readonly index: LogIndex
   readonly #files: Files
-  /** Ordered by their first index. */
-  #blocks: Block[] = []
-  /** The first known index of each term, in order. */
-  #terms: { readonly index: number; readonly term: number }[] = []
+  /** The segments before those in `index`, oldest first. */
+  #unindexed: readonly CoveredSegment[]
+  #isIndexing = false
   /** The least recently used block comes first. The entries are undefined while they are being read. */
   readonly #cache = new Map<Block, readonly LogEntry[] | undefined>()
   readonly #reads = new Set<Promise<void>>()
-  #lastIndex = 0
 
-  /** @param last the log's last entry, or its snapshot if it has no entries */
-  constructor(files: Files, last: Pick<LogEntry, 'index' | 'term'>) {
+  constructor(files: Files, index: LogIndex, covered: readonly CoveredSegment[] = []) {
     this.#files = files
-    this.restart(last)
+    this.index = index
+    this.#unindexed = index.isRestarted ? [] : covered
   }
 
-  /** The lowest index that can be read, or infinity. */
+  /** No lower index can be read. Infinity if there is no entry. */
   get firstIndex(): number {
-    return this.#blocks[0]?.firstIndex ?? Number.POSITIVE_INFINITY
+    return this.#unindexed[0]?.header.firstIndex ?? this.index.blocks[0]?.firstIndex ?? Number.POSITIVE_INFINITY
   }
 
-  /** The size of all blocks. */
+  /** The size of all entries on disk. */
   get bytes(): number {
-    return totalBytes(this.#blocks)
+    return totalBytes(this.#extents)
   }
 
-  /** Returns the lowest index from which the entries take at most `bytes` on disk, or infinity. */
-  firstIndexWithin(bytes: number): number {
-    let left = bytes
-    const beyond = this.#blocks.findLastIndex(({ offset, end }) => {
-      left -= end - offset
-      return left < 0
+  get #extents(): Pick<Block, 'firstIndex' | 'offset' | 'end'>[] {
+    const segments = this.#unindexed.map(({ header: { firstIndex }, next }) => {
+      return { firstIndex, offset: 0, end: next.previousBytes }
     })
-    return this.#blocks[beyond + 1]?.firstIndex ?? Number.POSITIVE_INFINITY
+    return [...segments, ...this.index.blocks]
+  }
+
+  /** Returns the first index of the oldest block or unindexed segment that reaches into the newest `bytes`, or infinity. */
+  firstIndexWithin(bytes: number): number {
+    const extents = this.#extents
+    let left = bytes
+    const beyond = extents.findLastIndex(({ offset, end }) => {
+      const isBeyond = left <= 0
+      left -= end - offset
+      return isBeyond
+    })
+    return extents[beyond + 1]?.firstIndex ?? Number.POSITIVE_INFINITY
   }
 
   /**
@@ -76,65 +79,32 @@ export class LogHistory {
    * @returns `unavailable` if the entries are being read, in which case the listener is called later
    */
   read(index: number): { previousTerm: number; entries: readonly LogEntry[] } | 'compacted' | 'unavailable' {
-    const at = this.#blocks.findLastIndex(({ firstIndex }) => firstIndex <= index)
-    const block = this.#blocks[at]
-    const previousTerm = this.#terms.findLast((start) => start.index < index)?.term
-    if (block === undefined || previousTerm === undefined || index > this.#lastIndex) return 'compacted'
-    const end = this.#blocks[at + 1]?.firstIndex ?? Number.POSITIVE_INFINITY
+    const { blocks, lastIndex } = this.index
+    if (index < this.firstIndex || index > lastIndex) return 'compacted'
+    const at = blocks.findLastIndex(({ firstIndex }) => firstIndex <= index)
+    const block = blocks[at]
+    const previousTerm = this.index.termOf(index - 1)
+    if (block === undefined || previousTerm === undefined)
+      return this.#indexOlderSegment() ? 'unavailable' : 'compacted'
+    const end = blocks[at + 1]?.firstIndex ?? Number.POSITIVE_INFINITY
     const entries = this.#cache.get(block)?.slice(index - block.firstIndex, end - block.firstIndex)
     // The last block may have grown since it was read.
     if (entries?.length === 0) this.#cache.delete(block)
-    const wanted = this.#blocks.slice(at, at + 1 + blocksReadAhead)
+    const wanted = blocks.slice(at, at + 1 + blocksReadAhead)
     for (const each of totalBytes(wanted) <= cachedBytesMax / 2 ? wanted : [block]) this.#load(each)
     return entries === undefined || entries.length === 0 ? 'unavailable' : { previousTerm, entries }
   }
 
-  /** Returns the highest index up to `index` that is not known to have a term above `term`. */
-  findConflict({ index, term }: Pick<LogEntry, 'index' | 'term'>): number {
-    let highest = index
-    for (const start of this.#terms.toReversed()) {
-      if (start.index > highest) continue
-      if (start.term <= term) break
-      highest = start.index - 1
-    }
-    return highest
-  }
-
-  /** Records the terms of consecutive entries, which replace all entries from their first index on. */
-  onAppend(entries: readonly LogEntry[]): void {
-    const [first] = entries
-    if (first === undefined) return
-    while ((this.#terms.at(-1)?.index ?? 0) >= first.index) this.#terms.pop()
-    if (this.#terms.at(-1)?.term === entries.at(-1)?.term) return
-    for (const { index, term } of entries) if (term !== this.#terms.at(-1)?.term) this.#terms.push({ index, term })
-  }
-
-  /**
-   * Records a durable flush.
-   * @param lowestIndex the lowest index that the flush wrote after its last received snapshot, or infinity
-   * @param lastIndex the log's last index after the flush
-   */
-  onFlush(flush: FlushRange, lowestIndex: number, lastIndex: number): void {
-    const last = this.#blocks.at(-1)
-    const overwrites = lowestIndex <= this.#lastIndex
-    this.#lastIndex = lastIndex
-    if (!overwrites && last?.path === flush.path && last.end === flush.offset && last.end - last.offset < blockBytes) {
-      last.end = flush.end
-    } else if (lowestIndex <= lastIndex) {
-      while ((this.#blocks.at(-1)?.firstIndex ?? 0) >= lowestIndex) this.#blocks.pop()
-      this.#blocks.push({ ...flush, firstIndex: lowestIndex })
-    }
-  }
-
   /** Forgets the terms, because a received snapshot replaces the log. Call `discard` once that is durable. */
-  restart({ index, term }: Pick<LogEntry, 'index' | 'term'>): void {
-    this.#terms = [{ index, term }]
+  restart(snapshot: Pick<LogEntry, 'index' | 'term'>): void {
+    this.index.restart(snapshot)
     this.discard()
   }
 
-  /** Forgets the blocks of the segments up to this sequence number, and frees the cache. */
+  /** Forgets the segments up to this sequence number, and frees the cache. */
   discard(sequence = Number.POSITIVE_INFINITY): void {
-    this.#blocks = this.#blocks.filter((block) => block.sequence > sequence)
+    this.#unindexed = this.#unindexed.filter(({ header }) => header.sequence > sequence)
+    this.index.blocks = this.index.blocks.filter((block) => block.sequence > sequence)
     this.freeCache()
   }
 
@@ -158,7 +128,12 @@ export class LogHistory {
     }
     if (this.#reads.size >= cachedBlocksMax) return
     this.#cache.set(block, undefined)
-    const read = this.#readBlock(block).then(() => {
+    this.#track(this.#readBlock(block))
+  }
+
+  /** @param reading never rejects */
+  #track(reading: Promise<void>): void {
+    const read = reading.then(() => {
       this.#reads.delete(read)
       this.listener?.onRead()
     })
@@ -178,13 +153,43 @@ export class LogHistory {
     } catch (error) {
       this.#cache.delete(block)
       // A segment may be deleted while it is read.
-      if (!this.#blocks.includes(block)) return
-      this.discard()
-      this.listener?.onReadFailed(error)
+      if (this.index.blocks.includes(block)) this.#fail(error)
     }
+  }
+
+  /** Returns false if no segment is left. */
+  #indexOlderSegment(): boolean {
+    const segment = this.#unindexed.at(-1)
+    if (segment !== undefined && !this.#isIndexing) this.#track(this.#indexSegment(segment))
+    return segment !== undefined
+  }
+
+  async #indexSegment(segment: CoveredSegment): Promise<void> {
+    const { path, header, next } = segment
+    const older = new LogIndex(header)
+    this.#isIndexing = true
+    try {
+      const written = { path, sequence: header.sequence, bytes: next.previousBytes, isClosed: true }
+      const chain = await verifySegment(this.#files, written, undefined, older.onFlushRead.bind(older))
+      if (chain !== next.chain || older.lastIndex + 1 !== next.firstIndex)
+        throw new Error('the next segment does not continue it')
+      if (!this.#unindexed.includes(segment)) return
+      this.index.prepend(older)
+      this.#unindexed = older.isRestarted ? [] : this.#unindexed.slice(0, -1)
+    } catch (cause) {
+      if (this.#unindexed.includes(segment))
+        this.#fail(new Error(`${path}: ${errorMessage(cause)}`, { cause }), header.sequence)
+    } finally {
+      this.#isIndexing = false
+    }
+  }
+
+  #fail(error: unknown, sequence?: number): void {
+    this.discard(sequence)
+    this.listener?.onReadFailed(error)
   }
 }
 
-function totalBytes(blocks: readonly Block[]): number {
+function totalBytes(blocks: readonly Pick<Block, 'offset' | 'end'>[]): number {
   return blocks.reduce((sum, { offset, end }) => sum + end - offset, 0)
 }

@@ -1,5 +1,6 @@
 /**
- * Reads segments. Recovery reads and validates all of them at startup, without modifying any file.
+ * Reads segments. Recovery reads and validates those that a start needs, without modifying any file. Of the others
+ * (`covered-segments.ts`) it reads only the headers, unless it finds any damage.
  *
  * Recovery must distinguish a write torn by a crash, which is safe to discard, from corruption of acknowledged data,
  * which Raft assumes is never lost. Only one flush is in flight at a time, so only the last flush of the last segment
@@ -19,6 +20,7 @@ import { join } from 'node:path'
 import { assert, defined } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { type Files, isDataLoss, isFailedRead } from '../../platform/io/files.ts'
+import { type CoveredSegment, guessMarkerIndex, listCoveredSegments, readHeaders } from './covered-segments.ts'
 import type { LogEntry, LogSlot } from './entry.ts'
 import { WalCorruptError, WalFormatError } from './errors.ts'
 import {
@@ -30,6 +32,7 @@ import {
   isTorn,
   tryReadFlushMarker,
 } from './flush-marker.ts'
+import { type FlushRange, LogIndex } from './log-index.ts'
 import { isZero, type RawRecord, tryParseRecord, tryReadRecord } from './record.ts'
 import { committedIndex, type LogState, Replay } from './replay.ts'
 import {
@@ -52,7 +55,7 @@ export interface TornTail {
 export interface RecoveredSegment {
   readonly path: string
   readonly sequence: number
-  /** The highest index among its entries and slots, including overwritten ones, or 0 if there are none. */
+  /** The highest index among its entries and slots, including overwritten ones if it was read, or 0 if there are none. */
   readonly highestIndex: number
   /** The end of its last flush. */
   readonly bytes: number
@@ -68,6 +71,10 @@ export interface RecoveredLog {
   readonly fastPath: { readonly anywhere: boolean; readonly lastHeader: boolean }
   /** In order, never empty. */
   readonly segments: readonly RecoveredSegment[]
+  /** The oldest of `segments`, whose records were not read. */
+  readonly covered: readonly CoveredSegment[]
+  /** The index of the other segments. */
+  readonly index: LogIndex
   /** The valid bytes of the last segment. The next flush is written after them. */
   readonly lastBytes: Buffer
   readonly chain: number
@@ -105,6 +112,38 @@ export async function listSegments(files: Files, directory: string): Promise<str
 /** @throws WalCorruptError if the needed part of the log is damaged */
 export async function readLog(files: Files, directory: string): Promise<RecoveredLog> {
   const names = await listSegments(files, directory)
+  const log = names.length > 1 ? await tryReadNeededSegments(files, directory, names) : undefined
+  return log ?? readAllSegments(files, directory, names)
+}
+
+/** Returns undefined after any sign of damage, which `readAllSegments` then judges. */
+async function tryReadNeededSegments(
+  files: Files,
+  directory: string,
+  names: readonly string[],
+): Promise<RecoveredLog | undefined> {
+  try {
+    const headers = await readHeaders(files, directory, names)
+    if (headers === undefined) return undefined
+    const lastPath = join(directory, defined(names.at(-1), 'a log has a segment'))
+    const last = await files.readFile(lastPath)
+    const markerIndex = guessMarkerIndex(last)
+    const covered = listCoveredSegments(directory, headers, markerIndex)
+    const readFile = async (path: string): Promise<Buffer> => (path === lastPath ? last : files.readFile(path))
+    const log = await readSegments({ readFile }, directory, names.slice(covered.length), new Map())
+    if (log.state.snapshot.index < markerIndex) return undefined
+    const unread = covered.map(({ path, header: { sequence }, next }): RecoveredSegment => {
+      return { path, sequence, highestIndex: Math.min(next.firstIndex - 1, markerIndex), bytes: next.previousBytes }
+    })
+    const anywhere = log.fastPath.anywhere || headers.some(({ fastPath }) => fastPath)
+    return { ...log, covered, segments: [...unread, ...log.segments], fastPath: { ...log.fastPath, anywhere } }
+  } catch (error) {
+    if (error instanceof WalCorruptError || isDataLoss(error)) return undefined
+    throw error
+  }
+}
+
+async function readAllSegments(files: Files, directory: string, names: readonly string[]): Promise<RecoveredLog> {
   const paths = names.map((name) => join(directory, name))
   const headers = new Map<string, SegmentHeader>()
   let damage: WalCorruptError | undefined
@@ -143,13 +182,14 @@ function isCompleteAlone(
 
 /** @param headers receives each intact header by path, even if the call fails */
 export async function readSegments(
-  files: Files,
+  files: Pick<Files, 'readFile'>,
   directory: string,
   names: readonly string[],
   headers: Map<string, SegmentHeader>,
 ): Promise<RecoveredLog> {
   const segments: RecoveredSegment[] = []
   let replay: Replay | undefined
+  let index: LogIndex | undefined
   let metadata: Buffer = Buffer.alloc(0)
   let position: ReadPosition = { offset: 0, chain: 0 }
   let tornTail: TornTail | undefined
@@ -171,18 +211,23 @@ export async function readSegments(
       const last = segments.at(-1)
       checkSegmentContinuity({ path, header, directory, metadata, position, last, state: replay.state })
     }
+    index ??= new LogIndex(header)
     const segment = { file: path, bytes, sequence: header.sequence, isLast: name === names.at(-1) }
-    const read = readFlushes(segment, { offset: end, chain: header.chain }, replay)
+    const read = readFlushes(segment, { offset: end, chain: header.chain }, replay, index)
     position = read.position
     tornTail = read.tornTail
     fastPath.lastHeader = header.fastPath
     fastPath.anywhere ||= header.fastPath || replay.sawFastPath
-    lastBytes = read.segment.bytes.subarray(0, position.offset)
+    if (segment.isLast) lastBytes = read.segment.bytes.subarray(0, position.offset)
     segments.push({ path, sequence: header.sequence, highestIndex: replay.takeHighestIndex(), bytes: position.offset })
   }
 
   const first = segments[0]
-  assert(replay !== undefined && first !== undefined, 'the log has at least one segment', directory)
+  assert(
+    replay !== undefined && index !== undefined && first !== undefined,
+    'the log has at least one segment',
+    directory,
+  )
   const entries = replay.entriesAfterSnapshot()
   if (entries === undefined) {
     const what = `this is the oldest segment, but entries between the snapshot at ${replay.state.snapshot.index} and its first entry are missing`
@@ -196,20 +241,12 @@ export async function readSegments(
     slots,
     fastPath,
     segments,
+    covered: [],
+    index,
     lastBytes,
     chain: position.chain,
     tornTail,
   }
-}
-
-/** Consecutive flushes in one segment. */
-export interface FlushRange {
-  readonly path: string
-  readonly sequence: number
-  readonly offset: number
-  readonly end: number
-  /** The CRC of the record before the first flush. */
-  readonly chain: number
 }
 
 /**
@@ -295,7 +332,7 @@ function checkSegmentContinuity(found: {
   if (!agrees) reject('its header does not match the previous segments')
 }
 
-function readFlushes(found: Segment, start: ReadPosition, replay: Replay): FlushesRead {
+function readFlushes(found: Segment, start: ReadPosition, replay: Replay, index: LogIndex): FlushesRead {
   let segment = found
   let position = start
   while (!isZero(segment.bytes, position.offset, segment.bytes.length)) {
@@ -305,7 +342,10 @@ function readFlushes(found: Segment, start: ReadPosition, replay: Replay): Flush
     const { records, bad } = readRecords(segment.bytes, mark, position.chain)
     if (bad !== undefined) return { segment, position, tornTail: classifyBadFlush(segment, mark, bad) }
     for (const record of records) replayRecord(segment, record, replay)
-    position = { offset: position.offset + mark.bytes, chain: records.at(-1)?.crc ?? position.chain }
+    const end = position.offset + mark.bytes
+    const { offset, chain } = position
+    index.onFlushRead({ path: segment.file, sequence: segment.sequence, offset, end, chain }, segment.bytes, records)
+    position = { offset: end, chain: records.at(-1)?.crc ?? position.chain }
   }
   return { segment, position, tornTail: undefined }
 }

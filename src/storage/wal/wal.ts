@@ -13,6 +13,7 @@ import { assert, BrokenInvariant, defined } from '../../base/assert.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import { errorCode, type Files, type OpenFile } from '../../platform/io/files.ts'
 import { RecordBatch } from './batch.ts'
+import { type CoveredSegment, listCoveredSegments, readHeaders } from './covered-segments.ts'
 import {
   emptyHardState,
   type HardState,
@@ -24,6 +25,7 @@ import {
 } from './entry.ts'
 import { WalClosedError, WalWriteError } from './errors.ts'
 import { LogHistory } from './history.ts'
+import { LogIndex } from './log-index.ts'
 import { listSegments, type RecoveredLog, type RecoveredSegment, readLog, type TornTail } from './reader.ts'
 import {
   type LogState,
@@ -134,7 +136,8 @@ interface WalInitialState {
   readonly chain: number
   readonly segments: readonly RecoveredSegment[]
   readonly current: OpenSegment
-  readonly entries?: readonly LogEntry[]
+  readonly index: LogIndex
+  readonly covered?: readonly CoveredSegment[]
   readonly slots?: readonly LogSlot[]
 }
 
@@ -182,7 +185,20 @@ export class Wal {
     const header = buildSegmentHeader({ sequence: 0, previousBytes: 0, state, chain: 0, metadata })
     const current = await createSegment(options, header)
     const segments = [{ path: current.path, sequence: 0, highestIndex: 0, bytes: current.end }]
-    return new Wal(options, { metadata: Buffer.from(metadata), state, chain: 0, segments, current })
+    const index = new LogIndex(header)
+    return new Wal(options, { metadata: Buffer.from(metadata), state, chain: 0, segments, current, index })
+  }
+
+  /**
+   * Deletes the segments that a start does not need, without writing to any file, so it works on a full disk. It relies only
+   * on the snapshot marker in the last header, which is known to be durable.
+   * @returns the number of segments deleted
+   */
+  static async deleteCovered({ files, directory }: Pick<WalOptions, 'files' | 'directory'>): Promise<number> {
+    const headers = (await readHeaders(files, directory, await listSegments(files, directory))) ?? []
+    const covered = listCoveredSegments(directory, headers, headers.at(-1)?.snapshot.index ?? 0)
+    for (const { path } of covered) await deleteSegment({ files, directory }, path)
+    return covered.length
   }
 
   /**
@@ -199,7 +215,7 @@ export class Wal {
     const { metadata, state, entries, slots, tornTail, skipped } = found
     try {
       // Only now is the snapshot marker that covers these segments known to be durable.
-      for (const path of skipped?.paths ?? []) await wal.#deleteFile(path)
+      for (const path of skipped?.paths ?? []) await deleteSegment(options, path)
       const needsFastPath = await wal.#convertFastPathFormat(found)
       return {
         wal,
@@ -219,9 +235,9 @@ export class Wal {
   }
 
   private constructor(options: WalOptions, initial: WalInitialState) {
-    const { metadata, state, chain, segments, current, entries, slots = [] } = initial
+    const { metadata, state, chain, segments, current, index, covered, slots = [] } = initial
     this.#options = options
-    this.history = new LogHistory(options.files, entries?.at(-1) ?? state.snapshot)
+    this.history = new LogHistory(options.files, index, covered)
     this.#segmentBytes = options.segmentBytes ?? 64 * MiB
     assert(
       this.#segmentBytes > 0 && this.#segmentBytes <= 1024 * MiB,
@@ -303,7 +319,7 @@ export class Wal {
     this.#filling.add(write)
     if (write.slots !== undefined) this.#trackSlots(write.slots)
     if (write.snapshot !== undefined) this.history.restart(write.snapshot)
-    this.history.onAppend(write.entries)
+    this.history.index.onAppend(write.entries)
     return write.mustSync ? this.#flushed() : Promise.resolve()
   }
 
@@ -388,16 +404,7 @@ export class Wal {
   async #deleteOldest(): Promise<void> {
     const { path, sequence } = defined(this.#segments.shift(), 'a log has a segment')
     this.history.discard(sequence)
-    await this.#deleteFile(path)
-  }
-
-  async #deleteFile(path: string): Promise<void> {
-    const { files, directory, unsafeNoFsync } = this.#options
-    await files.unlink(path).catch((error: unknown) => {
-      if (errorCode(error) !== 'ENOENT') throw error
-    })
-    // Sync before deleting the next segment, or a crash could restore this one without its successor.
-    if (!unsafeNoFsync) await files.syncDirectory(directory)
+    await deleteSegment(this.#options, path)
   }
 
   #trackSlots(slots: readonly LogSlot[]): void {
@@ -467,7 +474,7 @@ export class Wal {
       end,
       chain: this.#durable.chain,
     }
-    this.history.onFlush(range, batch.lowestIndex, state.lastIndex)
+    this.history.index.onFlush(range, batch.lowestIndex, state.lastIndex)
     segment.end = end
     const writtenEnd = preallocates ? end + this.#preallocationZeros.length : end
     segment.preallocatedEnd = Math.max(segment.preallocatedEnd, writtenEnd)
@@ -530,6 +537,17 @@ export class Wal {
     this.#failure ??= error instanceof BrokenInvariant ? error : new WalWriteError(this.#current.path, error)
     return this.#failure
   }
+}
+
+async function deleteSegment(
+  { files, directory, unsafeNoFsync }: Pick<WalOptions, 'files' | 'directory' | 'unsafeNoFsync'>,
+  path: string,
+): Promise<void> {
+  await files.unlink(path).catch((error: unknown) => {
+    if (errorCode(error) !== 'ENOENT') throw error
+  })
+  // Sync before deleting the next segment, or a crash could restore this one without its successor.
+  if (!unsafeNoFsync) await files.syncDirectory(directory)
 }
 
 function highestIndexOf(segments: readonly RecoveredSegment[]): number {

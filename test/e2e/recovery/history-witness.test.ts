@@ -18,7 +18,7 @@ for (const leading of ['ally', 'opponent']) {
     test(`a member that ${gap} settles a dispute while its ${leading} leads`, {
       skip: (leading === 'ally' || isCompacted) && fullFormOnly,
     }, async () => {
-      await using cluster = await startCluster()
+      await using cluster = await startCluster({ args: ['--snapshot-catchup-entries=10'] })
       const [witness, ally, opponent] = [cluster.member(0), cluster.member(1), cluster.member(2)]
       const backup = (name: string): string => `${witness.dataDir}.${name}.db`
       for (const key of ['older', 'newer']) {

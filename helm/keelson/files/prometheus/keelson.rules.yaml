@@ -318,7 +318,7 @@ groups:
           summary: Event loop lag is high.
           description: '{{ $labels.job }}: event loop lag p99 on {{ $labels.instance }} is {{ $value }} s, which delays heartbeats.'
           runbook_url: docs/runbooks.md#slow-requests
-      # Beyond --snapshot-catchup-entries (5000), the leader may truncate its log, and the member then needs a snapshot.
+      # Beyond --snapshot-catchup-entries (5000), the leader reads the entries from disk, or sends a snapshot.
       - alert: KeelsonMemberBehind
         expr: keelson_raft_peer_lag_entries{job=~".*keelson.*"} > 5000
         for: 5m

@@ -107,19 +107,19 @@ test('a pin keeps the log only until the pinned entries exceed their limit', asy
   machine.sync = async () => machine.appliedIndex
   const rest = { logger: silentLogger, snapshotCount: 10, keepEntries: 0, onFailure: assert.ifError }
   const truncator = new LogTruncator({ machine, raftLog, log, pinnedBytesMax: () => 2500, ...rest }, 0)
-  const seen: (readonly [firstIndex: number, pinnedBytes: number])[] = []
+  const seen: (readonly [firstIndex: number, isPinned: boolean])[] = []
   for (let index = 10; index <= 50; index += 10) {
     Object.assign(machine, { appliedIndex: index, appliedBytes: 1000 })
     await truncator.truncate(0)
     if (index === 10) truncator.pin(10)
-    seen.push([raftLog.firstIndex, truncator.pinnedBytes])
+    seen.push([raftLog.firstIndex, truncator.pinnedIndex === 10])
   }
   assert.deepEqual(seen, [
-    [11, 0],
-    [11, 1000],
-    [11, 2000],
-    [41, 0],
-    [51, 0],
+    [11, true],
+    [11, true],
+    [11, true],
+    [41, false],
+    [51, false],
   ])
   await log.close()
 })
@@ -225,36 +225,54 @@ test('a damaged member keeps its log until the entries reach their memory limit'
   }
 })
 
-for (const [reason, change] of [
-  ['all members have it', { replicated: 60 }],
-  ['this member no longer leads', { isFollower: true }],
-] as const) {
-  test(`the retained log is released once ${reason}`, async (t) => {
-    const { log, raftLog } = await logOfSixty()
-    const release = t.mock.method(log, 'release')
-    const indexes = { appliedIndex: 60, flushedIndex: 60, syncedIndex: 60 }
-    const machine = { ...indexes, appliedBytes: 0, confStateRecord: encodeConfState(confState), sync: async () => 60 }
-    const retention = new LogRetention({
-      history: log.history,
-      storeBytes: () => 2 ** 30,
-      freeDiskBytes: async () => 2 ** 40,
-    })
-    const state = { replicated: 59, isFollower: false }
-    const role = { replicatedIndex: () => state.replicated, isFollower: () => state.isFollower }
-    const rest = { logger: silentLogger, snapshotCount: 20, keepEntries: 0, onFailure: assert.ifError }
-    const truncator = new LogTruncator({ machine, raftLog, log, retention, ...role, ...rest }, 0)
-    await truncator.truncate(0)
-    for (const next of [{}, change]) {
-      Object.assign(state, next)
-      truncator.onApplied()
-      await truncator.waitUntilIdle()
-    }
-    assert.deepEqual(
-      release.mock.calls.map((call) => call.arguments[0]),
-      [59, 60],
-    )
+/** A member whose log is marked at entry 60, with a member that has only entry 20. */
+async function memberWithKeptLog({ keepEntries = 5000, pinnedIndex = 0 } = {}) {
+  const { log, raftLog } = await logOfSixty()
+  const indexes = { appliedIndex: 60, flushedIndex: 60, syncedIndex: 60, appliedBytes: 6000 }
+  const machine = { ...indexes, confStateRecord: encodeConfState(confState), sync: async () => 60 }
+  const state = { replicated: 20, freeBytes: 2 ** 40, nowMs: 0 }
+  const { history } = log
+  const retention = new LogRetention({
+    history,
+    keepEntries,
+    storeBytes: () => 0,
+    freeDiskBytes: async () => state.freeBytes,
   })
+  const role = { replicatedIndex: () => state.replicated, isFollower: () => true, nowMs: () => state.nowMs }
+  const rest = { logger: silentLogger, snapshotCount: 20, keepEntries: 0, onFailure: assert.ifError }
+  const truncator = new LogTruncator({ machine, raftLog, log, retention, pinnedBytesMax: () => 1, ...role, ...rest }, 0)
+  if (pinnedIndex > 0) truncator.pin(pinnedIndex)
+  await truncator.truncate(0)
+  /** Returns the first index on disk after the next check. */
+  const after = async (change: Partial<typeof state>): Promise<number> => {
+    Object.assign(state, change, { nowMs: state.nowMs + 1000 })
+    truncator.onApplied()
+    await truncator.waitUntilIdle()
+    return history.firstIndex
+  }
+  return { raftLog, truncator, after }
 }
+
+test('a follower keeps on disk what another member lacks, and releases it as that member catches up', async () => {
+  const { after } = await memberWithKeptLog()
+  const firstIndexes = [await after({}), await after({ replicated: 40 }), await after({ replicated: 61 })]
+  assert.deepEqual(firstIndexes, [17, 37, Number.POSITIVE_INFINITY])
+})
+
+test('the kept log is deleted without any write when the disk fills, or when a snapshot needs its space', async () => {
+  assert.equal(await (await memberWithKeptLog()).after({ freeBytes: 2 ** 28 }), Number.POSITIVE_INFINITY)
+  const { truncator, after } = await memberWithKeptLog()
+  assert.ok(truncator.keptBytes > 0)
+  await truncator.releaseKeptLog()
+  assert.equal(await after({}), Number.POSITIVE_INFINITY)
+})
+
+test('a pin beyond its memory limit lasts on disk until the disk fills', async () => {
+  const { raftLog, truncator, after } = await memberWithKeptLog({ keepEntries: 0, pinnedIndex: 10 })
+  assert.deepEqual([await after({}), raftLog.firstIndex, truncator.pinnedIndex], [9, 61, 10])
+  await after({ freeBytes: 0 })
+  assert.equal(truncator.pinnedIndex, Number.POSITIVE_INFINITY)
+})
 
 test('a repair holds the marker up to its memory limit, and a stopped truncator writes none', async () => {
   const { log, raftLog } = await logOfSixty()

@@ -16,11 +16,11 @@
  * postpones it for as long as memory allows, because this member cannot send a snapshot to a peer that is behind. A
  * repair holds the marker, because the log must reach back to the state that is on its way.
  *
- * A leader with a large store keeps more on disk for members that are behind (`LogRetention`).
+ * The disk keeps more for members that are behind (`LogRetention`).
  *
- * A member that is receiving a snapshot pins the log. Unless the disk retains those entries, the log then grows in memory
- * with every write. Above `pinnedBytesMax` the pins are dropped, because sending another snapshot is better than running
- * out of memory.
+ * A member that is receiving a snapshot pins the log. If the disk has no room for those entries, or regions need them, the log
+ * grows in memory with every write. Above `pinnedBytesMax` such pins are dropped, because sending another snapshot is better
+ * than running out of memory.
  */
 import { assert, BrokenInvariant, throwToProcess } from '../../../base/assert.ts'
 import { assertQueue } from '../../../base/bookkeeping.ts'
@@ -45,6 +45,9 @@ const followerEntriesMax = 1000
 const damagedSnapshotCount = 100_000
 /** The log behind waiting markers, as a multiple of `limits.logInMemory`, that forces a flush. It exceeds a memtable. */
 const waitingLogFactor = 2
+
+/** How often the log that is kept for other members is compared with their progress and the free space. */
+const retentionCheckMs = 250
 
 /** `ifRoom` leaves out a flush that could fill the disk. */
 type FlushNeed = 'now' | 'ifRoom' | 'none'
@@ -94,10 +97,10 @@ export class LogTruncator {
   /** The marker of the state that was opened, until the first sync. It bounds the log of a member that keeps crashing. */
   #opened: WaitingMarker | undefined
   /** The last sync dropped the entries up to this index from memory. */
-  #compactedIndex = 0
+  #compactedIndex: number
   #running: Promise<void> | undefined
-  /** Set while the disk retains entries up to this index only for members that are behind. */
-  #retainedIndex: number | undefined
+  /** When to release again. Infinity unless the disk may keep entries only for members that are behind. */
+  #releaseAtMs: number
   /** True after a sync or WAL failure. The log must then be kept, even if a retry would succeed. */
   #failed = false
   #isStopped = false
@@ -110,6 +113,8 @@ export class LogTruncator {
     this.#options = options
     this.#markedIndex = markedIndex
     this.#syncedIndex = markedIndex
+    this.#compactedIndex = markedIndex
+    this.#releaseAtMs = options.retention === undefined ? Number.POSITIVE_INFINITY : 0
     const { machine, raftLog, memtables } = options
     const { appliedIndex: index, confStateRecord: data } = machine
     const term = raftLog.term(index)
@@ -131,11 +136,9 @@ export class LogTruncator {
     return this.#options.raftLog.firstIndex
   }
 
-  /** The approximate size of the entries that are kept for pins, or 0 if there is no pin. */
-  get pinnedBytes(): number {
-    let lowest = Number.POSITIVE_INFINITY
-    for (const { index } of this.#pins) lowest = Math.min(lowest, index)
-    return this.#syncs.reduce((sum, { index, bytes }) => (index > lowest ? sum + bytes : sum), 0)
+  /** The lowest index that is pinned, or infinity. */
+  get pinnedIndex(): number {
+    return Math.min(...[...this.#pins].map(({ index }) => index))
   }
 
   /** Called after each applied batch, and periodically. */
@@ -145,7 +148,6 @@ export class LogTruncator {
     this.#dropReplicatedEntries()
     const entries = machine.appliedIndex - this.#syncedIndex
     const { retiredIndex } = log
-    const retained = this.#retainedIndex
     if (this.#isMarkerDue(entries, machine.appliedBytes)) {
       this.#run(this.truncate(this.#options.keepEntries, { flush: this.#flushNeed }))
     } else if (retiredIndex !== undefined && retiredIndex <= machine.appliedIndex) {
@@ -153,7 +155,25 @@ export class LogTruncator {
       this.#run(isCovered ? log.release(retiredIndex).then(() => undefined) : this.truncate(this.#options.keepEntries))
     } else if (this.#waiting[0]?.isInTables() && !this.#isHeld && this.#options.damage?.first === undefined) {
       this.#run(this.#writeMarker().then(() => this.#release(this.#compactedIndex)))
-    } else if (retained !== undefined && retained <= this.#unneededIndex()) this.#run(this.#release(retained))
+    } else if (this.#isReleaseDue) this.#run(this.#release(this.#compactedIndex))
+  }
+
+  get #isReleaseDue(): boolean {
+    return this.#releaseAtMs < Number.POSITIVE_INFINITY && this.#releaseAtMs <= this.#nowMs()
+  }
+
+  #nowMs(): number {
+    return this.#options.nowMs?.() ?? 0
+  }
+
+  /** The most that `releaseKeptLog` can free. */
+  get keptBytes(): number {
+    return this.#releaseAtMs < Number.POSITIVE_INFINITY ? (this.#options.retention?.bytes ?? 0) : 0
+  }
+
+  /** Deletes the log that is kept only for other members, because this member needs the space. */
+  async releaseKeptLog(): Promise<void> {
+    if (!this.#failed && !this.#isStopped) await this.#options.log.release(this.#compactedIndex)
   }
 
   /** Bounds the log that a restart loads, because entries that write no rows never fill a memtable. */
@@ -238,14 +258,13 @@ export class LogTruncator {
    */
   async truncate(keepEntries: number, { flush = 'now' }: { flush?: FlushNeed } = {}): Promise<void> {
     const { machine, raftLog, memtables, logger, retention } = this.#options
-    const pinnedBytesMax = this.#options.pinnedBytesMax?.() ?? Number.POSITIVE_INFINITY
     const bytes = machine.appliedBytes
     machine.appliedBytes = 0
     const confState = machine.confStateRecord
     const synced = await machine.sync()
     const isInTables = memtables?.track() ?? (() => true)
     if (flush === 'now' || (flush === 'ifRoom' && (await this.#hasRoomToFlush()))) await memtables?.flush()
-    await retention?.refresh(this.#pins.size > 0 ? pinnedBytesMax : 0)
+    await retention?.refresh()
     if (synced <= this.#markedIndex) return
     assert(
       synced <= machine.syncedIndex,
@@ -273,17 +292,12 @@ export class LogTruncator {
     }
     await this.#writeMarker()
     this.#advanceSnapshot(synced, confState)
-    this.#dropPinsIfTooLarge(pinnedBytesMax)
-    let releaseTo = synced - Math.min(keepEntries, this.#countEntriesThatFit())
-    for (const { index } of this.#pins) {
-      const isInMemory = index + 1 >= raftLog.firstIndex
-      const needsMemory = retention === undefined || (isInMemory && !retention.keeps(index, pinnedBytesMax))
-      if (needsMemory) releaseTo = Math.min(releaseTo, index)
-    }
+    const releaseTo = Math.min(synced - Math.min(keepEntries, this.#countEntriesThatFit()), this.#pinInMemory())
     assert(releaseTo <= this.#syncedIndex, 'only synced entries are dropped from memory', releaseTo)
     raftLog.dropThrough(releaseTo)
     this.#compactedIndex = releaseTo
     this.#syncs = this.#syncs.filter(({ index }) => index > releaseTo)
+    retention?.freeCache()
     await this.#release(releaseTo)
     logger.info('saved snapshot to disk', { 'snapshot-index': synced, 'log-first-index': raftLog.firstIndex })
   }
@@ -300,7 +314,7 @@ export class LogTruncator {
 
   /** Writes the newest waiting marker whose rows are in table files, if there is one. */
   async #writeMarker(): Promise<void> {
-    const { log, onSnapshotMarked, nowMs = () => 0 } = this.#options
+    const { log, onSnapshotMarked } = this.#options
     const firstUnflushed = this.#waiting.findIndex(({ isInTables }) => !isInTables())
     const flushed = this.#waiting.splice(0, firstUnflushed < 0 ? this.#waiting.length : firstUnflushed)
     for (const { bytes } of flushed) this.#waitingBytes -= bytes
@@ -308,25 +322,22 @@ export class LogTruncator {
     const newest = flushed.at(-1)
     if (newest === undefined) return
     assert(newest.isInTables(), 'a snapshot marker covers only rows in table files', newest.marker.index)
-    const startMs = nowMs()
+    const startMs = this.#nowMs()
     await log.markSnapshot(newest.marker)
-    onSnapshotMarked?.((nowMs() - startMs) / 1000)
+    onSnapshotMarked?.((this.#nowMs() - startMs) / 1000)
     this.#markedIndex = newest.marker.index
   }
 
   /** The WAL keeps the entries after its marker in any case. */
   async #release(index: number): Promise<void> {
-    const { log, retention } = this.#options
-    retention?.freeCache()
-    const releasable = retention?.releasableIndex(index, this.#unneededIndex()) ?? index
-    this.#retainedIndex = releasable < index ? index : undefined
+    const { log, retention, replicatedIndex } = this.#options
+    await retention?.refresh()
+    const releasable = retention?.releasableIndex(index, replicatedIndex?.() ?? 0, this.pinnedIndex) ?? index
+    const keepsMore = releasable < index
+    this.#releaseAtMs = keepsMore ? this.#nowMs() + retentionCheckMs : Number.POSITIVE_INFINITY
+    if (!keepsMore) retention?.freeCache()
     await log.release(releasable)
-  }
-
-  /** No other member needs this member's log up to this index. Only a leader supplies entries. */
-  #unneededIndex(): number {
-    const { isFollower, replicatedIndex } = this.#options
-    return isFollower?.() ? Number.POSITIVE_INFINITY : (replicatedIndex?.() ?? 0)
+    this.#dropLostPins()
   }
 
   /** Must not run during `truncate`, which needs the term of the entry that it is syncing. */
@@ -349,18 +360,34 @@ export class LogTruncator {
     raftLog.setSnapshot({ index, confState: decodeConfState(confState), data: noData })
   }
 
-  #dropPinsIfTooLarge(pinnedBytesMax: number): void {
-    const { logger } = this.#options
-    const { pinnedBytes } = this
-    if (pinnedBytes <= pinnedBytesMax) return
-    this.#pins.clear()
-    logger.warn(
-      'the log kept for a member that is catching up exceeds its memory limit; that member needs another snapshot',
-      {
-        'pinned-bytes': pinnedBytes,
-        'limit-bytes': pinnedBytesMax,
-        advice: 'reduce the write load until the member has caught up, or give the members more memory',
-      },
+  /** Returns the index after which memory must keep the log for pins, or infinity. */
+  #pinInMemory(): number {
+    const { raftLog, retention, pinnedBytesMax } = this.#options
+    const bytesMax = pinnedBytesMax?.() ?? Number.POSITIVE_INFINITY
+    let lowest = Number.POSITIVE_INFINITY
+    for (const pin of this.#pins) {
+      if (retention !== undefined && (pin.index + 1 < raftLog.firstIndex || retention.keeps(pin.index, bytesMax)))
+        continue
+      const bytes = this.#syncs.reduce((sum, sync) => (sync.index > pin.index ? sum + sync.bytes : sum), 0)
+      if (bytes <= bytesMax) lowest = Math.min(lowest, pin.index)
+      else if (retention === undefined) this.#dropPin(pin, 'memory', 'give the members more memory')
+    }
+    return lowest
+  }
+
+  #dropLostPins(): void {
+    const { raftLog, retention } = this.#options
+    for (const pin of this.#pins) {
+      const isLost = pin.index + 1 < raftLog.firstIndex && retention?.keeps(pin.index, 0) === false
+      if (isLost) this.#dropPin(pin, 'disk space', 'enlarge the disk')
+    }
+  }
+
+  #dropPin(pin: { readonly index: number }, limit: 'memory' | 'disk space', remedy: string): void {
+    this.#pins.delete(pin)
+    this.#options.logger.warn(
+      `the log kept for a member that is catching up exceeds its ${limit} limit; that member needs another snapshot`,
+      { 'pinned-index': pin.index, advice: `reduce the write load until the member has caught up, or ${remedy}` },
     )
   }
 }

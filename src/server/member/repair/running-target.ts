@@ -182,7 +182,7 @@ export class RunningTarget implements RepairTarget {
       return undefined
     })
     if (freeBytes === undefined || member.stopping) return false
-    return freeBytes < estimateSpaceForRows(engine.sizes().totalBytes, logicalBytes)
+    return freeBytes + member.truncator.keptBytes < estimateSpaceForRows(engine.sizes().totalBytes, logicalBytes)
   }
 }
 

@@ -24,6 +24,7 @@ import { bootstrapEngine, type InitialMember } from './bootstrap.ts'
 import { changeEngine } from './change-engine.ts'
 import type { DataDirectory } from './data-directory.ts'
 import { type ForceNewClusterMode, findInterruptedForceNewCluster, runForceNewCluster } from './force-new-cluster.ts'
+import { deleteKeptLogIfDiskIsFull } from './full-disk.ts'
 import { importBackup } from './import-backup.ts'
 import { type EtcdData, findEtcdData, importEtcdData, inspectEtcdData } from './import-etcd-data.ts'
 import { requireCompleteEtcdData } from './incomplete-etcd-data.ts'
@@ -106,6 +107,7 @@ export async function prepareStart(options: PrepareOptions): Promise<{ readonly 
     await recordKnownBackups(files, directory.member)
     return result
   }
+  await deleteKeptLogIfDiskIsFull(options)
   await recordKnownBackups(files, directory.member)
   if (etcd !== undefined) {
     await moveEtcdLogAside(files, directory.wal)

@@ -10,6 +10,7 @@ import type { Entropy } from '../../../platform/io/entropy.ts'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { memberNames } from '../data-files.ts'
+import { deleteKeptLogIfDiskIsFull } from '../start/full-disk.ts'
 
 const intervalMs = 2_000
 const chunkBytes = 1024 * 1024
@@ -30,6 +31,7 @@ export async function waitForWritableDisk(options: DiskRecoveryOptions, isCancel
   for (;;) {
     await sleep(options.clock, intervalMs)
     if (isCancelled()) return false
+    await deleteKeptLogIfDiskIsFull(options)
     if (await isDiskWritable(options)) return !isCancelled()
   }
 }

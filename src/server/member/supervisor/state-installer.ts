@@ -77,6 +77,7 @@ export class StateInstaller {
       directory: directory.member,
       engineKind: config.storageEngine,
       isReceiving: this.#owner.isBusy(),
+      makeRoom: async () => this.#owner.generation()?.member?.truncator.releaseKeptLog(),
     }
     return chooseFormat(receiver, offer).catch((error: unknown) => {
       this.#owner.generation()?.repair?.onOfferRejected(error)

@@ -37,14 +37,20 @@ export interface OfferReceiver {
   readonly engineKind: EngineKind
   /** True while another snapshot is being received, whose files take up space only until it succeeds or fails. */
   readonly isReceiving: boolean
+  /** Deletes what this member can spare. */
+  readonly makeRoom?: () => Promise<void>
 }
 
 /** @throws Error if neither format fits on the disk, because a full disk would make this member's own writes fail */
 export async function chooseFormat(
-  { files, directory, engineKind, isReceiving }: OfferReceiver,
+  { files, directory, engineKind, isReceiving, makeRoom }: OfferReceiver,
   { format, fileBytes, rowBytes }: SnapshotOffer,
 ): Promise<SnapshotFormat> {
-  const free = await readFreeBytes(files, directory)
+  let free = await readFreeBytes(files, directory)
+  if (free < Math.max(fileBytes + spareDiskBytes, rowBytes)) {
+    await makeRoom?.()
+    free = await readFreeBytes(files, directory)
+  }
   if (engineKind === 'rocksdb' && format === fileFormat && fileBytes + spareDiskBytes <= free) return 'files'
   // The transport rejects a second snapshot, and that rejection makes it abort the first one sooner if it has stalled.
   if (rowBytes <= free || isReceiving) return 'rows'
