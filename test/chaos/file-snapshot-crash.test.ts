@@ -86,12 +86,12 @@ for (const role of ['sender', 'receiver'] as const) {
       await stopMerging()
       // The number of modifications varies, so the victim may still be running, and armed.
       await victim.kill()
-      await assertNoLeftovers(survivor)
+      await assertNoLeftovers(survivor, { isUnfinished: true })
       await survivor.kill()
 
       // The receiver recovers while the sender is down, because another snapshot would hide a loss.
       await receiver.spawn().waitForLine(({ msg }) => msg === 'now serving peer')
-      await assertNoLeftovers(receiver)
+      await assertNoLeftovers(receiver, { isUnfinished: true })
       await receiver.kill()
       const { revision, hash } = await hashState(receiver)
       assert.ok(revision >= before.revision, `revision ${before.revision} fell to ${revision} at change ${change}`)

@@ -108,7 +108,7 @@ describe('no acknowledged write is lost when the power fails', { skip: volatileD
   })
 
   const swapSteps = ['state.incoming', 'state.next', 'state.old']
-  for (const step of [...swapSteps, 'applied database snapshot']) {
+  for (const step of ['state.copy.delivered', ...swapSteps, 'applied database snapshot']) {
     test(`on a member that receives a snapshot, at "${step}"`, async () => {
       const member = cluster.member(0)
       await member.stop()

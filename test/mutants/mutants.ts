@@ -340,9 +340,12 @@ export const mutants: readonly Mutant[] = [
   ...mutate('server/member/transfer/file-stream.ts', {
     'a file gets no final sync': ['await file.sync()', ''],
     'the directory is not synced': ['await files.syncDirectory(directory)', ''],
-    'a failure of the last intermediate sync is ignored': ['}\n  await syncing', '}'],
+    'a failure of the last intermediate sync is ignored': ["stream's.\n    await syncing", "stream's."],
     'the synced position lags': ['synced = end', ''],
     'a chunk may cross the end of its file': ['chunk.value.length > bytes - at', 'chunk.value.length > bytes'],
+  }),
+  ...mutate('server/member/transfer/delivered-files.ts', {
+    'a partial file is kept without a sync': ['file.sync().then', 'Promise.resolve().then'],
   }),
   ...mutate('server/member/transfer/receiver-space.ts', {
     'the checked position lags': ['checkedBytes = receivedBytes', ''],

@@ -71,12 +71,18 @@ export async function installedFormat({ running }: ClusterMember): Promise<unkno
   return (await running.waitForLine(({ msg }) => msg === 'applied database snapshot'))['format']
 }
 
-/** Waits until no copy and no part of a snapshot is left in the member's data directory. */
-export async function assertNoLeftovers({ name, dataDir }: ClusterMember): Promise<void> {
+/**
+ * Waits until no copy and no part of a snapshot is left in the member's data directory.
+ * @param isUnfinished allows the files from which a transfer can continue
+ */
+export async function assertNoLeftovers(
+  { name, dataDir }: ClusterMember,
+  { isUnfinished = false } = {},
+): Promise<void> {
   await eventually(`${name} has no leftovers`, async () => {
     const names = await readdir(join(dataDir, 'member'))
     assert.deepEqual(
-      names.filter((file) => file.startsWith('state')),
+      names.filter((file) => file.startsWith('state') && !(isUnfinished && file.startsWith('state.copy.'))),
       ['state'],
     )
     return true

@@ -85,6 +85,11 @@ export const leaseTimes: CallCodec<LeaseTimes> = {
 
 // --- snapshots and repairs ---
 
+/** `files` are the delivered parts of an unfinished snapshot. */
+export const receiverStatus = json(
+  pick({ isBusy: boolean, commit: count, files: list(pick({ id: string, bytes: count })) }),
+)
+
 export const snapshotOffer = json(pick({ format: string, fileBytes: number, rowBytes: number }))
 
 /** Plain text. Every release can send rows, so rows stand in for an unknown format. */

@@ -71,6 +71,8 @@ export const callTable = {
   memberPromote: { service: 'member', since: '0.1', callers: 'members', isIdempotent: false, request: cluster.MemberPromoteRequest,     response: cluster.MemberPromoteResponse },
   memberChange:  { service: 'member', since: '0.1', callers: 'members', isIdempotent: false, request: lifecycle.LifecycleChangeRequest, response: lifecycle.LifecycleChangeResponse },
 
+  snapshotStatus: { service: 'member', since: '0.7', callers: 'members', isIdempotent: true, request: message.emptyObject, response: message.receiverStatus },
+
   // Release 0.4 has `repairStatus` in place of `condition` and `repairSwap`.
   snapshotOffer: { service: 'member', since: '0.3', callers: 'members', isIdempotent: true,  request: message.snapshotOffer,   response: message.snapshotFormat },
   condition:     { service: 'member', since: '0.5', callers: 'members', isIdempotent: true,  request: repair.ConditionRequest, response: repair.ConditionResponse },

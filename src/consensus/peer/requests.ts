@@ -163,6 +163,11 @@ export class PeerRequests {
     }
   }
 
+  /** Another snapshot waits for the one in progress, which is therefore aborted sooner if it stalls. */
+  noteWaitingSnapshot(): void {
+    this.#rejectedSnapshot = true
+  }
+
   #onSnapshot(request: IncomingMessage, response: ServerResponse, query: URLSearchParams): void {
     const handshake = parseHandshake(query)
     if (request.method !== 'POST') rejectRequest(response, notAllowed)

@@ -352,6 +352,11 @@ export class PeerTransport<M> {
     this.#statsTable.of(to).snapshotSendFailures++
   }
 
+  /** See `PeerRequests.noteWaitingSnapshot`. */
+  noteWaitingSnapshot(): void {
+    this.#requests.noteWaitingSnapshot()
+  }
+
   /** Closes all connections and aborts snapshot transfers. Resolves once no snapshot handler is running. */
   async close(): Promise<void> {
     this.#closed = true

@@ -30,6 +30,8 @@ export const memberNames = {
   /** Followed by a number: a replaced state that may hold the only copy of some writes. */
   keptStatePrefix: 'state.diverged.',
   stateCopyPrefix: 'state.copy.',
+  /** The files of an unfinished snapshot. Releases before 0.7 delete it at startup, by its prefix. */
+  deliveredFiles: 'state.copy.delivered',
   knownBackupPrefix: 'known.',
   repairHistory: 'repairs.json',
   comparisonRecord: 'compared.json',

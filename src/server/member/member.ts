@@ -250,6 +250,7 @@ export class Member implements MemberPort {
     this.placement.stop()
     this.#services.versions.stop()
     this.#services.firstElection.stop()
+    this.#services.fileSender.stop()
     this.cluster.stop()
     this.replica?.stop()
     this.history.stop()
@@ -450,10 +451,11 @@ export class Member implements MemberPort {
   }
 
   /** Sends a snapshot of the current state to the recipient of `message`, if this member's condition permits it. */
-  sendState(message: TracedMessage, send: SendSnapshot): Promise<void> {
+  sendState(message: TracedMessage, send: SendSnapshot, { isRepair = false } = {}): Promise<void> {
     const denial = this.condition.check('sendsSnapshot')
     if (denial !== undefined) return Promise.reject(denial)
-    const { machine } = this.#parts
+    const { machine, regions, truncator } = this.#parts
+    const needsCurrentState = regions !== undefined || isRepair
     const source = {
       engine: machine.engine,
       scheduler: this.resources.scheduler,
@@ -461,6 +463,7 @@ export class Member implements MemberPort {
       appliedIndex: () => machine.appliedIndex,
       drain: () => machine.drain(),
       findObjection: () => this.condition.check('sendsSnapshot'),
+      logContinuesFrom: needsCurrentState ? undefined : (index: number) => truncator.continuesFrom(index),
       pinLog: (index: number) => this.#services.catchUp.pin(message.to, index),
     }
     return sendStateSnapshot(source, message, send)
@@ -503,6 +506,7 @@ export class Member implements MemberPort {
       flushedIndex,
     )
     this.#services.catchUp.releaseFinishedPins()
+    this.#services.fileSender.tick()
     this.resources.clients.tick()
     this.writes.tick()
     this.background.tick()

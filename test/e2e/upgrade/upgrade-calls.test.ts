@@ -16,6 +16,7 @@ const sample = { keys: ['a'], withValues: true }
 /** The calls that change nothing, and whose messages are not protobuf. */
 const queries: { readonly [Name in UnsignedCallName]?: RequestInitOf<Name> } = {
   leaseRenewMany: [7n],
+  snapshotStatus: {},
   snapshotOffer: { format: 'unknown', fileBytes: 1, rowBytes: 1 },
   historySample: sample,
   historyTally: sample,

@@ -141,6 +141,13 @@ export class LogTruncator {
     return Math.min(...[...this.#pins].map(({ index }) => index))
   }
 
+  /** True if this member can send the entries after `index`, from memory or from disk. */
+  continuesFrom(index: number): boolean {
+    const { raftLog, retention } = this.#options
+    if (index + 1 >= raftLog.firstIndex) return index <= raftLog.lastIndex
+    return (retention?.read(index + 1, this.pinnedIndex) ?? 'compacted') !== 'compacted'
+  }
+
   /** Called after each applied batch, and periodically. */
   onApplied(): void {
     const { machine, log } = this.#options

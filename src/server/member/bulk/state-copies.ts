@@ -46,7 +46,8 @@ export interface StateCopiesOptions {
 /** Removes the copies that a crash has left. */
 export async function removeLeftoverCopies(files: Files, directory: string): Promise<void> {
   for (const name of await files.list(directory)) {
-    if (name.startsWith(memberNames.stateCopyPrefix)) await files.remove(join(directory, name))
+    if (name.startsWith(memberNames.stateCopyPrefix) && name !== memberNames.deliveredFiles)
+      await files.remove(join(directory, name))
   }
 }
 

@@ -8,7 +8,7 @@ import { Peers, type PeersOptions } from './peers.ts'
 
 type Receivers = Pick<
   PeersOptions,
-  'member' | 'onSnapshot' | 'onSnapshotOffer' | 'onRemoved' | 'onOutvoted' | 'onWrongDirectory'
+  'member' | 'onSnapshot' | 'onSnapshotStatus' | 'onSnapshotOffer' | 'onRemoved' | 'onOutvoted' | 'onWrongDirectory'
 > & {
   /** False if the member must not ask its peers to find it at other URLs. */
   readonly mayMove: () => boolean
@@ -104,6 +104,7 @@ export class PeerPort {
       onOutvoted,
       onWrongDirectory,
       onFatal: this.#options.onFatal,
+      onSnapshotStatus: this.#receivers.onSnapshotStatus,
       onSnapshotOffer,
       onSnapshot,
       observe: observePeers,

@@ -29,6 +29,7 @@ function peersOf(member: () => Member): Peers {
     member,
     versions: ignore,
     onRemoved: ignore,
+    onSnapshotStatus: async () => ({ isBusy: false, commit: 0, files: [] }),
     onSnapshotOffer: () => Promise.resolve('rows'),
     onSnapshot: () => Promise.resolve(),
     observe: { onRoundTrip: ignore, onSnapshotSent: ignore, onSnapshotReceived: ignore },

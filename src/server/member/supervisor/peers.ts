@@ -40,7 +40,8 @@ import { repairHandlers } from '../repair/source.ts'
 import type { InitialMember, MemberIdentity } from '../start/bootstrap.ts'
 import { countChunks, startSnapshotSendSpan } from '../tracing/snapshot-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
-import type { SnapshotFormat, SnapshotOffer } from '../transfer/file-offer.ts'
+import type { ReceiverStatus, SnapshotFormat, SnapshotOffer } from '../transfer/file-offer.ts'
+import { SnapshotNotNeeded } from '../transfer/file-sender.ts'
 import { DirectoryCheck, type DirectoryCheckOptions } from './directory-check.ts'
 import { EmptyPeers } from './empty-peers.ts'
 import { memberChangeHandlers } from './member-change-handlers.ts'
@@ -75,6 +76,7 @@ export interface PeersOptions extends Pick<DirectoryCheckOptions, 'onOutvoted' |
   readonly onRemoved: () => void
   readonly onFatal: (error: unknown) => void
   /** Returns the format in which this member wants a large snapshot. */
+  readonly onSnapshotStatus: () => Promise<ReceiverStatus>
   readonly onSnapshotOffer: (offer: SnapshotOffer) => Promise<SnapshotFormat>
   /** Handles an incoming snapshot. Resolves once it is installed. */
   readonly onSnapshot: (message: TracedMessage, chunks: AsyncIterable<Buffer>) => Promise<void>
@@ -288,16 +290,20 @@ export class Peers implements PeerLink {
     this.#options.logger.info('sending database snapshot', logFields)
     let sentIndex: number | undefined
     member
-      .sendState(traced, (snapshot, chunks) => {
-        sentIndex = snapshot.snapshot?.index ?? 0
-        span?.set('keelson.raft.snapshot.index', sentIndex)
-        // A repair needs a term that is at least as recent as the state, which has only now been chosen.
-        const term = isRepairSnapshot(message) ? member.raftTerm : message.term
-        return this.transport.sendSnapshot(snapshot.to, {
-          meta: peerCodec.encode({ ...snapshot, term }),
-          chunks: span === undefined ? chunks : countChunks(chunks, span),
-        })
-      })
+      .sendState(
+        traced,
+        (snapshot, chunks) => {
+          sentIndex = snapshot.snapshot?.index ?? 0
+          span?.set('keelson.raft.snapshot.index', sentIndex)
+          // A repair needs a term that is at least as recent as the state, which has only now been chosen.
+          const term = isRepairSnapshot(message) ? member.raftTerm : message.term
+          return this.transport.sendSnapshot(snapshot.to, {
+            meta: peerCodec.encode({ ...snapshot, term }),
+            chunks: span === undefined ? chunks : countChunks(chunks, span),
+          })
+        },
+        { isRepair: isRepairSnapshot(message) },
+      )
       .then(
         () => {
           this.#options.logger.info('sent database snapshot', logFields)
@@ -305,6 +311,11 @@ export class Peers implements PeerLink {
           if (isRepairSnapshot(message)) member.consensus.reportStateSent(message.to, sentIndex ?? 0)
         },
         (error: unknown) => {
+          if (error instanceof SnapshotNotNeeded) {
+            this.#options.logger.info('the member no longer needs a snapshot', { ...logFields, commit: error.index })
+            report(false)
+            return member.consensus.reportStateSent(message.to, error.index)
+          }
           if (sentIndex === undefined) this.transport.countUnsentSnapshot(message.to)
           this.#options.logger.warn('failed to send database snapshot', { ...logFields, error })
           report(false, toError(error))
@@ -381,6 +392,10 @@ export class Peers implements PeerLink {
       vitals: (report, { from }) => member().placement.serve(from, report),
       watchedRevision: () => ({ revision: member().background.fit.watched.readOwn() }),
       compactToFit: (compaction, { from }) => member().background.fit.serveRequest(from, compaction),
+      snapshotStatus: () => {
+        this.transport.noteWaitingSnapshot()
+        return this.#options.onSnapshotStatus()
+      },
       snapshotOffer: (offer) => this.#options.onSnapshotOffer(offer),
       hashKv: async ({ revision }) => {
         const { hash, compactRevision, hashRevision } = await member().background.corruption.serveHash(revision)

@@ -5,6 +5,7 @@ import type { OpenMemberOptions } from '../open-member.ts'
 import { openStateEngine } from '../start-options.ts'
 import { countChunks, startSnapshotInstallSpan } from '../tracing/snapshot-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
+import type { DeliveredFiles } from '../transfer/delivered-files.ts'
 import { receiveStateSnapshot } from '../transfer/snapshot-transfer.ts'
 
 type ReceiverOptions = Pick<
@@ -15,6 +16,7 @@ type ReceiverOptions = Pick<
 /** Stores a snapshot as `state.next`, verified and durable, and only then calls `install`. */
 export async function receiveState(
   options: ReceiverOptions,
+  delivered: DeliveredFiles,
   message: TracedMessage,
   chunks: AsyncIterable<Buffer>,
   install: () => Promise<void>,
@@ -36,6 +38,7 @@ export async function receiveState(
       verify: config.storageEngine === 'rocksdb' ? (path, applied) => bulkJobs.verify(path, applied) : undefined,
       onCheckpointUnusable: (reason) =>
         logger.warn("dropped the snapshot's index checkpoint", { ...logFields, reason }),
+      delivered,
       message,
       chunks: span === undefined ? chunks : countChunks(chunks, span),
       nowMs: () => clock.monotonicMs(),

@@ -27,7 +27,8 @@ import { keepLog, promisesToKeep, restartLog } from '../repair/running-target.ts
 import { StatelessTarget } from '../repair/stateless-target.ts'
 import { walOptions } from '../start-options.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
-import { chooseFormat, type SnapshotFormat, type SnapshotOffer } from '../transfer/file-offer.ts'
+import { DeliveredFiles } from '../transfer/delivered-files.ts'
+import { chooseFormat, type ReceiverStatus, type SnapshotFormat, type SnapshotOffer } from '../transfer/file-offer.ts'
 import { swapInNextState } from '../transfer/incoming-state.ts'
 import type { Generation } from './generation.ts'
 import type { MarkerQueue } from './marker-queue.ts'
@@ -54,12 +55,14 @@ export interface InstallOwner {
 
 export class StateInstaller {
   repairs = noRepairs
+  readonly delivered: DeliveredFiles
   readonly #options: SupervisorOptions
   readonly #owner: InstallOwner
 
   constructor(options: SupervisorOptions, owner: InstallOwner) {
     this.#options = options
     this.#owner = owner
+    this.delivered = new DeliveredFiles({ ...options, directory: options.directory.member })
   }
 
   get #current(): Generation {
@@ -70,13 +73,21 @@ export class StateInstaller {
     this.repairs = await readHistory(this.#options.files, this.#options.directory.member)
   }
 
-  onOffer(offer: SnapshotOffer): Promise<SnapshotFormat> {
+  async onStatus(): Promise<ReceiverStatus> {
+    const files = await this.delivered.list()
+    const generation = this.#owner.generation()
+    const isBusy = this.#owner.isBusy() || generation === undefined
+    return { isBusy, commit: generation?.member?.consensus.status().commit ?? 0, files }
+  }
+
+  async onOffer(offer: SnapshotOffer): Promise<SnapshotFormat> {
     const { config, files, directory } = this.#options
     const receiver = {
       files,
       directory: directory.member,
       engineKind: config.storageEngine,
       isReceiving: this.#owner.isBusy(),
+      deliveredBytes: (await this.delivered.list()).reduce((sum, { bytes }) => sum + bytes, 0),
       makeRoom: async () => this.#owner.generation()?.member?.truncator.releaseKeptLog(),
     }
     return chooseFormat(receiver, offer).catch((error: unknown) => {
@@ -93,7 +104,7 @@ export class StateInstaller {
     const receive: Receive = (install) =>
       this.#owner.exclusively(async () => {
         await member?.history.requireSameHistory(message.from)
-        await receiveState(this.#options, message, chunks, install).catch(async (error: unknown) => {
+        await receiveState(this.#options, this.delivered, message, chunks, install).catch(async (error: unknown) => {
           // Once step 2 has begun, the log may depend on the new state.
           if (!closed.signal.aborted) await files.remove(stateDirectories(directory.member).next)
           throw error
@@ -121,8 +132,10 @@ export class StateInstaller {
     }
     requireNeed()
     await receive(() => {
-      // During the transfer, the entries may have arrived another way, or the term may have changed.
-      requireNeed()
+      // During the transfer, the entries may have arrived another way, or the term may have changed. The state is committed,
+      // so it is as good as the new leader's, provided that it replaces no entry beyond it.
+      const isBeyondLog = member?.stopping === false && member.raftLog.lastIndex < (message.snapshot?.index ?? 0)
+      if (!isBeyondLog || this.#owner.isStopping() || this.#options.openRegions !== undefined) requireNeed()
       return this.#replaceMember(message, false)
     })
   }

@@ -110,6 +110,7 @@ export class Supervisor {
           : this.#fail(error),
       mayMove: () => !this.#ignoresForceFlag,
       clusterVersion: () => this.view.latest?.clusterVersion(),
+      onSnapshotStatus: () => this.#installer.onStatus(),
       onSnapshotOffer: (offer) => this.#installer.onOffer(offer),
       onSnapshot: (message, chunks) => this.#installer.onSnapshot(message, chunks),
     })
@@ -166,6 +167,7 @@ export class Supervisor {
 
   async #openByRecords(): Promise<void> {
     await this.#installer.readRepairs()
+    await this.#installer.delivered.start()
     this.#forceNewCluster = await resolveForceFlag(this.#options)
     const verdict = this.#forceNewCluster === false ? await this.#markers.readVerdict() : undefined
     if (verdict?.isFinal) throw new HistoryDiverged(verdict)
@@ -241,6 +243,7 @@ export class Supervisor {
   async stop(): Promise<void> {
     this.#phase = { name: 'stopping', fail: this.#phase.fail }
     this.#stopped.abort()
+    await this.#installer.delivered.stop()
     await this.#switching
     this.#generation?.closed.abort()
     await Promise.all([this.#generation?.member?.stop(), this.#options.bulkJobs.close()])

@@ -1,6 +1,8 @@
 /**
- * Negotiates the format of a large snapshot. The sender offers its files in the peer call `snapshotOffer`, and the
- * receiver chooses files or rows. A release that does not know the call gets rows.
+ * The calls before a snapshot.
+ *
+ * In `snapshotStatus`, the sender asks what the receiver already has. In `snapshotOffer`, it offers the files of a large
+ * snapshot, and the receiver chooses files or rows. A release that does not know a call has nothing, and gets rows.
  */
 import { isUnknownCall, type PeerCaller, type RequestOf, type ResponseOf } from '../../../consensus/peer/calls.ts'
 import { type Files, readFreeBytes } from '../../../platform/io/files.ts'
@@ -10,6 +12,7 @@ import { spareDiskBytes } from '../bulk/state-copies.ts'
 import { noSpaceError } from './receiver-space.ts'
 
 export type SnapshotOffer = RequestOf<'snapshotOffer'>
+export type ReceiverStatus = ResponseOf<'snapshotStatus'>
 export type SnapshotFormat = ResponseOf<'snapshotOffer'>
 
 /** The approximate disk space that the receiver needs for each format. Files also hold deleted rows. */
@@ -19,6 +22,19 @@ export interface SnapshotSizes {
 }
 
 const offerTimeoutMs = 10_000
+
+/**
+ * Returns undefined if the receiver's release cannot continue a transfer.
+ * @throws PeerCallError if the receiver is unreachable
+ */
+export async function readReceiverStatus(peers: PeerCaller, to: bigint): Promise<ReceiverStatus | undefined> {
+  try {
+    return await peers.call(to, 'snapshotStatus', {}, offerTimeoutMs)
+  } catch (error) {
+    if (isUnknownCall(error)) return undefined
+    throw error
+  }
+}
 
 /** @throws PeerCallError if the receiver is unreachable, or has no space for the snapshot */
 export async function offerFiles(peers: PeerCaller, to: bigint, sizes: SnapshotSizes): Promise<SnapshotFormat> {
@@ -37,19 +53,21 @@ export interface OfferReceiver {
   readonly engineKind: EngineKind
   /** True while another snapshot is being received, whose files take up space only until it succeeds or fails. */
   readonly isReceiving: boolean
+  /** The size of the delivered files, which the next snapshot continues or deletes. */
+  readonly deliveredBytes?: number
   /** Deletes what this member can spare. */
   readonly makeRoom?: () => Promise<void>
 }
 
 /** @throws Error if neither format fits on the disk, because a full disk would make this member's own writes fail */
 export async function chooseFormat(
-  { files, directory, engineKind, isReceiving, makeRoom }: OfferReceiver,
+  { files, directory, engineKind, isReceiving, deliveredBytes = 0, makeRoom }: OfferReceiver,
   { format, fileBytes, rowBytes }: SnapshotOffer,
 ): Promise<SnapshotFormat> {
-  let free = await readFreeBytes(files, directory)
+  let free = deliveredBytes + (await readFreeBytes(files, directory))
   if (free < Math.max(fileBytes + spareDiskBytes, rowBytes)) {
     await makeRoom?.()
-    free = await readFreeBytes(files, directory)
+    free = deliveredBytes + (await readFreeBytes(files, directory))
   }
   if (engineKind === 'rocksdb' && format === fileFormat && fileBytes + spareDiskBytes <= free) return 'files'
   // The transport rejects a second snapshot, and that rejection makes it abort the first one sooner if it has stalled.

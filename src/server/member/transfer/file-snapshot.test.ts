@@ -1,12 +1,14 @@
 /** Snapshots of files, from a real RocksDB to a real worker thread. */
 
 import assert from 'node:assert/strict'
-import { readdir, readFile } from 'node:fs/promises'
+import { open as openFile, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, type TestContext, test } from 'node:test'
+import { eventually } from '../../../../test/support/eventually.ts'
 import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { createBulkParts, openLargeState } from '../../../../test/support/fixtures/large-state.ts'
 import { dumpReplicatedRows } from '../../../../test/support/fixtures/state-machine.ts'
+import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
 import { draftMessage } from '../../../consensus/raft/message.ts'
 import { realClock } from '../../../platform/io/clock.ts'
@@ -15,13 +17,14 @@ import { realFiles } from '../../../platform/io/real-files.ts'
 import { WorkScheduler } from '../../../resources/work-scheduler.ts'
 import { decodeApplied, findReasonToCount, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
-import { idKey, spaceKey } from '../../../storage/engine/keyspace.ts'
+import { allKeys, idKey, spaceKey } from '../../../storage/engine/keyspace.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
 import { openRocksDb } from '../../../storage/engine/rocksdb.ts'
 import { fileFormat } from '../../../storage/engine/rocksdb-files.ts'
 import { spareDiskBytes } from '../bulk/state-copies.ts'
+import { DeliveredFiles } from './delivered-files.ts'
 import { chooseFormat } from './file-offer.ts'
-import { FileSender } from './file-sender.ts'
+import { FileSender, SnapshotNotNeeded } from './file-sender.ts'
 import { hasWalMarkerKey } from './incoming-state.ts'
 import { receiveStateSnapshot, sendStateSnapshot } from './snapshot-transfer.ts'
 
@@ -34,12 +37,14 @@ interface Setup {
   readonly receiverFiles?: Files
   readonly engineKind?: EngineKind
   readonly isOlderRelease?: boolean
+  /** The sender's log continues from this index on. If undefined, it keeps no copy after a failure. */
+  readonly logStart?: number
 }
 
 /** A snapshot of files, as the test may change it on its way. */
 interface Parcel {
   readonly header: { format: unknown; applied: unknown }
-  files: { name: unknown; bytes?: unknown; contents: Buffer }[]
+  files: { name: unknown; bytes?: unknown; contents: Buffer; id?: unknown; from?: unknown }[]
 }
 
 function unpack([first = assert.fail(), ...rest]: readonly Buffer[]): Parcel {
@@ -54,24 +59,34 @@ function unpack([first = assert.fail(), ...rest]: readonly Buffer[]): Parcel {
 }
 
 function pack({ header, files }: Parcel): Buffer[] {
-  const listed = files.map(({ name, contents, bytes = contents.length }) => ({ name, bytes }))
+  const listed = files.map(({ name, contents, bytes = contents.length, id, from }) => ({ name, bytes, id, from }))
   const contents = files.map(({ contents }) => contents).filter(({ length }) => length > 0)
   return [Buffer.from(`F${JSON.stringify({ ...header, files: listed })}`), ...contents]
 }
 
 function connect(t: TestContext, setup: Setup = {}) {
-  const { senderFiles = realFiles, receiverFiles: files = realFiles, engineKind = 'rocksdb' } = setup
+  const { senderFiles = realFiles, receiverFiles: files = realFiles, engineKind = 'rocksdb', logStart } = setup
   const directory = testDirectory(t)
   const sender = createBulkParts(source.directory, { files: senderFiles })
   const receiver = createBulkParts(directory)
   const waits: number[] = []
+  const clock = new SimulatedClock()
+  const restartReceiver = async (): Promise<void> => {
+    await delivered.stop()
+    delivered = new DeliveredFiles({ files, directory, clock, logger: receiver.logger })
+    await delivered.start()
+  }
+  let delivered = new DeliveredFiles({ files, directory, clock, logger: receiver.logger })
+  const status = { isBusy: false, commit: 0 }
+  const pins = new Set<{ index: number }>()
+  const wire = { bytes: 0, breaksAt: Number.POSITIVE_INFINITY }
   const fileSender = new FileSender({
     ...sender,
     engine,
     logicalBytes: () => machine.logicalBytes,
     files: senderFiles,
     clock: {
-      monotonicMs: () => 0,
+      monotonicMs: () => clock.monotonicMs(),
       setTimer: (ms, run) => {
         waits.push(ms)
         return realClock.setTimer(0, run)
@@ -80,7 +95,10 @@ function connect(t: TestContext, setup: Setup = {}) {
     peers: fakePeerCalls(() =>
       setup.isOlderRelease
         ? {}
-        : { snapshotOffer: (offer) => chooseFormat({ files, directory, engineKind, isReceiving: false }, offer) },
+        : {
+            snapshotStatus: async () => ({ ...status, files: await delivered.list() }),
+            snapshotOffer: (offer) => chooseFormat({ files, directory, engineKind, isReceiving: false }, offer),
+          },
     ),
   })
   const from = {
@@ -89,7 +107,12 @@ function connect(t: TestContext, setup: Setup = {}) {
     scheduler: new WorkScheduler(setImmediate),
     appliedIndex: () => machine.appliedIndex,
     drain: () => machine.drain(),
-    pinLog: () => () => undefined,
+    logContinuesFrom: logStart === undefined ? undefined : (index: number) => index >= logStart,
+    pinLog: (index: number) => {
+      const pin = { index }
+      pins.add(pin)
+      return () => void pins.delete(pin)
+    },
   }
   const dropped: string[] = []
   /** Returns the format in which the snapshot was received. `tamper` changes only a snapshot of files. */
@@ -98,7 +121,15 @@ function connect(t: TestContext, setup: Setup = {}) {
     await sendStateSnapshot(from, draftMessage('MsgSnap', 2n), async (message, sent) => {
       async function* chunks(): AsyncGenerator<Buffer> {
         const all: Buffer[] = []
-        for await (const chunk of sent) all.push(chunk)
+        for await (const chunk of sent) {
+          if (wire.bytes >= wire.breaksAt) {
+            wire.breaksAt = Number.POSITIVE_INFINITY
+            yield* all
+            throw new Error('the connection broke')
+          }
+          wire.bytes += chunk.length
+          all.push(chunk)
+        }
         if (tamper === undefined || all[0]?.toString('latin1', 0, 1) !== 'F') return yield* all
         const parcel = unpack(all)
         tamper(parcel)
@@ -110,6 +141,7 @@ function connect(t: TestContext, setup: Setup = {}) {
         open: openRocksDb,
         verify: (path, applied) => receiver.bulkJobs.verify(path, applied),
         onCheckpointUnusable: (reason) => dropped.push(reason),
+        delivered,
         message,
         chunks: chunks(),
       })
@@ -122,7 +154,12 @@ function connect(t: TestContext, setup: Setup = {}) {
     assert.equal(receiver.memory.usedBytes, 0)
   }
   const openReceived = (): Promise<Engine> => openRocksDb(join(directory, 'state.next'))
-  return { transfer, assertNothingLeft, openReceived, lines: sender.lines, waits, dropped }
+  async function breakAfter(bytes: number): Promise<void> {
+    wire.breaksAt = wire.bytes + bytes
+    await assert.rejects(transfer(), /the connection broke/)
+  }
+  const resumption = { breakAfter, restartReceiver, wire, status, pins, clock, fileSender, directory }
+  return { ...resumption, transfer, assertNothingLeft, openReceived, lines: sender.lines, waits, dropped }
 }
 
 const fileOf = ({ files }: Parcel, pattern: RegExp) =>
@@ -192,6 +229,8 @@ const rejected: readonly (readonly [string, (parcel: Parcel) => void, RegExp])[]
   ['a file that is shorter than listed', withFile('000999.sst', 2), /000999\.sst does not have its listed size/],
   ['a file that is longer than listed', withFile('000999.sst', 0), /snapshot/],
   ['a negative size', withFile('000999.sst', -1), /invalid size -1/],
+  ['a path as an ID', (parcel) => Object.assign(fileOf(parcel, /sst$/), { id: '../x' }), /invalid ID "..\/x"/],
+  ['an offset without an ID', (parcel) => Object.assign(fileOf(parcel, /sst$/), { from: 1 }), /invalid offset 1/],
   ['the same file twice', withFile('CURRENT'), /unexpected file named "CURRENT"/],
   ['an unknown format', ({ header }) => Object.assign(header, { format: 'v9' }), /unknown file format "v9"/],
   ['no applied record', ({ header }) => Object.assign(header, { applied: null }), /list of files is malformed/],
@@ -265,7 +304,7 @@ test('a receiver without space rejects the offer, and one whose disk fills up re
   await assert.rejects(small.transfer(), /no space for a snapshot, which needs 2\d(\.\d+)? MiB: .* has 1 MiB free/)
   await small.assertNothingLeft()
   const open: Files['open'] = (path, how) =>
-    path.endsWith('CURRENT') ? Promise.reject(failure('ENOSPC')) : realFiles.open(path, how)
+    how.mode === 'create' ? Promise.reject(failure('ENOSPC')) : realFiles.open(path, how)
   const filling = connect(t, { receiverFiles: { ...realFiles, open } })
   await assert.rejects(filling.transfer(), /failed to receive the snapshot at index \d+: the disk of .* is full/)
   await filling.assertNothingLeft()
@@ -301,4 +340,84 @@ test('a receiver does not report a lack of space while another snapshot occupies
   const receiver = { files: withFreeBytes(0), directory: '', engineKind: 'rocksdb', isReceiving: true } as const
   const offer = { format: fileFormat, fileBytes: 1, rowBytes: 1 }
   assert.equal(await chooseFormat(receiver, offer), 'rows')
+})
+
+const MiB = 1 << 20
+
+async function measureTransfer(t: TestContext): Promise<number> {
+  const link = connect(t)
+  await link.transfer()
+  return link.wire.bytes
+}
+
+test('a transfer continues its copy after each break, although the tables have been merged since', async (t) => {
+  const wholeBytes = await measureTransfer(t)
+  const link = connect(t, { logStart: 1 })
+  await link.breakAfter(3 * MiB)
+  await engine.write([{ key: spaceKey('engine', 'merged'), value: Buffer.alloc(1) }])
+  await engine.compact(allKeys)
+  await link.breakAfter(3 * MiB)
+  assert.equal(link.pins.size, 1)
+  assert.equal(await link.transfer(), 'files')
+  assert.ok(link.wire.bytes < wholeBytes + 10_000, `${link.wire.bytes} bytes were sent for ${wholeBytes}`)
+  assert.deepEqual([await readdir(link.directory), link.pins.size], [['state.next'], 0])
+  await using received = await link.openReceived()
+  assert.ok((await dumpReplicatedRows(received)).equals(await dumpReplicatedRows(engine)))
+})
+
+test('a new copy reuses the delivered tables, also after a restart of the receiver', async (t) => {
+  const wholeBytes = await measureTransfer(t)
+  const link = connect(t)
+  await link.breakAfter(5 * MiB)
+  await link.restartReceiver()
+  assert.equal(await link.transfer(), 'files')
+  assert.ok(link.wire.bytes < wholeBytes + MiB, `${link.wire.bytes} bytes were sent for ${wholeBytes}`)
+})
+
+test('delivered bytes that are damaged fail one transfer, and the next starts over', async (t) => {
+  const link = connect(t, { logStart: 1 })
+  await link.breakAfter(5 * MiB)
+  const delivered = join(link.directory, 'state.copy.delivered')
+  for (const id of await readdir(delivered)) {
+    await using file = await openFile(join(delivered, id), 'r+')
+    await file.write('damage', (await file.stat()).size >> 1)
+  }
+  await assert.rejects(link.transfer(), /failed verification/)
+  assert.deepEqual(await readdir(link.directory), [])
+  assert.equal(await link.transfer(), 'files')
+})
+
+test('a snapshot of an older release deletes the delivered files', async (t) => {
+  const link = connect(t)
+  await link.breakAfter(2 * MiB)
+  t.mock.method(DeliveredFiles.prototype, 'list', async () => [])
+  // A parcel is packed without IDs.
+  assert.equal(await link.transfer(() => undefined), 'files')
+  assert.deepEqual(await readdir(link.directory), ['state.next'])
+})
+
+for (const [when, elapsedMs, freeBytes] of [
+  ['after ten minutes', 600_000, 1 << 30],
+  ['sooner if the disk fills', 60_000, MiB],
+] as const) {
+  test(`both sides delete an unfinished snapshot ${when}`, async (t) => {
+    let free = 1 << 30
+    const link = connect(t, { logStart: 1, receiverFiles: { ...realFiles, freeBytes: async () => free } })
+    await link.breakAfter(2 * MiB)
+    free = freeBytes
+    link.clock.advance(elapsedMs)
+    link.fileSender.tick()
+    await eventually('the files are deleted', () => link.assertNothingLeft().then(() => true))
+    assert.equal(link.pins.size, 0)
+  })
+}
+
+test('a busy receiver gets no bytes, and one that the log reaches is skipped once', async (t) => {
+  const link = connect(t, { logStart: 5 })
+  Object.assign(link.status, { isBusy: true, commit: 5 })
+  await assert.rejects(link.transfer(), { reason: 'SnapshotBusy' })
+  link.status.isBusy = false
+  await assert.rejects(link.transfer(), new SnapshotNotNeeded(5))
+  assert.equal(link.wire.bytes, 0)
+  assert.equal(await link.transfer(), 'files')
 })

@@ -1,13 +1,14 @@
 /**
  * The snapshot format that consists of the storage engine's own files.
  *
- *   first chunk:   | 'F' | JSON: the file format, the applied record in base64, and the name and size of each file |
- *   other chunks:  the contents of the files, in that order. A chunk holds bytes of only one file.
+ *   first chunk:   | 'F' | JSON: the file format, the applied record in base64, and a `ListedFile` for each file |
+ *   other chunks:  the contents of the files, in that order, each from its offset on. A chunk holds bytes of only one file.
  *
  * The first byte of the row stream (`state-stream.ts`) is the version of the applied record, so a receiver can tell the
  * formats apart, and an older release rejects this one.
  */
 
+import { createHash, randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { noteBufferGarbage } from '../../../base/buffer-garbage.ts'
 import type { Files, OpenFile } from '../../../platform/io/files.ts'
@@ -22,27 +23,59 @@ const chunkBytes = 1 << 20
 /** Received files are synced in steps, because one long sync would delay the syncs of the WAL. */
 const bytesPerSync = 16 << 20
 
+/** Covers a table's properties, which name the database and the session that wrote it, and the end of its index. */
+const tailBytes = 16 << 10
+
 interface ListedFile {
   readonly name: string
   readonly bytes: number
+  /** The same ID means the same contents. Releases before 0.7 send none. */
+  readonly id: string | undefined
+  /** The receiver has the bytes before this offset. */
+  readonly from: number
 }
+
+export type IdentifiedFile = ListedFile & { readonly id: string }
 
 export interface FileStreamHeader {
   readonly applied: Applied
   readonly listed: readonly ListedFile[]
 }
 
-export async function* encodeFileStream(files: Files, { directory, applied }: StateCopy): AsyncGenerator<Buffer> {
-  const listed: ListedFile[] = []
+export function isFileId(text: unknown): text is string {
+  return typeof text === 'string' && /^[0-9a-f]{32}$/.test(text)
+}
+
+/** Lists the files of a copy. Tables never change, so they have the same ID in every copy. The other IDs are random. */
+export async function identifyFiles(files: Files, directory: string): Promise<IdentifiedFile[]> {
+  const listed: IdentifiedFile[] = []
   for (const name of await files.list(directory)) {
-    listed.push({ name, bytes: (await files.stat(join(directory, name)))?.bytes ?? 0 })
+    const path = join(directory, name)
+    const bytes = (await files.stat(path))?.bytes ?? 0
+    const id = name.endsWith('.sst') ? await hashTable(files, path, `${name} ${bytes}`, bytes) : randomBytes(16)
+    listed.push({ name, bytes, id: id.toString('hex', 0, 16), from: 0 })
   }
+  return listed
+}
+
+async function hashTable(files: Files, path: string, label: string, bytes: number): Promise<Buffer> {
+  const tail = Buffer.alloc(Math.min(bytes, tailBytes))
+  const file = await files.open(path, { mode: 'read' })
+  await file.read(tail, bytes - tail.length).finally(() => file.close())
+  return createHash('sha256').update(label).update(tail).digest()
+}
+
+export async function* encodeFileStream(
+  files: Files,
+  { directory, applied }: StateCopy,
+  listed: readonly IdentifiedFile[],
+): AsyncGenerator<Buffer> {
   const header = { format: fileFormat, applied: encodeApplied(applied).toString('base64'), files: listed }
   yield Buffer.concat([marker, Buffer.from(JSON.stringify(header))])
-  for (const { name, bytes } of listed) {
+  for (const { name, bytes, from } of listed) {
     const file = await files.open(join(directory, name), { mode: 'read' })
     try {
-      for (let at = 0; at < bytes; at += chunkBytes) {
+      for (let at = from; at < bytes; at += chunkBytes) {
         const chunk = Buffer.allocUnsafe(Math.min(chunkBytes, bytes - at))
         if ((await file.read(chunk, at)) < chunk.length) throw new Error(`${name} was truncated while it was sent`)
         yield chunk
@@ -65,13 +98,17 @@ export function decodeFileStreamHeader(firstChunk: Buffer): FileStreamHeader {
   if (typeof applied !== 'string' || !Array.isArray(files)) throw new SnapshotStreamError(malformedHeader)
   const names = new Set<string>()
   const listed = files.map((file: Record<string, unknown> | null): ListedFile => {
-    const { name, bytes } = file ?? {}
+    const { name, bytes, id, from = 0 } = file ?? {}
     if (typeof name !== 'string' || !isCopiedFileName(name) || names.has(name))
       throw new SnapshotStreamError(`the snapshot has an unexpected file named ${quote(name)}`)
     if (typeof bytes !== 'number' || !Number.isSafeInteger(bytes) || bytes < 0)
       throw new SnapshotStreamError(`the snapshot's file ${name} has the invalid size ${quote(bytes)}`)
-    names.add(name)
-    return { name, bytes }
+    if (id !== undefined && (!isFileId(id) || names.has(id)))
+      throw new SnapshotStreamError(`the snapshot's file ${name} has the invalid ID ${quote(id)}`)
+    if (typeof from !== 'number' || !Number.isSafeInteger(from) || from < 0 || from > (id === undefined ? 0 : bytes))
+      throw new SnapshotStreamError(`the snapshot's file ${name} has the invalid offset ${quote(from)}`)
+    names.add(name).add(id ?? name)
+    return { name, bytes, id, from }
   })
   return { applied: decodeApplied(Buffer.from(applied, 'base64'), 'the received snapshot'), listed }
 }
@@ -108,20 +145,24 @@ export async function writeStreamedFiles(
       await file.close()
     }
   }
-  if ((await chunks.next()).done !== true) throw new SnapshotStreamError('the snapshot has data after its last file')
+  await requireEnd(chunks)
   await files.syncDirectory(directory)
+}
+
+export async function requireEnd(chunks: AsyncIterator<Buffer>): Promise<void> {
+  if ((await chunks.next()).done !== true) throw new SnapshotStreamError('the snapshot has data after its last file')
 }
 
 /**
  * Receives each chunk while the previous one is written and earlier ones are synced. No write or sync is in flight when
  * this returns or throws.
  */
-async function writeStreamedFile(
+export async function writeStreamedFile(
   file: OpenFile,
-  { name, bytes }: ListedFile,
+  { name, bytes, from }: ListedFile,
   chunks: AsyncIterator<Buffer>,
 ): Promise<void> {
-  let synced = 0
+  let synced = from
   let syncing = Promise.resolve()
   const write = async (chunk: Buffer, at: number): Promise<void> => {
     await file.write([chunk], at)
@@ -136,7 +177,7 @@ async function writeStreamedFile(
   }
   let writing = Promise.resolve()
   try {
-    for (let at = 0; at < bytes; ) {
+    for (let at = from; at < bytes; ) {
       const receiving = chunks.next()
       await Promise.allSettled([writing, receiving])
       await writing
@@ -148,8 +189,8 @@ async function writeStreamedFile(
     }
     await writing
   } finally {
-    await Promise.allSettled([syncing])
+    // After a failed sync, a later one would prove nothing, so this error replaces the stream's.
+    await syncing
   }
-  await syncing
   await file.sync()
 }

@@ -18,9 +18,10 @@ import { type Applied, appliedKey, encodeApplied, readApplied } from '../../../s
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { keyspace, spaceNames, spaceRange } from '../../../storage/engine/keyspace.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
+import type { DeliveredFiles } from './delivered-files.ts'
 import type { SnapshotFormat } from './file-offer.ts'
 import type { FileSender } from './file-sender.ts'
-import { decodeFileStreamHeader, isFileStream, writeStreamedFiles } from './file-stream.ts'
+import { decodeFileStreamHeader, type IdentifiedFile, isFileStream, writeStreamedFiles } from './file-stream.ts'
 import { buildNextState, hasWalMarkerKey } from './incoming-state.ts'
 import { stopBeforeDiskIsFull } from './receiver-space.ts'
 import { openStateStream, readStateStream, SnapshotStreamError, type StateStream } from './state-stream.ts'
@@ -32,6 +33,8 @@ export interface SnapshotSource {
   readonly fileSender?: Pick<FileSender, 'open' | 'onInstalled'> | undefined
   /** Returns an error if the sender has come to doubt its state during the transfer. */
   readonly findObjection?: () => Error | undefined
+  /** See `SenderLog`. If undefined, the receiver needs the current state in any case. */
+  readonly logContinuesFrom?: ((index: number) => boolean) | undefined
   appliedIndex(): number
   /** Resolves once everything applied is written to the engine. */
   drain(): Promise<void>
@@ -55,7 +58,8 @@ export async function sendStateSnapshot(
   let state: StateStream | undefined
   try {
     await source.drain()
-    const files = await source.fileSender?.open(message.to)
+    const { logContinuesFrom: continuesFrom, pinLog: pin } = source
+    const files = await source.fileSender?.open(message.to, continuesFrom && { continuesFrom, pin })
     state = files ?? (await openStateStream(source.engine))
     const { index, term, confState } = state.applied
     assert(index <= source.appliedIndex(), 'a snapshot contains only applied entries', index)
@@ -93,6 +97,8 @@ export interface ReceiveOptions {
   readonly open: (path: string) => Promise<Engine>
   /** Checks every file and row of a closed database. If undefined, only the row stream is accepted. */
   readonly verify?: ((directory: string, applied: Applied) => Promise<void>) | undefined
+  /** If undefined, a broken transfer keeps nothing. */
+  readonly delivered?: DeliveredFiles
   readonly message: TracedMessage
   readonly chunks: AsyncIterable<Buffer>
   readonly nowMs?: () => number
@@ -111,7 +117,7 @@ interface StateBuilder {
 
 /**
  * Writes the snapshot next to the current state as `state.next`, complete and durable.
- * @throws Error with the underlying cause. Anything written is removed.
+ * @throws Error with the underlying cause. Anything written is removed, except for what `DeliveredFiles` keeps.
  */
 export async function receiveStateSnapshot(options: ReceiveOptions): Promise<SnapshotFormat> {
   const { files, directory, open, message, onSynced, nowMs = () => 0 } = options
@@ -137,7 +143,7 @@ export async function receiveStateSnapshot(options: ReceiveOptions): Promise<Sna
 }
 
 async function fromRows(
-  { files, directory, message }: ReceiveOptions,
+  { files, directory, delivered, message }: ReceiveOptions,
   first: Buffer,
   rest: AsyncIterator<Buffer>,
 ): Promise<StateBuilder> {
@@ -145,6 +151,7 @@ async function fromRows(
     yield first
     yield* { [Symbol.asyncIterator]: () => rest }
   }
+  await delivered?.discard()
   const { applied, rows } = await readStateStream(stopBeforeDiskIsFull(files, directory, chunks()))
   checkPosition(applied, message)
   return {
@@ -156,14 +163,19 @@ async function fromRows(
 }
 
 async function fromFiles(options: ReceiveOptions, first: Buffer, rest: AsyncIterator<Buffer>): Promise<StateBuilder> {
-  const { files, directory, verify, message, onCheckpointUnusable } = options
+  const { files, directory, verify, delivered, message, onCheckpointUnusable } = options
   if (verify === undefined) throw new SnapshotStreamError("this member's storage engine does not accept files")
   const { applied, listed } = decodeFileStreamHeader(first)
   checkPosition(applied, message)
   return {
     prepare: async (path) => {
-      const chunks = stopBeforeDiskIsFull(files, directory, { [Symbol.asyncIterator]: () => rest })
-      await writeStreamedFiles(files, path, { listed, chunks })
+      const stream = { [Symbol.asyncIterator]: () => rest }
+      if (delivered !== undefined && listed.every((file): file is IdentifiedFile => file.id !== undefined)) {
+        await delivered.receive(path, listed, stream)
+      } else {
+        await delivered?.discard()
+        await writeStreamedFiles(files, path, { listed, chunks: stopBeforeDiskIsFull(files, directory, stream) })
+      }
       await verify(path, applied)
     },
     fill: async (engine) => {
