@@ -21,6 +21,7 @@ import type { OwnDirectory } from './identity/own-directory.ts'
 import type { Consensus } from './loop/consensus.ts'
 import type { Proposals } from './loop/proposals.ts'
 import type { LinearizableReads } from './loop/reads.ts'
+import type { TransferPace } from './loop/transfer-pace.ts'
 import type { MemberConfig } from './member-config.ts'
 import type { MemberObserver } from './observer.ts'
 import type { PeerLink } from './peers/peer-link.ts'
@@ -61,6 +62,7 @@ export interface MemberParts {
   readonly consensus: Consensus
   readonly proposals: Proposals
   readonly reads: LinearizableReads
+  readonly transferPace: TransferPace
   readonly truncator: LogTruncator
   readonly peers: PeerLink
   /** Undefined if the members have no client ports. */

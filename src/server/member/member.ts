@@ -4,7 +4,7 @@ import { RequestError } from '../../base/errors.ts'
 import type { Log as RaftLog } from '../../consensus/raft/log.ts'
 import type { Role } from '../../consensus/raft/ready.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
-import type { Clock, Timer } from '../../platform/io/clock.ts'
+import { type Clock, sleep, type Timer } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type {
   Call,
@@ -466,7 +466,12 @@ export class Member implements MemberPort {
       logContinuesFrom: needsCurrentState ? undefined : (index: number) => truncator.continuesFrom(index),
       pinLog: (index: number) => this.#services.catchUp.pin(message.to, index),
     }
-    return sendStateSnapshot(source, message, send)
+    const transfer = this.#parts.transferPace.begin()
+    const pace = async (bytes: number): Promise<void> => {
+      const pauseMs = transfer.onSent(bytes)
+      if (pauseMs > 0) await sleep(this.#clock, pauseMs)
+    }
+    return sendStateSnapshot({ ...source, pace }, message, send).finally(transfer.end)
   }
 
   async doAllMembersClaimQueueKeys(): Promise<boolean | undefined> {

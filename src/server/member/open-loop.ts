@@ -22,6 +22,7 @@ import { EntrySpans } from './loop/entry-spans.ts'
 import { createMixedFlagsWarner } from './loop/fast-path-report.ts'
 import { Proposals } from './loop/proposals.ts'
 import { LinearizableReads } from './loop/reads.ts'
+import { TransferPace } from './loop/transfer-pace.ts'
 import { memberRequestTimeoutMs } from './member-config.ts'
 import type { Disk } from './open-state.ts'
 import type { PeerLink } from './peers/peer-link.ts'
@@ -101,6 +102,10 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
     rejectExcess: (excess) => quotaEnforcer.onExcess(excess),
     spans: spans?.entries,
   }
+  const transferPace = new TransferPace(
+    () => clock.monotonicMs(),
+    () => log.wal.stats.bytesWritten,
+  )
   const consensus = new Consensus({
     memberId,
     condition: options.condition,
@@ -120,6 +125,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
     nowMs: () => clock.monotonicMs(),
     logger,
     observe: options.observe,
+    transferPace,
     spans,
     soon: setImmediate,
     setTimer: (ms, run) => clock.setTimer(ms, run),
@@ -173,7 +179,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
     },
     log.snapshot.index,
   )
-  return { consensus, proposals, reads, truncator, regions, spans }
+  return { consensus, proposals, reads, truncator, transferPace, regions, spans }
 }
 
 function createLogRetention(

@@ -84,7 +84,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   const memory = new MemoryGuard(memoryBudget, machine)
   const quotaEnforcer = new QuotaEnforcer(machine, clock)
   const loop = await openLoop(options, { disk, machine, memory, quotaEnforcer, peers, emit })
-  const { consensus, proposals, reads, truncator, regions, spans } = loop
+  const { consensus, proposals, reads, truncator, transferPace, regions, spans } = loop
   const parts: MemberParts = {
     config,
     memberId,
@@ -108,6 +108,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
     proposals,
     reads,
     truncator,
+    transferPace,
     peers,
     regions,
     entropy: options.entropy,

@@ -80,9 +80,9 @@ export async function sixGigabytes(run: Run): Promise<Figures> {
   return { ...steps.figures, 'follower returns: snapshots received': await snapshotsReceivedBy(newest) }
 }
 
-/** Restarts three members with 20 GB in turn, and then replaces one, under a steady update load. */
-export async function twentyGigabytesOnThree(run: Run): Promise<Figures> {
-  const objects = scaled(run, (20 * GB) / objectBytes)
+/** Restarts three members with a large store in turn, and then replaces one, under a steady update load. */
+export async function twentyGigabytesOnThree(run: Run, gigabytes: number): Promise<Figures> {
+  const objects = scaled(run, (gigabytes * GB) / objectBytes)
   checkDiskSpace(run, 3 * objects * objectBytes)
   const cluster = await OperatedCluster.start(run, [quotaFlag])
   const steps = await Steps.start(run, cluster, objects)
@@ -101,7 +101,12 @@ export async function twentyGigabytesOnThree(run: Run): Promise<Figures> {
   }
   const follower = await cluster.follower()
   await using load = await steps.startLoad({ avoiding: follower })
-  await steps.underLoad('replacement', load, () => cluster.replace(follower))
+  await steps.underLoad('load alone on two members', load, () =>
+    pause(20_000 * run.scale, undefined, { signal: run.signal }),
+  )
+  const preparing = cluster.prepareReplacement(follower)
+  await steps.underLoad('membership change', load, () => preparing)
+  await steps.joinUnderLoad('replacement', load, await preparing)
   return steps.figures
 }
 

@@ -67,6 +67,7 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   --keys LIST    key counts for keys (10000000); with several, also prints how the times grow
   --object-bytes LIST  object sizes for objects (5000)
   --overloads LIST  of lists, replay, fanout, flood; for memory-*, also stalled and all (every one)
+  --store-gb F   the size of the store of 20gb-3, at the same update rate (20)
   --scale F      multiplies all sizes and durations, and the update rate of 6gb (1)
   --help
 `
@@ -80,6 +81,7 @@ const { values: options } = parseArgs({
     keys: { type: 'string', default: '10000000' },
     'object-bytes': { type: 'string', default: String(objectBytes) },
     overloads: { type: 'string' },
+    'store-gb': { type: 'string', default: '20' },
     scale: { type: 'string', default: '1' },
     help: { type: 'boolean', default: false },
   },
@@ -119,7 +121,10 @@ const workloads: Readonly<Record<string, Workload>> = {
   keys: { run: compareKeyCounts },
   '1gb': { run: (name, plan) => compare(name, plan, wholeStore) },
   repair: { huge: true, run: (name, plan) => compare(name, plan, repair) },
-  '20gb-3': { huge: true, run: (name, plan) => compare(name, plan, twentyGigabytesOnThree) },
+  '20gb-3': {
+    huge: true,
+    run: (name, plan) => compare(name, plan, (run) => twentyGigabytesOnThree(run, storeGigabytes)),
+  },
   '20gb': { huge: true, run: (name, plan) => compare(name, plan, twentyGigabytes) },
   '6gb': { huge: true, run: (name, plan) => compare(name, plan, sixGigabytes) },
   'neighbor-1': { run: (name, plan) => compare(name, plan, (run) => noisyNeighbor(run, 1, choose(neighborOverloads))) },
@@ -140,6 +145,9 @@ const workloads: Readonly<Record<string, Workload>> = {
   },
 }
 
+const storeGigabytes = Number(options['store-gb'])
+if (!(storeGigabytes > 0 && Number.isFinite(storeGigabytes)))
+  exitWithUsageError(`--store-gb must be above 0, not "${options['store-gb']}"`)
 const scale = Number(options.scale)
 if (!(scale > 0 && Number.isFinite(scale))) exitWithUsageError(`--scale must be above 0, not "${options.scale}"`)
 const keyCounts = options.keys.split(',').map((text) => parseCount('--keys', text))

@@ -11,6 +11,13 @@ import { objectBytes } from './workloads.ts'
 
 const sampleIntervalMs = 50
 const updatesPerSecond = 500
+/** The log line with which each phase of a new member begins. */
+const joinPhases = {
+  transfer: 'receiving database snapshot',
+  verification: 'verifying database snapshot',
+  install: 'installing database snapshot',
+  'catch-up': 'applied database snapshot',
+}
 
 export class Steps {
   readonly figures: Record<string, number> = {}
@@ -59,6 +66,40 @@ export class Steps {
       'largest member, MiB': peakMiB,
       'failed requests': failed,
     })
+  }
+
+  /**
+   * Like `underLoad` for the start of a new member, with the latency of each phase. A phase lasts until the member logs the start
+   * of a later one, and is left out if the member skips it.
+   */
+  async joinUnderLoad(name: string, load: SteadyLoad, member: ClusterMember): Promise<void> {
+    const largestBytes = (): number => Math.max(...this.#cluster.pids.map(residentBytesIfRunning))
+    const phases: { phase: string; seconds: number; result: ReturnType<SteadyLoad['endInterval']> }[] = []
+    let current = { phase: 'start', sinceMs: performance.now() }
+    const enter = (phase: string): void => {
+      const nowMs = performance.now()
+      phases.push({ phase: current.phase, seconds: (nowMs - current.sinceMs) / 1000, result: load.endInterval() })
+      current = { phase, sinceMs: nowMs }
+    }
+    const pending = Object.entries(joinPhases)
+    const sample = (): number => {
+      const reached = pending.findLastIndex(([, line]) => member.running.lines.some(({ msg }) => msg === line))
+      const [phase] = pending.splice(0, reached + 1).at(-1) ?? []
+      if (phase !== undefined) enter(phase)
+      return largestBytes()
+    }
+    const { result: seconds, peakMiB } = await withPeak(
+      sample,
+      secondsOf(() => this.#cluster.start(member)),
+    )
+    enter('done')
+    const figures: Record<string, number> = { 'duration, s': seconds, 'largest member, MiB': peakMiB }
+    for (const { phase, seconds, result } of phases) {
+      const { p99Ms, maxMs, failed } = await result
+      Object.assign(figures, { [`${phase}, s`]: seconds, [`${phase} p99, ms`]: p99Ms, [`${phase} max, ms`]: maxMs })
+      figures['failed requests'] = (figures['failed requests'] ?? 0) + failed
+    }
+    await this.#record(name, figures)
   }
 
   async #record(name: string, figures: Figures): Promise<void> {

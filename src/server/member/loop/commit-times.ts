@@ -3,25 +3,26 @@ import type { TimedWork } from '../observer.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 
 export class CommitTimes {
-  readonly #options: Pick<ConsensusOptions, 'node' | 'observe' | 'nowMs'>
+  readonly #options: Pick<ConsensusOptions, 'node' | 'observe' | 'nowMs' | 'transferPace'>
   #batches: { readonly work: TimedWork; readonly lastIndex: number; readonly sinceMs: number }[] = []
 
-  constructor(options: Pick<ConsensusOptions, 'node' | 'observe' | 'nowMs'>) {
+  constructor(options: Pick<ConsensusOptions, 'node' | 'observe' | 'nowMs' | 'transferPace'>) {
     this.#options = options
   }
 
   /** Called after the Raft core accepts a batch. On a leader, the batch is then at the end of the log. */
   onAccepted(work: TimedWork): void {
-    const { node, observe, nowMs } = this.#options
-    if (observe === undefined) return
+    const { node, nowMs } = this.#options
     const { role, lastIndex } = node.basicStatus()
     if (role === 'leader') this.#batches.push({ work, lastIndex, sinceMs: nowMs() })
   }
 
   onCommitted(index: number): void {
-    const { observe, nowMs } = this.#options
+    const { observe, nowMs, transferPace } = this.#options
     for (let batch = this.#batches[0]; batch !== undefined && batch.lastIndex <= index; batch = this.#batches[0]) {
-      observe?.onWork(batch.work, (nowMs() - batch.sinceMs) / 1000)
+      const latencyMs = nowMs() - batch.sinceMs
+      observe?.onWork(batch.work, latencyMs / 1000)
+      transferPace?.onCommitted(latencyMs)
       this.#batches.shift()
     }
   }

@@ -12,6 +12,7 @@ import type { EntrySpans } from './entry-spans.ts'
 import type { Log } from './log.ts'
 import type { Proposals } from './proposals.ts'
 import type { LinearizableReads } from './reads.ts'
+import type { TransferPace } from './transfer-pace.ts'
 
 export interface ConsensusOptions {
   readonly memberId: bigint
@@ -31,6 +32,7 @@ export interface ConsensusOptions {
   readonly unappliedBytesMax?: () => number
   /** False with the fast path's slots and in regions, whose purpose is a lower latency. See `GroupCommit`. */
   readonly groupsCommits: () => boolean
+  readonly transferPace?: Pick<TransferPace, 'onCommitted'>
   readonly nowMs: () => number
   readonly logger?: Pick<Logger, 'warn'>
   readonly observe?: MemberObserver | undefined

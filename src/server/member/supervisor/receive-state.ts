@@ -1,5 +1,6 @@
 import { hexId } from '../../../base/bytes.ts'
 import { toError } from '../../../base/error-message.ts'
+import type { Applied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import type { OpenMemberOptions } from '../open-member.ts'
 import { openStateEngine } from '../start-options.ts'
@@ -26,6 +27,10 @@ export async function receiveState(
   logger.info('receiving database snapshot', logFields)
   const span = startSnapshotInstallSpan(message, tracer)
   const beganMs = clock.monotonicMs()
+  const verify = (path: string, applied: Applied): Promise<void> => {
+    logger.info('verifying database snapshot', logFields)
+    return bulkJobs.verify(path, applied)
+  }
   let incoming: Engine | undefined
   try {
     const format = await receiveStateSnapshot({
@@ -35,7 +40,7 @@ export async function receiveState(
         incoming = await openStateEngine(options, path)
         return incoming
       },
-      verify: config.storageEngine === 'rocksdb' ? (path, applied) => bulkJobs.verify(path, applied) : undefined,
+      verify: config.storageEngine === 'rocksdb' ? verify : undefined,
       onCheckpointUnusable: (reason) =>
         logger.warn("dropped the snapshot's index checkpoint", { ...logFields, reason }),
       delivered,
@@ -45,6 +50,7 @@ export async function receiveState(
       onSynced: (seconds) => observe?.onWork('stateSync', seconds),
     })
     observe?.onWork('stateSave', (clock.monotonicMs() - beganMs) / 1000)
+    logger.info('installing database snapshot', logFields)
     await install()
     logger.info('applied database snapshot', { ...logFields, format })
     span?.end()

@@ -35,6 +35,8 @@ export interface SnapshotSource {
   readonly findObjection?: () => Error | undefined
   /** See `SenderLog`. If undefined, the receiver needs the current state in any case. */
   readonly logContinuesFrom?: ((index: number) => boolean) | undefined
+  /** Awaited after each chunk. */
+  readonly pace?: (bytes: number) => Promise<void>
   appliedIndex(): number
   /** Resolves once everything applied is written to the engine. */
   drain(): Promise<void>
@@ -78,12 +80,13 @@ const costPerByte: Record<SnapshotFormat, number> = { rows: 4, files: 1 }
 
 /** Reads each chunk in the member's turn, so that a transfer does not delay client requests. */
 async function* inTurns(
-  { scheduler, findObjection }: SnapshotSource,
+  { scheduler, pace, findObjection }: SnapshotSource,
   chunks: AsyncIterable<Buffer>,
   cost: number,
 ): AsyncGenerator<Buffer> {
   for await (const chunk of chunks) {
     yield chunk
+    await pace?.(chunk.length)
     await scheduler.turn(memberItself, cost * chunk.length)
     const objection = findObjection?.()
     if (objection !== undefined) throw objection

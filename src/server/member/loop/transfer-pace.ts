@@ -1,0 +1,79 @@
+/**
+ * Slows snapshot transfers while they delay commits. No I/O.
+ *
+ * A transfer competes with writes for the CPU, the disk and the link, and the commit latency shows all three. The pause after
+ * each chunk grows while that latency is well above its value before the transfer, and shrinks otherwise. Without commits,
+ * as in an idle cluster or one whose quorum needs the receiver, a transfer runs at full speed.
+ *
+ * The latency may have risen for another reason, so two limits make every transfer finish: a minimum speed, and twice the speed
+ * at which the log grows.
+ */
+const MiB = 1024 * 1024
+/** 5 MiB a second. */
+const pauseMsPerMiBMax = 200
+const toleratedFactor = 2
+const toleratedExtraMs = 5
+/** The time constants of the two averages. */
+const recentMs = 300
+const usualMs = 10_000
+/** The last commit says nothing about the present after this long. */
+const idleMs = 1_000
+
+export interface PacedTransfer {
+  /** Returns how long to pause after a chunk. */
+  onSent(bytes: number): number
+  end(): void
+}
+
+export class TransferPace {
+  readonly #nowMs: () => number
+  readonly #logBytes: () => number
+  #latency: { recentMs: number; usualMs: number; atMs: number } | undefined
+  #transfers = 0
+
+  /** @param logBytes counts the bytes written to the log */
+  constructor(nowMs: () => number, logBytes: () => number) {
+    this.#nowMs = nowMs
+    this.#logBytes = logBytes
+  }
+
+  onCommitted(latencyMs: number): void {
+    const atMs = this.#nowMs()
+    this.#latency ??= { recentMs: latencyMs, usualMs: latencyMs, atMs }
+    const latency = this.#latency
+    const elapsedMs = Math.min(atMs - latency.atMs, recentMs)
+    latency.atMs = atMs
+    latency.recentMs += ((latencyMs - latency.recentMs) * elapsedMs) / recentMs
+    if (this.#transfers === 0) latency.usualMs += ((latencyMs - latency.usualMs) * elapsedMs) / usualMs
+  }
+
+  begin(): PacedTransfer {
+    const firstLogBytes = this.#logBytes()
+    let sentBytes = 0
+    let pauseMsPerMiB = 0
+    this.#transfers++
+    return {
+      onSent: (bytes) => {
+        const share = bytes / MiB
+        sentBytes += bytes
+        pauseMsPerMiB = this.#areCommitsDelayed()
+          ? Math.min(pauseMsPerMiBMax, (pauseMsPerMiB + share) * 1.5 ** share)
+          : pauseMsPerMiB * 0.9 ** share
+        const outrunsLog = sentBytes >= 2 * (this.#logBytes() - firstLogBytes)
+        return outrunsLog && this.#isBusy() ? Math.floor(pauseMsPerMiB * share) : 0
+      },
+      end: () => {
+        this.#transfers--
+      },
+    }
+  }
+
+  #isBusy(): boolean {
+    return this.#latency !== undefined && this.#nowMs() - this.#latency.atMs < idleMs
+  }
+
+  #areCommitsDelayed(): boolean {
+    const { recentMs = 0, usualMs = 0 } = this.#latency ?? {}
+    return this.#isBusy() && recentMs > toleratedFactor * usualMs + toleratedExtraMs
+  }
+}
