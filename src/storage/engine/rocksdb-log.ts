@@ -158,7 +158,7 @@ export async function findFirstWrite(
   live: number,
 ): Promise<{ readonly log: string; readonly sequence: bigint } | undefined> {
   for (const log of liveLogs(names, live)) {
-    const [first] = readLog(await realFiles.readFile(join(directory, log))).records
+    const [first] = readLog(await realFiles.readFile(join(directory, log)), 0, batchHeaderBytes).records
     if (first !== undefined) return { log, sequence: first.data.readBigUInt64LE(0) }
   }
   return undefined

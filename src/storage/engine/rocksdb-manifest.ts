@@ -58,6 +58,8 @@ export class Manifest {
   /** The offset after the last edit that has been read. */
   bytes = 0
   #hasSequence = false
+  /** The highest sequence number in any table file that was ever listed. */
+  #tableSequenceMax = 0
   readonly #directory: string
   readonly #reader: FileReader
   readonly #sequences = new Map<string, { readonly first: number; readonly last: number }>()
@@ -97,6 +99,11 @@ export class Manifest {
   /** A flush records the number of the next log. An open records only a bound, below the number of its new MANIFEST. */
   get namesFirstLog(): boolean {
     return this.firstLiveLog > parseManifestNumber(this.name)
+  }
+
+  /** The sequence number at which the live logs begin. A flush's edit also counts later writes, but its table does not. */
+  get firstLiveSequence(): number {
+    return 1 + (this.namesFirstLog ? this.#tableSequenceMax : this.flushedSequenceMax)
   }
 
   /** The lowest and the highest sequence number in a table file. Unbounded if the file is not live. */
@@ -165,7 +172,9 @@ export class Manifest {
     this.tables.set(tableName(number), edit.varint())
     this.#smallestKeys.set(tableName(number), Buffer.from(edit.lengthPrefixed()))
     edit.lengthPrefixed() // the largest key
-    this.#sequences.set(tableName(number), { first: edit.varint(), last: edit.varint() })
+    const sequences = { first: edit.varint(), last: edit.varint() }
+    this.#sequences.set(tableName(number), sequences)
+    this.#tableSequenceMax = Math.max(this.#tableSequenceMax, sequences.last)
     while (edit.varint() !== endOfCustomFields) edit.lengthPrefixed()
   }
 }

@@ -106,6 +106,44 @@ for (const [name, change, expected] of changes) {
   })
 }
 
+test("the run record proves nothing if the log is another database's", { skip }, async (t) => {
+  const { directory } = await openRunning(t)
+  await using other = await openRocksDb(testDirectory(t))
+  for (const index of [4, 5, 6]) await other.write(batchOf(index))
+  await writeFile(await find(directory, log), await readFile(await find(other.directory, log)))
+  assert.match(await verdict(directory), /log does not continue from the last flush/)
+})
+
+test('the run record accepts the log after any open, flush or merge', { skip }, async (t) => {
+  const directory = testDirectory(t)
+  let index = 0
+  const write = (engine: Engine) => engine.write(batchOf(++index))
+  const runs: readonly ((engine: Engine) => Promise<unknown>)[] = [
+    async () => undefined,
+    write,
+    write,
+    async (engine) => write(engine).then(() => engine.compact()),
+    async () => undefined,
+    write,
+    async (engine) => {
+      await write(engine)
+      await Promise.all([engine.memtables?.flush(), write(engine), write(engine)])
+      await write(engine)
+    },
+    async (engine) => {
+      await engine.write(batchOf(index).map(({ key }) => ({ key, value: undefined })))
+      await engine.compact()
+      await write(engine)
+    },
+  ]
+  for (const [i, run] of runs.entries()) {
+    await using engine = await openRocksDb(directory)
+    await engine.recordVerifiedStart?.()
+    await run(engine)
+    assert.equal(await verdict(directory), 'crashed', `run ${i}`)
+  }
+})
+
 test('the run record proves nothing in a copy of the directory', { skip }, async (t) => {
   const { directory } = await openRunning(t)
   execFileSync('cp', ['-pR', directory, `${directory}.copy`])

@@ -9,7 +9,7 @@
  *     since, because each open replaces CURRENT.
  *  2. The MANIFEST has only grown, and is intact to its end. Each edit leads to a complete set of tables.
  *  3. Each table of that set is the file that the run found, or one that it finished before the last edit.
- *  4. RocksDB's logs continue from the last flush, and at most the end of the newest is torn.
+ *  4. RocksDB's logs begin exactly after the last flush, and at most the end of the newest is torn.
  *
  * A member that finds damage, or closes its engine, removes the record. Like the clean-stop record, it cannot reveal damage
  * that leaves a file's size and times unchanged. Such a block fails its checksum whenever it is read.
@@ -29,7 +29,7 @@ import {
   takeRecord,
   writeRecord,
 } from './rocksdb-file-records.ts'
-import { findHole, liveLogs } from './rocksdb-log.ts'
+import { findFirstWrite, findHole, liveLogs } from './rocksdb-log.ts'
 import { readManifest, readManifestName } from './rocksdb-manifest.ts'
 
 export const runRecordFileName = 'verified.run'
@@ -115,10 +115,15 @@ async function verifyRun(directory: string, start: RunStart, files: DatabaseFile
       throw new Error(`${name} has changed`)
   }
 
-  if (liveLogs([...files.keys()], manifest.firstLiveLog).length === 0) throw new Error("RocksDB's log is missing")
+  const names = [...files.keys()]
+  if (liveLogs(names, manifest.firstLiveLog).length === 0) throw new Error("RocksDB's log is missing")
   const hole = await findHole(directory, manifest)
   if (hole !== undefined && (hole.offset === 0 || hole.later.length > 0))
     throw new Error(`${basename(hole.file)} is damaged`)
+  // RocksDB also replays a log that begins too early, such as an older one or another member's.
+  const first = await findFirstWrite(directory, names, manifest.firstLiveLog)
+  if (first !== undefined && first.sequence !== BigInt(manifest.firstLiveSequence))
+    throw new Error(`${first.log} does not continue from the last flush`)
 }
 
 async function readStart(path: string, bytes: number): Promise<Buffer> {
