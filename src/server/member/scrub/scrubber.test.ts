@@ -13,7 +13,7 @@ import { createLoggerTo } from '../../../platform/telemetry/log.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
 import { openRocksDb } from '../../../storage/engine/rocksdb.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
-import { writeScrubRecord } from './scrub-record.ts'
+import { noScrubRecord, writeScrubRecord } from './scrub-record.ts'
 import { Scrubber } from './scrubber.ts'
 
 const hourMs = 3_600_000
@@ -96,9 +96,32 @@ test('a crash brings the next scrub forward', async (t) => {
   assert.deepEqual([complete, counters.verifiedBytes], [true, verifiedBytes])
 })
 
+test('the scrub that follows a crash survives a clean restart', async (t) => {
+  await using disk = await openFiles(t)
+  await disk.restart()
+  await disk.advance(hourMs)
+  await flipBit(join(disk.engine.directory, disk.table))
+  for (const lastStop of [{ crashed: true }, { appliedIndex: 1 }]) {
+    Object.assign(disk.engine, { lastStop })
+    await disk.restart()
+  }
+  assert.match((await disk.advance(hourMs)).damage.join(), /fails its checksum/)
+})
+
+test('after a crash during a scrub, the tables that it had passed are verified again', async (t) => {
+  await using disk = await openFiles(t)
+  const lastTable = Number.parseInt(disk.table, 10)
+  await writeScrubRecord(files, disk.engine.directory, { ...noScrubRecord, lastTable })
+  await flipBit(join(disk.engine.directory, disk.table))
+  Object.assign(disk.engine, { lastStop: { crashed: true } })
+  await disk.restart()
+  assert.deepEqual((await disk.advance(hourMs)).damage, [])
+  assert.match((await disk.advance(hourMs)).damage.join(), /fails its checksum/)
+})
+
 test('an interrupted scrub continues after the last table that it verified', async (t) => {
   await using disk = await openFiles(t)
-  await writeScrubRecord(files, disk.engine.directory, { completedMs: 0, lastTable: Number.parseInt(disk.table, 10) })
+  await writeScrubRecord(files, disk.engine.directory, { ...noScrubRecord, lastTable: Number.parseInt(disk.table, 10) })
   await disk.restart()
   assert.equal((await disk.advance(hourMs)).verifiedBytes, disk.wal.segments[0]?.bytes)
 })

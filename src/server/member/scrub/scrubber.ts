@@ -212,9 +212,11 @@ export class Scrubber {
       logger.warn('cannot read the time of the last scrub', { error })
       return noScrubRecord
     })
+    // The start has read none of the older tables, and a crash is a likely time for damage. An interrupted scrub is finished
+    // first and then repeated, because frequent crashes would keep a scrub that starts over from reaching the last tables.
+    if (engine.lastStop !== undefined && 'crashed' in engine.lastStop)
+      await this.#save({ ...this.#record, owedScrubs: this.#record.lastTable > 0 ? 2 : 1 })
     let checksWithDamage = 0
-    // The start has read none of the older tables, and a crash is a likely time for damage.
-    let owesCrashScrub = engine.lastStop !== undefined && 'crashed' in engine.lastStop
     for (; !signal.aborted; await sleep(clock, checkIntervalMs, signal)) {
       await this.#checkDirectories().catch((error: unknown) =>
         logger.debug('cannot check the data directory', { error }),
@@ -222,11 +224,10 @@ export class Scrubber {
       checksWithDamage = this.#hasDamagedLog ? checksWithDamage + 1 : 0
       if (checksWithDamage === checksBeforeAdvice) logger.error(neededSegmentAdvice)
       // The wall clock may have been set back.
-      const isDue = owesCrashScrub || Math.abs(clock.wallMs() - this.completedMs) >= scrubIntervalMs
+      const isDue = this.#record.owedScrubs > 0 || Math.abs(clock.wallMs() - this.completedMs) >= scrubIntervalMs
       if (!isDue || clock.monotonicMs() < earliestMs || this.isRunning) continue
       earliestMs = clock.monotonicMs() + retryMs
       this.#begin({ ...backgroundRate, lastTable: this.#record.lastTable })
-      owesCrashScrub = false
     }
   }
 
@@ -286,8 +287,9 @@ export class Scrubber {
     }
     if (await this.#waitForLogRepair(signal)) status.repaired = [...status.repaired, ...segmentDamage]
     else status.damage = [...status.damage, ...segmentDamage, neededSegmentAdvice]
+    const owedScrubs = lastTable === 0 ? 0 : Math.max(0, this.#record.owedScrubs - 1)
     // The comparison does not resume after a restart, so it must not keep the next scrub from verifying all files.
-    await this.#save({ completedMs: clock.wallMs(), lastTable: 0 })
+    await this.#save({ completedMs: clock.wallMs(), lastTable: 0, owedScrubs })
     await this.#compareWithPeers(status, pagePauseMs, signal)
     status.complete = true
     logger.info('finished a scrub', { files: files.length, bytes: status.totalBytes, damage: status.damage })
