@@ -17,6 +17,7 @@ import { readEntries, TableBlocks } from './rocksdb-table.ts'
 const deletionType = 0
 const valueType = 1
 export const keySuffixBytes = 8
+const batchCountAt = 8
 const noBytes: Buffer = Buffer.alloc(0)
 
 /** One write. Its buffers are valid until its cursor moves. */
@@ -107,46 +108,77 @@ export class TableCursor implements WriteCursor {
   }
 }
 
+/** The logs can hold a million writes. An object for each would not fit the heap of a small member, so the cursor keeps offsets. */
 export class LogCursor implements WriteCursor {
   readonly name = "RocksDB's log"
   key = noBytes
   sequence = 0
   sealed: Buffer | undefined = undefined
-  /** Sorted with the next write last. */
-  readonly #writes: Write[]
+  /** The changes of all batches, oldest first. */
+  readonly #changes: Buffer
+  readonly #firstSequence: number
+  /** The offset of each change. */
+  readonly #starts: Uint32Array
+  /** Indexes into `#starts`, in the order of `compareWrites`. */
+  readonly #order: Uint32Array
+  #next = 0
 
-  private constructor(writes: Write[]) {
-    this.#writes = writes.sort(compareWrites).reverse()
+  private constructor(changes: Buffer, count: number, firstSequence: number) {
+    this.#changes = changes
+    this.#firstSequence = firstSequence
+    this.#starts = new Uint32Array(count)
+    const [keyStarts, keyEnds] = [new Uint32Array(count), new Uint32Array(count)]
+    const reader = new FieldReader(changes)
+    for (let i = 0; i < count; i++) {
+      this.#starts[i] = changes.length - reader.bytesLeft
+      const { key } = readChange(reader)
+      keyStarts[i] = key.byteOffset - changes.byteOffset
+      keyEnds[i] = (keyStarts[i] as number) + key.length
+    }
+    if (reader.bytesLeft > 0) throw new Error(`${this.name} has more changes than its batches declare`)
+    this.#order = this.#starts
+      .map((_, i) => i)
+      .sort((a, b) => changes.compare(changes, keyStarts[b], keyEnds[b], keyStarts[a], keyEnds[a]) || b - a)
   }
 
-  /** @param paths of logs that have no hole */
+  /** @param paths of logs that have no hole, so that their sequence numbers are consecutive */
   static async open(paths: readonly string[]): Promise<LogCursor> {
-    const writes: Write[] = []
+    let bytes = 0
+    for (const path of paths) bytes += (await realFiles.stat(path))?.bytes ?? 0
+    const changes = Buffer.allocUnsafeSlow(bytes)
+    let end = 0
+    let count = 0
+    let firstSequence: number | undefined
     for (const path of paths) {
       for (const { data } of readLog(await realFiles.readFile(path)).records) {
-        const changes = new FieldReader(data.subarray(batchHeaderBytes))
-        for (let sequence = data.readUIntLE(0, 6); changes.bytesLeft > 0; sequence++) {
-          const type = changes.byte()
-          const key = changes.lengthPrefixed()
-          writes.push({ key, sequence, sealed: hasValue(type) ? changes.lengthPrefixed() : undefined })
-        }
+        firstSequence ??= data.readUIntLE(0, 6)
+        count += data.readUInt32LE(batchCountAt)
+        end += data.copy(changes, end, batchHeaderBytes)
       }
     }
-    return new LogCursor(writes)
+    return new LogCursor(changes.subarray(0, end), count, firstSequence ?? 0)
   }
 
   tryNext(): boolean {
-    const write = this.#writes.pop()
-    if (write === undefined) return false
-    this.key = write.key
-    this.sequence = write.sequence
-    this.sealed = write.sealed
+    const i = this.#order[this.#next]
+    if (i === undefined) return false
+    this.#next++
+    const { key, sealed } = readChange(new FieldReader(this.#changes.subarray(this.#starts[i])))
+    this.key = key
+    this.sequence = this.#firstSequence + i
+    this.sealed = sealed
     return true
   }
 
   async readNext(): Promise<boolean> {
     return this.tryNext()
   }
+}
+
+function readChange(changes: FieldReader): Omit<Write, 'sequence'> {
+  const type = changes.byte()
+  const key = changes.lengthPrefixed()
+  return { key, sealed: hasValue(type) ? changes.lengthPrefixed() : undefined }
 }
 
 function hasValue(type: number | undefined): boolean {

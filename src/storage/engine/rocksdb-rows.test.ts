@@ -1,5 +1,6 @@
 /** The single pass over a database's files finds the rows that RocksDB would return, and the damage that a scan would. */
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
 import { Random } from '../../../test/support/random.ts'
@@ -66,6 +67,17 @@ for (const [name, seal] of Object.entries(sealers)) {
     await verify(await copyOf(t, engine))
   })
 }
+
+test('a log of many small writes is verified in a small heap', async (t) => {
+  await using engine = await openRocksDb(testDirectory(t))
+  for (let main = 0; main < 200; main++)
+    await engine.write(Array.from({ length: 1000 }, (_, sub) => ({ key: revisionKey(main, sub), value: undefined })))
+  const script = `
+    const { verifyDatabaseFiles } = await import(${JSON.stringify(import.meta.resolve('./rocksdb-verify.ts'))})
+    await verifyDatabaseFiles(process.argv[1], { counts: { add() {} }, signal: new AbortController().signal })`
+  const flags = ['--max-old-space-size=24', '--max-semi-space-size=1', '--input-type=module']
+  execFileSync(process.execPath, [...flags, '--eval', script, await copyOf(t, engine)], { stdio: 'pipe' })
+})
 
 test('a table is read once, and a verification can be stopped', async (t) => {
   await using engine = await openRocksDb(testDirectory(t))
