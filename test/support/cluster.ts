@@ -182,7 +182,7 @@ export class ClusterMember {
   /** Starts the process and waits until it serves clients. */
   async start(extra: readonly string[] = [], readyLimitMs?: number): Promise<KeelsonProcess> {
     const started = this.spawn(extra)
-    const line = await started.waitForLine(({ msg }) => msg === 'starting etcd server')
+    const line = await started.waitForLine(({ msg }) => msg === 'starting etcd server', readyLimitMs)
     this.#id = BigInt(`0x${String(line['local-member-id'])}`)
     await started.waitForLine(({ msg }) => msg === 'ready to serve client requests', readyLimitMs)
     started.endpoint = this.endpoint

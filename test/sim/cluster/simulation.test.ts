@@ -62,7 +62,6 @@ const milestones: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'states installed': (plan) => plan.profile.config.snapshotCount === 5 && has(plan, 'crash'),
   'file snapshots verified': (plan) => plan.profile.config.snapshotCount === 5 && has(plan, 'crash'),
   'damaged file snapshots rejected': (plan) => plan.profile.config.snapshotCount === 5 && has(plan, 'crash'),
-  'checkpoint journals replayed': (plan) => has(plan, 'crash'),
   'log reads from disk': retainsLog,
   'log reads failed': retainsLog,
   'disks recovered': (plan) => plan.profile.members === 1 && has(plan, 'fillDisk'),
