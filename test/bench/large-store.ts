@@ -2,9 +2,10 @@
  * Measures the costs that could grow with the store: `npm run bench -- --only large-store`. Each build gets its own store,
  * whose rows are written without a server. CPU time covers all threads.
  */
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { checkpointFileName } from '../../src/storage/engine/checkpoint-file.ts'
 import { methods } from '../support/client.ts'
 import { type ClusterMember, TestCluster } from '../support/cluster.ts'
 import { type Filling, filledKey, fillState } from '../support/fixtures/fill-state.ts'
@@ -16,12 +17,12 @@ import type { OverheadsOptions } from './overheads.ts'
 import { cpuSeconds, serverEnvironment } from './subjects.ts'
 
 /** Returns a cluster of one stopped member with these rows, and no index checkpoint. */
-type NewStore = (filling: Filling) => Promise<TestCluster>
+type NewStore = (filling: Filling, nodeArgs?: readonly string[]) => Promise<TestCluster>
 type Workload = (newStore: NewStore, rounds: number) => Promise<Figures>
 
 const workloads: Readonly<Record<string, Workload>> = { start, kill, compaction, receiver, probes }
 
-const startLimitMs = 600_000
+const startLimitMs = 1_800_000
 const halfGigabyte: Filling = { keys: 250_000, valueBytes: 2_000, isCompressible: true }
 
 export async function largeStore({ rounds, parts = Object.keys(workloads), beside }: OverheadsOptions): Promise<void> {
@@ -51,10 +52,19 @@ async function run(work: Workload, program: string | undefined, rounds: number):
   await using data = await temporaryDirectory()
   await using clusters = new AsyncDisposableStack()
   let stores = 0
-  return await work(async (filling) => {
+  return await work(async (filling, nodeArgs = []) => {
     const directory = join(data.path, `${stores++}`)
     const args = ['--quota-backend-bytes=16000000000', ...shortLogArgs]
-    const options = { members: 1, directory, program, args, env: serverEnvironment, sizesV8Pool: true }
+    const options = {
+      members: 1,
+      directory,
+      program,
+      args,
+      nodeArgs,
+      told: false,
+      env: serverEnvironment,
+      sizesV8Pool: true,
+    }
     const cluster = clusters.use(await TestCluster.create(options))
     const member = cluster.member(0)
     await member.start()
@@ -183,29 +193,25 @@ async function receiver(newStore: NewStore, rounds: number): Promise<Figures> {
   return { 'CPU seconds of a new member that receives 500 MB': cpu, 'MB that it reads, from the network too': read }
 }
 
+/** A probe waits for the event loop, so this measures the main thread's CPU time in its longest iteration. */
 async function probes(newStore: NewStore): Promise<Figures> {
-  const member = (await newStore({ keys: 10_000_000, valueBytes: 20 })).member(0)
-  const fromRows = await slowestProbeMs(member)
-  await untilIdle(member)
-  await member.stop()
+  await using data = await temporaryDirectory()
+  const turns = join(data.path, 'turns')
+  const observer = new URL(`loop-turns.mjs?to=${encodeURIComponent(turns)}`, import.meta.url)
+  const longestMs = (): number => {
+    const bytes = readFileSync(turns)
+    let longest = 0
+    for (let at = 0; at + 8 <= bytes.length; at += 8) longest = Math.max(longest, bytes.readDoubleLE(at))
+    return longest
+  }
+  const member = (await newStore({ keys: 10_000_000, valueBytes: 20 }, [`--import=${observer}`])).member(0)
+  await member.start([], startLimitMs)
+  const fromRows = longestMs()
+  const checkpoint = join(member.dataDir, 'member', 'state', checkpointFileName)
+  while (!existsSync(checkpoint)) await pause(1_000)
+  await restart(member, 'stop')
   return {
-    '10 million keys: slowest /livez during a start from the rows, ms': fromRows,
-    '10 million keys: slowest /livez during a start from the checkpoint, ms': await slowestProbeMs(member),
+    '10 million keys: longest stall of a start from the rows, ms': fromRows,
+    '10 million keys: longest stall of a start from the checkpoint, ms': longestMs(),
   }
-}
-
-async function slowestProbeMs(member: ClusterMember): Promise<number> {
-  let isStarting = true
-  const started = member.start([], startLimitMs).finally(() => {
-    isStarting = false
-  })
-  let slowestMs = 0
-  for (; isStarting; await pause(50)) {
-    const fromMs = performance.now()
-    // The port is closed at first. That failure is immediate.
-    await Promise.allSettled([fetch(`${member.clientUrl}/livez`).then((response) => response.text())])
-    slowestMs = Math.max(slowestMs, performance.now() - fromMs)
-  }
-  await started
-  return slowestMs
 }
