@@ -106,6 +106,8 @@ async function medianUsage(rounds: number, measure: () => Promise<{ cpu: number;
 }
 
 async function restart(member: ClusterMember, ending: 'stop' | 'kill') {
+  // A merge that a stop interrupts would be repeated by every start.
+  await untilIdle(member)
   await member[ending]()
   await member.start([], startLimitMs)
   return usageOf(member)
