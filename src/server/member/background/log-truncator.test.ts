@@ -370,3 +370,10 @@ test('a repair holds a waiting marker, and a clean stop writes it without a new 
   assert.deepEqual([truncator.markedIndex, tables.index], [30, 30])
   await log.close()
 })
+
+test('the log does not continue from a commit index that this member has not reached', async () => {
+  const { log, raftLog, truncator } = await memberOfSixty()
+  raftLog.commitTo(50)
+  assert.deepEqual([truncator.continuesFrom(50), truncator.continuesFrom(51)], [true, false])
+  await log.close()
+})

@@ -141,10 +141,13 @@ export class LogTruncator {
     return Math.min(...[...this.#pins].map(({ index }) => index))
   }
 
-  /** True if this member can send the entries after `index`, from memory or from disk. */
+  /**
+   * True if this member knows that `index` is committed, and can send the entries after it, from memory or from disk. A new or
+   * deposed leader may know a lower commit index than its follower.
+   */
   continuesFrom(index: number): boolean {
     const { raftLog, retention } = this.#options
-    if (index + 1 >= raftLog.firstIndex) return index <= raftLog.lastIndex
+    if (index + 1 >= raftLog.firstIndex) return index <= raftLog.committed
     return (retention?.read(index + 1, this.pinnedIndex) ?? 'compacted') !== 'compacted'
   }
 
