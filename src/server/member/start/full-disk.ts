@@ -8,19 +8,29 @@ import { Wal } from '../../../storage/wal/wal.ts'
  */
 export const reservedDiskBytes = 512 * 1024 * 1024
 
-/** Deletes the kept log of a member that is not running or cannot write, if its disk has no spare space. */
-export async function deleteKeptLogIfDiskIsFull(options: {
+interface KeptLogOptions {
   readonly files: Files
   readonly directory: { readonly wal: string }
   readonly logger: Logger
-}): Promise<void> {
-  const { files, directory, logger } = options
+}
+
+/** Deletes the kept log of a member that is not running or cannot write. A failure is only logged. */
+export async function deleteKeptLog({ files, directory, logger }: KeptLogOptions): Promise<void> {
   try {
-    if (!(await Wal.exists(files, directory.wal)) || (await readFreeBytes(files, directory.wal)) >= reservedDiskBytes)
-      return
     const segments = await Wal.deleteCovered({ files, directory: directory.wal })
-    if (segments > 0) logger.info('deleted old WAL segments, because the disk is nearly full', { segments })
+    if (segments > 0) logger.info('deleted old WAL segments to free disk space', { segments })
   } catch (error) {
     logger.debug('cannot delete old WAL segments', { error })
+  }
+}
+
+/** Calls `deleteKeptLog` if the log's disk has no spare space. A failure is only logged. */
+export async function deleteKeptLogIfDiskIsFull(options: KeptLogOptions): Promise<void> {
+  const { files, directory, logger } = options
+  try {
+    if ((await Wal.exists(files, directory.wal)) && (await readFreeBytes(files, directory.wal)) < reservedDiskBytes)
+      await deleteKeptLog(options)
+  } catch (error) {
+    logger.debug('cannot read the free disk space', { error })
   }
 }

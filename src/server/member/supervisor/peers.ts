@@ -75,8 +75,9 @@ export interface PeersOptions extends Pick<DirectoryCheckOptions, 'onOutvoted' |
   readonly versions: () => unknown
   readonly onRemoved: () => void
   readonly onFatal: (error: unknown) => void
-  /** Returns the format in which this member wants a large snapshot. */
+  /** Returns what this member already has, for the sender of a snapshot. */
   readonly onSnapshotStatus: () => Promise<ReceiverStatus>
+  /** Returns the format in which this member wants a large snapshot. */
   readonly onSnapshotOffer: (offer: SnapshotOffer) => Promise<SnapshotFormat>
   /** Handles an incoming snapshot. Resolves once it is installed. */
   readonly onSnapshot: (message: TracedMessage, chunks: AsyncIterable<Buffer>) => Promise<void>

@@ -25,6 +25,7 @@ import { listNames } from '../repair/read-error.ts'
 import { addRepair, noRepairs, readHistory, writeHistory } from '../repair/records.ts'
 import { keepLog, promisesToKeep, restartLog } from '../repair/running-target.ts'
 import { StatelessTarget } from '../repair/stateless-target.ts'
+import { deleteKeptLog } from '../start/full-disk.ts'
 import { walOptions } from '../start-options.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
 import { DeliveredFiles } from '../transfer/delivered-files.ts'
@@ -88,12 +89,20 @@ export class StateInstaller {
       engineKind: config.storageEngine,
       isReceiving: this.#owner.isBusy(),
       deliveredBytes: (await this.delivered.list()).reduce((sum, { bytes }) => sum + bytes, 0),
-      makeRoom: async () => this.#owner.generation()?.member?.truncator.releaseKeptLog(),
+      makeRoom: () => this.#releaseKeptLog(),
     }
     return chooseFormat(receiver, offer).catch((error: unknown) => {
       this.#owner.generation()?.repair?.onOfferRejected(error)
       throw error
     })
+  }
+
+  async #releaseKeptLog(): Promise<void> {
+    const generation = this.#owner.generation()
+    if (generation?.member !== undefined) return generation.member.truncator.releaseKeptLog()
+    // Without a state, the log is closed unless a replacement is in progress.
+    if (generation !== undefined && !this.#owner.isBusy())
+      await this.#owner.exclusively(() => deleteKeptLog(this.#options))
   }
 
   async onSnapshot(message: TracedMessage, chunks: AsyncIterable<Buffer>): Promise<void> {
