@@ -43,11 +43,12 @@ export interface StateCopiesOptions {
   readonly logger: Logger
 }
 
-/** Removes the copies that a crash has left. */
+/** Removes the copies that a crash has left. An unfinished snapshot stays, unless the start may need its space. */
 export async function removeLeftoverCopies(files: Files, directory: string): Promise<void> {
   for (const name of await files.list(directory)) {
-    if (name.startsWith(memberNames.stateCopyPrefix) && name !== memberNames.deliveredFiles)
-      await files.remove(join(directory, name))
+    if (!name.startsWith(memberNames.stateCopyPrefix)) continue
+    if (name === memberNames.deliveredFiles && (await readFreeBytes(files, directory)) >= spareDiskBytes) continue
+    await files.remove(join(directory, name))
   }
 }
 

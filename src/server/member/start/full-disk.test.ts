@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { fullFormOnly } from '../../../../test/support/full-form.ts'
 import { startHosts, type TestHost, until } from '../../../../test/support/host-cluster.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
+import type { Files } from '../../../platform/io/files.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
 
@@ -46,4 +47,22 @@ test('a member whose state does not open deletes its kept log to make room for a
   await until('b has tried a repair', () => /repaired the state|no space for a snapshot/.test(b.log))
   assert.doesNotMatch(b.log, /no space for a snapshot/)
   assert.equal((await started)[0].status, 'fulfilled')
+})
+
+test('a member starts on a disk that an unfinished snapshot has filled', async () => {
+  await using cluster = await startHosts(['a'])
+  const { a } = cluster
+  await a.stop()
+  const delivered = a.path('state.copy.delivered')
+  await realFiles.makeDirectory(delivered)
+  const files: Files = {
+    ...realFiles,
+    freeBytes: async () => (existsSync(delivered) ? 0 : GiB),
+    open: async (path, options) => {
+      if (options.mode === 'read' || !path.startsWith(a.path('wal')) || !existsSync(delivered))
+        return realFiles.open(path, options)
+      throw Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' })
+    },
+  }
+  await a.start({ files })
 })
