@@ -2,9 +2,11 @@ import assert from 'node:assert/strict'
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { writeKeptLog } from '../../../test/support/kept-log.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { silentLogger } from '../../platform/telemetry/log.ts'
+import { readLog } from '../../storage/wal/reader.ts'
 import { FormerMembers } from './former-members.ts'
 
 function volumeWith(t: TestContext, ...paths: string[]) {
@@ -14,7 +16,7 @@ function volumeWith(t: TestContext, ...paths: string[]) {
     writeFileSync(join(dataDir, path), '')
   }
   const aside = (): string[] => readdirSync(dataDir).filter((name) => name !== 'member')
-  return { former: new FormerMembers(realFiles, dataDir, silentLogger), aside }
+  return { former: new FormerMembers(realFiles, dataDir, silentLogger), aside, dataDir }
 }
 
 for (const [path, left] of Object.entries({
@@ -48,4 +50,13 @@ test('the cleanup after an interrupted first start spares a kept state', async (
   const { former, aside } = volumeWith(t, 'member/state.diverged.1/CURRENT')
   await former.discardFirstStart()
   assert.deepEqual([aside(), await former.hasMemberData()], [['kept-0.1'], false])
+})
+
+test('a former member keeps neither the log for other members nor an unfinished snapshot', async (t) => {
+  const { former, dataDir } = volumeWith(t, 'member/state.copy.delivered/file')
+  await writeKeptLog(join(dataDir, 'member/wal'), 2_000)
+  await former.setAside(10n, false)
+  const { segments, entries } = await readLog(realFiles, join(dataDir, 'kept-a.1/wal'))
+  assert.deepEqual([segments[0]?.sequence, entries.map(({ index }) => index)], [2, [4]])
+  assert.deepEqual(readdirSync(join(dataDir, 'kept-a.1')).toSorted(), ['state', 'wal'])
 })

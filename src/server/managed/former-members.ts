@@ -9,6 +9,7 @@ import { assert } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { type Files, isResourceShortage } from '../../platform/io/files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import { deleteCatchUpFiles } from '../member/catch-up-files.ts'
 import { dataNames, memberDirectory, stateDirectories, walDirectory } from '../member/data-files.ts'
 import { holdsOtherHistory, listKeptData } from '../member/kept-data.ts'
 
@@ -43,6 +44,7 @@ export class FormerMembers {
   async setAside(id: bigint, isRemovedByQuorum: boolean): Promise<void> {
     // A repeat after a crash finds nothing to move, and must not replace what the first attempt moved.
     if (!(await this.hasMemberData())) return
+    await deleteCatchUpFiles(this.#files, this.#member, this.#logger)
     if (!isRemovedByQuorum || (await holdsOtherHistory(this.#files, this.#member))) await this.#keep(this.#member, id)
     else {
       const directory = join(this.#dataDir, dataNames.obsoletePrefix + hexId(id))

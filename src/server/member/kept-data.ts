@@ -50,7 +50,8 @@ function matches(name: string, prefix: string, rest: RegExp): boolean {
   return name.startsWith(prefix) && rest.test(name.slice(prefix.length))
 }
 
-async function measure(files: Files, path: string): Promise<number> {
+/** The size of a file or directory, without the kept states in it. 0 if it does not exist. */
+export async function measure(files: Files, path: string): Promise<number> {
   const stat = await files.stat(path)
   if (stat?.isDirectory !== true) return stat?.bytes ?? 0
   let bytes = 0

@@ -189,14 +189,18 @@ export class Wal {
     return new Wal(options, { metadata: Buffer.from(metadata), state, chain: 0, segments, current, index })
   }
 
+  /** Lists the segments that a start does not need, by the snapshot marker in the last header, which is known to be durable. */
+  static async listCovered({ files, directory }: Pick<WalOptions, 'files' | 'directory'>): Promise<CoveredSegment[]> {
+    const headers = (await readHeaders(files, directory, await listSegments(files, directory))) ?? []
+    return listCoveredSegments(directory, headers, headers.at(-1)?.snapshot.index ?? 0)
+  }
+
   /**
-   * Deletes the segments that a start does not need, without writing to any file, so it works on a full disk. It relies only
-   * on the snapshot marker in the last header, which is known to be durable.
+   * Deletes the segments of `listCovered` without writing to any file, so it works on a full disk.
    * @returns the number of segments deleted
    */
   static async deleteCovered({ files, directory }: Pick<WalOptions, 'files' | 'directory'>): Promise<number> {
-    const headers = (await readHeaders(files, directory, await listSegments(files, directory))) ?? []
-    const covered = listCoveredSegments(directory, headers, headers.at(-1)?.snapshot.index ?? 0)
+    const covered = await Wal.listCovered({ files, directory })
     for (const { path } of covered) await deleteSegment({ files, directory }, path)
     return covered.length
   }

@@ -10,8 +10,10 @@ import { shape } from '../../../base/shape.ts'
 import { defaultStoreFlags, openSnapshotStore } from '../../../operations/backup/snapshot-store.ts'
 import { describeSnapshot, listSnapshots } from '../../../operations/retention/catalog.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
+import type { Files } from '../../../platform/io/files.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
-import { dataNames, stagedRestorePath } from '../../../server/member/data-files.ts'
+import { measureCatchUpFiles } from '../../../server/member/catch-up-files.ts'
+import { dataNames, memberDirectory, stagedRestorePath } from '../../../server/member/data-files.ts'
 import { listKeptData } from '../../../server/member/kept-data.ts'
 import { describeDatabase } from '../../../state/etcd-database/describe.ts'
 import { openSnapshotDatabase } from '../../../state/etcd-database/open-snapshot.ts'
@@ -60,13 +62,26 @@ async function inspectVolume(
   dataDir: string,
   [metricsUrl = '']: readonly string[],
 ): Promise<VolumeReport> {
-  let freeBytes = defined(await realFiles.freeBytes?.(dataDir), 'a real volume reports its free space')
-  for (const path of await listStaged(dataDir)) freeBytes += (await realFiles.stat(path))?.bytes ?? 0
+  const freeBytes = await measureRoomForRestore(realFiles, dataDir, (text) => session.printStderr(text))
   const revision = await readRevision(metricsUrl).catch((error: unknown) => {
     session.printStderr(`Warning: a member's revision is not known: ${errorMessage(error)}`)
     return undefined
   })
   return { freeBytes, kept: await listKeptData(realFiles, dataDir), revision }
+}
+
+/** The free space, plus the size of the files that a restore deletes. */
+export async function measureRoomForRestore(
+  files: Files,
+  dataDir: string,
+  warn: (text: string) => void,
+): Promise<number> {
+  let bytes = await measureCatchUpFiles(files, memberDirectory(dataDir)).catch((error: unknown) => {
+    warn(`Warning: a member's old WAL segments do not count as free space: ${errorMessage(error)}`)
+    return 0
+  })
+  for (const path of await listStaged(dataDir)) bytes += (await files.stat(path))?.bytes ?? 0
+  return bytes + defined(await files.freeBytes?.(dataDir), 'a real volume reports its free space')
 }
 
 /** Uses the metrics port, because a login needs a quorum. Returns undefined if the pod runs no member. */
