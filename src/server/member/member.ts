@@ -466,7 +466,8 @@ export class Member implements MemberPort {
       logContinuesFrom: needsCurrentState ? undefined : (index: number) => truncator.continuesFrom(index),
       pinLog: (index: number) => this.#services.catchUp.pin(message.to, index),
     }
-    const transfer = this.#parts.transferPace.begin()
+    // A member under repair and a region keep the newer entries in memory, whose limit this member does not know.
+    const transfer = this.#parts.transferPace.begin(() => (needsCurrentState ? 0 : truncator.roomOnDiskBytes))
     const pace = async (bytes: number): Promise<void> => {
       const pauseMs = transfer.onSent(bytes)
       if (pauseMs > 0) await sleep(this.#clock, pauseMs)

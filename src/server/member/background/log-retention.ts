@@ -40,7 +40,6 @@ export interface LogRetentionOptions {
 
 export class LogRetention {
   readonly #options: LogRetentionOptions
-  /** The most that the disk allows. */
   #roomBytes = 0
 
   constructor(options: LogRetentionOptions) {
@@ -51,6 +50,11 @@ export class LogRetention {
   async refresh(): Promise<void> {
     const { history, freeDiskBytes } = this.#options
     this.#roomBytes = shareOfSpareSpace * Math.max(0, (await freeDiskBytes()) + history.bytes - reservedDiskBytes)
+  }
+
+  /** The most that the disk allows. */
+  get roomBytes(): number {
+    return this.#roomBytes
   }
 
   get #budgetBytes(): number {

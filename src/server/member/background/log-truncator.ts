@@ -176,6 +176,11 @@ export class LogTruncator {
     return this.#options.nowMs?.() ?? 0
   }
 
+  /** The most log that the disk may keep for the receiver of a snapshot. */
+  get roomOnDiskBytes(): number {
+    return this.#options.retention?.roomBytes ?? 0
+  }
+
   /** The most that `releaseKeptLog` can free. */
   get keptBytes(): number {
     return this.#releaseAtMs < Number.POSITIVE_INFINITY ? (this.#options.retention?.bytes ?? 0) : 0

@@ -5,7 +5,7 @@ import { TransferPace } from './transfer-pace.ts'
 const MiB = 1 << 20
 
 /** Commits take 10 ms before the transfer. `send` returns the last pause, and a chunk takes 20 ms. */
-function startTransfer() {
+function startTransfer(roomBytes = Number.POSITIVE_INFINITY) {
   let nowMs = 0
   let logBytes = 0
   const pace = new TransferPace(
@@ -13,7 +13,7 @@ function startTransfer() {
     () => logBytes,
   )
   pace.onCommitted(10)
-  const transfer = pace.begin()
+  const transfer = pace.begin(() => roomBytes)
   return (chunks: number, latencyMs: number | undefined, writtenBytes = 0): number => {
     let pauseMs = 0
     for (let i = 0; i < chunks; i++) {
@@ -37,4 +37,9 @@ test('a transfer slows to its minimum speed while commits are delayed, and recov
 
 test('a transfer does not pause unless it is twice as fast as the log grows', () => {
   assert.deepEqual([startTransfer()(100, 100, 0.4 * MiB), startTransfer()(100, 100, 0.6 * MiB)], [200, 0])
+})
+
+test('a transfer stops pausing before the log outgrows its room, and never pauses without room', () => {
+  const send = startTransfer(128 * MiB)
+  assert.deepEqual([send(100, 100, 0.2 * MiB), send(100, 100, 0.2 * MiB), startTransfer(0)(100, 100)], [200, 0, 0])
 })

@@ -6,11 +6,14 @@
  * as in an idle cluster or one whose quorum needs the receiver, a transfer runs at full speed.
  *
  * The latency may have risen for another reason, so two limits make every transfer finish: a minimum speed, and twice the speed
- * at which the log grows.
+ * at which the log grows. The log that is written meanwhile must also be kept until the end, so a transfer stops pausing long
+ * before that log runs out of room.
  */
 const MiB = 1024 * 1024
 /** 5 MiB a second. */
 const pauseMsPerMiBMax = 200
+/** The share of the log's room that may be written before a transfer stops pausing. The rest is for its remainder. */
+const shareOfRoom = 1 / 4
 const toleratedFactor = 2
 const toleratedExtraMs = 5
 /** The time constants of the two averages. */
@@ -47,7 +50,8 @@ export class TransferPace {
     if (this.#transfers === 0) latency.usualMs += ((latencyMs - latency.usualMs) * elapsedMs) / usualMs
   }
 
-  begin(): PacedTransfer {
+  /** @param roomBytes how much log may be written before the transfer is in vain, or 0 if that is unknown */
+  begin(roomBytes: () => number): PacedTransfer {
     const firstLogBytes = this.#logBytes()
     let sentBytes = 0
     let pauseMsPerMiB = 0
@@ -59,8 +63,9 @@ export class TransferPace {
         pauseMsPerMiB = this.#areCommitsDelayed()
           ? Math.min(pauseMsPerMiBMax, (pauseMsPerMiB + share) * 1.5 ** share)
           : pauseMsPerMiB * 0.9 ** share
-        const outrunsLog = sentBytes >= 2 * (this.#logBytes() - firstLogBytes)
-        return outrunsLog && this.#isBusy() ? Math.floor(pauseMsPerMiB * share) : 0
+        const writtenBytes = this.#logBytes() - firstLogBytes
+        const canWait = sentBytes >= 2 * writtenBytes && writtenBytes < shareOfRoom * roomBytes()
+        return canWait && this.#isBusy() ? Math.floor(pauseMsPerMiB * share) : 0
       },
       end: () => {
         this.#transfers--
