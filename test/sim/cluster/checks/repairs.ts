@@ -81,10 +81,10 @@ export class RepairChecker {
 
   #watchSnapshots(member: Member): void {
     const sendState = member.sendState.bind(member)
-    member.sendState = (message, send) => {
+    member.sendState = (message, send, options) => {
       if (isRepairSnapshot(message) && !member.isLeader) this.#fail('only a leader repairs', 'sends its state')
       const damage = member.machine.engine.damage.first
-      if (damage === undefined) return sendState(message, send)
+      if (damage === undefined) return sendState(message, send, options)
       return sendState(message, async () =>
         this.#fail('a damaged member sends no snapshot', `knows: ${damage.message}`),
       )
