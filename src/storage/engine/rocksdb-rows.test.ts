@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
+import { compiledUrl } from '../../../test/support/compiled.mjs'
 import { Random } from '../../../test/support/random.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
@@ -73,7 +74,7 @@ test('a log of many small writes is verified in a small heap', async (t) => {
   for (let main = 0; main < 200; main++)
     await engine.write(Array.from({ length: 1000 }, (_, sub) => ({ key: revisionKey(main, sub), value: undefined })))
   const script = `
-    const { verifyDatabaseFiles } = await import(${JSON.stringify(import.meta.resolve('./rocksdb-verify.ts'))})
+    const { verifyDatabaseFiles } = await import(${JSON.stringify(compiledUrl(new URL('rocksdb-verify.ts', import.meta.url)))})
     await verifyDatabaseFiles(process.argv[1], { counts: { add() {} }, signal: new AbortController().signal })`
   const flags = ['--max-old-space-size=24', '--max-semi-space-size=1', '--input-type=module']
   execFileSync(process.execPath, [...flags, '--eval', script, await copyOf(t, engine)], { stdio: 'pipe' })
