@@ -166,7 +166,7 @@ function isNumber(field: DescField): boolean {
 function isLatin1(field: DescField): boolean {
   if (field.oneof !== undefined) return false
   const value = (codecOf(field.parent).create() as Properties)[camelCase(field.name)]
-  return typeof value === 'string' || (field.fieldKind === 'list' && field.name === 'keys')
+  return typeof value === 'string' || (field.fieldKind === 'list' && ['keys', 'excluded_prefixes'].includes(field.name))
 }
 
 /** A field whose number no message uses, with any proto3 wire type. */
