@@ -9,7 +9,7 @@
 import { join } from 'node:path'
 import type { Files } from '../../platform/io/files.ts'
 import { flushAlignment } from './flush-marker.ts'
-import { alignUp, getSafeInteger, recordHeadBytes, recordKinds } from './record.ts'
+import { alignUp, getRecordIndex, minRecordBytes, recordAlignment, recordHeadBytes, recordKinds } from './record.ts'
 import { parseHeader, type SegmentHeader, segmentName } from './segment.ts'
 
 /** Enough for a header with thousands of members. */
@@ -78,12 +78,12 @@ export function guessMarkerIndex(segment: Buffer): number {
   const parsed = parseHeader(segment)
   if (!('header' in parsed)) return 0
   let { index } = parsed.header.snapshot
-  for (let at = parsed.end; at + 32 <= segment.length; ) {
+  for (let at = parsed.end; at + minRecordBytes <= segment.length; ) {
     const length = segment.readUInt32LE(at)
     const kind = segment[at + recordHeadBytes]
     if (length > 0 && (kind === recordKinds.snapshot || kind === recordKinds.restart))
-      index = getSafeInteger(segment, at + 24) ?? index
-    at = length > 0 ? alignUp(at + recordHeadBytes + length, 8) : alignUp(at + 1, flushAlignment)
+      index = getRecordIndex(segment, at) ?? index
+    at = length > 0 ? alignUp(at + recordHeadBytes + length, recordAlignment) : alignUp(at + 1, flushAlignment)
   }
   return index
 }

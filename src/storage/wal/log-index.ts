@@ -6,7 +6,7 @@
  * indexes below the next block's first index.
  */
 import type { LogEntry } from './entry.ts'
-import { getSafeInteger, type RawRecord, recordKinds } from './record.ts'
+import { getRecordIndex, getRecordTerm, type RawRecord, recordKinds } from './record.ts'
 import type { SegmentHeader } from './segment.ts'
 
 const blockBytes = 1024 * 1024
@@ -87,8 +87,8 @@ export class LogIndex {
     let { lastIndex } = this
     for (const { kind, at } of records) {
       if (kind !== recordKinds.entry && kind !== recordKinds.markedEntry && kind !== recordKinds.restart) continue
-      const term = getSafeInteger(bytes, at + 16) ?? 0
-      lastIndex = getSafeInteger(bytes, at + 24) ?? 0
+      const term = getRecordTerm(bytes, at) ?? 0
+      lastIndex = getRecordIndex(bytes, at) ?? 0
       if (kind === recordKinds.restart) {
         this.restart({ index: lastIndex, term })
         lowestIndex = Number.POSITIVE_INFINITY

@@ -13,11 +13,11 @@ import { assert, defined, unreachable } from '../../base/assert.ts'
 import { crc32c } from '../../base/crc32c.ts'
 import type { EntryType, HardState, LogEntry, LogSlot, SnapshotMarker } from './entry.ts'
 
-const recordAlignment = 8
+export const recordAlignment = 8
 /** The length and CRC fields. */
 export const recordHeadBytes = 8
 /** The fixed part of an entry or snapshot record: head, kind, type, zeros, term, index. No record is shorter. */
-const minRecordBytes = 32
+export const minRecordBytes = 32
 const hardStateBytes = 40
 
 export const recordKinds = {
@@ -115,6 +115,16 @@ export function getSafeInteger(bytes: Buffer, at: number): number | undefined {
   return Number.isSafeInteger(value) ? value : undefined
 }
 
+/** Reads the term of the record that starts at `at`, without parsing the rest. */
+export function getRecordTerm(bytes: Buffer, at: number): number | undefined {
+  return getSafeInteger(bytes, at + 16)
+}
+
+/** Reads the index of the record that starts at `at`, without parsing the rest. */
+export function getRecordIndex(bytes: Buffer, at: number): number | undefined {
+  return getSafeInteger(bytes, at + 24)
+}
+
 /** A record with valid framing and CRC whose payload has not been parsed yet. */
 export interface RawRecord {
   readonly at: number
@@ -144,8 +154,8 @@ export function tryReadRecord(bytes: Buffer, at: number, limit: number, chain: n
  */
 export function tryParseRecord(bytes: Buffer, { at, kind, end }: RawRecord): LogRecord | undefined {
   if (end - at < minRecordBytes) return undefined
-  const term = getSafeInteger(bytes, at + 16)
-  const index = getSafeInteger(bytes, at + 24)
+  const term = getRecordTerm(bytes, at)
+  const index = getRecordIndex(bytes, at)
   if (term === undefined || index === undefined) return undefined
   switch (kind) {
     case recordKinds.entry: {
