@@ -18,7 +18,7 @@ export const putFlags = {
 
 export const put = command({
   name: 'put',
-  usage: 'put [options] <key> <value> (<value> can also be given from stdin)',
+  usage: 'put [options] <key> [value]',
   summary: 'Sets the value of a key',
   examples: [
     'put /config/color blue',
