@@ -6,6 +6,10 @@
  * stop this member or be joined to this member's, and its vote would elect a leader that lacks committed entries.
  * `StartCheck` finds the peers that run at this member's start. Later ones declare themselves in the handshake, so
  * other connections cost nothing. Dropping a message is always safe in Raft.
+ *
+ * Two cases are judged wrongly. Between its first election and its first applied entry, a peer that has bootstrapped
+ * again looks like one that is behind. A sound peer that crashed just as it first published itself looks like one that
+ * has started over, and needs a leader to rejoin.
  */
 import { backOffMs } from '../../../base/back-off.ts'
 import { hexId } from '../../../base/bytes.ts'
@@ -136,7 +140,10 @@ export class EmptyPeers {
     if (isCurrent()) this.#doubts.delete(id)
   }
 
-  /** A member whose state does not open has nothing to compare, but needs this peer for its repair once the peer holds keys. */
+  /**
+   * A member whose state does not open has nothing to compare, so a new cluster and one below empty mount points look
+   * the same to it. Its repair from this peer therefore waits until the peer holds keys.
+   */
   async #hearWithoutState(id: bigint): Promise<'cleared' | undefined> {
     const { peers, logger } = this.#options
     const question = { keys: [], withValues: false, revision: 0 }

@@ -181,6 +181,7 @@ export class StateInstaller {
     const snapshot = defined(message.snapshot, 'an accepted message has a snapshot')
     const { condition } = this.#current
     const { verdict } = condition.facts
+    // Only an equal entry in the leader's log lifts the verdict of an outvoted member whose state does not open.
     const hasCompared = verdict === undefined && (await this.#owner.markers.wasComparedIn(leader.comparedInstances))
     const comparison = compareLogs(target.log, snapshot, { ...leader, hasCompared })
     if (comparison === 'differs' || (comparison === 'unknown' && verdict !== undefined)) {
