@@ -7,6 +7,10 @@
  * 2. Each pod with replaced data restarts. The kubelet passes the list to every container that starts, so the pod sets that data aside.
  * 3. Once no old member can be running, the volume with the snapshot gets the bootstrap permit. The other pods join as usual.
  *
+ * The request and the record share one ConfigMap, so the command can withdraw its request without a race. A request
+ * also expires, because that of a killed command must not take effect days later. The list names what is replaced, and
+ * not the current cluster, so that an outdated list is harmless.
+ *
  * Invariants:
  *  1. The list only grows, and IDs are never reused, so a late step cannot affect the new cluster.
  *  2. Only the volume in the record may bootstrap. A volume that loses this right is listed, because its permit may be in flight.

@@ -35,7 +35,10 @@ export interface Connection {
   readonly issuerSecret?: string | undefined
 }
 
-/** What the controller must remember across its restarts. It holds nothing secret. */
+/**
+ * What the controller must remember across its restarts, so that an upgrade does not apply an outdated root Secret, and
+ * a deleted Secret does not change a password. It holds nothing secret.
+ */
 export interface AccessRecord {
   /** Set once the Secret decides root's password. See `root-password.ts`. */
   readonly managesRoot?: boolean | undefined
@@ -60,7 +63,10 @@ const accessShape = object({
   connection: optional(object({ endpoints: string, tlsSecret: optional(string), issuerSecret: optional(string) })),
   rootCopy: optional(string),
 })
-/** If the text is too large for an annotation, the annotation names the ConfigMaps with its parts. */
+/**
+ * If the text is too large for an annotation, the annotation names the ConfigMaps with its parts. `kubectl apply`
+ * limits an object to 256 KiB. The digest keeps a half-applied upgrade from removing users.
+ */
 const referenceShape = object({ parts: optional(object({ configMaps: list(string), sha256: shape.hex })) })
 const recordShape = object({
   managesRoot: optional(boolean),
