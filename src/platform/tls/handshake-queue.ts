@@ -4,6 +4,8 @@
  * A handshake takes milliseconds on the thread that also runs Raft. Node performs all that are ready in one
  * iteration of the event loop, so a few thousand clients that connect together would delay a leader's heartbeats and
  * cause an election.
+ *
+ * The number of unfinished handshakes is not limited, because clients that stall would then lock out the others.
  */
 import type { Socket } from 'node:net'
 import type { Server } from 'node:tls'

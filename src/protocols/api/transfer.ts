@@ -106,6 +106,7 @@ export class Transfer<Item, Chunk> implements TransferStatus {
     const queued = defined(this.#queue[0], 'a batch is queued')
     const { batch } = queued
     const cost = costOf(batch) * (this.#isJson ? jsonCostFactor : 1)
+    // A watcher takes its turn before its chunk is read, so that watchers that wait for the same read send it together.
     const readsInTurn = this.#isShared || !this.#readsFromDisk
     if (readsInTurn) await this.#waitForTurn(cost)
     const needsMemory = this.#read.reservedBytes + queued.extraBytes === 0
