@@ -6,6 +6,9 @@
  * fraction of the remaining data, an engine compaction is triggered. It covers only the compacted revisions and runs in
  * chunks, so each call is short and the engine's own compactions can run in between. The bytes rewritten are at most a
  * few times the bytes reclaimed.
+ *
+ * The merging thread keeps its normal priority, because a lower one lets busy cores starve RocksDB's own merges, which
+ * stalls writes.
  */
 
 import { isStateDamage } from '../../../storage/engine/damage.ts'
