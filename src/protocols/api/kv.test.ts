@@ -25,7 +25,7 @@ const kv = (key: string): KeyValue => ({
   value: Buffer.from('v'),
   lease: 0n,
 })
-const full: Overrides = { checkQuota: () => new RequestError('NoSpace') }
+const full: Overrides = { checkQuota: () => Promise.reject(new RequestError('NoSpace')) }
 
 type Method = 'range' | 'put' | 'deleteRange' | 'txn' | 'compact'
 

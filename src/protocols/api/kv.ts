@@ -6,7 +6,6 @@
  */
 
 import { unreachable } from '../../base/assert.ts'
-import type { RequestError } from '../../base/errors.ts'
 import type {
   DeleteRangeResponseInit,
   KvService,
@@ -71,7 +70,9 @@ export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
     },
 
     put(request, call) {
-      const rejection = backend.checkQuota(putCost(request)) ?? checkPut(request)
+      const noSpace = backend.checkQuota(putCost(request))
+      if (noSpace !== undefined) return void noSpace.catch((error: unknown) => call.fail(error))
+      const rejection = checkPut(request)
       if (rejection !== undefined) return call.fail(rejection)
       largeResponses.whenClientReads(call, request, writeReturnsValues, () => {
         backend.propose({ case: 'put', value: request }, call, respondToWrite(backend, call, sendPut))
@@ -87,7 +88,9 @@ export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
     },
 
     txn(request, call) {
-      const rejection = checkTxnQuota(backend, request) ?? checkTxn(request, backend.limits.maxTxnOps)
+      const noSpace = checkTxnQuota(backend, request)
+      if (noSpace !== undefined) return void noSpace.catch((error: unknown) => call.fail(error))
+      const rejection = checkTxn(request, backend.limits.maxTxnOps)
       if (rejection !== undefined) return call.fail(rejection)
       const route = routeTxn(request)
       const start = (): void =>
@@ -186,7 +189,7 @@ function respondToWrite<Result extends WriteResult<Result>, Response>(
 }
 
 /** A transaction without puts is allowed when the store is full, because it may be deleting keys to free space. */
-export function checkTxnQuota(backend: MemberPort, request: TxnRequest): RequestError | undefined {
+export function checkTxnQuota(backend: MemberPort, request: TxnRequest): Promise<never> | undefined {
   const costBytes = txnPutCost(request)
   return costBytes === 0 ? undefined : backend.checkQuota(costBytes)
 }

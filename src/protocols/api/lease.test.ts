@@ -40,7 +40,7 @@ test('grant: an excessive TTL is rejected, but a full store or an alarm is repor
   const request = { id: 0n, ttl: 9_000_000_001 }
   const tooLong = await ask('leaseGrant', request)
   assert.equal(tooLong.failure?.message, 'etcdserver: too large lease TTL')
-  const full = await ask('leaseGrant', request, { checkQuota: () => new RequestError('NoSpace') })
+  const full = await ask('leaseGrant', request, { checkQuota: () => Promise.reject(new RequestError('NoSpace')) })
   assert.equal(full.failure?.message, 'etcdserver: mvcc: database space exceeded')
   const corrupt = await ask('leaseGrant', request, { checkAlarms: () => new RequestError('Corrupt') })
   assert.equal(corrupt.failure?.message, 'etcdserver: corrupt cluster')

@@ -30,8 +30,8 @@ const maxPendingRenewals = 256
 export function leaseHandlers(backend: MemberPort): Handlers<typeof LeaseService> {
   return {
     leaseGrant(request, call) {
-      const quotaError = backend.checkQuota(leaseGrantCost)
-      if (quotaError !== undefined) return call.fail(quotaError)
+      const noSpace = backend.checkQuota(leaseGrantCost)
+      if (noSpace !== undefined) return void noSpace.catch((error: unknown) => call.fail(error))
       if (request.ttl > leaseTtlSecondsMax) return rejectExcessiveTtl(backend, request, call)
       const id = request.id === 0n ? backend.leases.newId() : request.id
       // Enforce the minimum before proposing, because members with different settings must all apply the same TTL.

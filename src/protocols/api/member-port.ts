@@ -310,8 +310,8 @@ export interface MemberPort {
   /** True after a failed disk write: every write is rejected. */
   isReadOnly(): boolean
   hasLeader(): boolean
-  /** Returns `NoSpace` and raises this member's alarm if the request would grow a store that is over its quota. */
-  checkQuota(costBytes: number): RequestError | undefined
+  /** If the request would grow a store that is over its quota, raises this member's alarm and then rejects with `NoSpace`. */
+  checkQuota(costBytes: number): Promise<never> | undefined
   /** Returns an error if an active alarm blocks this command. */
   checkAlarms(request: CommandRequest): RequestError | undefined
 

@@ -254,7 +254,7 @@ export class Host implements MemberPort {
     return this.#latest?.hasLeader() ?? false
   }
 
-  checkQuota(costBytes: number): RequestError | undefined {
+  checkQuota(costBytes: number): Promise<never> | undefined {
     return this.#member?.checkQuota(costBytes)
   }
 

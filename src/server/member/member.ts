@@ -399,7 +399,7 @@ export class Member implements MemberPort {
     return this.consensus.leader !== 0n
   }
 
-  checkQuota(costBytes: number): RequestError | undefined {
+  checkQuota(costBytes: number): Promise<never> | undefined {
     const { space, fit } = this.background
     return this.acceptsWrites && !fit.holdsWrites ? space.check(costBytes) : undefined
   }

@@ -158,6 +158,7 @@ export function createServices(parts: MemberParts) {
     consensus,
     memory,
     fit: background.fit,
+    space: background.space,
     condition,
     router,
     auth,

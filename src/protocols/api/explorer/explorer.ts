@@ -192,8 +192,8 @@ export class Explorer {
 
   /** Ignores `--max-txn-ops`, whose default of 128 is too small to revert a prefix. `EditPlan` has its own limits. */
   #propose(txn: TxnRequest): Promise<TxnResult> {
-    const quotaError = checkTxnQuota(this.#backend, txn)
-    if (quotaError !== undefined) throw quotaError
+    const noSpace = checkTxnQuota(this.#backend, txn)
+    if (noSpace !== undefined) return noSpace
     return new Promise((resolve, reject) => {
       this.#backend.propose({ case: 'txn', value: txn }, this.#call, (error, result) =>
         result === undefined ? reject(error) : resolve(result),

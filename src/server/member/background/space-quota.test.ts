@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { RequestError } from '../../../base/errors.ts'
 import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
@@ -42,21 +43,30 @@ function setUp(options: Partial<SpaceQuotaOptions> = {}) {
   return { state, alarms, proposed, space, commit, fail }
 }
 
-test('the quota is exceeded when size plus cost reaches it, and the alarm is raised once', () => {
+test('the quota is exceeded when size plus cost reaches it, and the alarm is raised once', async () => {
   const { state, alarms, proposed, space, commit, fail } = setUp()
   state.bytes = 700
   assert.equal(space.check(299), undefined)
   assert.equal(space.check(0), undefined)
-  assert.equal(space.check(300)?.reason, 'NoSpace')
-  assert.equal(space.check(300)?.reason, 'NoSpace')
+  const rejects = () => assert.rejects(space.check(300) ?? assert.fail('it fits'), { reason: 'NoSpace' })
+  const rejections = [rejects(), rejects()]
   assert.equal(proposed.length, 1)
   fail() // no leader: the next request that does not fit raises the alarm again
-  assert.equal(space.check(300)?.reason, 'NoSpace')
+  rejections.push(rejects())
   commit()
+  await Promise.all(rejections)
   assert.deepEqual(alarms.list(), [{ memberId: 1n, alarm: AlarmType.NOSPACE }])
-  assert.equal(space.check(300)?.reason, 'NoSpace')
+  await rejects()
   assert.equal(proposed.length, 0)
   for (const quotaBytes of [0, -1]) assert.equal(setUp({ quotaBytes }).space.check(1e12), undefined)
+})
+
+test('a request is rejected only once the alarm is active', async () => {
+  const { alarms, space, commit } = setUp()
+  const alarmsAtRejection = space.check(1000)?.catch(() => alarms.list())
+  await setImmediate()
+  commit()
+  assert.deepEqual(await alarmsAtRejection, [{ memberId: 1n, alarm: AlarmType.NOSPACE }])
 })
 
 test('only a compaction that leaves a tenth of the quota free disarms the alarm', () => {
@@ -114,7 +124,7 @@ test('without --auto-disarm-nospace an alarm stays active', () => {
 test('an alarm that is applied after its timeout and after the compaction that freed space is still disarmed', () => {
   const { state, alarms, space, commit, fail } = setUp()
   state.bytes = 990
-  space.check(300)
+  space.raiseAlarmIfExceeded(300)
   fail()
   state.bytes = 100
   space.onCompacted()
@@ -134,7 +144,7 @@ test('an alarm caused by one large request is disarmed if the store is compacted
     state.bytes = bytes
     if (compacted) space.onCompacted()
     state.nowMs = 60_000
-    space.check(450)
+    space.raiseAlarmIfExceeded(450)
     commit()
     for (state.nowMs of [60_000, 64_999]) space.tick()
     assert.equal(proposed.length, 0)

@@ -62,8 +62,8 @@ const disarmAfterMs = 5_000
 
 export class SpaceQuota {
   readonly #options: SpaceQuotaOptions
-  /** True while this member's alarm proposal is in flight. */
-  #raising = false
+  /** Set while this member's alarm proposal is in flight. */
+  #raising: Promise<void> | undefined
   /** True until this member's alarm is applied, which can happen even after its proposal has timed out. */
   #awaitingAlarm = false
   #hasCompacted = false
@@ -85,7 +85,7 @@ export class SpaceQuota {
   }
 
   get isRaisingAlarm(): boolean {
-    return this.#raising
+    return this.#raising !== undefined
   }
 
   isExceededBy(costBytes: number): boolean {
@@ -100,8 +100,17 @@ export class SpaceQuota {
   }
 
   /** Rejects a request that would grow a store that is over its quota. */
-  check(costBytes: number): RequestError | undefined {
-    return costBytes > 0 && this.raiseAlarmIfExceeded(costBytes) ? new RequestError('NoSpace') : undefined
+  check(costBytes: number): Promise<never> | undefined {
+    if (costBytes <= 0 || !this.raiseAlarmIfExceeded(costBytes)) return undefined
+    return this.waitForAlarm().then(() => Promise.reject(new RequestError('NoSpace')))
+  }
+
+  /**
+   * Resolves once this member's alarm proposal, if any, is applied or has failed. `NoSpace` errors wait for that, as in
+   * etcd, so that a client that has received one finds the alarm in this member's status and health.
+   */
+  waitForAlarm(): Promise<void> {
+    return this.#raising ?? Promise.resolve()
   }
 
   /** Called once a compaction's rows are deleted from this member. */
@@ -169,8 +178,11 @@ export class SpaceQuota {
 
   #raise(): void {
     const { alarms, logger, quotaBytes, logicalBytes, memoryUsage, memberId, propose } = this.#options
-    if (this.#raising || alarms.has(AlarmType.NOSPACE)) return
-    this.#raising = true
+    if (this.isRaisingAlarm || alarms.has(AlarmType.NOSPACE)) return
+    let onFinished: () => void
+    this.#raising = new Promise((resolve) => {
+      onFinished = resolve
+    })
     this.#awaitingAlarm = true
     const logFields = { 'quota-size-bytes': quotaBytes, 'db-size-in-use-bytes': logicalBytes() }
     if (memoryUsage() < 1) logger.warn('message exceeded backend quota; raising alarm', logFields)
@@ -179,7 +191,8 @@ export class SpaceQuota {
       logger.warn('keys, revisions and leases have used up the memory budget; raising alarm', { ...logFields, advice })
     }
     propose({ case: 'alarm', value: { action: AlarmAction.ACTIVATE, memberId, alarm: AlarmType.NOSPACE } }, (error) => {
-      this.#raising = false
+      this.#raising = undefined
+      onFinished()
       if (error !== undefined) logger.warn('failed to raise alarm', { error })
     })
   }

@@ -14,6 +14,7 @@ import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import type { Access } from '../access/access.ts'
 import type { FitCompactor } from '../background/fit-compactor.ts'
 import type { MemoryGuard } from '../background/memory-guard.ts'
+import type { SpaceQuota } from '../background/space-quota.ts'
 import type { MemberCondition } from '../condition/member-condition.ts'
 import { limits } from '../limits.ts'
 import type { Consensus } from '../loop/consensus.ts'
@@ -34,6 +35,7 @@ export interface ClientWritesOptions {
   readonly consensus: Consensus
   readonly memory: MemoryGuard
   readonly fit: FitCompactor
+  readonly space: SpaceQuota
   readonly condition: MemberCondition
   readonly router: RequestRouter
   readonly auth: Access
@@ -67,7 +69,7 @@ export class ClientWrites {
     done: Done<CommandResults[K]>,
   ): void {
     const { consensus, condition, requestSpans } = this.#options
-    let finish = done as Finish
+    let finish = this.#withAlarmWait(done as Finish)
     let span: Span | undefined
     if (call.span !== undefined) {
       span = requestSpans.begin(call.span, request, consensus.term)
@@ -110,6 +112,18 @@ export class ClientWrites {
     const done = request.case === 'authRoleGrantPermission' ? this.#withGrantCompletion(request.value, finish) : finish
     if (auth.enabled) auth.propose(request, call, done, span)
     else router.submit(request, done, undefined, span, call)
+  }
+
+  /** A write that passed the first check of the quota can still exceed it when it is applied, which raises the alarm too. */
+  #withAlarmWait(finish: Finish): Finish {
+    return (error, result) => {
+      if (error?.reason !== 'NoSpace') return finish(error, result)
+      const { space, onFatal } = this.#options
+      space
+        .waitForAlarm()
+        .then(() => finish(error, result))
+        .catch(onFatal)
+    }
   }
 
   /** The further commands are the member's own, so that no canceled call, expired token or queue separates them. */
