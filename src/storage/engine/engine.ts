@@ -90,10 +90,11 @@ export interface EngineStats {
 
 /**
  * `appliedIndex` is the argument of the last `recordStopAndClose`, if the engine's files have provably not changed since.
- * `crashed` means that the files provably hold a prefix of the writes of a run that called `recordVerifiedStart`. Otherwise
- * `unproven` gives the reason.
+ * `moved` adds that they are now on another device. `crashed` means that the files provably hold a prefix of the writes of
+ * a run that called `recordVerifiedStart`. Otherwise `unproven` gives the reason.
  */
-export type LastStop = { readonly appliedIndex: number } | { readonly crashed: true } | { readonly unproven: string }
+export type LastStop =
+  { readonly appliedIndex: number; readonly moved?: true } | { readonly crashed: true } | { readonly unproven: string }
 
 /** Checks the files of an open engine. Damage goes to `Engine.damage`. Only errors that are not damage are thrown. */
 export interface LiveFiles {

@@ -95,7 +95,9 @@ test('a clean stop proves the counts although the volume is attached as another 
   assert.ok(typeof record === 'object')
   for (const [name, fingerprint] of Object.entries(record.files)) record.files[name] = `1${fingerprint}`
   await writeRecord(realFiles, join(directory, cleanStopFileName), record)
-  assert.equal(await reasonToCount(directory), undefined)
+  const engine = await openRocksDb(directory)
+  await engine.close()
+  assert.deepEqual(engine.lastStop, { appliedIndex: batches, moved: true })
 })
 
 test('a clean stop is recorded after flushes and merges, and although the tables had hard links', async (t) => {

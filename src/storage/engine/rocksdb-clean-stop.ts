@@ -115,5 +115,6 @@ function compare(record: StopRecord | string, files: DatabaseFiles): LastStop {
     if (isSameFingerprint(then, now)) continue
     return { unproven: `${name} ${then === undefined ? 'is new' : now === undefined ? 'is missing' : 'has changed'}` }
   }
-  return { appliedIndex: record.appliedIndex }
+  const hasMoved = [...files].some(([name, { fingerprint }]) => fingerprint !== record.files[name])
+  return { appliedIndex: record.appliedIndex, ...(hasMoved && { moved: true }) }
 }

@@ -85,16 +85,21 @@ test('a member that restarts every ten hours is scrubbed once a day, and the scr
   assert.match(damage.join(), /\.sst: the block at offset 0 fails its checksum/)
 })
 
-test('a crash brings the next scrub forward', async (t) => {
-  await using disk = await openFiles(t)
-  await disk.restart()
-  await disk.advance(hourMs)
-  Object.assign(disk.engine, { lastStop: { crashed: true } })
-  const { counters } = await disk.restart()
-  const { complete, verifiedBytes } = await disk.advance(hourMs)
-  await disk.advance(2 * hourMs)
-  assert.deepEqual([complete, counters.verifiedBytes], [true, verifiedBytes])
-})
+for (const [event, lastStop] of [
+  ['a crash', { crashed: true }],
+  ['a move to another device', { appliedIndex: 1, moved: true }],
+] as const) {
+  test(`${event} brings the next scrub forward`, async (t) => {
+    await using disk = await openFiles(t)
+    await disk.restart()
+    await disk.advance(hourMs)
+    Object.assign(disk.engine, { lastStop })
+    const { counters } = await disk.restart()
+    const { complete, verifiedBytes } = await disk.advance(hourMs)
+    await disk.advance(2 * hourMs)
+    assert.deepEqual([complete, counters.verifiedBytes], [true, verifiedBytes])
+  })
+}
 
 test('the scrub that follows a crash survives a clean restart', async (t) => {
   await using disk = await openFiles(t)

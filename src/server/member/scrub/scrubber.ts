@@ -212,9 +212,10 @@ export class Scrubber {
       logger.warn('cannot read the time of the last scrub', { error })
       return noScrubRecord
     })
-    // The start has read none of the older tables, and a crash is a likely time for damage. An interrupted scrub is finished
-    // first and then repeated, because frequent crashes would keep a scrub that starts over from reaching the last tables.
-    if (engine.lastStop !== undefined && 'crashed' in engine.lastStop)
+    // The start has read none of the older tables, and a crash or a volume's move is a likely time for damage. An interrupted
+    // scrub is finished first and then repeated, because frequent crashes would keep a scrub that starts over from reaching
+    // the last tables.
+    if (engine.lastStop !== undefined && ('crashed' in engine.lastStop || 'moved' in engine.lastStop))
       await this.#save({ ...this.#record, owedScrubs: this.#record.lastTable > 0 ? 2 : 1 })
     let checksWithDamage = 0
     for (; !signal.aborted; await sleep(clock, checkIntervalMs, signal)) {
