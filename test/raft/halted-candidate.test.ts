@@ -22,3 +22,18 @@ for (const { name, halted = true, changes = 1, slots = [], role } of [
     assert.equal(node.basicStatus().role, role)
   })
 }
+
+test('a candidate that applies its own removal does not lead, although the others elect it', () => {
+  const removal: Entry = { index: 2, term: 1, type: 'confChangeV2', data: noData }
+  const { node } = new TestMember({
+    base: { index: 1, term: 1 },
+    entries: [removal],
+    hardState: { term: 1, commit: 2 },
+  })
+  node.setHalted(true)
+  node.campaign()
+  node.setHalted(false)
+  node.applyConfChange({ transition: 'auto', changes: [{ type: 'removeNode', nodeId: 1n }], context: noData })
+  for (const from of [2n, 3n]) node.step(newMessage({ type: 'MsgVoteResp', from, to: 1n, term: 2 }))
+  assert.equal(node.basicStatus().role, 'follower')
+})

@@ -95,6 +95,8 @@ function count(core: Core, { responses }: Poll, response: Message): ReturnType<t
 }
 
 function mayUseWin(core: Core, { role }: Poll): boolean {
+  // A halted member campaigns with an unapplied change, which may remove it once it applies again.
+  if (!core.config.has(core.id)) return false
   // The other voters alone can grant a pre-vote, even while this member's storage is stalled.
   if (role === 'preCandidate') return !core.stalled
   // Fast votes must be counted in the configuration in which they were cast.
