@@ -114,6 +114,20 @@ export function isFailedRead(error: unknown): boolean {
 }
 
 /**
+ * Opens a file, reads from `position` into `buffer`, and closes the file. Returns the part of `buffer` that was filled.
+ * @throws the file system's error
+ */
+export async function readPart(
+  files: Pick<FileReader, 'open'>,
+  path: string,
+  buffer: Buffer,
+  position = 0,
+): Promise<Buffer> {
+  const file = await files.open(path, { mode: 'read' })
+  return buffer.subarray(0, await file.read(buffer, position).finally(() => file.close()))
+}
+
+/**
  * The space that is available on the file system of `path`, or infinity if that file system reports no limit.
  * @throws the file system's error
  */

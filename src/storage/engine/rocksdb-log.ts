@@ -16,7 +16,7 @@
  */
 import { join } from 'node:path'
 import { crc32c } from '../../base/crc32c.ts'
-import { errorCode, type FileReader } from '../../platform/io/files.ts'
+import { errorCode, type FileReader, readPart } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { parseLogNumber } from './rocksdb-files.ts'
 
@@ -168,8 +168,7 @@ export async function findFirstWrite(
 export async function hasFirstRecord(path: string): Promise<boolean> {
   const header = Buffer.alloc(headerBytes)
   try {
-    const file = await realFiles.open(path, { mode: 'read' })
-    await file.read(header, 0).finally(() => file.close())
+    await readPart(realFiles, path, header)
   } catch (error) {
     if (errorCode(error) !== 'ENOENT') throw error
   }

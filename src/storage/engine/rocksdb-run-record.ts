@@ -16,7 +16,7 @@
  */
 import { basename, join } from 'node:path'
 import { crc32c } from '../../base/crc32c.ts'
-import type { Files } from '../../platform/io/files.ts'
+import { type Files, readPart } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { findFault } from './damage.ts'
 import type { LastStop } from './engine.ts'
@@ -101,9 +101,8 @@ async function verifyRun(directory: string, start: RunStart, files: DatabaseFile
   }
   const manifest = await readManifest(directory)
   const manifestFile = files.get(start.manifest.name)
-  const hasOnlyGrown =
-    manifest.name === start.manifest.name &&
-    crc32c(await readStart(join(directory, manifest.name), start.manifest.bytes)) === start.manifest.crc
+  const firstEdits = await readPart(realFiles, join(directory, manifest.name), Buffer.alloc(start.manifest.bytes))
+  const hasOnlyGrown = manifest.name === start.manifest.name && crc32c(firstEdits) === start.manifest.crc
   if (manifestFile === undefined || !hasOnlyGrown) throw new Error(`${start.manifest.name} has changed`)
   if (manifest.bytes !== manifestFile.bytes) throw new Error(`${manifest.name} ends in an incomplete edit`)
 
@@ -124,10 +123,4 @@ async function verifyRun(directory: string, start: RunStart, files: DatabaseFile
   const first = await findFirstWrite(directory, names, manifest.firstLiveLog)
   if (first !== undefined && first.sequence !== BigInt(manifest.firstLiveSequence))
     throw new Error(`${first.log} does not continue from the last flush`)
-}
-
-async function readStart(path: string, bytes: number): Promise<Buffer> {
-  const buffer = Buffer.alloc(bytes)
-  const file = await realFiles.open(path, { mode: 'read' })
-  return buffer.subarray(0, await file.read(buffer, 0).finally(() => file.close()))
 }

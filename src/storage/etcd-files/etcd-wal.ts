@@ -10,7 +10,7 @@
 import { basename, dirname, join } from 'node:path'
 import { crc32c } from '../../base/crc32c.ts'
 import { WalEntry, WalHardState, WalMetadata, WalRecord, WalSnapshot } from '../../generated/keelson/etcd_files.ts'
-import type { Files } from '../../platform/io/files.ts'
+import { type Files, readPart } from '../../platform/io/files.ts'
 import { type Configuration, ConfigurationReader } from './configuration.ts'
 
 export interface EtcdLog {
@@ -65,13 +65,7 @@ export function isEtcdLogHead(head: Buffer): boolean {
 }
 
 async function isEtcdLog(files: Files, path: string): Promise<boolean> {
-  const file = await files.open(path, { mode: 'read' })
-  try {
-    const head = Buffer.alloc(logHeadBytes)
-    return isEtcdLogHead(head.subarray(0, await file.read(head, 0)))
-  } finally {
-    await file.close()
-  }
+  return isEtcdLogHead(await readPart(files, path, Buffer.alloc(logHeadBytes)))
 }
 
 /**

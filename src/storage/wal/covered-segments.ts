@@ -7,7 +7,7 @@
  * and 300, the first two are covered.
  */
 import { join } from 'node:path'
-import type { Files } from '../../platform/io/files.ts'
+import { type Files, readPart } from '../../platform/io/files.ts'
 import { flushAlignment } from './flush-marker.ts'
 import { alignUp, getRecordIndex, minRecordBytes, recordAlignment, recordHeadBytes, recordKinds } from './record.ts'
 import { parseHeader, type SegmentHeader, segmentName } from './segment.ts'
@@ -36,8 +36,7 @@ export async function readHeaders(
   const headers: SegmentHeader[] = []
   const buffer = Buffer.allocUnsafeSlow(headerBytesMax)
   for (const name of names) {
-    const file = await files.open(join(directory, name), { mode: 'read' })
-    const parsed = parseHeader(buffer.subarray(0, await file.read(buffer, 0).finally(() => file.close())))
+    const parsed = parseHeader(await readPart(files, join(directory, name), buffer))
     if (!('header' in parsed) || segmentName(parsed.header) !== name) return undefined
     const previous = headers.at(-1)
     if (previous !== undefined && !canFollow(previous, parsed.header)) return undefined

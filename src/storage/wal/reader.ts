@@ -19,7 +19,7 @@
 import { join } from 'node:path'
 import { assert, defined } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { type Files, isDataLoss, isFailedRead } from '../../platform/io/files.ts'
+import { type Files, isDataLoss, isFailedRead, readPart } from '../../platform/io/files.ts'
 import { type CoveredSegment, guessMarkerIndex, listCoveredSegments, readHeaders } from './covered-segments.ts'
 import type { LogEntry, LogSlot } from './entry.ts'
 import { WalCorruptError, WalFormatError } from './errors.ts'
@@ -257,8 +257,7 @@ export async function readSegments(
 export async function readEntries(files: Files, range: FlushRange): Promise<LogEntry[]> {
   const { path, sequence, offset, end } = range
   const bytes = Buffer.alloc(end - offset)
-  const file = await files.open(path, { mode: 'read' })
-  await file.read(bytes, offset).finally(() => file.close())
+  await readPart(files, path, bytes, offset)
   const entries: LogEntry[] = []
   let { chain } = range
   for (let at = 0; at < bytes.length; ) {

@@ -11,7 +11,7 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { noteBufferGarbage } from '../../../base/buffer-garbage.ts'
-import type { Files, OpenFile } from '../../../platform/io/files.ts'
+import { type Files, type OpenFile, readPart } from '../../../platform/io/files.ts'
 import { type Applied, decodeApplied, encodeApplied } from '../../../storage/engine/applied.ts'
 import { fileFormat, isCopiedFileName } from '../../../storage/engine/rocksdb-files.ts'
 import type { StateCopy } from '../bulk/state-copies.ts'
@@ -60,8 +60,7 @@ export async function identifyFiles(files: Files, directory: string): Promise<Id
 
 async function hashTable(files: Files, path: string, label: string, bytes: number): Promise<Buffer> {
   const tail = Buffer.alloc(Math.min(bytes, tailBytes))
-  const file = await files.open(path, { mode: 'read' })
-  await file.read(tail, bytes - tail.length).finally(() => file.close())
+  await readPart(files, path, tail, bytes - tail.length)
   return createHash('sha256').update(label).update(tail).digest()
 }
 
