@@ -4,6 +4,7 @@ import { hexId } from '../../base/bytes.ts'
 import { majoritySize } from '../../consensus/raft/quorum.ts'
 import { RawNode } from '../../consensus/raft/raw-node.ts'
 import type { RaftConfig } from '../../consensus/raft/ready.ts'
+import { sleep } from '../../platform/io/clock.ts'
 import { readFreeBytes } from '../../platform/io/files.ts'
 import type { Tracer } from '../../platform/telemetry/tracing.ts'
 import { isStateDamage } from '../../storage/engine/damage.ts'
@@ -151,6 +152,14 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
 
   if (retention !== undefined) {
     history.listener = {
+      pace: async (bytes, signal) => {
+        // Two members would share the minimum speed, and so might never catch up.
+        const behind = [...consensus.fullStatus().progress.values()].filter(
+          ({ match }) => match + 1 < raftLog.firstIndex,
+        )
+        const waitMs = behind.length > 1 ? 0 : transferPace.beforeLogRead(bytes)
+        if (waitMs > 0) await sleep(clock, waitMs, signal)
+      },
       onRead: () => consensus.resumeReplication(),
       onReadFailed: (error) =>
         logger.warn('cannot read the log on disk: members that are behind get a snapshot', { error }),

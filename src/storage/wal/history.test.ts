@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts'
+import { sleep } from '../../platform/io/clock.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { MemoryFiles } from '../../testing/memory-files.ts'
 import type { LogEntry } from './entry.ts'
@@ -44,6 +45,17 @@ test('a finished read frees its slot, so a block can be read any number of times
     wal.history.freeCache()
     assert.deepEqual(await Promise.race([read(wal, 1), setImmediate('waiting')]), { previousTerm: 0, entries })
   }
+  await wal.close()
+})
+
+test('a read waits for its pace, and closing ends that wait', async () => {
+  const wal = await Wal.create({ ...common, files: new MemoryFiles(), directory: '/wal', segmentBytes: 100_000 })
+  await wal.append({ entries: [entryAt(1, 1, 10)], mustSync: true })
+  const pace = (_: number, signal: AbortSignal) => sleep(common.clock, 1_000, signal)
+  wal.history.listener = { pace, onRead: () => undefined, onReadFailed: assert.ifError }
+  wal.history.read(1)
+  await setImmediate()
+  assert.equal(wal.history.read(1), 'unavailable')
   await wal.close()
 })
 

@@ -21,6 +21,8 @@ const cachedBlocksMax = 8
 const cachedBytesMax = 16 * 1024 * 1024
 
 export interface HistoryListener {
+  /** Delays the read of a block. Must resolve at once when `signal` aborts. */
+  pace?(bytes: number, signal: AbortSignal): Promise<void>
   /** Called when a read has finished, successfully or not. */
   onRead(): void
   /** The entries have been forgotten, so their readers fall back to a snapshot. */
@@ -37,6 +39,7 @@ export class LogHistory {
   /** The least recently used block comes first. The entries are undefined while they are being read. */
   readonly #cache = new Map<Block, readonly LogEntry[] | undefined>()
   readonly #reads = new Set<Promise<void>>()
+  readonly #closed = new AbortController()
 
   constructor(files: Files, index: LogIndex, covered: readonly CoveredSegment[] = []) {
     this.#files = files
@@ -115,6 +118,7 @@ export class LogHistory {
   /** Waits for the reads in progress, without reporting them. */
   async close(): Promise<void> {
     this.listener = undefined
+    this.#closed.abort()
     this.discard()
     await Promise.all(this.#reads)
   }
@@ -142,6 +146,7 @@ export class LogHistory {
 
   async #readBlock(block: Block): Promise<void> {
     try {
+      await this.listener?.pace?.(block.end - block.offset, this.#closed.signal)
       const entries = await readEntries(this.#files, { ...block })
       const { index } = defined(entries[0], 'a block has an entry')
       this.#cache.delete(block)

@@ -43,3 +43,23 @@ test('a transfer stops pausing before the log outgrows its room, and never pause
   const send = startTransfer(128 * MiB)
   assert.deepEqual([send(100, 100, 0.2 * MiB), send(100, 100, 0.2 * MiB), startTransfer(0)(100, 100)], [200, 0, 0])
 })
+
+test('reads of the log wait in turn while commits are delayed, and a later catch-up starts from the new usual latency', () => {
+  let nowMs = 0
+  const pace = new TransferPace(
+    () => nowMs,
+    () => 0,
+  )
+  const commitFor = (ms: number, latencyMs: number): void => {
+    for (const endMs = nowMs + ms; nowMs < endMs; nowMs += 10) pace.onCommitted(latencyMs)
+  }
+  const catchUp = (latencyMs: number): number[] => {
+    for (let i = 0; i < 200; i++) commitFor(Math.max(10, pace.beforeLogRead(MiB)), latencyMs)
+    return [pace.beforeLogRead(MiB), pace.beforeLogRead(MiB)]
+  }
+  commitFor(1_000, 10)
+  assert.deepEqual(catchUp(10), [0, 0])
+  assert.deepEqual(catchUp(100), [200, 400])
+  commitFor(60_000, 100)
+  assert.deepEqual(catchUp(100), [0, 0])
+})

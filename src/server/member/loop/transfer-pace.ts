@@ -1,5 +1,5 @@
 /**
- * Slows snapshot transfers while they delay commits. No I/O.
+ * Slows the transfers of snapshots and of the log on disk while they delay commits. No I/O.
  *
  * A transfer competes with writes for the CPU, the disk and the link, and the commit latency shows all three. The pause after
  * each chunk grows while that latency is well above its value before the transfer, and shrinks otherwise. Without commits,
@@ -19,7 +19,7 @@ const toleratedExtraMs = 5
 /** The time constants of the two averages. */
 const recentMs = 300
 const usualMs = 10_000
-/** The last commit says nothing about the present after this long. */
+/** The last commit, or the last read of the log, says nothing about the present after this long. */
 const idleMs = 1_000
 
 export interface PacedTransfer {
@@ -33,6 +33,8 @@ export class TransferPace {
   readonly #logBytes: () => number
   #latency: { recentMs: number; usualMs: number; atMs: number } | undefined
   #transfers = 0
+  /** The reads of the log on disk count as one transfer, whose last pause ends at `resumeMs`. */
+  #catchUp: { readonly transfer: PacedTransfer; resumeMs: number } | undefined
 
   /** @param logBytes counts the bytes written to the log */
   constructor(nowMs: () => number, logBytes: () => number) {
@@ -42,6 +44,7 @@ export class TransferPace {
 
   onCommitted(latencyMs: number): void {
     const atMs = this.#nowMs()
+    this.#endIdleCatchUp(atMs)
     this.#latency ??= { recentMs: latencyMs, usualMs: latencyMs, atMs }
     const latency = this.#latency
     const elapsedMs = Math.min(atMs - latency.atMs, recentMs)
@@ -71,6 +74,23 @@ export class TransferPace {
         this.#transfers--
       },
     }
+  }
+
+  /** Returns how long a read of the log on disk must wait. Reads overlap, so each also waits for the pauses of earlier ones. */
+  beforeLogRead(bytes: number): number {
+    const nowMs = this.#nowMs()
+    this.#endIdleCatchUp(nowMs)
+    // The log needs no room, because a member that receives it faster than it grows needs less and less of it.
+    this.#catchUp ??= { transfer: this.begin(() => Number.POSITIVE_INFINITY), resumeMs: nowMs }
+    const catchUp = this.#catchUp
+    catchUp.resumeMs = Math.max(nowMs, catchUp.resumeMs) + catchUp.transfer.onSent(bytes)
+    return catchUp.resumeMs - nowMs
+  }
+
+  #endIdleCatchUp(nowMs: number): void {
+    if (this.#catchUp === undefined || nowMs - this.#catchUp.resumeMs < idleMs) return
+    this.#catchUp.transfer.end()
+    this.#catchUp = undefined
   }
 
   #isBusy(): boolean {
