@@ -26,7 +26,13 @@ function planOf(seed: number): Plan {
   const config = { ...plainProfile.config, compactionBatchLimit: 3 }
   return {
     seed,
-    profile: { ...plainProfile, engine: 'journaled', workloads: ['keys', 'leases'], config },
+    profile: {
+      ...plainProfile,
+      engine: 'journaled',
+      provesCounts: seed % 2 === 1,
+      workloads: ['keys', 'leases'],
+      config,
+    },
     faults: faults.map((fault, i) => ({ ...fault, number: i + 1, forMs: 100, seed: 100 * seed + i })),
   }
 }
@@ -38,6 +44,7 @@ test("members start from a checkpoint's journal after power failures during and 
     const outcome = await simulator.run({ seed, plan: planOf(seed) })
     assert.equal(outcome.violation, undefined, formatRunReport(outcome))
     assert.equal(outcome.eventCounts['checkpoints unusable'], undefined, `seed ${seed}`)
+    assert.equal(outcome.eventCounts['starts without a count'] !== undefined, seed % 2 === 1, `seed ${seed}`)
     replays += outcome.eventCounts['checkpoint journals replayed'] ?? 0
   }
 })

@@ -226,6 +226,7 @@ export class MemberProcess extends Process {
         runLog.fail('no false alarm about histories', `${this.#machine.name} logs ${line}`)
       }
       if (/"compacted-rows":[1-9]/.test(line)) runLog.count('checkpoint journals replayed')
+      if (line.includes('"counted-rows":false')) runLog.count('starts without a count')
       if (line.includes('the index checkpoint was unusable')) runLog.count('checkpoints unusable')
       runLog.trace(() => `${this.#machine.name} logs ${line.slice(line.indexOf('"msg"') + 6, -2)}`)
     }

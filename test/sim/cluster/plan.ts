@@ -24,6 +24,8 @@ export interface Profile {
   readonly members: number
   /** `journaled` and `rocksdb`: see `platform/engine.ts`. */
   readonly engine: 'memory' | 'journaled' | 'rocksdb'
+  /** If true, those two engines claim a valid run record at every start, so a start from a checkpoint counts no rows. */
+  readonly provesCounts?: boolean
   readonly latencyMs: number
   readonly syncMs: number
   /** A client's mean pause between bursts of calls. */

@@ -41,7 +41,7 @@ export async function run(plan: Plan, verbose: boolean): Promise<Outcome> {
 export async function simulate(world: World, drive: () => Promise<void>): Promise<Omit<Outcome, 'plan'>> {
   const before = process.cpuUsage()
   const { scheduler, network, runLog, profile } = world
-  await using engines = new Engines({ real: profile.engine === 'rocksdb' })
+  await using engines = new Engines({ real: profile.engine === 'rocksdb', provesCounts: profile.provesCounts === true })
   useRuntime({ scheduler, network, engines, wal: profile.wal })
   setLimits(profile)
   const onUncaught = (error: unknown): void => {

@@ -18,6 +18,7 @@ import type {
   EngineView,
   EngineWrite,
   KeyRange,
+  LastStop,
   LiveFiles,
   Row,
   ScanOptions,
@@ -33,10 +34,13 @@ import { runningProcess } from './scheduler.ts'
 /** The engines of one run. */
 export class Engines implements AsyncDisposable {
   readonly #real: boolean
+  readonly #lastStop: LastStop
   readonly #onRealDisk: Engine[] = []
 
-  constructor({ real }: { readonly real: boolean }) {
+  constructor({ real, provesCounts }: { readonly real: boolean; readonly provesCounts: boolean }) {
     this.#real = real
+    // A run record proves that the files hold a prefix of the writes, which a journal always does.
+    this.#lastStop = provesCounts ? { crashed: true } : { unproven: 'the simulation counts the rows' }
   }
 
   async open(directory: string, files: Files): Promise<Engine> {
@@ -45,7 +49,14 @@ export class Engines implements AsyncDisposable {
     if (badBlock?.failsStart && basename(directory) === 'state') throw damageError(directory, badBlockFault)
     const rows = await this.#later(() => this.#openEmpty())
     await this.#later(() => rows.write(found))
-    const engine = new JournaledEngine({ directory, files, journal, rows, later: this.#later })
+    const engine = new JournaledEngine({
+      directory,
+      files,
+      journal,
+      rows,
+      later: this.#later,
+      lastStop: this.#lastStop,
+    })
     if (badBlock !== undefined) engine.addBadBlock(badBlock)
     return engine
   }
@@ -79,6 +90,7 @@ interface Parts {
   readonly journal: EngineJournal
   readonly rows: Engine
   readonly later: Later
+  readonly lastStop: LastStop
 }
 
 export class JournaledEngine implements Engine {
@@ -86,6 +98,7 @@ export class JournaledEngine implements Engine {
   readonly kind = 'rocksdb'
   readonly directory: string
   readonly checkpointStorage: CheckpointFile
+  readonly lastStop: LastStop
   /** Only a table with a bad block exists as a file, and the model has no metadata that could be damaged. */
   readonly liveFiles: LiveFiles = {
     tables: () => new Map(this.#badKeys === undefined ? [] : [[badTableName, this.#journal.bytes]]),
@@ -106,8 +119,9 @@ export class JournaledEngine implements Engine {
   #lastWrite: Promise<unknown> = Promise.resolve()
   readonly #reads = new Set<Promise<unknown>>()
 
-  constructor({ directory, files, journal, rows, later }: Parts) {
+  constructor({ directory, files, journal, rows, later, lastStop }: Parts) {
     this.directory = directory
+    this.lastStop = lastStop
     this.#files = files
     this.#journal = journal
     this.#rows = rows
