@@ -1,6 +1,7 @@
 /** The short form of the rollback runs. `sweep.test.ts` is the long form. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
+import { fullFormOnly } from '../../../support/full-form.ts'
 import { patch } from '../../../support/patch.ts'
 import { patchesOf } from '../mutants.ts'
 import { formatRunLog } from '../runner/report.ts'
@@ -18,7 +19,16 @@ const worker = new URL('worker.ts', import.meta.url)
 const simulator: Simulator = await Simulator.openWorker(worker, patchesOf([mutant], patches))
 after(() => simulator[Symbol.dispose]())
 
-test('after a rollback that terms do not reveal, only the comparison keeps the serving members equal', async () => {
+test('the members that serve after a rollback are equal', async () => {
+  for (let seed = 1; seed <= 3; seed++) {
+    const outcome = await simulator.run({ seed })
+    assert.equal(outcome.violation, undefined, formatRunLog(outcome))
+  }
+})
+
+test('after a rollback that terms do not reveal, only the comparison keeps the serving members equal', {
+  skip: fullFormOnly,
+}, async () => {
   for (let seed = 1; seed <= 200; seed++) {
     const outcome = await simulator.run({ seed })
     assert.equal(outcome.violation, undefined, formatRunLog(outcome))
