@@ -94,7 +94,7 @@ export const flags = {
   'name': member(text, 'default', 'Name of this member, as listed in --initial-cluster.'),
   'data-dir': member(text, '', 'Path to the data directory. Default: <name>.etcd.'),
   'wal-dir': member(text, '', 'Path to the WAL directory, ideally on a dedicated disk. Default: inside the data directory.'),
-  'listen-peer-urls': member(urls('listen'), parseUrls('http://localhost:2380'), 'URLs to listen on for peer traffic.'),
+  'listen-peer-urls': member(urls('listen'), parseUrls('http://localhost:2380'), 'URLs at which this member accepts connections from its peers.'),
   'listen-client-urls': member(urls('listen'), parseUrls('http://localhost:2379'), 'URLs to listen on for client traffic, with gRPC and HTTP on one port.'),
   'listen-client-http-urls': member(urls('listen'), [], 'URLs to listen on for HTTP only. If set, --listen-client-urls serve only gRPC.'),
   'listen-metrics-urls': member(urls('listen'), [], 'Additional URLs that serve health checks and metrics, and the web console if --console allows it.'),

@@ -16,7 +16,7 @@ export const endpointHashKv = command({
   name: 'hashkv',
   usage: 'endpoint hashkv',
   summary: "Hashes each endpoint's keys and history, to compare members",
-  flags: { ...clusterFlag, rev: integer('maximum revision to hash; 0 for all') },
+  flags: { ...clusterFlag, rev: integer('hash the history up to this revision; 0 for all of it') },
   async run({ session, flags }) {
     session.rejectFormats('protobuf')
     const client = await session.client()

@@ -18,7 +18,7 @@ ${directoryHelp}
 
 ${storeHelp}`,
   takesFile: true,
-  flags: { ...sourceFlags, rev: integer('maximum revision to hash (default: latest revision)') },
+  flags: { ...sourceFlags, rev: integer('hash the history up to this revision; 0 for all of it') },
   async run({ session, args, flags }) {
     session.rejectFormats('fields', 'protobuf')
     const path = singleArgument(args, 'snapshot hashkv requires exactly one argument')

@@ -6,7 +6,7 @@ import { bool } from '../../../platform/command-line/flags.ts'
 import { formatGoDuration } from '../../../platform/command-line/go-values.ts'
 import type { Session } from './session.ts'
 
-export const clusterFlag = { cluster: bool('use all endpoints from the cluster member list instead of --endpoints') }
+export const clusterFlag = { cluster: bool('contact every member, and use --endpoints only to find them') }
 
 /** Returns the endpoints to query: the given ones, or with `--cluster` the client URLs of all members. */
 export async function resolveTargetEndpoints(session: Session, cluster: boolean): Promise<readonly string[]> {
