@@ -240,6 +240,7 @@ export const stages = {
     commands: [
       'chaos -- damage',
       'chaos -- damage --trials 36 --keys 10000 --jobs 2',
+      'chaos -- damage --trials 36 --absent --jobs 2',
       'chaos -- damage --combined --trials 20',
     ],
   },

@@ -95,7 +95,9 @@ export async function writeMebibytes({ client }: ClusterMember, prefix: string, 
 }
 
 /** What the member's current process has received from its peers. */
-export async function readReceived({ clientUrl }: ClusterMember): Promise<{ bytes: number; snapshots: number }> {
+export async function readReceived({
+  clientUrl,
+}: Pick<ClusterMember, 'clientUrl'>): Promise<{ bytes: number; snapshots: number }> {
   const samples = [...parseMetricSamples(await (await fetch(`${clientUrl}/metrics`)).text())]
   const sum = (metric: string): number =>
     samples.reduce((total, [name, value]) => (name.startsWith(metric) ? total + value : total), 0)

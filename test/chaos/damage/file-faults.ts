@@ -98,14 +98,15 @@ export interface Damage {
   readonly fault: string
 }
 
-/** Damages one file. `history` holds earlier versions of the directory. */
+/** Damages one file, in any part unless `only` names one. `history` holds earlier versions of the directory. */
 export async function damageRandomFile(
   directory: string,
   history: readonly DirectoryVersion[],
   random: Random,
+  only?: Part,
 ): Promise<Damage> {
   for (;;) {
-    const [part, fault] = [random.pick(weightedParts), random.pick(faults)]
+    const [part, fault] = [only ?? random.pick(weightedParts), random.pick(faults)]
     const targets = [...(await readVersion(directory))].flatMap(([file, current]) => {
       const older = history.flatMap((files) => files.get(file) ?? []).filter(({ used }) => !used.equals(current.used))
       const target = { ...current, file, older, path: join(directory, file) }

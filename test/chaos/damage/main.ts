@@ -18,6 +18,7 @@ Each trial damages one file of one member of three, under reads and writes.
   --seed N     the first trial's seed (random)
   --jobs N     clusters that run at once (4)
   --keys N     keys of 1 KB (200); from 10000 on, snapshots consist of files instead of rows
+  --absent     damage the log while it is kept for a stopped member, which then returns
   --combined   draw up to three faults at once, on one cluster of three or five members at a time
   --etcd       count etcd's outcomes instead, none of which fails the run`
 
@@ -29,11 +30,13 @@ const { isEtcd, isCombined, ...options } = optionsOrExit(usage, (args) => {
       seed: { type: 'string', default: String(randomInt(1, 1e9)) },
       jobs: { type: 'string', default: '4' },
       keys: { type: 'string', default: '200' },
+      absent: { type: 'boolean', default: false },
       combined: { type: 'boolean', default: false },
       etcd: { type: 'boolean', default: false },
     },
   })
   if (values.etcd && values.combined) throw new Error('--combined compares repair on and off, which etcd lacks')
+  if (values.absent && (values.etcd || values.combined)) throw new Error('--absent excludes --etcd and --combined')
   const missing = values.etcd ? etcdMissing() : undefined
   if (missing !== undefined) throw new Error(missing)
   return {
@@ -41,6 +44,7 @@ const { isEtcd, isCombined, ...options } = optionsOrExit(usage, (args) => {
     seed: wholeNumber('--seed', values.seed),
     jobs: wholeNumber('--jobs', values.jobs),
     keys: wholeNumber('--keys', values.keys),
+    hasAbsentMember: values.absent,
     isCombined: values.combined,
     isEtcd: values.etcd,
   }

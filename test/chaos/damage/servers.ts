@@ -13,7 +13,7 @@ import { root } from '../../support/patch.ts'
 export type Member = ClusterMember | EtcdMember
 
 export interface Server {
-  startCluster(): Promise<TestCluster | EtcdCluster>
+  startCluster(options?: Pick<ClusterOptions, 'args'>): Promise<TestCluster | EtcdCluster>
   /** Runs the server's periodic check of its files now. Rejects unless the files are intact. */
   scrub(client: TestClient, onProgress: (progress: ScrubStatus) => void): Promise<void>
   /** The log segments that a stopped, intact member cannot do without, relative to its data directory. */

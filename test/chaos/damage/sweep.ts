@@ -14,6 +14,7 @@ export interface SweepOptions {
   readonly jobs: number
   readonly keys: number
   readonly limitMs: number
+  readonly hasAbsentMember?: boolean
   readonly onResult: (result: SweepResult) => void
 }
 
@@ -42,15 +43,17 @@ export async function sweep(options: SweepOptions): Promise<void> {
 
 /** Stops early if a trial leaves the cluster unhealthy. Returns the first seed that did not run. */
 async function runOnNewCluster(options: SweepOptions, firstSeed: number, endSeed: number): Promise<number> {
-  const { server, keys, limitMs, onResult } = options
-  await using cluster = await server.startCluster()
+  const { server, keys, limitMs, hasAbsentMember = false, onResult } = options
+  // Below this default, a small store keeps no log for other members.
+  await using cluster = await server.startCluster(hasAbsentMember ? { args: ['--snapshot-catchup-entries=5000'] } : {})
   await using load = new CheckedLoad(cluster.endpoints, keys)
   await load.start()
   // Without a first snapshot, a member could rebuild its state from its own log.
   await load.write(60)
-  const shared = { server, members: cluster.members, load, history: new Map(), limitMs }
+  const shared = { server, members: cluster.members, load, history: new Map(), limitMs, hasAbsentMember }
+  const flags = `--keys ${keys}${hasAbsentMember ? ' --absent' : ''}`
   for (let seed = firstSeed; seed < endSeed; seed++) {
-    const command = `npm run chaos -- damage --seed ${firstSeed} --trials ${seed - firstSeed + 1} --keys ${keys}`
+    const command = `npm run chaos -- damage --seed ${firstSeed} --trials ${seed - firstSeed + 1} ${flags}`
     const result = await new Trial(shared, seed).run().catch((cause: unknown) => {
       throw new Error(`trial ${seed} did not finish. To reproduce: ${command}`, { cause })
     })

@@ -8,6 +8,7 @@ import { readScrubRecord } from '../../../src/server/member/scrub/scrub-record.t
 import { methods } from '../../support/client.ts'
 import { DeadlineError } from '../../support/deadline.ts'
 import { eventually } from '../../support/eventually.ts'
+import { readReceived } from '../../support/large-store.ts'
 import type { LoggedProcess } from '../../support/logged-process.ts'
 import { Random } from '../../support/random.ts'
 import type { CheckedLoad } from '../../support/workloads/checked-load.ts'
@@ -33,6 +34,8 @@ export interface TrialCluster {
   readonly history: Map<Member, DirectoryVersion[]>
   /** A member that takes longer to recover counts as unhealthy. */
   readonly limitMs: number
+  /** If true, the damage hits the log while it is kept for a third member, which then returns. */
+  readonly hasAbsentMember: boolean
 }
 
 export interface TrialResult {
@@ -75,9 +78,11 @@ export class Trial {
     const earlierRepairs = this.#countRepairs()
     const history = await this.#ageFiles()
     await this.#assignRole(role)
+    const absent = this.#cluster.hasAbsentMember ? await this.#leaveMemberBehind() : undefined
     if (state !== 'running') await (state === 'stopped' ? victim.stop() : victim.kill())
     const neededLog = state === 'running' ? [] : await server.neededLog(victim)
-    const { file, fault } = await damageRandomFile(victim.dataDir, history, random)
+    const { file, fault } = await damageRandomFile(victim.dataDir, history, random, absent && 'log')
+    const catchUp = absent === undefined ? '' : `, ${await this.#bringBack(absent, role)}`
 
     let outcome = await this.#awaitRecovery()
     if (outcome === 'healthy' && state === 'running') {
@@ -92,7 +97,7 @@ export class Trial {
     if (load.violations.length > 0) outcome = 'wrong'
     return {
       outcome: areOthersIntact ? outcome : 'spread',
-      situation: `${state} ${role}, ${file}, ${fault}`,
+      situation: `${state} ${role}, ${file}, ${fault}${catchUp}`,
       exits: this.#exits,
       repairs: this.#countRepairs() - earlierRepairs,
       findings: [...load.violations.slice(0, 5).map(({ endpoint, what }) => `${endpoint}: ${what}`), ...this.#findings],
@@ -127,9 +132,39 @@ export class Trial {
     return versions
   }
 
+  /** Stops another member, and writes until the victim keeps several segments only for that member. */
+  async #leaveMemberBehind(): Promise<Member> {
+    const { load } = this.#cluster
+    const absent = this.#random.pick(this.#others)
+    await absent.stop()
+    await load.write(150)
+    // A snapshot marker waits for a table file.
+    await load.withClient(this.#victim.endpoint, (client) => client.call(methods.defragment, {}))
+    await load.write(60)
+    return absent
+  }
+
+  /** Starts the victim first, so that it can lead when the absent member returns. Describes what that member received. */
+  async #bringBack(absent: Member, role: 'leader' | 'follower'): Promise<string> {
+    const victim = this.#victim
+    // `awaitRecovery` judges a start that fails.
+    const [start] = await Promise.allSettled([victim.process === undefined ? this.#startVictim() : undefined])
+    if (start.status === 'fulfilled') await this.#assignRole(role)
+    await absent.start()
+    const { snapshots } = await readReceived(absent)
+    return `the absent member gets ${snapshots > 0 ? 'a snapshot' : 'the log'}`
+  }
+
+  async #startVictim(): Promise<void> {
+    const started = this.#victim.spawn()
+    this.#processes.push(started)
+    await started.waitForLine(({ msg }) => msg === 'ready to serve client requests')
+  }
+
   async #assignRole(role: 'leader' | 'follower'): Promise<void> {
-    const { load, members } = this.#cluster
-    const candidates = role === 'leader' ? [this.#victim] : this.#others
+    const { load } = this.#cluster
+    const members = this.#cluster.members.filter(({ process }) => process !== undefined)
+    const candidates = members.filter((member) => (member === this.#victim) === (role === 'leader'))
     const describe = async (member: Member) => {
       const { header, leader } = await load.withClient(member.endpoint, (client) => client.call(methods.status, {}))
       return { member, id: header?.memberId, isLeader: header?.memberId === leader }
@@ -156,11 +191,7 @@ export class Trial {
         await victim.kill()
         if (++this.#exits === exitsMax) return 'crash-loop'
       }
-      if (victim.process === undefined) {
-        const started = victim.spawn()
-        this.#processes.push(started)
-        await started.waitForLine(({ msg }) => msg === 'ready to serve client requests')
-      }
+      if (victim.process === undefined) await this.#startVictim()
       // Clients come before the scrub, so that they meet the damage.
       await load.readEverything(victim.endpoint)
       await load.write(3)
