@@ -15,6 +15,9 @@ const loadFactorMax = 3 / 4
 const probesMax = 48
 const empty = -1
 const removed = -2
+/** The batches of all shards take 4 MiB, and tens of milliseconds to finish. */
+const batchKeys = 8192
+const noBatch = new Int32Array(0)
 
 interface Shard {
   /**
@@ -26,6 +29,9 @@ interface Shard {
   filled: number
   /** Overflow for keys that found no bucket. */
   overflow: Map<string, number> | undefined
+  /** The keys from `addInBatch` that are not in a bucket yet, in the layout of `buckets`. */
+  batch: Int32Array
+  batchLength: number
 }
 
 export class KeyHash {
@@ -35,7 +41,13 @@ export class KeyHash {
   constructor(slots: KeySlots) {
     this.#slots = slots
     for (let i = 0; i < shardCount; i++) {
-      this.#shards.push({ buckets: emptyBuckets(bucketsMin), filled: 0, overflow: undefined })
+      this.#shards.push({
+        buckets: emptyBuckets(bucketsMin),
+        filled: 0,
+        overflow: undefined,
+        batch: noBatch,
+        batchLength: 0,
+      })
     }
   }
 
@@ -60,17 +72,28 @@ export class KeyHash {
   }
 
   /**
-   * Loads the buckets of these hashes into the CPU's cache, and returns a meaningless number. Nearly every insert misses the
-   * cache, and the CPU can overlap such misses only in a loop that does nothing else.
+   * Like `addHashed`, but the key cannot be found before `finishBatches`. Inserts that are scattered over a large table miss
+   * the CPU's caches and its TLB, so they are collected by shard.
    */
-  prefetch(hashes: Int32Array): number {
-    let sum = 0
-    for (let i = 0; i < hashes.length; i++) {
-      const hash = hashes[i] as number
-      const { buckets } = this.#shards[hash & (shardCount - 1)] as Shard
-      sum ^= buckets[firstBucket(hash, buckets.length - 1)] as number
+  addInBatch(hash: number, slot: number): void {
+    const shard = this.#shards[hash & (shardCount - 1)] as Shard
+    if (shard.batch === noBatch) shard.batch = new Int32Array(2 * batchKeys)
+    else if (shard.batchLength === shard.batch.length) this.#addBatch(shard)
+    shard.batch[shard.batchLength++] = slot
+    shard.batch[shard.batchLength++] = hash
+  }
+
+  finishBatches(): void {
+    for (const shard of this.#shards) {
+      this.#addBatch(shard)
+      shard.batch = noBatch
     }
-    return sum
+  }
+
+  #addBatch(shard: Shard): void {
+    const { batch, batchLength } = shard
+    for (let at = 0; at < batchLength; at += 2) this.addHashed(batch[at + 1] as number, batch[at] as number)
+    shard.batchLength = 0
   }
 
   /** Like `add`, for a key whose `hashKey` is known. */

@@ -337,11 +337,10 @@ export class KeyIndex {
     const first = this.slots.addPage(columns)
     const { keyLengths } = columns
     const { rowBytes } = this.slots.page(first)
-    this.#hash.prefetch(hashes)
     let bytes = 0
     for (let at = 0; at < hashes.length; at++) {
       bytes += rowBytes[at] as number
-      if (keyLengths[at] !== 0) this.#hash.addHashed(hashes[at] as number, first + at)
+      if (keyLengths[at] !== 0) this.#hash.addInBatch(hashes[at] as number, first + at)
     }
     this.#rowBytes += bytes
   }
@@ -365,8 +364,9 @@ export class KeyIndex {
     this.#tree.appendPart(part, live)
   }
 
-  /** Call it after the last `restoreLeaf`, and before the next `restore`. */
+  /** Call it after the last `restorePage` and `restoreLeaf`, and before the next `restore`. */
   finishLeaves(): void {
+    this.#hash.finishBatches()
     this.#tree.finishParts()
   }
 
