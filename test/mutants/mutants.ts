@@ -158,7 +158,7 @@ export const mutants: readonly Mutant[] = [
       'startRevision: this.#last + 1',
       'startRevision: this.#options.after + 1',
     ],
-    'a revision at the size limit is rejected': ['bytes <= revisionBytesMax', 'bytes < revisionBytesMax'],
+    'a fragment is read without room': ['await this.#options.waitForRoom?.(this.#partial)', 'void 0'],
   }),
   ...mutate('operations/follower/state-poller.ts', {
     'a stale list revokes a new lease': ['revoked: known.filter', 'revoked: copy.listLeases().filter'],

@@ -298,20 +298,28 @@ import {
   writeQuotaSetRequest,
 } from './quota.ts'
 import {
+  createLargeRevision,
   createReplicaStateChange,
   createSourceChanges,
+  fromJsonLargeRevision,
   fromJsonReplicaStateChange,
   fromJsonSourceChanges,
+  LargeRevision,
+  type LargeRevisionInit,
   ReplicaStateChange,
   type ReplicaStateChangeInit,
+  readLargeRevision,
   readReplicaStateChange,
   readSourceChanges,
   SourceChanges,
   type SourceChangesInit,
+  sizeLargeRevision,
   sizeReplicaStateChange,
   sizeSourceChanges,
+  toJsonLargeRevision,
   toJsonReplicaStateChange,
   toJsonSourceChanges,
+  writeLargeRevision,
   writeReplicaStateChange,
   writeSourceChanges,
 } from './replica.ts'
@@ -371,6 +379,7 @@ export interface Command {
     | { readonly case: 'downgradeInfoSet'; readonly value: DowngradeInfoSetRequest }
     | { readonly case: 'replicaStateChange'; readonly value: ReplicaStateChange }
     | { readonly case: 'sourceChanges'; readonly value: SourceChanges }
+    | { readonly case: 'largeRevision'; readonly value: LargeRevision }
     | { readonly case: 'quotaPrepare'; readonly value: QuotaPrepare }
     | { readonly case: 'quotaSet'; readonly value: QuotaSetRequest }
     | { readonly case: 'quotaRemove'; readonly value: QuotaRemoveRequest }
@@ -417,6 +426,7 @@ export interface CommandInit {
     | { readonly case: 'downgradeInfoSet'; readonly value: DowngradeInfoSetRequestInit }
     | { readonly case: 'replicaStateChange'; readonly value: ReplicaStateChangeInit }
     | { readonly case: 'sourceChanges'; readonly value: SourceChangesInit }
+    | { readonly case: 'largeRevision'; readonly value: LargeRevisionInit }
     | { readonly case: 'quotaPrepare'; readonly value: QuotaPrepareInit }
     | { readonly case: 'quotaSet'; readonly value: QuotaSetRequestInit }
     | { readonly case: 'quotaRemove'; readonly value: QuotaRemoveRequestInit }
@@ -597,6 +607,10 @@ export function sizeCommand(m: CommandInit): number {
       }
       case 'sourceChanges': {
         bytes += 3 + keep(reserve(), sizeSourceChanges(m.request.value))
+        break
+      }
+      case 'largeRevision': {
+        bytes += 3 + keep(reserve(), sizeLargeRevision(m.request.value))
         break
       }
       case 'quotaPrepare': {
@@ -860,6 +874,14 @@ export function writeCommand(m: CommandInit, buffer: Buffer, start: number): num
         at = writeSourceChanges(m.request.value, buffer, at)
         break
       }
+      case 'largeRevision': {
+        buffer[at++] = 210
+        buffer[at++] = 184
+        buffer[at++] = 2
+        at = writeKept(buffer, at)
+        at = writeLargeRevision(m.request.value, buffer, at)
+        break
+      }
       case 'quotaPrepare': {
         buffer[at++] = 226
         buffer[at++] = 190
@@ -941,6 +963,7 @@ const fieldsOfCommand: FieldNames = {
   1302: 'downgrade_info_set',
   5000: 'replica_state_change',
   5001: 'source_changes',
+  5002: 'large_revision',
   5100: 'quota_prepare',
   5101: 'quota_set',
   5102: 'quota_remove',
@@ -1259,6 +1282,15 @@ export function readCommand(r: Reader, earlier?: Command): Command {
         r.leave(outer)
         break
       }
+      case 40018: {
+        const outer = r.enter()
+        request = {
+          case: 'largeRevision',
+          value: readLargeRevision(r, request?.case === 'largeRevision' ? request.value : undefined),
+        }
+        r.leave(outer)
+        break
+      }
       case 40802: {
         const outer = r.enter()
         request = {
@@ -1389,6 +1421,8 @@ function createCommandCase(init: CommandInit['request']): Command['request'] {
       return { case: 'replicaStateChange', value: createReplicaStateChange(init.value) }
     case 'sourceChanges':
       return { case: 'sourceChanges', value: createSourceChanges(init.value) }
+    case 'largeRevision':
+      return { case: 'largeRevision', value: createLargeRevision(init.value) }
     case 'quotaPrepare':
       return { case: 'quotaPrepare', value: createQuotaPrepare(init.value) }
     case 'quotaSet':
@@ -1502,6 +1536,9 @@ export function toJsonCommand(m: CommandInit, lists: ListsToJson = eagerLists): 
         break
       case 'sourceChanges':
         json['source_changes'] = toJsonSourceChanges(m.request.value, lists)
+        break
+      case 'largeRevision':
+        json['large_revision'] = toJsonLargeRevision(m.request.value, lists)
         break
       case 'quotaPrepare':
         json['quota_prepare'] = toJsonQuotaPrepare(m.request.value, lists)
@@ -1680,6 +1717,11 @@ export function fromJsonCommand(json: unknown, depth = 0): Command {
   if (json5001 !== undefined) {
     refuseSecond(request, 'keelson.raft.Command.source_changes')
     request = { case: 'sourceChanges', value: fromJsonSourceChanges(json5001, depth + 1) }
+  }
+  const json5002 = pick(from, 'large_revision', 'largeRevision')
+  if (json5002 !== undefined) {
+    refuseSecond(request, 'keelson.raft.Command.large_revision')
+    request = { case: 'largeRevision', value: fromJsonLargeRevision(json5002, depth + 1) }
   }
   const json5100 = pick(from, 'quota_prepare', 'quotaPrepare')
   if (json5100 !== undefined) {

@@ -2633,6 +2633,288 @@ export function fromJsonSourceChanges(json: unknown, depth = 0): SourceChanges {
   }
 }
 
+/**
+ * The log command that copies one revision whose events would not fit into a log entry. It refers to the keys and values of the
+ * previous revision. See src/state/mvcc/large-revision.ts.
+ */
+export interface LargeRevision {
+  readonly revision: number
+  /** If not 0, further deletes skip the keys that are not attached to this lease. */
+  readonly lease: bigint
+  readonly parts: readonly RevisionPart[]
+}
+
+/** To be encoded: what is missing has its default. */
+export interface LargeRevisionInit {
+  readonly revision?: number | undefined
+  readonly lease?: bigint | undefined
+  readonly parts?: readonly RevisionPartInit[] | undefined
+}
+
+export const LargeRevision: Codec<LargeRevision, LargeRevisionInit> = {
+  typeName: 'keelson.replica.LargeRevision',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeLargeRevision(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeLargeRevision(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeLargeRevision(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeLargeRevision(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeLargeRevision(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readLargeRevision(new Reader(buffer, start, end))
+  },
+  create: createLargeRevision,
+  toJson: toJsonLargeRevision,
+  fromJson: (json) => fromJsonLargeRevision(json),
+}
+
+export function sizeLargeRevision(m: LargeRevisionInit): number {
+  let bytes = 0
+  if (m.revision !== undefined && m.revision !== 0) {
+    bytes += 1 + sizeNumber(m.revision)
+  }
+  if (m.lease !== undefined && m.lease !== 0n) {
+    bytes += 1 + sizeBigint(m.lease)
+  }
+  if (m.parts !== undefined) {
+    for (const item of m.parts) {
+      bytes += 1 + keep(reserve(), sizeRevisionPart(item))
+    }
+  }
+  return bytes
+}
+
+export function writeLargeRevision(m: LargeRevisionInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.revision !== undefined && m.revision !== 0) {
+    buffer[at++] = 8
+    at = writeNumber(buffer, at, m.revision)
+  }
+  if (m.lease !== undefined && m.lease !== 0n) {
+    buffer[at++] = 16
+    at = writeBigint(buffer, at, m.lease)
+  }
+  if (m.parts !== undefined) {
+    for (const item of m.parts) {
+      buffer[at++] = 26
+      at = writeKept(buffer, at)
+      at = writeRevisionPart(item, buffer, at)
+    }
+  }
+  return at
+}
+
+const fieldsOfLargeRevision: FieldNames = { 1: 'revision', 2: 'lease', 3: 'parts' }
+
+/** A field that comes twice continues the message that came first: `earlier`. */
+export function readLargeRevision(r: Reader, earlier?: LargeRevision): LargeRevision {
+  let revision: number = 0
+  let lease: bigint = 0n
+  const parts: RevisionPart[] = earlier === undefined ? [] : (earlier.parts as RevisionPart[])
+  if (earlier !== undefined) {
+    revision = earlier.revision
+    lease = earlier.lease
+  }
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 8:
+        revision = r.int64Number()
+        break
+      case 16:
+        lease = r.int64()
+        break
+      case 26: {
+        const outer = r.enter()
+        parts.push(readRevisionPart(r))
+        r.leave(outer)
+        break
+      }
+      default:
+        r.skip(tag, 'keelson.replica.LargeRevision', fieldsOfLargeRevision)
+    }
+  }
+  return { revision, lease, parts }
+}
+
+export function createLargeRevision(init?: LargeRevisionInit): LargeRevision {
+  return {
+    revision: init?.revision ?? 0,
+    lease: init?.lease ?? 0n,
+    parts: init?.parts?.map((item) => createRevisionPart(item)) ?? [],
+  }
+}
+
+export function toJsonLargeRevision(m: LargeRevisionInit, lists: ListsToJson = eagerLists): JsonObject {
+  const json: JsonObject = {}
+  if (m.revision !== undefined && m.revision !== 0) json['revision'] = String(m.revision)
+  if (m.lease !== undefined && m.lease !== 0n) json['lease'] = String(m.lease)
+  if (m.parts !== undefined && m.parts.length > 0)
+    json['parts'] = lists(m.parts, (item) => toJsonRevisionPart(item, lists))
+  return json
+}
+
+export function fromJsonLargeRevision(json: unknown, depth = 0): LargeRevision {
+  const from = fromObject(json, 'keelson.replica.LargeRevision', depth)
+
+  return {
+    revision: fromInt64Number(pick(from, 'revision', 'revision'), 'keelson.replica.LargeRevision.revision'),
+    lease: fromInt64(pick(from, 'lease', 'lease'), 'keelson.replica.LargeRevision.lease'),
+    parts: fromList(pick(from, 'parts', 'parts'), 'keelson.replica.LargeRevision.parts', (item) =>
+      fromJsonRevisionPart(item, depth + 1),
+    ),
+  }
+}
+
+export interface RevisionPart {
+  /** A lease that the event names is created if it is unknown, with a TTL of 0. */
+  readonly event: Event | undefined
+  /** This many keys after the event's are deleted too, in key order. Keys that the revision has already changed are skipped. */
+  readonly furtherDeletes: number
+  /** True if the event omits its value, because the key already has that value. */
+  readonly keepsValue: boolean
+}
+
+/** To be encoded: what is missing has its default. */
+export interface RevisionPartInit {
+  readonly event?: EventInit | undefined
+  readonly furtherDeletes?: number | undefined
+  readonly keepsValue?: boolean | undefined
+}
+
+export const RevisionPart: Codec<RevisionPart, RevisionPartInit> = {
+  typeName: 'keelson.replica.RevisionPart',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeRevisionPart(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeRevisionPart(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeRevisionPart(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeRevisionPart(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeRevisionPart(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readRevisionPart(new Reader(buffer, start, end))
+  },
+  create: createRevisionPart,
+  toJson: toJsonRevisionPart,
+  fromJson: (json) => fromJsonRevisionPart(json),
+}
+
+export function sizeRevisionPart(m: RevisionPartInit): number {
+  let bytes = 0
+  if (m.event !== undefined) {
+    bytes += 1 + keep(reserve(), sizeEvent(m.event))
+  }
+  if (m.furtherDeletes !== undefined && m.furtherDeletes !== 0) {
+    bytes += 1 + sizeNumber(m.furtherDeletes)
+  }
+  if (m.keepsValue !== undefined && m.keepsValue) {
+    bytes += 1 + 1
+  }
+  return bytes
+}
+
+export function writeRevisionPart(m: RevisionPartInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.event !== undefined) {
+    buffer[at++] = 10
+    at = writeKept(buffer, at)
+    at = writeEvent(m.event, buffer, at)
+  }
+  if (m.furtherDeletes !== undefined && m.furtherDeletes !== 0) {
+    buffer[at++] = 16
+    at = writeNumber(buffer, at, m.furtherDeletes)
+  }
+  if (m.keepsValue !== undefined && m.keepsValue) {
+    buffer[at++] = 24
+    at = writeBool(buffer, at, m.keepsValue)
+  }
+  return at
+}
+
+const fieldsOfRevisionPart: FieldNames = { 1: 'event', 2: 'further_deletes', 3: 'keeps_value' }
+
+export function readRevisionPart(r: Reader): RevisionPart {
+  let event: Event | undefined
+  let furtherDeletes: number = 0
+  let keepsValue: boolean = false
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 10: {
+        const outer = r.enter()
+        event = readEvent(r, event)
+        r.leave(outer)
+        break
+      }
+      case 16:
+        furtherDeletes = r.int64Number()
+        break
+      case 24:
+        keepsValue = r.bool()
+        break
+      default:
+        r.skip(tag, 'keelson.replica.RevisionPart', fieldsOfRevisionPart)
+    }
+  }
+  return { event, furtherDeletes, keepsValue }
+}
+
+export function createRevisionPart(init?: RevisionPartInit): RevisionPart {
+  return {
+    event: init?.event === undefined ? undefined : createEvent(init.event),
+    furtherDeletes: init?.furtherDeletes ?? 0,
+    keepsValue: init?.keepsValue ?? false,
+  }
+}
+
+export function toJsonRevisionPart(m: RevisionPartInit, lists: ListsToJson = eagerLists): JsonObject {
+  const json: JsonObject = {}
+  if (m.event !== undefined) json['event'] = toJsonEvent(m.event, lists)
+  if (m.furtherDeletes !== undefined && m.furtherDeletes !== 0) json['further_deletes'] = String(m.furtherDeletes)
+  if (m.keepsValue !== undefined && m.keepsValue) json['keeps_value'] = m.keepsValue
+  return json
+}
+
+export function fromJsonRevisionPart(json: unknown, depth = 0): RevisionPart {
+  const from = fromObject(json, 'keelson.replica.RevisionPart', depth)
+
+  return {
+    event: optional(pick(from, 'event', 'event'), (value) => fromJsonEvent(value, depth + 1)),
+    furtherDeletes: fromInt64Number(
+      pick(from, 'further_deletes', 'furtherDeletes'),
+      'keelson.replica.RevisionPart.further_deletes',
+    ),
+    keepsValue: fromBool(pick(from, 'keeps_value', 'keepsValue'), 'keelson.replica.RevisionPart.keeps_value'),
+  }
+}
+
 export interface SourceLease {
   readonly id: bigint
   readonly ttlSeconds: number

@@ -327,11 +327,16 @@ export function writeEvent(m: EventInit, buffer: Buffer, start: number): number 
 
 const fieldsOfEvent: FieldNames = { 1: 'type', 2: 'kv', 3: 'prev_kv' }
 
-export function readEvent(r: Reader): Event {
+/** A field that comes twice continues the message that came first: `earlier`. */
+export function readEvent(r: Reader, earlier?: Event): Event {
   let type: EventType = 0
   let kv: KeyValue | undefined
   let prevKv: KeyValue | undefined
-
+  if (earlier !== undefined) {
+    type = earlier.type
+    kv = earlier.kv
+    prevKv = earlier.prevKv
+  }
   while (r.position < r.end) {
     const tag = r.tag()
     switch (tag) {

@@ -12,7 +12,7 @@ import { AbortScope } from '../../client/background.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import { isOutOfSpace } from '../backup/snapshot-store.ts'
 import { retryWhileSlow } from '../follower/first-contact.ts'
-import { HistoryCompacted, RevisionTooLarge } from '../follower/revision-stream.ts'
+import { HistoryCompacted } from '../follower/revision-stream.ts'
 import { isSameWriter, mayShareArchive, mustLeaveBranch } from '../lineage/ownership.ts'
 import type { Writer } from '../lineage/records.ts'
 import { type Archive, baseRequestName } from './archive.ts'
@@ -304,7 +304,7 @@ export class Archiver {
     } catch (error) {
       if (!(error instanceof HistoryBroken)) throw error
       logger.warn('the archive has a gap; saving a new base', { reason: error.message })
-      return error instanceof HistoryCompacted || error instanceof RevisionTooLarge ? 'gap' : 'other history'
+      return error instanceof HistoryCompacted ? 'gap' : 'other history'
     } finally {
       stop.abort()
       await Promise.allSettled(tasks)

@@ -48,6 +48,7 @@ export interface Network {
   /**
    * @param responseBytesMax a larger response fails its call with `ResourceExhausted`. Unlimited by default.
    * Only the connections that download snapshots and backlogs set it, and they also get `bulkWindowBytes`.
+   * Their watches may deliver fragments without having requested them.
    * @throws NotSent if the endpoint is unreachable
    */
   connect(endpoint: string, responseBytesMax?: number): Promise<Connection>

@@ -2,6 +2,7 @@
 import type { Quota } from '../../generated/keelson/quota.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import type { AuthStatus, RemoteMember } from './remote-member.ts'
+import type { Revision } from './revision-stream.ts'
 
 export interface LeaseChanges {
   /** The TTL in seconds of each lease that is new, or whose TTL has changed. */
@@ -17,14 +18,16 @@ export interface Copy {
   readonly revision: number
   /** 0 if the copy was never compacted. */
   readonly compactRevision: number
-  /** A larger revision is a `HistoryMismatch`. Unlimited by default. */
-  readonly revisionBytesMax?: number
+  /** True while the copy itself holds back the next revision, so that the source must not count as stalled. */
+  readonly isWaiting?: boolean
   /**
    * Called for each new connection, and then periodically while revisions are appended. The source's revision is not
    * below the copy's. A compaction is an error only on a new connection, because an open watch outlives it.
    * @throws HistoryMismatch
    */
   checkHistory(source: RemoteMember, isNewConnection: boolean, signal: AbortSignal): Promise<void>
+  /** Awaited before each further fragment of a revision is read. Without it, a revision of any size is received. */
+  waitForRoom?(partial: Revision, signal: AbortSignal): Promise<void>
   /** Adds complete revisions that directly follow the copy's. The next call waits for this one. */
   append(events: readonly Event[], source: RemoteMember, signal: AbortSignal): Promise<void>
   /** Called before the source is asked for its leases. */

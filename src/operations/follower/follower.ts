@@ -110,9 +110,10 @@ export class Follower {
   async #copy(source: RemoteMember, sourceRevision: number, signal: AbortSignal): Promise<never> {
     const { copy, clock, observer } = this.#options
     signal.throwIfAborted()
-    const { revision: after, revisionBytesMax } = copy
+    const after = copy.revision
     const isFragmented = this.#wasBehind && sourceRevision > after
-    using stream = new RevisionStream(source, { after, revisionBytesMax, isFragmented })
+    const waitForRoom = (partial: Revision): Promise<void> | undefined => copy.waitForRoom?.(partial, signal)
+    using stream = new RevisionStream(source, { after, waitForRoom, isFragmented })
     const reach = async (revision: number, scope: AbortSignal): Promise<void> => {
       await this.#waiters.until(() => copy.revision >= revision, { signal: scope })
     }
@@ -151,14 +152,19 @@ export class Follower {
   async #readRevisions(stream: RevisionStream, signal: AbortSignal): Promise<never> {
     for (;;) {
       await this.#waiters.until(() => this.#queueBytes < queueBytesMax, { signal })
-      const revisions = await stream.read()
-      signal.throwIfAborted()
-      for (const revision of revisions) {
-        this.#queue.push(revision)
-        this.#queueBytes += revision.bytes
-      }
-      this.#waiters.notify()
+      await this.#readIntoQueue(stream, signal)
     }
+  }
+
+  /** A separate function, so that no variable keeps a large revision in memory until the next one arrives. */
+  async #readIntoQueue(stream: RevisionStream, signal: AbortSignal): Promise<void> {
+    const revisions = await stream.read()
+    signal.throwIfAborted()
+    for (const revision of revisions) {
+      this.#queue.push(revision)
+      this.#queueBytes += revision.bytes
+    }
+    this.#waiters.notify()
   }
 
   async #appendRevisions(source: RemoteMember, signal: AbortSignal): Promise<never> {
@@ -196,7 +202,7 @@ export class Follower {
         const { bytesReceived } = connection
         const timeoutMs = stream.isFragmented ? fragmentStallMs : stallMs
         if (await this.#waiters.until(() => copy.revision > ownRevision, { signal, timeoutMs })) continue
-        const isCopyBusy = this.#queue.length > 0
+        const isCopyBusy = this.#queue.length > 0 || copy.isWaiting === true
         if (isCopyBusy || copy.revision > ownRevision) continue
         if (connection.bytesReceived - bytesReceived >= progressBytesMin(timeoutMs)) continue
         throw new RemoteError(`${source.endpoint} has not sent revision ${ownRevision + 1} for ${timeoutMs / 1000} s`)

@@ -30,6 +30,7 @@ import {
 } from './connection.ts'
 import { NotSent } from './errors.ts'
 import { waitUntilStalled } from './link-monitor.ts'
+import { decodeInSlices, encodedWatchMethod } from './sliced-watch.ts'
 
 /** A download that delivers nothing for this long is abandoned. */
 const snapshotStallMs = 60_000
@@ -128,6 +129,13 @@ class GrpcConnection implements Connection {
   }
 
   async openStream<M extends MethodDefinition>(method: M): Promise<Stream<M>> {
+    // Other connections carry the watches of clients, which expect fragments only if they have requested them.
+    const isBacklog = method.path === encodedWatchMethod.path && this.#options.responseBytesMax !== undefined
+    if (!isBacklog) return this.#openStream(method)
+    return decodeInSlices(await this.#openStream(encodedWatchMethod)) as unknown as Stream<M>
+  }
+
+  async #openStream<M extends MethodDefinition>(method: M): Promise<Stream<M>> {
     this.#requireReady()
     const { stream: duplex } = await this.#transport.duplexStream(method, { requireLeader: true })
     const responses: ResponseOf<M>[] = []

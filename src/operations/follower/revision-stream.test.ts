@@ -70,11 +70,16 @@ test('a compaction or a gap at the start is permanent, and a later gap is not', 
   await assert.rejects(scene([responseOf([2, 4])]).stream.read(), (error: Error) => error.constructor === RemoteError)
 })
 
-test('the size limit applies to a revision across its fragments', async () => {
-  const script = [responseOf([2, 2, 3, 3], true), responseOf([3])]
-  const { stream } = scene(script, { revisionBytesMax: 2 * keyValueBytes(kvOf(2)) })
+test('a further fragment is read only once the copy has room, and complete revisions do not wait for that', async () => {
+  const script = [responseOf([2, 2, 3], true), responseOf([3], true), responseOf([3])]
+  const { stream } = scene(script, {
+    waitForRoom: async ({ revision, events }) => {
+      if (events.length > 1) throw new Error(`no room for revision ${revision}`)
+    },
+  })
   assert.equal((await stream.read()).length, 1)
-  await assert.rejects(stream.read(), /revision 3 has at least 3 changes/)
+  await assert.rejects(stream.read(), /no room for revision 3/)
+  assert.equal(script.length, 1)
 })
 
 test('a watch that opens after the stream was closed is closed too', async () => {

@@ -29,17 +29,14 @@ export interface Revision {
 export interface RevisionStreamOptions {
   /** The stream starts with the revision after this one. */
   readonly after: number
-  /** A larger revision is a `HistoryMismatch`. */
-  readonly revisionBytesMax?: number | undefined
+  /** Awaited before each further fragment of a revision is read. */
+  readonly waitForRoom?: (partial: Revision) => Promise<void> | undefined
   /** Requests fragments from the start. */
   readonly isFragmented?: boolean
 }
 
 /** The source has compacted a revision that is needed. */
 export class HistoryCompacted extends HistoryMismatch {}
-
-/** A revision cannot be copied, although the histories agree. */
-export class RevisionTooLarge extends HistoryMismatch {}
 
 export class RevisionStream implements Disposable {
   /** True while the watch requests fragments. */
@@ -72,6 +69,7 @@ export class RevisionStream implements Disposable {
    */
   async read(): Promise<readonly Revision[]> {
     for (;;) {
+      if (this.#partial !== undefined) await this.#options.waitForRoom?.(this.#partial)
       const { events, fragment, header, canceled, cancelReason, compactRevision } = await this.#readResponse()
       if (compactRevision > 0) {
         throw new HistoryCompacted(
@@ -131,7 +129,6 @@ export class RevisionStream implements Disposable {
         this.#partial.events.push(event)
         this.#partial.bytes += keyValueBytes(eventKeyValue(event))
       }
-      this.#checkSize(this.#partial)
     }
     if (!isFragment && events.length > 0) finish()
     return complete
@@ -143,12 +140,5 @@ export class RevisionStream implements Disposable {
     // only if it is at the start of a stream.
     const Failure = this.#last === this.#options.after ? HistoryMismatch : RemoteError
     throw new Failure(`the source's watch skipped from revision ${this.#last} to ${revision}`)
-  }
-
-  #checkSize({ revision, events, bytes }: Revision): void {
-    const { revisionBytesMax = Number.POSITIVE_INFINITY } = this.#options
-    if (bytes <= revisionBytesMax) return
-    const size = `at least ${events.length} changes of ${Math.ceil(bytes / MiB)} MiB`
-    throw new RevisionTooLarge(`revision ${revision} has ${size}, above the limit of ${revisionBytesMax / MiB} MiB`)
   }
 }

@@ -3,7 +3,12 @@
 import { RequestError } from '../../base/errors.ts'
 import { AbortScope } from '../../client/background.ts'
 import { RangeRequest } from '../../generated/etcdserverpb/kv.ts'
-import { type ReplicaState, SourceChanges, type SourceChangesInit } from '../../generated/keelson/replica.ts'
+import {
+  type LargeRevision,
+  type ReplicaState,
+  SourceChanges,
+  type SourceChangesInit,
+} from '../../generated/keelson/replica.ts'
 import { Waiters, type WaitOptions } from '../../operations/follower/waiters.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
@@ -111,6 +116,11 @@ export class LocalCluster {
   /** Commits changes from the source. Only the leader may call it. */
   async commitChanges(changes: SourceChangesInit): Promise<CopyResult> {
     return (await this.#proposeAsLeader({ case: 'sourceChanges', value: SourceChanges.create(changes) })) as CopyResult
+  }
+
+  /** Like `commitChanges`, for the description of one revision. */
+  async commitLargeRevision(value: LargeRevision): Promise<CopyResult> {
+    return (await this.#proposeAsLeader({ case: 'largeRevision', value })) as CopyResult
   }
 
   /** Commits a command that needs the root role. Only the leader may call it. */

@@ -23,6 +23,8 @@ export const ProtocolLevel = {
   Quotas: 4,
   /** A small update may exceed a quota's byte limit. See `quota-allowance.ts`. */
   QuotaAllowance: 5,
+  /** A replica can copy a revision whose events exceed a log entry. See `large-revision.ts`. */
+  LargeRevisions: 6,
 } as const
 
 /** The highest level that this build supports. */

@@ -53,7 +53,8 @@ export function* copyEvents(
   return undefined
 }
 
-function copyEvent({ state, loaded }: OperationContext, writer: Writer, event: Event): string | undefined {
+/** Applies one event within the writer's request. Returns a description of the mismatch, if there is one. */
+export function copyEvent({ state, loaded }: OperationContext, writer: Writer, event: Event): string | undefined {
   if (!event.kv?.key) return `revision ${state.revision + 1} has a change without a key`
   const { key, value, lease, createRevision, modRevision, version } = event.kv
   const { index, stats } = state

@@ -12,6 +12,7 @@
 
 import { defined } from '../../base/assert.ts'
 import { type Reason, RequestError } from '../../base/errors.ts'
+import type { LargeRevision } from '../../generated/keelson/replica.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import type { WorkScheduler } from '../../resources/work-scheduler.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
@@ -25,6 +26,7 @@ import { deleteKeys, deleteRange, tryDeleteSync } from './delete.ts'
 import { type HashOffload, hashRows, type KvHash, planHash } from './hash-kv.ts'
 import { IndexCheckpointer } from './index-checkpointer.ts'
 import { KeyIndex } from './key-index.ts'
+import { copyLargeRevision, describeRevision } from './large-revision.ts'
 import { checkPut, findRowToLoadForPut, preparePut } from './put.ts'
 import { hasFilter, RangeExecution } from './range.ts'
 import { type StreamOptions, streamRange } from './range-stream.ts'
@@ -314,6 +316,16 @@ export class Store {
     return this.#runStep(this.#copyEvents(events))
   }
 
+  /** Describes another cluster's next revision for `applyLargeRevision`, and changes nothing. */
+  describeRevision(events: readonly Event[]): Promise<LargeRevision> {
+    const loaded = new LoadedRows()
+    return this.#runRead(describeRevision(this.#newContext(loaded), events), { at: this.revision, loaded })
+  }
+
+  applyLargeRevision(description: LargeRevision): Outcome<string | undefined> {
+    return this.#runStep(this.#copyLargeRevision(description))
+  }
+
   /** Completes a usage counter as part of an apply. */
   applyUsageCount(counter: UsageCounter): Outcome<undefined> {
     return this.#runStep(this.#countUsage(counter))
@@ -530,6 +542,10 @@ export class Store {
 
   *#copyEvents(events: readonly Event[]): Steps<Outcome<string | undefined>> {
     return { ok: yield* copyEvents(this.#newContext(), this.#writer, events) }
+  }
+
+  *#copyLargeRevision(description: LargeRevision): Steps<Outcome<string | undefined>> {
+    return { ok: yield* copyLargeRevision(this.#newContext(), this.#writer, description) }
   }
 
   #newContext(loaded = this.#loaded): OperationContext {

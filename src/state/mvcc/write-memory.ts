@@ -12,7 +12,7 @@ import type { StoreState } from './state.ts'
 import { StepBudget, type Steps, yieldOnly } from './steps.ts'
 
 /** A value that is written again is in the row that was read, in the new row, and in the storage engine's batch. */
-const rewriteCopies = 3
+export const rewriteCopies = 3
 
 /** An upper bound that needs no scan, and is 0 for most writes. */
 export function writeMemoryBytesMax(state: StoreState, op: RequestOp, isSentWhole: boolean): number {

@@ -5,7 +5,7 @@ import { runSteps } from '../../../state/mvcc/client-reads.ts'
 import { deletedKeyHeapBytes } from '../../../state/mvcc/key-slots.ts'
 import type { RequestOp } from '../../../state/mvcc/requests.ts'
 import { LoadedRows } from '../../../state/mvcc/state.ts'
-import { measureWriteMemory, writeMemoryBytesMax } from '../../../state/mvcc/write-memory.ts'
+import { measureWriteMemory, rewriteCopies, writeMemoryBytesMax } from '../../../state/mvcc/write-memory.ts'
 import { txnPutCost } from '../../../state/quota/backend-cost.ts'
 import { rulesOf } from '../state/command-table.ts'
 import { createKeyCounter, deleteHeapBytes, type HeapEstimate, txnHeapBytes } from '../state/request-memory.ts'
@@ -125,6 +125,14 @@ export class MemoryGuard {
     return runSteps(state, steps, new LoadedRows(), { turn }).then((bytes) =>
       bytes > freeBytes ? new RequestError('RangeTooLargeForMemory') : undefined,
     )
+  }
+
+  /** True if a replica has the memory to apply a revision of its source, with `bytes` of keys and values. */
+  hasRoomForRevision(changes: number, bytes: number): boolean {
+    // The footprint already includes the memory for deleting the keys of large leases.
+    const unreserved = Math.max(0, changes - this.#machine.leases.keysOfLargeLeases)
+    const rejection = this.check(unreserved, (keys, _count, keyBytes) => keys * (deletedKeyHeapBytes + keyBytes))
+    return rejection === undefined && rewriteCopies * bytes <= this.budget.freeBytes(this.footprint)
   }
 
   /** A delete takes memory until it is compacted, so deletes under NOSPACE must not continue without limit. */

@@ -161,6 +161,7 @@ const commands = {
   replicaStateChange: memberCommand('replicaStateChange', 'control', ProtocolLevel.Replica),
   // The replica phase guards this command. A new replica has its phase before its members agree on a protocol level.
   sourceChanges: memberCommand('sourceChanges', 'control', ProtocolLevel.Initial),
+  largeRevision: memberCommand('largeRevision', 'control', ProtocolLevel.LargeRevisions),
 
   // etcd sends these reads through its log. Keelson serves them after a ReadIndex, and never proposes them.
   range: memberCommand('range', 'nothing', ProtocolLevel.Initial),

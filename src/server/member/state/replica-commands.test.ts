@@ -83,6 +83,25 @@ test('revisions are applied only in order, and one may change a key twice or tho
   assert.equal(replica.machine.store.keyCount, 3001)
 })
 
+test('a large revision needs its protocol level, and is applied once and only while the cluster follows', async (t) => {
+  await using replica = await openReplica(t)
+  const copyLarge = (revision: number) => {
+    const parts = [{ event: del('a', revision), furtherDeletes: 1 }, { event: put('d', revision, { lease: 7n }) }]
+    return replica.apply({ case: 'largeRevision', value: { revision, parts } })
+  }
+  await replica.copy({ events: [put('a', 2), put('b', 2), put('c', 2)] })
+  assert.equal(await copyLarge(3), 'NotCapable')
+  const ver = encodeVersion('3.7.0', ProtocolLevel.LargeRevisions)
+  await replica.apply({ case: 'protocolLevelRaise', value: { ver } })
+  assert.deepEqual(await copyLarge(3), { mismatch: undefined })
+  assert.equal(await copyLarge(3), 'ReplicaStateChanged')
+  await replica.change({ phase: ReplicaPhase.PRIMARY })
+  assert.equal(await copyLarge(4), 'ReplicaStateChanged')
+  await replica.reopen()
+  const { store, leases } = replica.machine
+  assert.deepEqual([store.revision, store.keyCount, [...leases.keysOf(7n)]], [3, 2, ['d']])
+})
+
 test('a lease is removed only without keys, and one with an unknown TTL survives a promotion', async (t) => {
   await using replica = await openReplica(t)
   await replica.copy({ leases: [{ id: 8n, ttlSeconds: 30 }], events: [put('a', 2, { lease: 7n })] })

@@ -6,11 +6,13 @@
 import { hexId } from '../../../base/bytes.ts'
 import type { Reason } from '../../../base/errors.ts'
 import {
+  type LargeRevision,
   ReplicaPhase,
   type ReplicaState,
   type ReplicaStateChange,
   type SourceChanges,
 } from '../../../generated/keelson/replica.ts'
+import type { Event } from '../../../generated/mvccpb/kv.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { AuthStore } from '../../../state/auth/auth-store.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
@@ -35,7 +37,7 @@ interface ReplicatedState {
   readonly membership: Membership
 }
 
-/** The result of a `sourceChanges` command. */
+/** The result of a `sourceChanges` or `largeRevision` command. */
 export interface CopyResult {
   /**
    * Describes the first source revision that conflicts with this cluster's data, for example by deleting a key that
@@ -98,10 +100,7 @@ export function applySourceChanges(
   }
   if (!isCopying(state) || isOtherState || isOutOfOrder) return { failed: 'ReplicaStateChanged' }
   for (const { id, ttlSeconds } of changes.leases) leases.set(id, ttlSeconds)
-  for (const { kv } of events) {
-    const lease = kv?.lease ?? 0n
-    if (lease !== 0n && !leases.exists(lease)) leases.set(lease, 0)
-  }
+  for (const event of events) createUnknownLease(leases, event)
   return mapOutcome(store.applyEvents(events), (mismatch) => {
     if (mismatch !== undefined) return { mismatch }
     for (const id of revokedLeases) if (!leases.hasKeys(id)) leases.revoke(id)
@@ -113,4 +112,20 @@ export function applySourceChanges(
     if (memberUrls.length > 0) membership.setReplica({ ...membership.replica, memberUrls })
     return { mismatch }
   })
+}
+
+export function applyLargeRevision(
+  { store, leases, membership }: ReplicatedState,
+  description: LargeRevision,
+): Outcome<CopyResult> {
+  if (!isCopying(membership.replica) || description.revision !== store.revision + 1) {
+    return { failed: 'ReplicaStateChanged' }
+  }
+  for (const { event } of description.parts) createUnknownLease(leases, event)
+  return mapOutcome(store.applyLargeRevision(description), (mismatch) => ({ mismatch }))
+}
+
+function createUnknownLease(leases: Leases, event: Event | undefined): void {
+  const lease = event?.kv?.lease ?? 0n
+  if (lease !== 0n && !leases.exists(lease)) leases.set(lease, 0)
 }

@@ -51,7 +51,7 @@ import { checkCommandPermission, quotaCost, rulesOf } from './command-table.ts'
 import type { ApplyEvent, StateEvent } from './events.ts'
 import { loadIntactRecords, loadRecords } from './load-records.ts'
 import { applyAnnouncements, applyMemberChange } from './member-commands.ts'
-import { applySourceChanges, applyStateChange, checkReplicaPhase } from './replica-commands.ts'
+import { applyLargeRevision, applySourceChanges, applyStateChange, checkReplicaPhase } from './replica-commands.ts'
 
 export interface StateMachineOptions {
   readonly engine: Engine
@@ -579,10 +579,9 @@ export class StateMachine {
           this.#events.push({ type: 'replicaStateChanged' })
         })
       case 'sourceChanges':
-        return mapOutcome(applySourceChanges(this, request.value, this.#events), (result) => {
-          this.#events.push({ type: 'sourceChangesCopied' })
-          return result
-        })
+        return this.#notifyCopied(applySourceChanges(this, request.value, this.#events))
+      case 'largeRevision':
+        return this.#notifyCopied(applyLargeRevision(this, request.value))
       case 'authenticate':
         return this.#applyAuthenticate(request, index)
       case 'range':
@@ -636,6 +635,13 @@ export class StateMachine {
     if (request.limits === undefined || checkQuota(request) !== undefined) return { failed: 'InvalidQuota' }
     if (this.membership.downgrade.enabled) return { failed: 'DowngradeInProcess' }
     return this.quotas.set(request.prefix, request.limits)
+  }
+
+  #notifyCopied(outcome: Outcome<unknown>): Outcome<unknown> {
+    return mapOutcome(outcome, (result) => {
+      this.#events.push({ type: 'sourceChangesCopied' })
+      return result
+    })
   }
 
   #notifyQuotaChange(prefix: string, outcome: Outcome<unknown>): Outcome<unknown> {

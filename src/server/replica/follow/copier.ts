@@ -6,10 +6,15 @@ import type { Event } from '../../../generated/mvccpb/kv.ts'
 import type { Copy, LeaseChanges } from '../../../operations/follower/copy.ts'
 import { HistoryMismatch } from '../../../operations/follower/errors.ts'
 import { type AuthStatus, isSameAuth, type RemoteMember } from '../../../operations/follower/remote-member.ts'
+import type { Revision } from '../../../operations/follower/revision-stream.ts'
+import { eventKeyValue } from '../../../state/mvcc/copy-events.ts'
+import { keyValueBytes } from '../../../state/mvcc/key-value.ts'
+import type { CopyResult } from '../../member/state/replica-commands.ts'
 import { checkAuthNotOlder, checkSameHash, checkSameHistory } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import { readAuth } from './copy-auth.ts'
 import { liftAbortedFences } from './fence.ts'
+import { isLargeRevision, LargeRevisions } from './large-revisions.ts'
 import { copySourceQuotas } from './source-quotas.ts'
 
 const leasesPerEntry = 5_000
@@ -17,12 +22,16 @@ const leasesPerEntry = 5_000
 const copiedTimeIntervalMs = 10_000
 
 export class Copier implements Copy {
-  /** A revision must fit into one log entry, and a larger entry would delay heartbeats. */
-  readonly revisionBytesMax = 32 * 1024 * 1024
   readonly #context: LeaderContext
+  readonly #largeRevisions: LargeRevisions
 
   constructor(context: LeaderContext) {
     this.#context = context
+    this.#largeRevisions = new LargeRevisions(context)
+  }
+
+  get isWaiting(): boolean {
+    return this.#largeRevisions.isWaiting
   }
 
   get revision(): number {
@@ -40,9 +49,23 @@ export class Copier implements Copy {
     await checkAuthNotOlder(local, source)
   }
 
-  async append(events: readonly Event[]): Promise<void> {
+  async waitForRoom(partial: Revision, signal: AbortSignal): Promise<void> {
+    if (isLargeRevision(partial)) await this.#largeRevisions.waitForMemory(partial, signal)
+  }
+
+  /** Not an async function, which would keep the events of a large revision in memory while it is applied. */
+  append(events: readonly Event[], _source: RemoteMember, signal: AbortSignal): Promise<void> {
+    const { local } = this.#context
+    const bytes = events.reduce((sum, event) => sum + keyValueBytes(eventKeyValue(event)), 0)
+    // The follower batches only small revisions, so large events belong to a single one.
+    const committing = isLargeRevision({ bytes })
+      ? this.#largeRevisions.prepare(events, bytes, signal).then((value) => local.commitLargeRevision(value))
+      : local.commitChanges({ events })
+    return committing.then((result) => this.#onAppended(result))
+  }
+
+  #onAppended({ mismatch }: CopyResult): void {
     const { local, progress } = this.#context
-    const { mismatch } = await local.commitChanges({ events })
     if (mismatch !== undefined) throw new HistoryMismatch(mismatch)
     progress.onContact(Math.max(progress.remoteRevision, local.revision))
   }
@@ -77,7 +100,7 @@ export class Copier implements Copy {
     if (contactTimeMs > 0 && Math.abs(contactTimeMs - local.state.contactTimeMs) > copiedTimeIntervalMs) {
       await local.commitChanges({ contactTimeMs })
     }
-    onHealthy()
+    if (!this.isWaiting) onHealthy()
     return true
   }
 
