@@ -6,6 +6,7 @@ import { defined } from '../../base/assert.ts'
 import { parseRevisionKey, revisionRange } from '../../storage/engine/keyspace.ts'
 import { Change, changeBytes, changesPerYield, isLarge, messageBytesMax, messageChangesMax } from './change.ts'
 import { type KeyIndex, notFound } from './key-index.ts'
+import { offHeapKeyBytesMax } from './key-store.ts'
 import { emptyValue, type KeyValue, keyValueBytes } from './key-value.ts'
 import type { RowRef } from './requests.ts'
 import { decodeRow } from './row.ts'
@@ -52,7 +53,7 @@ export class ChangeSlice {
  * compaction.
  */
 export async function readChanges(state: StoreState, from: number): Promise<ChangeSlice> {
-  const read = new ChangeList()
+  const read = new ChangeList(state.index)
   let next = from
   // Also read rows that are flushed during the scan, so that a message is not cut short at a flush boundary.
   while (next <= state.log.flushedRevision) {
@@ -93,7 +94,12 @@ async function readFromEngine(state: StoreState, from: number, read: ChangeList)
 
 class ChangeList {
   readonly changes: Change[] = []
+  readonly #index: KeyIndex
   #bytes = 0
+
+  constructor(index: KeyIndex) {
+    this.#index = index
+  }
 
   get isFull(): boolean {
     return this.changes.length >= messageChangesMax || this.#bytes >= messageBytesMax
@@ -102,18 +108,24 @@ class ChangeList {
   /** Returns false if revision `main` belongs in the next slice. */
   add(main: number, sub: number, row: Buffer, tombstone: boolean): boolean {
     if (this.isFull && main !== this.changes.at(-1)?.kv.modRevision) return false
-    const change = decodeChange(main, sub, row, tombstone)
+    const change = decodeChange(this.#index, { main, sub }, row, tombstone)
     this.changes.push(change)
     this.#bytes += changeBytes(change)
     return true
   }
 }
 
-export function decodeChange(main: number, sub: number, row: Buffer, tombstone: boolean): Change {
-  const kv = decodeRow(row)
+export function decodeChange(index: KeyIndex, { main, sub }: RowRef, row: Buffer, tombstone: boolean): Change {
+  const kv = withSharedKey(index, decodeRow(row))
   if (!tombstone) return new Change(sub, false, kv, undefined, kv.createRevision !== kv.modRevision)
   const deleted = { key: kv.key, createRevision: 0, modRevision: main, version: 0, value: emptyValue, lease: 0n }
   return new Change(sub, true, deleted, undefined, true)
+}
+
+/** The index keeps a long key on the heap. Copies of all the keys of a large delete could exhaust that heap. */
+function withSharedKey(index: KeyIndex, kv: KeyValue): KeyValue {
+  const slot = kv.key.length > offHeapKeyBytesMax ? index.find(kv.key) : -1
+  return slot < 0 ? kv : { ...kv, key: index.slots.keyOf(slot) }
 }
 
 /**

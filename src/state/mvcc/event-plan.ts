@@ -168,7 +168,7 @@ class EventBatch implements RowBatch<EventRows> {
 async function readEvents(state: StoreState, runs: readonly RowRun[]): Promise<readonly EventRows[]> {
   const refs = runs.flatMap((run) => Array.from({ length: run.count }, (_, i) => ({ ...run, sub: run.sub + i })))
   const rows = await readRows(state, refs)
-  const changes = refs.map(({ main, sub, deleted }, i) => decodeChange(main, sub, rows[i] as Buffer, deleted))
+  const changes = refs.map((ref, i) => decodeChange(state.index, ref, rows[i] as Buffer, ref.deleted))
   const previousRefs = changes
     .filter((_, i) => refs[i]?.hasPrevious)
     .map((change) => defined(findPreviousRow(state.index, change), 'a pinned revision keeps its keys'))
