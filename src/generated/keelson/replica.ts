@@ -687,6 +687,8 @@ export interface ReplicaStatus {
   readonly warnings: readonly string[]
   /** While a feed holds back compaction: the latest time at which it stops doing so. Otherwise 0. */
   readonly compactionHeldUntilMs: number
+  /** True if the copy waits for something that this cluster lacks, which `error` names. The source is not at fault. */
+  readonly blocked: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -711,6 +713,7 @@ export interface ReplicaStatusInit {
   readonly sourceUnfenced?: boolean | undefined
   readonly warnings?: readonly string[] | undefined
   readonly compactionHeldUntilMs?: number | undefined
+  readonly blocked?: boolean | undefined
 }
 
 export const ReplicaStatus: Codec<ReplicaStatus, ReplicaStatusInit> = {
@@ -811,6 +814,9 @@ export function sizeReplicaStatus(m: ReplicaStatusInit): number {
   if (m.compactionHeldUntilMs !== undefined && m.compactionHeldUntilMs !== 0) {
     bytes += 2 + sizeNumber(m.compactionHeldUntilMs)
   }
+  if (m.blocked !== undefined && m.blocked) {
+    bytes += 2 + 1
+  }
   return bytes
 }
 
@@ -909,6 +915,11 @@ export function writeReplicaStatus(m: ReplicaStatusInit, buffer: Buffer, start: 
     buffer[at++] = 1
     at = writeNumber(buffer, at, m.compactionHeldUntilMs)
   }
+  if (m.blocked !== undefined && m.blocked) {
+    buffer[at++] = 168
+    buffer[at++] = 1
+    at = writeBool(buffer, at, m.blocked)
+  }
   return at
 }
 
@@ -933,6 +944,7 @@ const fieldsOfReplicaStatus: FieldNames = {
   18: 'source_unfenced',
   19: 'warnings',
   20: 'compaction_held_until_ms',
+  21: 'blocked',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -957,6 +969,7 @@ export function readReplicaStatus(r: Reader, earlier?: ReplicaStatus): ReplicaSt
   let sourceUnfenced: boolean = false
   const warnings: string[] = earlier === undefined ? [] : (earlier.warnings as string[])
   let compactionHeldUntilMs: number = 0
+  let blocked: boolean = false
   if (earlier !== undefined) {
     phase = earlier.phase
     remoteClusterId = earlier.remoteClusterId
@@ -975,6 +988,7 @@ export function readReplicaStatus(r: Reader, earlier?: ReplicaStatus): ReplicaSt
     fenced = earlier.fenced
     sourceUnfenced = earlier.sourceUnfenced
     compactionHeldUntilMs = earlier.compactionHeldUntilMs
+    blocked = earlier.blocked
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1045,6 +1059,9 @@ export function readReplicaStatus(r: Reader, earlier?: ReplicaStatus): ReplicaSt
       case 160:
         compactionHeldUntilMs = r.int64Number()
         break
+      case 168:
+        blocked = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.replica.ReplicaStatus', fieldsOfReplicaStatus)
     }
@@ -1070,6 +1087,7 @@ export function readReplicaStatus(r: Reader, earlier?: ReplicaStatus): ReplicaSt
     sourceUnfenced,
     warnings,
     compactionHeldUntilMs,
+    blocked,
   }
 }
 
@@ -1095,6 +1113,7 @@ export function createReplicaStatus(init?: ReplicaStatusInit): ReplicaStatus {
     sourceUnfenced: init?.sourceUnfenced ?? false,
     warnings: [...(init?.warnings ?? [])],
     compactionHeldUntilMs: init?.compactionHeldUntilMs ?? 0,
+    blocked: init?.blocked ?? false,
   }
 }
 
@@ -1123,6 +1142,7 @@ export function toJsonReplicaStatus(m: ReplicaStatusInit, lists: ListsToJson = e
   if (m.warnings !== undefined && m.warnings.length > 0) json['warnings'] = m.warnings.map((item) => item)
   if (m.compactionHeldUntilMs !== undefined && m.compactionHeldUntilMs !== 0)
     json['compaction_held_until_ms'] = String(m.compactionHeldUntilMs)
+  if (m.blocked !== undefined && m.blocked) json['blocked'] = m.blocked
   return json
 }
 
@@ -1175,6 +1195,7 @@ export function fromJsonReplicaStatus(json: unknown, depth = 0): ReplicaStatus {
       pick(from, 'compaction_held_until_ms', 'compactionHeldUntilMs'),
       'keelson.replica.ReplicaStatus.compaction_held_until_ms',
     ),
+    blocked: fromBool(pick(from, 'blocked', 'blocked'), 'keelson.replica.ReplicaStatus.blocked'),
   }
 }
 

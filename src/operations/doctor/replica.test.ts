@@ -44,3 +44,8 @@ test('a promotion is suggested only after the source has been unreachable for a 
   assert.doesNotMatch(advise(59_000), /--source-lost/)
   assert.match(advise(60_000), /may still serve its clients.*--source-lost/)
 })
+
+test('a copy that waits for its own cluster does not blame the source', () => {
+  const [finding] = assessReplica({ ...replicaStatuses.disconnected, error: 'raise the limit', blocked: true })
+  assert.match(`${finding?.finding} -> ${finding?.advice}`, /raise the limit -> do so before the source compacts/)
+})

@@ -73,6 +73,10 @@ function assessPhase(status: ReplicaStatus): Finding | undefined {
 
 function assessCopy(status: ReplicaStatus, role: 'source' | 'target'): Finding {
   const lag = getLag(status) ?? { ms: 0, revisions: 0 }
+  if (status.blocked) {
+    const advice = 'do so before the source compacts that revision; copying then resumes by itself'
+    return report('warning', `revisions are not being copied from the source${errorSuffix(status)}`, advice)
+  }
   if (!isRemoteReachable(status)) {
     const remedy = `check the ${role}, the network to it, and the members' --follow-* credentials`
     return report(

@@ -24,6 +24,8 @@ export interface Revision {
   readonly revision: number
   readonly events: readonly Event[]
   readonly bytes: number
+  /** The values' share of `bytes`. */
+  readonly valueBytes: number
 }
 
 export interface RevisionStreamOptions {
@@ -47,7 +49,7 @@ export class RevisionStream implements Disposable {
   /** The last revision that was returned. */
   #last: number
   /** The revision at the end of the last fragment, which the next fragment may continue. */
-  #partial: { revision: number; events: Event[]; bytes: number } | undefined
+  #partial: { revision: number; events: Event[]; bytes: number; valueBytes: number } | undefined
   #isClosed = false
 
   constructor(source: RemoteMember, options: RevisionStreamOptions) {
@@ -124,10 +126,11 @@ export class RevisionStream implements Disposable {
       const revision = changes[0]?.kv?.modRevision ?? 0
       if (revision !== this.#partial?.revision) finish()
       this.#checkIsNext(revision)
-      this.#partial ??= { revision, events: [], bytes: 0 }
+      this.#partial ??= { revision, events: [], bytes: 0, valueBytes: 0 }
       for (const event of changes) {
         this.#partial.events.push(event)
         this.#partial.bytes += keyValueBytes(eventKeyValue(event))
+        this.#partial.valueBytes += eventKeyValue(event).value.length
       }
     }
     if (!isFragment && events.length > 0) finish()

@@ -108,7 +108,7 @@ export class ReplicaLeader implements Disposable {
   status(): ReplicaStatusInit {
     if (this.#task === undefined) return {}
     const { kind, context, following } = this.#task
-    const { remoteRevision, lagMs, error, remoteAlarms, warnings } = context.progress
+    const { remoteRevision, lagMs, error, blockedRevisions, remoteAlarms, warnings } = context.progress
     const contactTimeMs = Math.max(context.progress.contactTimeMs, context.local.state.contactTimeMs)
     const isCopyExpected = kind === 'follow' || (kind === 'feed' && context.local.state.remoteClusterId !== 0n)
     const clients = following.clients.latest
@@ -119,6 +119,7 @@ export class ReplicaLeader implements Disposable {
       lagMs: isCopyExpected ? lagMs : 0,
       contactTimeMs,
       error,
+      blocked: blockedRevisions > 0,
       remoteAlarms,
       warnings,
       clients,

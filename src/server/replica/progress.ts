@@ -32,6 +32,8 @@ export class Progress {
   copiedTimeMs = 0
   /** The current failure, or '' if there is none. */
   error = ''
+  /** The revisions that wait for something that this cluster lacks. `error` then gives the reason. */
+  blockedRevisions = 0
   /** Describes the state that the copy lacks. */
   warnings: readonly string[] = []
   remoteAlarms: readonly string[] = []

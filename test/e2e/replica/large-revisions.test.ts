@@ -14,9 +14,9 @@ const fast = ['--unsafe-no-fsync']
 const connect = (endpoints: readonly string[]): Client => new Client({ endpoints, requestTimeoutMs: 60_000 })
 const longKey = (i: number): string => `big/${String(i).padStart(7, '0')}`.padEnd(8_000, '-')
 
-/** Puts 35 MB of keys under `big/`. With a lease, a short key without the lease follows each of them. */
-async function fill(client: Client, leaseId?: bigint): Promise<void> {
-  for (let start = 0; start < 4_400; start += 50) {
+/** Puts keys of 8 KB, by default 35 MB, under `big/`. With a lease, a short key without the lease follows each of them. */
+async function fill(client: Client, leaseId?: bigint, keys = 4_400): Promise<void> {
+  for (let start = 0; start < keys; start += 50) {
     const success = Array.from({ length: 50 }, (_, i) => longKey(start + i)).flatMap((key) =>
       leaseId === undefined ? op.put(key, '') : [op.put(key, '', { leaseId }), op.put(`${key.slice(0, 11)}~`, '')],
     )
@@ -95,12 +95,31 @@ test('a replica that lacks the memory for a revision continues once it has more'
   await using client = connect(replica.endpoints)
   const member = replica.member(0)
   await member.stop()
-  await member.start([`--memory-limit-bytes=${384 << 20}`])
+  await member.start([`--memory-limit-bytes=${256 << 20}`])
   await source.kv.delete('big/', { prefix: true })
-  await replicaCalls(client).waitFor('the wait is reported', ({ error }) => error.includes('raise the memory limit'))
+  await replicaCalls(client).waitFor(
+    'the wait is reported',
+    ({ error, blocked }) => blocked && error.includes('raise the memory limit'),
+  )
   await member.stop()
   await member.start()
   await assertCopied(source, client)
+})
+
+test('neither cluster crashes if the deleted keys take half of its heap', { skip: fullFormOnly }, async () => {
+  const env = { NODE_OPTIONS: '--max-old-space-size=128 --max-semi-space-size=8' }
+  await using cluster = await startCluster({ members: 1, args: fast, env })
+  await using source = connect(cluster.endpoints)
+  await fill(source, undefined, 7_400)
+  await using replica = await startReplica(cluster.endpoints, { args: fast, env })
+  await using client = connect(replica.endpoints)
+  const { header, deleted } = await source.kv.delete('big/', { prefix: true })
+  await replicaCalls(client).waitFor(
+    'the copy waits or catches up',
+    (status) => status.blocked || status.revision >= header.revision,
+  )
+  assert.equal(deleted, 7_400)
+  await source.kv.put('after', '')
 })
 
 const release = builtRelease('0.6.0')

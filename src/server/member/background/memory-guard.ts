@@ -127,12 +127,15 @@ export class MemoryGuard {
     )
   }
 
-  /** True if a replica has the memory to apply a revision of its source, with `bytes` of keys and values. */
-  hasRoomForRevision(changes: number, bytes: number): boolean {
+  /** True if a replica has the memory to apply a revision of its source, with keys and values of these total sizes. */
+  hasRoomForRevision(changes: number, allKeyBytes: number, valueBytes: number): boolean {
     // The footprint already includes the memory for deleting the keys of large leases.
     const unreserved = Math.max(0, changes - this.#machine.leases.keysOfLargeLeases)
-    const rejection = this.check(unreserved, (keys, _count, keyBytes) => keys * (deletedKeyHeapBytes + keyBytes))
-    return rejection === undefined && rewriteCopies * bytes <= this.budget.freeBytes(this.footprint)
+    // Until the revision is described, the heap holds a copy of each received key, however long.
+    const rejection = this.check(unreserved, (keys, _count, keyBytes) =>
+      Math.max(allKeyBytes, keys * (deletedKeyHeapBytes + keyBytes)),
+    )
+    return rejection === undefined && allKeyBytes + rewriteCopies * valueBytes <= this.budget.freeBytes(this.footprint)
   }
 
   /** A delete takes memory until it is compacted, so deletes under NOSPACE must not continue without limit. */

@@ -31,7 +31,7 @@ export class Copier implements Copy {
   }
 
   get isWaiting(): boolean {
-    return this.#largeRevisions.isWaiting
+    return this.#context.progress.blockedRevisions > 0
   }
 
   get revision(): number {

@@ -2,7 +2,7 @@
  * Copies the revisions whose events do not fit into one log entry. The entry holds a description of the revision
  * instead (`state/mvcc/large-revision.ts`).
  *
- * Such a revision needs a protocol level, and as much memory as the same delete from a client. An operator can provide
+ * Such a revision needs a protocol level, and the memory to receive and apply it. An operator can provide
  * both, so the copy waits for them and does not diverge.
  */
 import { LargeRevision } from '../../../generated/keelson/replica.ts'
@@ -11,6 +11,7 @@ import { HistoryMismatch } from '../../../operations/follower/errors.ts'
 import type { Revision } from '../../../operations/follower/revision-stream.ts'
 import { remotePollIntervalMs } from '../../../operations/follower/state-poller.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
+import { eventKeyValue } from '../../../state/mvcc/copy-events.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
 
@@ -24,23 +25,20 @@ export function isLargeRevision({ bytes }: Pick<Revision, 'bytes'>): boolean {
 
 export class LargeRevisions {
   readonly #context: LeaderContext
-  /** One revision can wait to be received while an earlier one waits to be applied. */
-  #waits = 0
 
   constructor(context: LeaderContext) {
     this.#context = context
   }
 
-  /** True while a revision waits for an operator. `progress.error` then gives the reason. */
-  get isWaiting(): boolean {
-    return this.#waits > 0
-  }
-
   /** Resolves once this member has the memory to apply the given events, which may be the start of a revision. */
-  waitForMemory({ revision, events, bytes }: Revision, signal: AbortSignal): Promise<void> {
+  waitForMemory({ revision, events, bytes, valueBytes }: Revision, signal: AbortSignal): Promise<void> {
     const { memory } = this.#context.local.member.background
     const reason = `revision ${revision} changes at least ${events.length} keys, more than the leader has memory for: raise the memory limit of every member`
-    return this.#waitUntil(async () => memory.hasRoomForRevision(events.length, bytes), reason, signal)
+    return this.#waitUntil(
+      async () => memory.hasRoomForRevision(events.length, bytes - valueBytes, valueBytes),
+      reason,
+      signal,
+    )
   }
 
   /**
@@ -51,7 +49,8 @@ export class LargeRevisions {
     const { local } = this.#context
     const { machine, maintenance, limits } = local.member
     const revision = events[0]?.kv?.modRevision ?? 0
-    await this.waitForMemory({ revision, events, bytes }, signal)
+    const valueBytes = events.reduce((sum, event) => sum + eventKeyValue(event).value.length, 0)
+    await this.waitForMemory({ revision, events, bytes, valueBytes }, signal)
     const description = await machine.store.describeRevision(events)
     // A proposal that timed out on an earlier connection may have been applied meanwhile.
     if (machine.store.state.indexRevision !== revision - 1)
@@ -72,14 +71,14 @@ export class LargeRevisions {
     signal.throwIfAborted()
     if (await isReady()) return
     logger.warn('cannot copy a large revision yet; waiting', { reason })
-    this.#waits++
+    progress.blockedRevisions++
     try {
       do {
         progress.error = reason
         await local.sleep(remotePollIntervalMs, signal)
       } while (!(await isReady()))
     } finally {
-      this.#waits--
+      progress.blockedRevisions--
     }
   }
 }
