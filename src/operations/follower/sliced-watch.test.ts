@@ -5,7 +5,7 @@ import { decodeInSlices } from './sliced-watch.ts'
 
 for (const fragment of [false, true]) {
   test(`a large ${fragment ? 'fragment' : 'message'} arrives in fragments, and the event loop runs between them`, async () => {
-    const events = Array.from({ length: 1_000 }, (_, i) => ({ kv: { key: String(i).padEnd(300), modRevision: 2 } }))
+    const events = Array.from({ length: 5_000 }, (_, i) => ({ kv: { key: String(i).padEnd(30), modRevision: 2 } }))
     const large = WatchResponse.encode({ header: { revision: 9 }, fragment, events })
     const small = WatchResponse.encode({ compactRevision: 5 })
     const messages = [large, small]
@@ -26,3 +26,14 @@ for (const fragment of [false, true]) {
     assert.deepEqual(await stream.read(), WatchResponse.decode(small))
   })
 }
+
+test('a message with few large values arrives whole', async () => {
+  const events = ['a', 'b', 'c'].map((key) => ({ kv: { key, modRevision: 2, value: Buffer.alloc(100_000) } }))
+  const message = WatchResponse.encode({ events })
+  using stream = decodeInSlices({
+    read: async () => message,
+    write: () => undefined,
+    [Symbol.dispose]: () => undefined,
+  })
+  assert.deepEqual(await stream.read(), WatchResponse.decode(message))
+})

@@ -11,8 +11,10 @@ import { Reader } from '../../generated/runtime/reader.ts'
 import type { Stream } from './connection.ts'
 import type { WatchStream } from './remote-member.ts'
 
-/** A few milliseconds of work, if the events are small. */
-const sliceBytes = 64 * 1024
+/** A few milliseconds of work. The size of the values hardly matters, and slicing by it would slow a backlog down. */
+const sliceEvents = 1024
+/** A smaller message is decoded without counting its events. */
+const slicedBytesMin = 64 * 1024
 const tagEvents = 0x5a
 
 const { watch } = WatchService.methods
@@ -40,21 +42,23 @@ export function decodeInSlices(stream: Stream<typeof encodedWatchMethod>): Watch
 
 /** The last slice has the message's other fields, and at least one event if the message has any. */
 function* sliceResponse(message: Buffer): Generator<WatchResponse, void> {
-  if (message.length <= sliceBytes) {
+  if (message.length < slicedBytesMin) {
     yield WatchResponse.decode(message)
     return
   }
   const reader = new Reader(message, 0, message.length)
   const otherFields: Buffer[] = []
   let sliceStart = 0
+  let count = 0
   while (reader.position < reader.end) {
     const fieldStart = reader.position
     const tag = reader.tag()
     reader.skip(tag, WatchResponse.typeName, {})
     if (tag !== tagEvents) otherFields.push(message.subarray(fieldStart, reader.position))
-    else if (fieldStart - sliceStart >= sliceBytes) {
+    else if (++count > sliceEvents) {
       yield { ...WatchResponse.decode(message, sliceStart, fieldStart), fragment: true }
       sliceStart = fieldStart
+      count = 1
     }
   }
   const { events } = WatchResponse.decode(message, sliceStart)
