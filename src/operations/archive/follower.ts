@@ -7,11 +7,10 @@ import { hexId, keyToBytes } from '../../base/bytes.ts'
 import type { Client, ClientOptions } from '../../client/index.ts'
 import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { type Quota, QuotaLimits } from '../../generated/keelson/quota.ts'
-import type { Event } from '../../generated/mvccpb/kv.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
-import type { Copy, LeaseChanges } from '../follower/copy.ts'
+import type { Batch, Copy, LeaseChanges } from '../follower/copy.ts'
 import { HistoryMismatch } from '../follower/errors.ts'
 import { isRemoteFenced } from '../follower/fence.ts'
 import { Follower } from '../follower/follower.ts'
@@ -131,7 +130,7 @@ export class ChangeFollower implements Copy {
     this.#report(undefined, { proof: { ...hash, rowsDigest } })
   }
 
-  async append(events: readonly Event[], source: RemoteMember, signal: AbortSignal): Promise<void> {
+  async append({ events }: Batch, source: RemoteMember, signal: AbortSignal): Promise<void> {
     const last = events.at(-1)
     if (last === undefined) return
     if (this.#sink.isFull) {

@@ -1,8 +1,10 @@
 /** The interface between a `Follower` and the copy that it keeps up to date: a replica's store, or an archive. */
 import type { Quota } from '../../generated/keelson/quota.ts'
-import type { Event } from '../../generated/mvccpb/kv.ts'
 import type { AuthStatus, RemoteMember } from './remote-member.ts'
 import type { Revision } from './revision-stream.ts'
+
+/** The events of consecutive revisions, with their total sizes. */
+export type Batch = Omit<Revision, 'revision'>
 
 export interface LeaseChanges {
   /** The TTL in seconds of each lease that is new, or whose TTL has changed. */
@@ -29,7 +31,7 @@ export interface Copy {
   /** Awaited before each further fragment of a revision is read. Without it, a revision of any size is received. */
   waitForRoom?(partial: Revision, signal: AbortSignal): Promise<void>
   /** Adds complete revisions that directly follow the copy's. The next call waits for this one. */
-  append(events: readonly Event[], source: RemoteMember, signal: AbortSignal): Promise<void>
+  append(batch: Batch, source: RemoteMember, signal: AbortSignal): Promise<void>
   /** Called before the source is asked for its leases. */
   listLeases(): readonly bigint[]
   /** Undefined or 0 if the lease or its TTL is unknown. */

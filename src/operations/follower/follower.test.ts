@@ -13,7 +13,7 @@ import { Follower } from './follower.ts'
 function createCopy(checkHistory: Copy['checkHistory'] = async () => undefined) {
   const copy: Copy & { changes: number } = {
     ...{ revision: 1, compactRevision: 0, checkHistory, changes: 0 },
-    append: async (events) => void Object.assign(copy, { revision: events.at(-1)?.kv?.modRevision }),
+    append: async ({ events }) => void Object.assign(copy, { revision: events.at(-1)?.kv?.modRevision }),
     listLeases: () => [],
     getLeaseTtl: () => undefined,
     updateLeases: async () => void copy.changes++,

@@ -16,9 +16,8 @@
 
 import { assertQueue } from '../../base/bookkeeping.ts'
 import { AbortScope, abortable } from '../../client/background.ts'
-import type { Event } from '../../generated/mvccpb/kv.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
-import type { Copy, FollowObserver, FollowState } from './copy.ts'
+import type { Batch, Copy, FollowObserver, FollowState } from './copy.ts'
 import { HistoryMismatch, RemoteError } from './errors.ts'
 import type { RemoteCluster } from './remote-cluster.ts'
 import { progressBytesMin, type RemoteMember } from './remote-member.ts'
@@ -178,17 +177,18 @@ export class Follower {
   }
 
   /** Removes the oldest revision from the queue, and as many later ones as fit into the same batch. */
-  #takeBatch(): Event[] {
-    let [count, events, bytes] = [0, 0, 0]
+  #takeBatch(): Batch {
+    let [count, events, bytes, valueBytes] = [0, 0, 0, 0]
     for (const next of this.#queue) {
       if (count > 0 && (events + next.events.length > batchEventsMax || bytes + next.bytes > batchBytesMax)) break
       count++
       events += next.events.length
       bytes += next.bytes
+      valueBytes += next.valueBytes
     }
     this.#queueBytes -= bytes
     assertQueue('received revisions', this.#queue.length - count, this.#queueBytes)
-    return this.#queue.splice(0, count).flatMap((revision) => revision.events)
+    return { events: this.#queue.splice(0, count).flatMap((revision) => revision.events), bytes, valueBytes }
   }
 
   async #measureLag(source: RemoteMember, stream: RevisionStream, signal: AbortSignal): Promise<never> {

@@ -2,13 +2,10 @@
 
 import type { Quota } from '../../../generated/keelson/quota.ts'
 import type { SourceChangesInit } from '../../../generated/keelson/replica.ts'
-import type { Event } from '../../../generated/mvccpb/kv.ts'
-import type { Copy, LeaseChanges } from '../../../operations/follower/copy.ts'
+import type { Batch, Copy, LeaseChanges } from '../../../operations/follower/copy.ts'
 import { HistoryMismatch } from '../../../operations/follower/errors.ts'
 import { type AuthStatus, isSameAuth, type RemoteMember } from '../../../operations/follower/remote-member.ts'
 import type { Revision } from '../../../operations/follower/revision-stream.ts'
-import { eventKeyValue } from '../../../state/mvcc/copy-events.ts'
-import { keyValueBytes } from '../../../state/mvcc/key-value.ts'
 import type { CopyResult } from '../../member/state/replica-commands.ts'
 import { checkAuthNotOlder, checkSameHash, checkSameHistory } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
@@ -54,13 +51,12 @@ export class Copier implements Copy {
   }
 
   /** Not an async function, which would keep the events of a large revision in memory while it is applied. */
-  append(events: readonly Event[], _source: RemoteMember, signal: AbortSignal): Promise<void> {
+  append(batch: Batch, _source: RemoteMember, signal: AbortSignal): Promise<void> {
     const { local } = this.#context
-    const bytes = events.reduce((sum, event) => sum + keyValueBytes(eventKeyValue(event)), 0)
     // The follower batches only small revisions, so large events belong to a single one.
-    const committing = isLargeRevision({ bytes })
-      ? this.#largeRevisions.prepare(events, bytes, signal).then((value) => local.commitLargeRevision(value))
-      : local.commitChanges({ events })
+    const committing = isLargeRevision(batch)
+      ? this.#largeRevisions.prepare(batch, signal).then((value) => local.commitLargeRevision(value))
+      : local.commitChanges({ events: batch.events })
     return committing.then((result) => this.#onAppended(result))
   }
 

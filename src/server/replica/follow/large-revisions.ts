@@ -6,12 +6,11 @@
  * both, so the copy waits for them and does not diverge.
  */
 import { LargeRevision } from '../../../generated/keelson/replica.ts'
-import type { Event } from '../../../generated/mvccpb/kv.ts'
+import type { Batch } from '../../../operations/follower/copy.ts'
 import { HistoryMismatch } from '../../../operations/follower/errors.ts'
 import type { Revision } from '../../../operations/follower/revision-stream.ts'
 import { remotePollIntervalMs } from '../../../operations/follower/state-poller.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
-import { eventKeyValue } from '../../../state/mvcc/copy-events.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
 
@@ -45,12 +44,12 @@ export class LargeRevisions {
    * Returns the command for the revision after the copy's, once the cluster can apply it.
    * @throws HistoryMismatch if even the description is too large
    */
-  async prepare(events: readonly Event[], bytes: number, signal: AbortSignal): Promise<LargeRevision> {
+  async prepare(batch: Batch, signal: AbortSignal): Promise<LargeRevision> {
     const { local } = this.#context
     const { machine, maintenance, limits } = local.member
+    const { events } = batch
     const revision = events[0]?.kv?.modRevision ?? 0
-    const valueBytes = events.reduce((sum, event) => sum + eventKeyValue(event).value.length, 0)
-    await this.waitForMemory({ revision, events, bytes, valueBytes }, signal)
+    await this.waitForMemory({ ...batch, revision }, signal)
     const description = await machine.store.describeRevision(events)
     // A proposal that timed out on an earlier connection may have been applied meanwhile.
     if (machine.store.state.indexRevision !== revision - 1)
