@@ -94,11 +94,11 @@ export const limits = {
     why: 'appends in flight to one follower, as in etcd',
   },
   inflightBytes: {
-    bound: 64 * MiB,
+    bound: 16 * MiB,
     memoryFraction: 1 / 32,
     unit: 'bytes',
     whenFull: 'wait',
-    why: 'entries in the appends in flight to one follower',
+    why: 'entries in the appends in flight to one follower; the leader may encode all of them without yielding',
   },
   heldAppends: {
     bound: 128 * MiB,
@@ -185,6 +185,15 @@ export const limits = {
 /** Overhead of an append beyond the largest request: the command and message envelopes. */
 const entryOverheadBytes = MiB
 
+/**
+ * The most that a follower's window puts into a queue, if no entry exceeds `requestBytes`. The window counts only the entries' data,
+ * which is at least half of their encoding, and the append that fills it is still sent. A queue that dropped part of the window would
+ * make the leader probe, and send all of it again.
+ */
+function queuedAppendBytes(window: Limit, requestBytes: number): number {
+  return 2 * window.bound + requestBytes + entryOverheadBytes
+}
+
 export type Queue = keyof typeof limits
 
 /** The queues are sized for at least this memory limit, because a request of the default size must pass through each. */
@@ -208,8 +217,8 @@ export function assertRelations(table: Readonly<Record<Queue, Limit>>): void {
   fits(2 * table.writeWindow.bound, 'transfers', 'the requests of a write window and of the next one')
   fits(table.writeWindow.bound + hardMaxRequestBytes, 'uncommitted', 'a write window and the largest request')
   fits(2 * table.forwarded.bound, 'peerLog', 'the forwarded requests and their retransmission')
-  fits(table.inflightBytes.bound, 'peerLog', 'the appends in flight')
-  fits(table.inflightBytes.bound, 'heldAppends', 'the appends in flight')
+  fits(queuedAppendBytes(table.inflightBytes, MiB), 'peerLog', 'the appends in flight')
+  fits(queuedAppendBytes(table.inflightBytes, MiB), 'heldAppends', 'the appends in flight')
   for (const queue of ['writeBehind', 'logInMemory', 'watchRounds'] as const)
     fits(table.applyBytes.bound, queue, 'one applied batch')
   fits(table.applyBacklog.bound, 'proposals', 'the apply backlog, so that writes wait before they are rejected')
@@ -226,7 +235,7 @@ export function peerLimits(maxRequestBytes: number): Partial<PeerLimits> {
   return {
     frameBytesMax: hardMaxRequestBytes + entryOverheadBytes,
     controlQueueBytes: limits.peerControl.bound,
-    logQueueBytes: Math.max(limits.peerLog.bound, maxRequestBytes + entryOverheadBytes),
+    logQueueBytes: Math.max(limits.peerLog.bound, queuedAppendBytes(limits.inflightBytes, maxRequestBytes)),
     callsInFlight: limits.peerCalls.bound,
     snapshotSendsInFlight: limits.snapshotSends.bound,
   }

@@ -55,6 +55,21 @@ test('a member that missed 20,500 small writes receives only those', { skip: ful
   await assertReceivedOnly(cluster, absent, 1.5 * 20_500 * 130)
 })
 
+test('the leader drops no append while it supplies 80 MiB from memory', { skip: fullFormOnly }, async () => {
+  await using cluster = await startCluster({ args })
+  await writeMebibytes(cluster.member(0), 'stored', 42)
+  const { leader, absent } = await rolesOf(cluster)
+  await absent.stop()
+  // A truncation follows every 64 MiB, and keeps 32 MiB in memory.
+  await writeMebibytes(leader, 'missed', 80)
+  await absent.start()
+  await assertReceivedOnly(cluster, absent, 1.5 * 80 * MiB)
+  assert.deepEqual(
+    leader.running.lines.filter(({ msg }) => msg === 'dropped internal Raft message since sending buffer is full'),
+    [],
+  )
+})
+
 for (const end of ['stop', 'kill'] as const) {
   test(`a follower supplies several segments after a ${end} and an election`, { skip: fullFormOnly }, async () => {
     await using cluster = await startCluster({ args })
