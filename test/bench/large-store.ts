@@ -86,23 +86,40 @@ async function untilIdle(member: ClusterMember): Promise<void> {
   for (let before = Number.NEGATIVE_INFINITY; cpuMs(member) - before > 15; await pause(1_000)) before = cpuMs(member)
 }
 
+/** The directories in /proc of the member's threads. */
+function threadsOf({ running: { pid } }: ClusterMember): string[] {
+  return readdirSync(`/proc/${pid}/task`).map((task) => `/proc/${pid}/task/${task}`)
+}
+
 /** Unlike `cpuSeconds`, this has a resolution below 10 ms, but omits the threads that have exited. */
-function cpuMs({ running: { pid } }: ClusterMember): number {
-  const nanoseconds = (task: string) =>
-    Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'latin1'), 10)
-  return readdirSync(`/proc/${pid}/task`).reduce((sum, task) => sum + nanoseconds(task), 0) / 1e6
+function cpuMs(member: ClusterMember, threads = threadsOf(member)): number {
+  return threads.reduce((sum, path) => sum + Number.parseInt(readFileSync(`${path}/schedstat`, 'latin1'), 10), 0) / 1e6
 }
 
-/** The CPU seconds and the megabytes read since the process started. */
-function usageOf({ running: { pid } }: ClusterMember): { cpu: number; read: number } {
-  const read = Number(/rchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'latin1'))?.[1]) / 1e6
-  return { cpu: cpuSeconds([pid]), read }
+function megabytesRead(paths: readonly string[]): number {
+  const bytes = (path: string): number => Number(/rchar: (\d+)/.exec(readFileSync(`${path}/io`, 'latin1'))?.[1])
+  return paths.reduce((sum, path) => sum + bytes(path), 0) / 1e6
 }
 
-async function medianUsage(rounds: number, measure: () => Promise<{ cpu: number; read: number }>) {
-  const runs = []
+/**
+ * The CPU seconds and the megabytes read since the process started. The `own` figures omit the merges of table files that
+ * RocksDB runs in the background, for which a start does not wait.
+ */
+type Usage = Readonly<Record<'cpu' | 'read' | 'ownCpu' | 'ownRead', number>>
+
+function usageOf(member: ClusterMember): Usage {
+  const { pid } = member.running
+  const merging = threadsOf(member).filter((path) => readFileSync(`${path}/comm`, 'latin1').startsWith('rocksdb:low'))
+  const merged = { cpu: cpuMs(member, merging) / 1000, read: megabytesRead(merging) }
+  const [cpu, read] = [cpuSeconds([pid]), megabytesRead([`/proc/${pid}`])]
+  return { cpu, read, ownCpu: cpu - merged.cpu, ownRead: read - merged.read }
+}
+
+async function medianUsage(rounds: number, measure: () => Promise<Usage>): Promise<Usage> {
+  const runs: Usage[] = []
   for (let i = 0; i < rounds; i++) runs.push(await measure())
-  return { cpu: median(runs.map(({ cpu }) => cpu)), read: median(runs.map(({ read }) => read)) }
+  const of = (figure: keyof Usage): number => median(runs.map((usage) => usage[figure]))
+  return { cpu: of('cpu'), read: of('read'), ownCpu: of('ownCpu'), ownRead: of('ownRead') }
 }
 
 async function restart(member: ClusterMember, ending: 'stop' | 'kill') {
@@ -136,9 +153,11 @@ async function kill(newStore: NewStore, rounds: number): Promise<Figures> {
     '500 MB: CPU seconds of a start after a clean stop': clean.cpu,
     '500 MB: CPU time of a start after a kill, relative to that': killed.cpu / clean.cpu,
     '500 MB: the same after a kill during a compaction': compacting.cpu / clean.cpu,
+    '500 MB: the same without background merges': compacting.ownCpu / clean.ownCpu,
     '500 MB: MB read by a start after a clean stop': clean.read,
     '500 MB: bytes read after a kill, relative to that': killed.read / clean.read,
     '500 MB: bytes read after a kill during a compaction, relative to that': compacting.read / clean.read,
+    '500 MB: those bytes without background merges': compacting.ownRead / clean.ownRead,
   }
 }
 
