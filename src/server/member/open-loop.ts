@@ -154,8 +154,8 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
     history.listener = {
       pace: async (bytes, signal) => {
         // Two members would share the minimum speed, and so might never catch up.
-        const behind = [...consensus.fullStatus().progress.values()].filter(
-          ({ match }) => match + 1 < raftLog.firstIndex,
+        const behind = [...consensus.fullStatus().progress].filter(
+          ([id, { match }]) => match + 1 < raftLog.firstIndex && consensus.silentMs(id) < config.electionTimeoutMs,
         )
         const waitMs = behind.length > 1 ? 0 : transferPace.beforeLogRead(bytes)
         if (waitMs > 0) await sleep(clock, waitMs, signal)

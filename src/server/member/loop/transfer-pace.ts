@@ -5,12 +5,11 @@
  * each chunk grows while that latency is well above its value before the transfer, and shrinks otherwise. Without commits,
  * as in an idle cluster or one whose quorum needs the receiver, a transfer runs at full speed.
  *
- * The latency may have risen for another reason, so two limits make every transfer finish: a minimum speed, and twice the speed
+ * The latency may have risen for another reason, so two limits make every transfer finish: a longest pause, and twice the speed
  * at which the log grows. The log that is written meanwhile must also be kept until the end, so a transfer stops pausing long
  * before that log runs out of room.
  */
 const MiB = 1024 * 1024
-/** 5 MiB a second. */
 const pauseMsPerMiBMax = 200
 /** The share of the log's room that may be written before a transfer stops pausing. The rest is for its remainder. */
 const shareOfRoom = 1 / 4
