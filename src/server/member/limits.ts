@@ -186,7 +186,7 @@ export const limits = {
 const entryOverheadBytes = MiB
 
 /**
- * The most that a follower's window puts into a queue, if no entry exceeds `requestBytes`. The window counts only the entries' data,
+ * The most bytes that a follower's window puts into its send queue, if no entry exceeds `requestBytes`. The window counts only the entries' data,
  * which is at least half of their encoding, and the append that fills it is still sent. A queue that dropped part of the window would
  * make the leader probe, and send all of it again.
  */
@@ -218,7 +218,8 @@ export function assertRelations(table: Readonly<Record<Queue, Limit>>): void {
   fits(table.writeWindow.bound + hardMaxRequestBytes, 'uncommitted', 'a write window and the largest request')
   fits(2 * table.forwarded.bound, 'peerLog', 'the forwarded requests and their retransmission')
   fits(queuedAppendBytes(table.inflightBytes, MiB), 'peerLog', 'the appends in flight')
-  fits(queuedAppendBytes(table.inflightBytes, MiB), 'heldAppends', 'the appends in flight')
+  // In memory, the smallest commands take over five times their data.
+  fits(6 * table.inflightBytes.bound, 'heldAppends', 'the appends in flight')
   for (const queue of ['writeBehind', 'logInMemory', 'watchRounds'] as const)
     fits(table.applyBytes.bound, queue, 'one applied batch')
   fits(table.applyBacklog.bound, 'proposals', 'the apply backlog, so that writes wait before they are rejected')

@@ -11,6 +11,7 @@ function open() {
     send: (messages) => sent.push(...messages),
     setTimer: (ms, run) => clock.setTimer(ms, run),
     nowMs: () => clock.monotonicMs(),
+    heartbeatIntervalMs: 100,
   })
   let index = 0
   const send = (fields: Partial<Message>): void => outbox.send([newMessage({ type: 'MsgApp', to: 2n, ...fields })])
@@ -21,8 +22,8 @@ function open() {
   const write = (from?: bigint): string[] => {
     index++
     if (from !== undefined) outbox.onProposed(from, index)
-    send({ commit: index - 1, entries: [{ term: 1, index, type: 'normal', data: Buffer.alloc(1) }] })
-    send({ commit: index })
+    send({ index: index - 1, commit: index - 1, entries: [{ term: 1, index, type: 'normal', data: Buffer.alloc(1) }] })
+    send({ index, commit: index })
     return left()
   }
   return { outbox, clock, send, left, write }
@@ -76,6 +77,30 @@ test('a leader that steps down sends its delayed notice once', () => {
   assert.deepEqual(left(), ['notice'])
   clock.advance(commitNoticeDelayMs)
   assert.deepEqual(left(), [])
+})
+
+test('a thousand rounds of reads a second add twenty empty appends to the queue of a follower that is behind', () => {
+  const { clock, send, left } = open()
+  for (let ms = 0; ms < 1000; ms++) {
+    send({ index: 5, commit: 100 + ms })
+    clock.advance(1)
+  }
+  assert.equal(left().length, 20)
+})
+
+test('an empty append is sent at once if it has another index, follower or leader, or commits more', () => {
+  const { outbox, send, left } = open()
+  const leaves = (fields: Partial<Message>): boolean => {
+    send({ index: 5, commit: 3, ...fields })
+    return left().length > 0
+  }
+  assert.deepEqual([leaves({}), leaves({})], [true, false])
+  assert.deepEqual(
+    [leaves({ index: 4 }), leaves({}), leaves({ commit: 4 }), leaves({ to: 3n })],
+    [true, true, true, true],
+  )
+  outbox.reset()
+  assert.ok(leaves({}))
 })
 
 test('a repeated acknowledgement is sent at once after a heartbeat, a rejection or a term change', () => {

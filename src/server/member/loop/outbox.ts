@@ -1,13 +1,15 @@
 /**
- * Suppresses two kinds of redundant messages, each of which would cost both sides a system call and a wakeup:
+ * Suppresses three kinds of redundant messages, each of which would cost both sides a system call and a wakeup:
  *
  * - A commit notice, which is an append without entries. During rapid writes it is delayed briefly, because the next
  *   append carries the same commit index. It is not delayed if the follower's own clients are waiting for it.
  * - An acknowledgement that repeats the previous one, such as the response to a commit notice.
+ * - An append without entries that tells the follower nothing new. The core sends one after each heartbeat response, to
+ *   detect lost appends, and each round of reads has a heartbeat. On a slow link they would fill the follower's send queue.
  *
  * To Raft these are delayed or lost messages, so safety is not affected. Liveness requires that a message that keeps
  * being resent eventually arrives, such as the response that notifies a deposed leader of a later term. The outbox
- * therefore never drops two consecutive messages.
+ * therefore never drops two consecutive acknowledgements, and sends a repeated append after half a heartbeat interval.
  */
 import type { Timer } from '../../../platform/io/clock.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
@@ -17,12 +19,15 @@ export const commitNoticeDelayMs = 2
 /** Notices are delayed once this many in a row were followed by entries within `commitNoticeDelayMs`. */
 export const commitNoticeStreakMin = 8
 
-type OutboxOptions = Pick<ConsensusOptions, 'send' | 'setTimer' | 'nowMs'>
+type OutboxOptions = Pick<ConsensusOptions, 'send' | 'setTimer' | 'nowMs' | 'heartbeatIntervalMs'>
 
 interface Follower {
   held: { readonly notice: TracedMessage; readonly timer: Timer } | undefined
   /** The commit index in the last append sent. */
   sentCommit: number
+  /** The index at which that append ended, and when it was sent. */
+  sentIndex: number
+  sentMs: number
   /** The follower's own clients are waiting for entries up to this index. */
   awaitedIndex: number
   /** When the core produced the last notice. Undefined once entries have followed it. */
@@ -90,20 +95,22 @@ export class Outbox {
   }
 
   #onAppend(follower: Follower, append: TracedMessage): boolean {
-    const { nowMs, setTimer } = this.#options
+    const { setTimer, heartbeatIntervalMs } = this.#options
+    const nowMs = this.#options.nowMs()
+    if (isRepetition(follower, append) && nowMs - follower.sentMs < heartbeatIntervalMs / 2) return false
     if (append.entries.length === 0 && append.commit > follower.sentCommit) {
-      follower.noticeMs = nowMs()
+      follower.noticeMs = nowMs
       if (follower.streak >= commitNoticeStreakMin && follower.sentCommit >= follower.awaitedIndex) {
         const timer = follower.held?.timer ?? setTimer(commitNoticeDelayMs, () => this.#onNoticeTimeout(follower))
         follower.held = { notice: append, timer }
         return false
       }
     } else if (append.entries.length > 0 && follower.noticeMs !== undefined) {
-      const wasClose = follower.held !== undefined || nowMs() - follower.noticeMs < commitNoticeDelayMs
+      const wasClose = follower.held !== undefined || nowMs - follower.noticeMs < commitNoticeDelayMs
       follower.streak = wasClose ? follower.streak + 1 : 0
       follower.noticeMs = undefined
     }
-    recordCommitSent(follower, append)
+    recordSent(follower, append, nowMs)
     return true
   }
 
@@ -115,22 +122,37 @@ export class Outbox {
   #release(follower: Follower): void {
     const notice = follower.held?.notice
     if (notice === undefined) return
-    recordCommitSent(follower, notice)
+    recordSent(follower, notice, this.#options.nowMs())
     this.#options.send([notice])
   }
 
   #follower(id: bigint): Follower {
     let follower = this.#followers.get(id)
     if (follower === undefined) {
-      follower = { held: undefined, sentCommit: 0, awaitedIndex: 0, noticeMs: undefined, streak: 0 }
+      follower = {
+        held: undefined,
+        sentCommit: 0,
+        sentIndex: -1,
+        sentMs: 0,
+        awaitedIndex: 0,
+        noticeMs: undefined,
+        streak: 0,
+      }
       this.#followers.set(id, follower)
     }
     return follower
   }
 }
 
-function recordCommitSent(follower: Follower, { commit }: TracedMessage): void {
+/** A follower commits no further than the end of an append, so a commit index beyond that is no news. */
+function isRepetition({ sentIndex, sentCommit }: Follower, { index, entries, commit }: TracedMessage): boolean {
+  return entries.length === 0 && index === sentIndex && Math.min(commit, index) <= sentCommit
+}
+
+function recordSent(follower: Follower, { index, entries, commit }: TracedMessage, nowMs: number): void {
   follower.held?.timer.cancel()
   follower.held = undefined
   follower.sentCommit = commit
+  follower.sentIndex = index + entries.length
+  follower.sentMs = nowMs
 }
