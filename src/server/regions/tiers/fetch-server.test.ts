@@ -64,6 +64,7 @@ function fetchOverLink(ticksPerResponse: number, isLost = (_response: number) =>
     committed: { durableIndex: () => 51, entriesAfter: (index: number) => [{ index: index + 1, data }] },
     send: (_to: bigint, { value: { entries } }: { value: { entries: Entry[] } }) => {
       const arrivalTick = (link.at(-1)?.arrivalTick ?? peers.ticks) + ticksPerResponse
+      assert.ok(sent < 1000, 'the copies multiply')
       if (!isLost(sent++)) link.push({ entries, arrivalTick })
     },
   } as unknown as TierPorts
