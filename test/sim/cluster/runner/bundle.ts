@@ -77,7 +77,7 @@ const seams: readonly Patch[] = [
     put: 'const repairsPerDayMax = 100 // ',
   },
   // Lets `checks/queues.ts` make this queue smaller than the largest request.
-  { file: 'src/server/member/limits.ts', find: 'maxRequestBytes + entryOverheadBytes', put: '0' },
+  { file: 'src/server/member/limits.ts', find: 'queuedAppendBytes(limits.inflightBytes, maxRequestBytes)', put: '0' },
   {
     file: 'src/server/member/raft-config.ts',
     find: 'maxSizePerMessage: 1024 * 1024',
