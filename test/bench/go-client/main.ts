@@ -15,7 +15,7 @@ import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from '
 import { repair } from './repair.ts'
 import { type CostPlan, featureCosts, requestCost, tracingCost } from './request-cost.ts'
 import { type Figures, type Run, runIsolated, type Server, scaled } from './run.ts'
-import { acrossZones, onLoopback, type SteadyPlan, steady } from './steady.ts'
+import { acrossZones, acrossZonesAtOnce, onLoopback, type SteadyPlan, steady } from './steady.ts'
 import { wholeStore } from './whole-store.ts'
 import { growthRows, keys, leases, objectBytes, objects } from './workloads.ts'
 
@@ -25,8 +25,10 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
 
   steady     the everyday load's 100 requests a second on warm clusters whose members are 2 ms apart and are scraped every
              15 s: with --enable-fast-path and without, next to the other server's default. Each pair is a round of 32 s
+  steady-at-once
+             the same with the default only, and with both servers under load at once, to compare two builds
   steady-loopback
-             the same without the distance, and only with the default
+             steady without the distance, and only with the default
   everyday   three members with mutual TLS, 12 MB of objects and 60 watchers: 100 requests a second for 40 s (cold),
              1,500 for 30 s (burst), 100 for 40 s (warm) and none for 15 s (idle); then new connections, and a follower
              that catches up on 50,000 puts
@@ -103,6 +105,7 @@ interface Workload {
 
 const workloads: Readonly<Record<string, Workload>> = {
   steady: { run: (name, plan) => compareSteady(name, plan, acrossZones) },
+  'steady-at-once': { run: (name, plan) => compareSteady(name, plan, acrossZonesAtOnce) },
   'steady-loopback': { run: (name, plan) => compareSteady(name, plan, onLoopback) },
   everyday: { run: (name, plan) => compare(name, plan, everyday) },
   'everyday-128': { huge: true, run: (name, plan) => compare(name, plan, (run) => everydayInCgroups(run, 128)) },

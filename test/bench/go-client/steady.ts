@@ -2,7 +2,8 @@
  * The everyday load on clusters as they run in production: in three zones, warm, and scraped by Prometheus. Costs are means
  * per member.
  *
- * All clusters stay up and take turns under the load, so that a drift in the machine's speed affects each of them.
+ * All clusters stay up and take turns under the load, so that a drift in the machine's speed affects each of them. Turns still
+ * differ by a tenth or more. To resolve a few percent between two builds, both are loaded at once.
  */
 import assert from 'node:assert/strict'
 import { mkdir } from 'node:fs/promises'
@@ -28,12 +29,15 @@ export interface SteadyPlan {
   readonly delayMs: number
   /** Keelson's flags in each setting. The other server runs with its defaults. */
   readonly settings: Readonly<Record<string, readonly string[]>>
+  /** The clusters then compete for the machine, so only their ratios mean anything. */
+  readonly isSimultaneous?: true
 }
 
 export const acrossZones: SteadyPlan = {
   delayMs: 1,
   settings: { 'early commit': ['--enable-fast-path'], default: [] },
 }
+export const acrossZonesAtOnce: SteadyPlan = { delayMs: 1, settings: { default: [] }, isSimultaneous: true }
 export const onLoopback: SteadyPlan = { delayMs: 0, settings: { default: [] } }
 
 interface Side {
@@ -45,7 +49,7 @@ interface Side {
 export async function steady(
   run: Run,
   other: Server | undefined,
-  { delayMs, settings }: SteadyPlan,
+  { delayMs, settings, isSimultaneous }: SteadyPlan,
   rounds: number,
 ): Promise<Figures[][]> {
   const names = Object.keys(settings)
@@ -58,7 +62,7 @@ export async function steady(
     for (const [i, { server, args }] of plans.entries())
       sides.push(await startSide({ ...run, server, directory: join(run.directory, String(i)) }, delayMs, args))
     scraped = scrapeInTurn(run, sides, scraping.signal)
-    const measured = measureRounds(sides, rounds)
+    const measured = (isSimultaneous ? measureAtOnce : measureRounds)(sides, rounds)
     await Promise.race([scraped, measured])
     return (await measured).map((figures) => {
       const theirs = figures[names.length]
@@ -97,6 +101,15 @@ async function measureRounds(sides: readonly Side[], rounds: number): Promise<Fi
     for (const [i, side] of round % 2 === 0 ? order : order.toReversed()) figures[i] = await measureRound(side)
     results.push(figures)
   }
+  return results
+}
+
+async function measureAtOnce(sides: readonly Side[], rounds: number): Promise<Figures[][]> {
+  await Promise.all(sides.map((side) => side.load('fill')))
+  await Promise.all(sides.map((side) => side.load('run', warmUp.rate / sides.length, warmUp.seconds)))
+  await Promise.all(sides.map((side) => side.load('run', usualRate, settleSeconds)))
+  const results: Figures[][] = []
+  for (let round = 0; round < rounds; round++) results.push(await Promise.all(sides.map(measureRound)))
   return results
 }
 
