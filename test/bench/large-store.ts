@@ -230,7 +230,9 @@ async function probes(newStore: NewStore): Promise<Figures> {
   const fromRows = longestMs()
   const checkpoint = join(member.dataDir, 'member', 'state', checkpointFileName)
   while (!existsSync(checkpoint)) await pause(1_000)
-  await restart(member, 'stop')
+  // `restart` would wait forever, because the observer's timer keeps the member from being idle.
+  await member.stop()
+  await member.start([], startLimitMs)
   return {
     '10 million keys: longest stall of a start from the rows, ms': fromRows,
     '10 million keys: longest stall of a start from the checkpoint, ms': longestMs(),
