@@ -153,7 +153,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
   if (retention !== undefined) {
     history.listener = {
       pace: async (bytes, signal) => {
-        // Two members would share the minimum speed, and so might never catch up.
+        // Two members would share the paced speed, and so might never catch up.
         const behind = [...consensus.fullStatus().progress].filter(
           ([id, { match }]) => match + 1 < raftLog.firstIndex && consensus.silentMs(id) < config.electionTimeoutMs,
         )
