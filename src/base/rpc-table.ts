@@ -54,6 +54,8 @@ export interface RpcProperties {
   readonly withoutQuorum?: true
   /** The call is meant for the member that receives it, so a sick member does not send it to another. */
   readonly isLocal?: true
+  /** The member passes the change to the leader, and reports a lost response as `NoLeader` although it may have taken effect. */
+  readonly changesAtLeader?: true
   /** The member responds from its own state, so the call works without a quorum. */
   readonly isAlwaysSerializable?: true
   /** A stream that a stopping member lets finish. Other streams are closed. */
@@ -109,11 +111,11 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
   '/etcdserverpb.Auth/RoleGrantPermission':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },
   '/etcdserverpb.Auth/RoleRevokePermission': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
 
-  '/etcdserverpb.Cluster/MemberAdd':     { kind: 'admin', isReadOnly: false, recovery: 'wait' },
-  '/etcdserverpb.Cluster/MemberRemove':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },
-  '/etcdserverpb.Cluster/MemberUpdate':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },
+  '/etcdserverpb.Cluster/MemberAdd':     { kind: 'admin', isReadOnly: false, recovery: 'wait', changesAtLeader: true },
+  '/etcdserverpb.Cluster/MemberRemove':  { kind: 'admin', isReadOnly: false, recovery: 'wait', changesAtLeader: true },
+  '/etcdserverpb.Cluster/MemberUpdate':  { kind: 'admin', isReadOnly: false, recovery: 'wait', changesAtLeader: true },
   '/etcdserverpb.Cluster/MemberList':    { kind: 'read',  isReadOnly: true,  recovery: 'repeat', withoutQuorum: true },
-  '/etcdserverpb.Cluster/MemberPromote': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
+  '/etcdserverpb.Cluster/MemberPromote': { kind: 'admin', isReadOnly: false, recovery: 'wait', changesAtLeader: true },
 
   '/etcdserverpb.KV/Range':       { kind: 'read',  isReadOnly: true,  recovery: 'repeat', onLearner: 'ifSerializable', underOverload: 'refusable' },
   '/etcdserverpb.KV/RangeStream': { kind: 'read',  isReadOnly: true,  recovery: 'download', isFinite: true },
@@ -173,10 +175,10 @@ const rows: Readonly<Record<RpcPath, RpcProperties>> = {
   '/keelson.scrub.Scrubber/Scrub': { kind: 'admin', isReadOnly: false, recovery: 'wait', onLearner: 'always', isLocal: true },
 
   '/keelson.replica.Replica/Status':  { kind: 'read',  isReadOnly: true,  recovery: 'wait', isLocal: true },
-  '/keelson.replica.Replica/Promote': { kind: 'admin', isReadOnly: false, recovery: 'wait' },
-  '/keelson.replica.Replica/Feed':    { kind: 'admin', isReadOnly: false, recovery: 'wait' },
-  '/keelson.replica.Replica/Demote':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },
-  '/keelson.replica.Replica/Forget':  { kind: 'admin', isReadOnly: false, recovery: 'wait' },
+  '/keelson.replica.Replica/Promote': { kind: 'admin', isReadOnly: false, recovery: 'wait', changesAtLeader: true },
+  '/keelson.replica.Replica/Feed':    { kind: 'admin', isReadOnly: false, recovery: 'wait', changesAtLeader: true },
+  '/keelson.replica.Replica/Demote':  { kind: 'admin', isReadOnly: false, recovery: 'wait', changesAtLeader: true },
+  '/keelson.replica.Replica/Forget':  { kind: 'admin', isReadOnly: false, recovery: 'wait', changesAtLeader: true },
 
   '/v3electionpb.Election/Campaign': { kind: 'write', isReadOnly: false, recovery: 'wait', underOverload: 'blocking' },
   '/v3electionpb.Election/Proclaim': { kind: 'write', isReadOnly: false, recovery: 'wait' },

@@ -9,12 +9,18 @@
 import { backOffMs } from '../base/back-off.ts'
 import { type MethodRecovery, rpcTable } from '../base/rpc-table.ts'
 import type { MethodDefinition } from '../generated/runtime/service.ts'
+import { hasReason } from './errors.ts'
 
 /** See `stranded-calls.ts`. `none` is for a call to one particular endpoint, which is never interrupted. */
 export type Recovery = MethodRecovery | 'none'
 
 export function recoveryOf({ path, responseStream }: MethodDefinition): Recovery {
   return rpcTable.get(path)?.recovery ?? (responseStream ? 'resume' : 'wait')
+}
+
+/** True if `error` says that the member had no leader, and for this method that also means that nothing has changed. */
+export function wasRejectedWithoutLeader({ path }: MethodDefinition, error: unknown): boolean {
+  return hasReason(error, 'NoLeader') && rpcTable.get(path)?.changesAtLeader !== true
 }
 
 const firstPauseMs = 25

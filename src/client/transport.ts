@@ -28,7 +28,7 @@ import type { Link } from './link.ts'
 import { Login, rejectedTokensMax } from './login.ts'
 import { createMetadata, toWallClockMs } from './metadata.ts'
 import { type CallOptions, type ClientOptions, checkClientOptions, defaultDialTimeoutMs } from './options.ts'
-import { type Recovery, recoveryOf, retryDelayMs } from './retry.ts'
+import { type Recovery, recoveryOf, retryDelayMs, wasRejectedWithoutLeader } from './retry.ts'
 import { sendUnary } from './unary-call.ts'
 import { UsedAddresses } from './used-addresses.ts'
 
@@ -138,8 +138,11 @@ export class Transport {
         if (!isUnavailable(error)) throw error
         this.#reportFailure(link, error)
         if (attempt >= (options.triesMax ?? Number.POSITIVE_INFINITY)) throw error
-        const isSafe = recovery === 'repeat' || wasNeverProcessed(error)
-        if (!isSafe && !(await this.#findsLeaderElsewhere(error, options, deadlineMs))) throw error
+        const isSafe =
+          recovery === 'repeat' ||
+          wasNeverProcessed(error) ||
+          (wasRejectedWithoutLeader(method, error) && (await this.#findsLeaderElsewhere(options, deadlineMs)))
+        if (!isSafe) throw error
         const waitMs = retryDelayMs(attempt)
         if (performance.now() + waitMs >= deadlineMs) throw new RequestError('DeadlineExceeded', { cause: error })
         await abortable(pause(waitMs), signal)
@@ -147,10 +150,9 @@ export class Transport {
     }
   }
 
-  /** True if a member rejected the call for `requireLeader`, before processing it, and the next member has a leader. */
-  async #findsLeaderElsewhere(error: unknown, options: CallOptions, deadlineMs: number): Promise<boolean> {
-    if (options.requireLeader !== true || options.endpoint !== undefined || !hasReason(error, 'NoLeader')) return false
-    if (this.endpoints.length === 1) return false
+  /** True if the call has `requireLeader`, may go to another member, and the next member has a leader. */
+  async #findsLeaderElsewhere(options: CallOptions, deadlineMs: number): Promise<boolean> {
+    if (options.requireLeader !== true || options.endpoint !== undefined || this.endpoints.length === 1) return false
     await this.connect(options, deadlineMs)
     return this.#balancer.isHealthy
   }

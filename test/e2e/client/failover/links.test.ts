@@ -19,7 +19,7 @@ import { FakeServer, type MethodHandler, streamHandler, unaryHandler } from '../
 import { TcpProxy } from '../../../support/peer/proxy.ts'
 
 const { put, range, rangeStream } = KvService.methods
-const { memberList } = ClusterService.methods
+const { memberAdd, memberList } = ClusterService.methods
 const patient = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 }
 const reads = unaryHandler(range, () => ({}))
 const chunk = (bytes: number) => ({ rangeResponse: { kvs: [{ key: 'k', value: Buffer.alloc(bytes) }] } })
@@ -154,6 +154,20 @@ describe('links', { concurrency: true, timeout: 180_000 }, () => {
     client.setEndpoints([...client.endpoints, healthy.endpoint])
     await client.get('connect', { endpoint: healthy.endpoint })
     await client.put('k', 'v', { requireLeader: true })
+  })
+
+  test('a membership change is not sent again after NoLeader, because it may have reached the leader', async (t) => {
+    let changes = 0
+    const loseResponse = unaryHandler(memberAdd, () => {
+      if (++changes === 1) throw new RequestError('NoLeader')
+      return {}
+    })
+    const members = [await startMember(t, reads, loseResponse), await startMember(t, reads, loseResponse)]
+    const endpoints = members.map(({ endpoint }) => endpoint)
+    const client = await connect(t, endpoints)
+    const added = client.call(memberAdd, { peerUrls: ['http://127.0.0.1:1'] }, { requireLeader: true })
+    await assert.rejects(added, { reason: 'NoLeader' })
+    assert.equal(changes, 1)
   })
 
   test('during an election, a voter without a leader is preferred to a learner', async (t) => {
