@@ -16,6 +16,15 @@ test('an unknown subcommand is rejected with the list of subcommands', () => {
   assert.match(stderr, /unknown subcommand "prot"[\s\S]*\n {2}proto /)
 })
 
+test('a subcommand without help of its own names the file with its options, instead of crashing', () => {
+  const help = node(['scripts/commands.ts', 'chaos', '--help'])
+  assert.equal(help.status, 0)
+  assert.match(help.stdout, /\n {2}damage [\s\S]*options are in test\/chaos\/main\.ts/)
+  const typo = node(['scripts/commands.ts', 'chaos', '--minuts', '1'])
+  assert.equal(typo.status, 2)
+  assert.match(typo.stderr, /^Unknown option '--minuts'.*\nThis subcommand's options are in /)
+})
+
 test('a subcommand receives the arguments that follow its name', () => {
   const { status, stdout } = node(['scripts/commands.ts', 'sim', 'raft', '--seed', '7', '--steps', '5'])
   assert.equal(status, 0)

@@ -165,10 +165,22 @@ function runAll(groupName: string, { commands }: Group): void {
   }
 }
 
-async function run([entry, , ...fixedArgs]: Command, args: readonly string[]): Promise<void> {
+/** True for the errors with which `parseArgs` rejects a command line. */
+function isArgumentError(error: unknown): error is Error {
+  return error instanceof Error && 'code' in error && String(error.code).startsWith('ERR_PARSE_ARGS_')
+}
+
+async function run([entry, , ...fixedArgs]: Command, args: readonly string[], groupUsage: string): Promise<void> {
   const path = fileURLToPath(new URL(`../${entry}`, import.meta.url))
   process.argv = [process.execPath, path, ...fixedArgs, ...args]
-  await import(pathToFileURL(path).href)
+  try {
+    await import(pathToFileURL(path).href)
+  } catch (error) {
+    if (!isArgumentError(error)) throw error
+    const hint = `This subcommand's options are in ${entry}.`
+    if (args.includes('--help')) console.log(`${groupUsage}\n${hint}`)
+    else exitWithUsageError(`${error.message}\n${hint}`)
+  }
 }
 
 const [groupName = '', ...args] = process.argv.slice(2)
@@ -177,7 +189,7 @@ const group =
 const name = (args[0]?.startsWith('-') ? undefined : args.shift()) ?? group.byDefault
 const command = Object.hasOwn(group.commands, name) ? group.commands[name] : undefined
 
-if (command !== undefined) await run(command, args)
+if (command !== undefined) await run(command, args, usage(groupName, group))
 else if (name === 'all' && group.byDefault === 'all' && args.length === 0) runAll(groupName, group)
 else if (name === 'help' && args.length === 0) console.log(usage(groupName, group))
 else if (args[0] === '--help') console.log(usage(groupName, group))
