@@ -1,6 +1,7 @@
 /** The follower against real members, with a copy that only records what it receives. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { eventually } from '../../../test/support/eventually.ts'
 import { LongLink } from '../../../test/support/long-link.ts'
 import { openRemote } from '../../../test/support/remote-cluster.ts'
@@ -9,6 +10,7 @@ import { TestServer } from '../../testing/test-server.ts'
 import type { Copy, FollowState } from './copy.ts'
 import { HistoryMismatch } from './errors.ts'
 import { Follower } from './follower.ts'
+import { RevisionStream } from './revision-stream.ts'
 
 function createCopy(checkHistory: Copy['checkHistory'] = async () => undefined) {
   const copy: Copy & { changes: number } = {
@@ -60,6 +62,38 @@ test('the follower reports when it is up to date, and when it is not', async () 
   link.cut()
   await failed
   assert.equal(states.at(-1), 'disconnected')
+})
+
+test('the next revision is not read while a large one is appended', async (t) => {
+  const valueBytes = 17 * 1024 * 1024
+  await using server = await TestServer.start({ flags: [`--max-request-bytes=${2 * valueBytes}`] })
+  const client = server.client({ requestTimeoutMs: 60_000, requestBytesMax: 2 * valueBytes })
+  using remote = openRemote(server.endpoints)
+  const read = t.mock.method(RevisionStream.prototype, 'read')
+  const copy = createCopy()
+  let nowMs = 0
+  const follower = new Follower({ remote, copy, observer: {}, clock: { ...realClock, monotonicMs: () => nowMs } })
+  const { append } = copy
+  let readsDuringAppend: number | undefined
+  copy.append = async (...args) => {
+    if (copy.revision === 1) {
+      await client.kv.put('next', '')
+      // A change of the state wakes the task that reads.
+      nowMs += 5_000
+      await eventually('the copy is behind', () => follower.state === 'behind' || undefined)
+      await setImmediate()
+      readsDuringAppend = read.mock.callCount()
+    }
+    await append(...args)
+  }
+  const stop = new AbortController()
+  const stopped = assert.rejects(follower.run(stop.signal))
+  await eventually('the copy is current', () => follower.state === 'current' || undefined)
+  await client.kv.put('large', Buffer.alloc(valueBytes))
+  await eventually('both revisions are copied', () => copy.revision === 3 || undefined)
+  stop.abort()
+  await stopped
+  assert.equal(readsDuringAppend, 1)
 })
 
 test('nothing is copied from a source with another history', async () => {

@@ -30,7 +30,7 @@ const MiB = 1024 * 1024
 /** Limits for batching revisions into one `append`, which a replica applies without yielding to the event loop. */
 const batchEventsMax = 512
 const batchBytesMax = MiB
-/** Reading from the watch pauses while this many bytes wait to be appended. */
+/** Reading from the watch pauses while this many bytes are not yet appended, so two large revisions are never in memory together. */
 const queueBytesMax = 16 * MiB
 /** A watch that is behind and receives nothing for this long is replaced. */
 const stallMs = 30_000
@@ -66,6 +66,8 @@ export class Follower {
   #state: FollowState = 'disconnected'
   #queue: Revision[] = []
   #queueBytes = 0
+  /** The size of the batch that has left the queue, until it is appended. */
+  #appendingBytes = 0
   /** When the source's revision was sampled, for the latest sample that the copy has reached on this connection. */
   #reachedSampleMs = Number.NEGATIVE_INFINITY
   /** True if the last connection broke while it was behind. Fragments then keep the progress that the next one makes. */
@@ -119,6 +121,7 @@ export class Follower {
     const poller = new StatePoller({ copy, source, clock, reach })
     this.#queue = []
     this.#queueBytes = 0
+    this.#appendingBytes = 0
     this.#reachedSampleMs = Number.NEGATIVE_INFINITY
     this.session = { source, poller, stopped: signal }
     observer.onConnected?.(sourceRevision)
@@ -150,7 +153,7 @@ export class Follower {
 
   async #readRevisions(stream: RevisionStream, signal: AbortSignal): Promise<never> {
     for (;;) {
-      await this.#waiters.until(() => this.#queueBytes < queueBytesMax, { signal })
+      await this.#waiters.until(() => this.#queueBytes + this.#appendingBytes < queueBytesMax, { signal })
       await this.#readIntoQueue(stream, signal)
     }
   }
@@ -172,6 +175,8 @@ export class Follower {
       // After a pause of this process, the state must change before the delayed revisions are appended.
       this.#updateState()
       await this.#options.copy.append(this.#takeBatch(), source, signal)
+      signal.throwIfAborted()
+      this.#appendingBytes = 0
       this.#waiters.notify()
     }
   }
@@ -187,6 +192,7 @@ export class Follower {
       valueBytes += next.valueBytes
     }
     this.#queueBytes -= bytes
+    this.#appendingBytes = bytes
     assertQueue('received revisions', this.#queue.length - count, this.#queueBytes)
     return { events: this.#queue.splice(0, count).flatMap((revision) => revision.events), bytes, valueBytes }
   }
@@ -202,7 +208,7 @@ export class Follower {
         const { bytesReceived } = connection
         const timeoutMs = stream.isFragmented ? fragmentStallMs : stallMs
         if (await this.#waiters.until(() => copy.revision > ownRevision, { signal, timeoutMs })) continue
-        const isCopyBusy = this.#queue.length > 0 || copy.isWaiting === true
+        const isCopyBusy = this.#queue.length > 0 || this.#appendingBytes > 0 || copy.isWaiting === true
         if (isCopyBusy || copy.revision > ownRevision) continue
         if (connection.bytesReceived - bytesReceived >= progressBytesMin(timeoutMs)) continue
         throw new RemoteError(`${source.endpoint} has not sent revision ${ownRevision + 1} for ${timeoutMs / 1000} s`)
