@@ -304,7 +304,9 @@ function sendNeedlessState({ world }: FaultContext): MessageInterceptor {
     before = message
     if (!sent) return undefined
     const process = world.machines.find(({ member }) => member?.memberId === from)?.process
-    process?.soon(() => process.host?.peers?.send([{ ...message, type: 'MsgSnap', entries: [] }]))
+    // The sender declines the first request, because its log continues from the follower's commit index.
+    for (const ms of [0, 200])
+      process?.after(ms, () => process.host?.peers?.send([{ ...message, type: 'MsgSnap', entries: [] }]))
     return []
   }
 }
