@@ -55,7 +55,7 @@ async function run({
     onWait: () => undefined,
     requestRestartPermit: async () => (lacksLeader(second()) ? undefined : leave(second())),
     lacksLeader: () => lacksLeader(second()),
-    mustLeave: () => mustLeave && !lacksLeader(second()),
+    mustLeave: () => mustLeave,
     isRemoved: () => removed || second() >= removedAt,
     removeSelf: async () => {
       tries++
@@ -111,11 +111,26 @@ const rows: (Script & { name: string; want: { end: string; second: number; tries
     want: { end: 'stop', second: 570 },
   },
   {
-    name: 'a member that loses its data does not wait for a cluster without a leader',
+    name: 'a member that loses its data outwaits a long election',
+    intent: () => 'restart',
+    mustLeave: true,
+    lacksLeader: (s) => s >= 2 && s < 100,
+    leave: (s) => (s < 2 ? 'wait' : undefined),
+    want: { end: 'removed', second: 101, tries: 1 },
+  },
+  {
+    name: 'a member that loses its data waits for a first leader',
+    intent: () => 'restart',
+    mustLeave: true,
+    lacksLeader: (s) => s < 20,
+    want: { end: 'removed', second: 21, tries: 1 },
+  },
+  {
+    name: 'a member that loses its data waits only until the timeout for a cluster that has no leader',
     intent: () => 'restart',
     mustLeave: true,
     lacksLeader: () => true,
-    want: { end: 'stop', second: 3, tries: 0 },
+    want: { end: 'stop', second: 60, tries: 0 },
   },
   {
     name: 'on scale-down the member keeps voting until it is removed',

@@ -29,7 +29,7 @@ export interface SafeStopOptions {
    * there is no leader.
    */
   readonly requestRestartPermit: () => Promise<string | undefined>
-  /** True if this member is a running voter with a leader, and the controller has stated that its data is deleted with the pod. */
+  /** True if this member is a running voter, and the controller has stated that its data is deleted with the pod. */
   readonly mustLeave: () => boolean
   /** True if this member is a running voter that knows no leader. */
   readonly lacksLeader: () => boolean
@@ -82,6 +82,8 @@ export async function waitUntilSafeToStop(options: SafeStopOptions): Promise<'st
     const awaitsLeader = leaderlessSinceMs !== undefined && nowMs - leaderlessSinceMs < leaderTimeoutMs
     const rejection = awaitsLeader ? 'no leader is known' : await options.requestRestartPermit()
     if (rejection !== undefined || !options.mustLeave()) return rejection
+    // A voter that stops now would return empty, and so make a passing loss of the leader permanent.
+    if (options.lacksLeader()) return 'the data is deleted with the pod, and no leader can remove this member'
     // The permit assumes that the member returns with its data: one of two voters always gets it.
     await options.removeSelf()
     return 'the data is deleted with the pod, so this member must first leave the cluster'
@@ -99,8 +101,8 @@ export async function waitUntilSafeToStop(options: SafeStopOptions): Promise<'st
     if (intent === 'uninstall' || intent === 'hibernate') return 'stop'
     if (intent === 'restart') {
       restartSinceMs ??= now
-      // The flag stays set, so that an election does not shorten the wait.
-      isLeaving ||= options.mustLeave()
+      // The flag stays set, so that an election does not shorten the wait. Without any leader, the usual timeout applies.
+      isLeaving ||= options.mustLeave() && !options.lacksLeader()
       const deadlineMs = Math.max(restartSinceMs + leaveTimeoutMs, isLeaving ? sinceMs + graceMs - giveUpBeforeMs : 0)
       const rejection = await requestPermit()
       if (rejection === undefined || now >= deadlineMs) return 'stop'

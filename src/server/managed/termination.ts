@@ -72,7 +72,7 @@ export class Termination {
         lastResponse = response ?? lastResponse
         return response?.intent
       },
-      mustLeave: () => lastResponse?.mustLeave === true && this.#runningVoter()?.hasLeader() === true,
+      mustLeave: () => lastResponse?.mustLeave === true && this.#runningVoter() !== undefined,
       requestRestartPermit: () => this.#requestRestartPermit(),
       lacksLeader: () => this.#runningVoter()?.hasLeader() === false,
       isRemoved: this.#pod.isRemoved,
