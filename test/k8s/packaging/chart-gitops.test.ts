@@ -131,7 +131,8 @@ test('manifests rendered without a cluster survive a second sync, a deleted secr
   const updated = async (count: number): Promise<void> => {
     const done = async () => (await plane.events()).filter(({ reason }) => reason === 'PodUpdated').length >= count
     await eventually(`${count} pods are updated`, async () => (await done()) || undefined, 300_000)
-    await plane.settled(3)
+    // The event marks only the deletion. A pod that is recreated after the next sync would skip one update.
+    await waitUntilSettled()
   }
   await sync('tls.peer.mode=off')
   await plane.settled(3)
