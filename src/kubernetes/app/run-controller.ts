@@ -149,10 +149,10 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
     isNamespaceDeleted = true
   }
   const http = new HttpService({
-    shutdownIntent: async (podName) => (isNamespaceDeleted ? 'uninstall' : controller.shutdownIntent(podName)),
+    shutdownIntent: async (podName) =>
+      isNamespaceDeleted ? { intent: 'uninstall', mustLeave: false } : controller.shutdownIntent(podName),
     isTerminating: (podName) =>
       kube.cached().pods.some(({ name, deletionMs }) => name === podName && deletionMs !== undefined),
-    mustLeave: (podName) => controller.mustLeave(podName),
     metricsText: render,
     logger: logger.child('kubernetes/controller/http-service.ts'),
   })

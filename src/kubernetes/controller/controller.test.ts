@@ -54,6 +54,9 @@ class World {
   refusal: RequestError | undefined
   /** The StatefulSet that a live read returns, if it differs from the informers' copy. */
   liveSet: KubeSet | undefined
+  hasEphemeralData = false
+  /** The pod whose deletion only a live read shows. */
+  deletedPod = ''
   members: MemberRow[] = []
   leader = 0n
   #version = 0
@@ -74,6 +77,11 @@ class World {
     return {
       cached: () => ({ set: this.set, pods: this.#pods(), claims: this.#claims(), synced: true }),
       readSet: () => api(() => this.liveSet ?? this.set),
+      readPod: (name) =>
+        api(() => {
+          const pod = this.#pods().find((each) => each.name === name)
+          return pod !== undefined && name === this.deletedPod ? { ...pod, deletionMs: 1 } : pod
+        }),
       readMembership: () => api(() => this.map),
       writeMembership: (data, over) =>
         api(() => {
@@ -178,6 +186,7 @@ class World {
       running: true,
       ready: true,
       deletionMs: undefined,
+      hasEphemeralData: this.hasEphemeralData,
       labels: { 'controller-revision-hash': this.revisions.get(slot) ?? 'r1' },
     }))
   }
@@ -317,7 +326,7 @@ test('a StatefulSet without a replica count gets its initial count, and only a c
   await world.live(20)
   assert.deepEqual(world.steps, ['scale 3', ...install])
   world.set = { ...world.set, replicas: 1 }
-  assert.equal(await controller.shutdownIntent('k-2'), 'restart')
+  assert.equal((await controller.shutdownIntent('k-2')).intent, 'restart')
   await world.live(20)
   assert.deepEqual(world.steps.slice(install.length + 1), ['scale 3'])
   world.set = { ...world.set, replicas: 1, countSource: 'explicit' }
@@ -434,11 +443,22 @@ test("a pod's shutdown intent comes from a live read, even on a controller that 
   other.start()
   await world.live(5)
   assert.equal(other.leading, false)
-  assert.equal(await other.shutdownIntent('k-2'), 'restart')
-  assert.equal(await other.shutdownIntent('k-3'), 'decommission')
+  assert.equal((await other.shutdownIntent('k-2')).intent, 'restart')
+  assert.equal((await other.shutdownIntent('k-3')).intent, 'decommission')
   world.set = undefined
-  assert.equal(await other.shutdownIntent('k-2'), 'uninstall')
+  assert.equal((await other.shutdownIntent('k-2')).intent, 'uninstall')
   await assert.rejects(other.shutdownIntent('another-2'), /not a pod of k/)
+})
+
+test('a member without a volume is told to leave although the informer has not yet seen the deletion', async () => {
+  const world = new World()
+  world.hasEphemeralData = true
+  const controller = world.controller('a')
+  controller.start()
+  await world.live(5)
+  world.deletedPod = 'k-1'
+  assert.deepEqual(await controller.shutdownIntent('k-1'), { intent: 'restart', mustLeave: true })
+  assert.deepEqual(await controller.shutdownIntent('k-2'), { intent: 'restart', mustLeave: false })
 })
 
 test('a continuous stream of changes does not postpone a pass', async () => {

@@ -20,8 +20,8 @@ import { type Plan, replacementCauses, type Step } from './actions.ts'
 import type { AuthorityKeeper } from './authority-keeper.ts'
 import type { CertificateKeeper } from './certificate-keeper.ts'
 import { settledCondition } from './health.ts'
-import { getShutdownIntent, type Intent, mustLeaveCluster } from './intent.ts'
-import type { Kube } from './kube.ts'
+import { getShutdownIntent, mustLeaveCluster, type ShutdownIntent } from './intent.ts'
+import type { Kube, KubePod } from './kube.ts'
 import { ControllerLease } from './lease.ts'
 import type { LifecycleSecretKeeper } from './lifecycle-secret-keeper.ts'
 import { type Observation, Observer, type ObserverOptions, toObservedSet } from './observe.ts'
@@ -141,19 +141,20 @@ export class Controller {
   }
 
   /**
-   * Returns the reason why a pod is terminating, based on a live read of the StatefulSet.
+   * Returns the reason why a pod is terminating, based on live reads.
    * @throws if the API server does not respond
    */
-  async shutdownIntent(podName: string): Promise<Intent> {
+  async shutdownIntent(podName: string): Promise<ShutdownIntent> {
     const { kube, statefulSet, metrics, clock, policy } = this.#options
     const pod = parsePodName(podName)
     if (pod?.set !== statefulSet) throw new Error(`${podName} is not a pod of ${statefulSet}`)
-    const set = await kube.readSet()
+    const [set, kubePod] = await Promise.all([kube.readSet(), this.#terminatingPod(podName)])
+    const mustLeave = set !== undefined && kubePod !== undefined && mustLeaveCluster(set, kubePod, pod.ordinal)
     const intent = getShutdownIntent(
       set === undefined ? undefined : toObservedSet(statefulSet, set),
       pod.ordinal,
       policy,
-      this.mustLeave(podName),
+      mustLeave,
     )
     metrics.intentRequests.with(intent).inc()
     if (intent !== 'decommission') this.#decommissioning.delete(pod.ordinal)
@@ -161,15 +162,15 @@ export class Controller {
     metrics.holdsActive.value = this.#decommissioning.size
     // The pod is waiting for its removal, so reconcile promptly.
     this.trigger()
-    return intent
+    return { intent, mustLeave }
   }
 
-  /** Applies `mustLeaveCluster` to the cached objects. */
-  mustLeave(podName: string): boolean {
-    const { set, pods } = this.#options.kube.cached()
-    const pod = pods.find(({ name }) => name === podName)
-    const ordinal = parsePodName(podName)?.ordinal
-    return set !== undefined && pod !== undefined && ordinal !== undefined && mustLeaveCluster(set, pod, ordinal)
+  /** The kubelet can learn of a deletion before the informer does, so a pod that may lose its data is read live. */
+  async #terminatingPod(podName: string): Promise<KubePod | undefined> {
+    const { kube } = this.#options
+    const cached = kube.cached().pods.find(({ name }) => name === podName)
+    if (cached !== undefined && cached.hasEphemeralData !== true) return cached
+    return (await kube.readPod(podName)) ?? cached
   }
 
   #schedule(ms: number): void {

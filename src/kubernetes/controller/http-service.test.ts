@@ -10,10 +10,9 @@ const page = createMetricSet(controllerMetricTable)
 const http = new HttpService({
   shutdownIntent: async (slot) => {
     if (slot === 'k-9') throw new Error('the API server is away')
-    return slot === 'k-3' ? 'decommission' : 'restart'
+    return { intent: slot === 'k-3' ? 'decommission' : 'restart', mustLeave: slot === 'k-2' }
   },
   isTerminating: (slot) => slot === 'k-3',
-  mustLeave: (slot) => slot === 'k-2',
   metricsText: page.render,
   logger: createLogger({ level: 'fatal', format: 'json', outputs: [], caller: 'test' }),
 })

@@ -12,14 +12,12 @@ import { createServer } from '../../platform/io/node-http.ts'
 import { readBody } from '../../platform/io/read-body.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { metricsContentType } from '../../platform/telemetry/metrics.ts'
-import type { Intent } from './intent.ts'
+import type { ShutdownIntent } from './intent.ts'
 
 export interface HttpServiceOptions {
-  readonly shutdownIntent: (podName: string) => Promise<Intent>
+  readonly shutdownIntent: (podName: string) => Promise<ShutdownIntent>
   /** True if Kubernetes is terminating the named pod. */
   readonly isTerminating: (podName: string) => boolean
-  /** True if the pod's member must leave the cluster before a restart. */
-  readonly mustLeave: (podName: string) => boolean
   readonly metricsText: () => Promise<string>
   readonly logger: Logger
 }
@@ -65,15 +63,15 @@ export class HttpService {
 }
 
 const router = new Router<(response: ServerResponse, options: HttpServiceOptions) => unknown>({
-  'POST /v1/intent': async (response, { shutdownIntent, isTerminating, mustLeave }) => {
+  'POST /v1/intent': async (response, { shutdownIntent, isTerminating }) => {
     const podName = parseIntentRequest(String(await readBody(response.req, bodyBytesMax, { tooLarge })))
     if (podName === undefined) sendJson(response, 400, { error: 'expected a body like {"slot":"keelson-2"}' })
     else {
-      const intent = await shutdownIntent(podName)
+      const { intent, mustLeave } = await shutdownIntent(podName)
       sendJson(response, 200, {
         intent,
         ending: isTerminating(podName),
-        ...(mustLeave(podName) && { mustLeave: true }),
+        ...(mustLeave && { mustLeave: true }),
       })
     }
   },

@@ -5,6 +5,12 @@ import { type CountedSet, isCountAssumed } from './replica-count.ts'
 
 export type Intent = 'uninstall' | 'hibernate' | 'restart' | 'decommission'
 
+export interface ShutdownIntent {
+  readonly intent: Intent
+  /** The result of `mustLeaveCluster`. */
+  readonly mustLeave: boolean
+}
+
 export type IntentSet = Pick<ObservedSet, 'start' | 'deleting' | 'paused'> & CountedSet
 
 /**

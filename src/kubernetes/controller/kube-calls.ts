@@ -31,7 +31,7 @@ export const kubeCalls = {
   scaleSet: { group: 'apps', resource: 'statefulsets', verb: 'patch', named: true, why: 'the replica count, if Kubernetes has defaulted it' },
   deleteSet: { group: 'apps', resource: 'statefulsets', verb: 'delete', named: true, flags: ['replace-volumes'], why: 'a claim template cannot be changed' },
   createSet: { group: 'apps', resource: 'statefulsets', verb: 'create', named: false, flags: ['replace-volumes'], why: 'the same StatefulSet with a new claim template' },
-  listPods: { group: '', resource: 'pods', verb: 'list', named: false, why: 'the informer; the reports of backup Jobs' },
+  listPods: { group: '', resource: 'pods', verb: 'list', named: false, why: 'the informer; a terminating pod; the reports of backup Jobs' },
   watchPods: { group: '', resource: 'pods', verb: 'watch', named: false, why: 'the informer' },
   labelPod: { group: '', resource: 'pods', verb: 'patch', named: false, why: 'the role label' },
   deletePod: { group: '', resource: 'pods', verb: 'delete', named: false, flags: ['managed-updates', 'replace-volumes'], why: 'pods of an older template or volume' },

@@ -139,6 +139,17 @@ test('pods of other workloads trigger no change, and the next watch resumes wher
   assert.equal(onChange.mock.callCount(), 1)
 })
 
+test('one pod is read with a list that selects its name', async (t) => {
+  const { kube, next, answer } = await setUp(t)
+  const found = kube.readPod('k-1')
+  const { query, response } = await next('GET pods')
+  assert.deepEqual([...query], [['fieldSelector', 'metadata.name=k-1']])
+  response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify({ items: [pod('k-1')] }))
+  assert.equal((await found)?.name, 'k-1')
+  const [missing] = await Promise.all([kube.readPod('k-2'), answer('GET pods', { items: [] })])
+  assert.equal(missing, undefined)
+})
+
 test('a list is read in pages, and the cache changes only after the last page', async (t) => {
   const { kube, next, answer } = await setUp(t)
   kube.start()

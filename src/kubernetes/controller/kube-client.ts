@@ -126,6 +126,12 @@ export class KubeClient implements Kube, KubeBackups, KubeDeclarations, KubeSecr
     return set && toKubeSet(set)
   }
 
+  /** A list needs no permission beyond the informer's. */
+  async readPod(name: string): Promise<KubePod | undefined> {
+    const [pod] = (await this.#api.call<V1PodList>('listPods', { fieldSelector: `metadata.name=${name}` })).items
+    return pod && toPod(pod)
+  }
+
   /** Reading the namespace would need a further permission, but a terminating namespace also rejects the dry run of a creation. */
   async isNamespaceTerminating(signal: AbortSignal): Promise<boolean> {
     const body = { metadata: { name: `${this.#name}${membershipSuffix}` } }

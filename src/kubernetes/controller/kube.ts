@@ -137,6 +137,8 @@ export interface Kube {
   }
   /** Reads the StatefulSet live. Returns undefined if it does not exist. */
   readSet(): Promise<KubeSet | undefined>
+  /** Reads one of its pods live. Returns undefined if it does not exist. */
+  readPod(name: string): Promise<KubePod | undefined>
   readMembership(): Promise<MembershipConfigMap | undefined>
   /** `previous` is the ConfigMap as it was read, or undefined to create it. Returns false on a write conflict. */
   writeMembership(data: Readonly<Record<string, string>>, previous: MembershipConfigMap | undefined): Promise<boolean>

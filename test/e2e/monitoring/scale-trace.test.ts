@@ -48,6 +48,7 @@ class KubeInMemory {
     return {
       cached: () => ({ set: this.set, pods: this.#pods(), claims: [], synced: true }),
       readSet: async () => this.set,
+      readPod: async (name) => this.#pods().find((pod) => pod.name === name),
       readMembership: async () => this.#map,
       writeMembership: async (data) => {
         this.#map = { data, version: '1' }
