@@ -412,10 +412,13 @@ export const mutants: readonly Mutant[] = [
     'storage/wal/log-index.ts',
     {
       'an overwrite of the last entry is missed': ['lowestIndex <= this.lastIndex', 'lowestIndex < this.lastIndex'],
-      'an older segment revives overwritten terms': ['index < termsEnd', 'true'],
     },
     'src/storage/wal/history.test.ts',
   ),
+  ...mutate('storage/wal/log-index.ts', {
+    'an older segment revives overwritten blocks': ['firstIndex < blocksEnd', 'true'],
+    'the terms of an older segment are dropped': ['index < termsEnd', 'false'],
+  }),
   ...mutate('storage/wal/history.ts', {
     'a block returns overwritten entries': [', end - block.firstIndex)', ')'],
     'a finished read keeps its slot': ['this.#reads.delete(read)', ''],

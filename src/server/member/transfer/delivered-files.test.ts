@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
+import { basename } from 'node:path'
 import { test } from 'node:test'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
@@ -47,4 +48,14 @@ test('after a power failure at any step of broken transfers, the next transfer y
         assert.ok(disk.peek(`/m/incoming/${name}`).equals(contents), `step ${step}`)
     }
   }
+})
+
+test('a broken transfer makes its partial file durable before it keeps it', async () => {
+  const disk = new SimulatedDisk(0)
+  await disk.start().makeDirectory('/m')
+  await assert.rejects(transfer(disk, 2), /the connection broke/)
+  assert.deepEqual(
+    disk.listFiles('/m').map((path) => [basename(path), disk.sizeOf(path), disk.isDurable(path)]),
+    [['a'.repeat(32), 2 * chunkBytes, true]],
+  )
 })
