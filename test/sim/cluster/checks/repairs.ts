@@ -85,9 +85,9 @@ export class RepairChecker {
       if (isRepairSnapshot(message) && !member.isLeader) this.#fail('only a leader repairs', 'sends its state')
       const damage = member.machine.engine.damage.first
       if (damage === undefined) return sendState(message, send, options)
-      return sendState(message, async () =>
-        this.#fail('a damaged member sends no snapshot', `knows: ${damage.message}`),
-      )
+      const fail = async (): Promise<void> =>
+        this.#fail('a damaged member sends no snapshot', `knows: ${damage.message}`)
+      return sendState(message, fail, options)
     }
   }
 
