@@ -36,6 +36,7 @@ const requests: Readonly<Record<RequestName, Request>> = {
   deleteSet: ({ untyped }, target) => untyped.deleteNamespacedCustomObject(target),
   createSet: ({ untyped }, target) => untyped.createNamespacedCustomObject(target),
   listPods: ({ core }, target) => core.listNamespacedPod(target),
+  findPod: ({ core }, target) => core.listNamespacedPod(target),
   labelPod: ({ core }, target) => core.patchNamespacedPod(target),
   deletePod: ({ core }, target) => core.deleteNamespacedPod(target),
   listClaims: ({ core }, target) => core.listNamespacedPersistentVolumeClaim(target),

@@ -21,7 +21,7 @@ import { controllerMetricTable } from '../../platform/telemetry/controller-table
 import { createLogger } from '../../platform/telemetry/log.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { Controller } from './controller.ts'
-import type { Kube, KubeEvent, KubeSet, MembershipConfigMap } from './kube.ts'
+import type { Kube, KubeEvent, KubePod, KubeSet, MembershipConfigMap } from './kube.ts'
 import type { LeaseRecord } from './lease.ts'
 
 const clusterId = 0xc1n
@@ -459,6 +459,22 @@ test('a member without a volume is told to leave although the informer has not y
   world.deletedPod = 'k-1'
   assert.deepEqual(await controller.shutdownIntent('k-1'), { intent: 'restart', mustLeave: true })
   assert.deepEqual(await controller.shutdownIntent('k-2'), { intent: 'restart', mustLeave: false })
+})
+
+test('a shutdown intent needs no live read of a pod that has a volume, or whose deletion is known', async () => {
+  const world = new World()
+  const kube = world.kube()
+  const [pod] = kube.cached().pods
+  assert.ok(pod !== undefined)
+  const intentWith = (pods: readonly KubePod[]) => {
+    const cached = () => ({ ...kube.cached(), pods })
+    world.kube = () => ({ ...kube, cached, readPod: () => Promise.reject(new Error('429: slow down')) })
+    return world.controller('a').shutdownIntent(pod.name)
+  }
+  assert.deepEqual(await intentWith([]), { intent: 'restart', mustLeave: false })
+  assert.deepEqual(await intentWith([pod]), { intent: 'restart', mustLeave: false })
+  const deleted = { ...pod, hasEphemeralData: true, deletionMs: 1 }
+  assert.deepEqual(await intentWith([deleted]), { intent: 'restart', mustLeave: true })
 })
 
 test('a continuous stream of changes does not postpone a pass', async () => {

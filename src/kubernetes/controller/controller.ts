@@ -21,7 +21,7 @@ import type { AuthorityKeeper } from './authority-keeper.ts'
 import type { CertificateKeeper } from './certificate-keeper.ts'
 import { settledCondition } from './health.ts'
 import { getShutdownIntent, mustLeaveCluster, type ShutdownIntent } from './intent.ts'
-import type { Kube, KubePod } from './kube.ts'
+import type { Kube, KubeSet } from './kube.ts'
 import { ControllerLease } from './lease.ts'
 import type { LifecycleSecretKeeper } from './lifecycle-secret-keeper.ts'
 import { type Observation, Observer, type ObserverOptions, toObservedSet } from './observe.ts'
@@ -148,8 +148,8 @@ export class Controller {
     const { kube, statefulSet, metrics, clock, policy } = this.#options
     const pod = parsePodName(podName)
     if (pod?.set !== statefulSet) throw new Error(`${podName} is not a pod of ${statefulSet}`)
-    const [set, kubePod] = await Promise.all([kube.readSet(), this.#terminatingPod(podName)])
-    const mustLeave = set !== undefined && kubePod !== undefined && mustLeaveCluster(set, kubePod, pod.ordinal)
+    const set = await kube.readSet()
+    const mustLeave = set !== undefined && (await this.#mustLeave(set, podName, pod.ordinal))
     const intent = getShutdownIntent(
       set === undefined ? undefined : toObservedSet(statefulSet, set),
       pod.ordinal,
@@ -165,12 +165,16 @@ export class Controller {
     return { intent, mustLeave }
   }
 
-  /** The kubelet can learn of a deletion before the informer does, so a pod that may lose its data is read live. */
-  async #terminatingPod(podName: string): Promise<KubePod | undefined> {
+  /**
+   * The kubelet can learn of a deletion before the informer does, so a pod that may lose its data is read live.
+   * No other response depends on that read, which can fail.
+   */
+  async #mustLeave(set: KubeSet, podName: string, ordinal: number): Promise<boolean> {
     const { kube } = this.#options
     const cached = kube.cached().pods.find(({ name }) => name === podName)
-    if (cached !== undefined && cached.hasEphemeralData !== true) return cached
-    return (await kube.readPod(podName)) ?? cached
+    const mayLoseData = cached === undefined ? set.claimTemplate === '' : cached.hasEphemeralData === true
+    const pod = mayLoseData && cached?.deletionMs === undefined ? await kube.readPod(podName) : cached
+    return pod !== undefined && mustLeaveCluster(set, pod, ordinal)
   }
 
   #schedule(ms: number): void {

@@ -128,7 +128,7 @@ export class KubeClient implements Kube, KubeBackups, KubeDeclarations, KubeSecr
 
   /** A list needs no permission beyond the informer's. */
   async readPod(name: string): Promise<KubePod | undefined> {
-    const [pod] = (await this.#api.call<V1PodList>('listPods', { fieldSelector: `metadata.name=${name}` })).items
+    const [pod] = (await this.#api.call<V1PodList>('findPod', { fieldSelector: `metadata.name=${name}` })).items
     return pod && toPod(pod)
   }
 
