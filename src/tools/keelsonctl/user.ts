@@ -111,7 +111,12 @@ async function warnIfPasswordIsUnused(session: Session, name: string, password: 
           'Delete the user, add it with a password, and grant its roles again. ' +
           "For root, run 'auth disable' before that and 'auth enable' after it.",
       )
-    } else if (!hasReason(error, 'AuthNotEnabled') && !hasReason(error, 'VerifyOnly')) {
+    } else if (hasReason(error, 'AuthNotEnabled')) {
+      session.printStderr(
+        'Warning: cannot check the new password, because authentication is disabled. ' +
+          `If user ${name} was created with --no-password, it still has none: delete it and add it with a password before 'auth enable'.`,
+      )
+    } else if (!hasReason(error, 'VerifyOnly')) {
       session.printStderr(`Warning: cannot check the new password with a login: ${errorMessage(error)}`)
     }
   }

@@ -456,9 +456,13 @@ test("keelsonctl make-mirror: an error names the destination's flag", async () =
 test('keelsonctl user passwd: warns if the user cannot log in with any password', async () => {
   await using server = await freshServer()
   const run = (line: string) => keelsonctl(['--endpoints', server.endpoint, ...line.split(' ')], { stdin: 'new\n' })
-  for (const line of ['user add root:old', 'user grant-role root root', 'user add bot --no-password', 'auth enable']) {
+  for (const line of ['user add root:old', 'user grant-role root root', 'user add bot --no-password']) {
     assert.equal((await run(line)).status, 0, line)
   }
+  const unchecked = await run('user passwd bot --interactive=false')
+  assert.equal(unchecked.status, 0)
+  assert.match(unchecked.stderr, /authentication is disabled\. If user bot was created with --no-password/)
+  assert.equal((await run('auth enable')).status, 0)
   const { status, stderr } = await run('--user root:old user passwd bot --interactive=false')
   assert.equal(status, 0)
   assert.match(stderr, /user bot was created with --no-password/)
