@@ -140,6 +140,8 @@ const usageRows: [argv: string[], want: string][] = [
   [['help'], '1 "help" is not a valid flag. Did you mean keelson --help?'],
   [['version'], '1 "version" is not a valid flag. Did you mean keelson --version?'],
   [['put', 'a', 'b'], '1 "put" is not a valid flag. keelson is the server. To use a running one, try keelsonctl put.'],
+  [['set', 'a', 'b'], '1 "set" is not a valid flag. keelson is the server. To use a running one, try keelsonctl put.'],
+  [['delete', 'a'], '1 "delete" is not a valid flag. keelson is the server. To use a running one, try keelsonctl del.'],
   [['--pre-vote', 'false'], '1 failed to verify flags: "false" is not a valid flag'],
   [['--', 'x'], '1 failed to verify flags: "x" is not a valid flag'],
 ]

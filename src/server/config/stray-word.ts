@@ -3,10 +3,15 @@ import { ConfigError, invalidConfigError } from './config-error.ts'
 
 const flagsFor: Readonly<Record<string, string>> = { help: '--help', version: '--version' }
 
-/** What a user of another store, or of `keelsonctl`, would type first. */
-const clientWords = 'put get del txn watch lease member endpoint snapshot doctor user role auth set ls delete'.split(
-  ' ',
-)
+/** What a user of `keelsonctl`, or of another store, would type first, and the command that does it. */
+const clientCommands = new Map([
+  ...'put get del txn watch lease member endpoint snapshot doctor user role auth'
+    .split(' ')
+    .map((word) => [word, word] as const),
+  ['set', 'put'],
+  ['ls', 'get --prefix --keys-only PREFIX'],
+  ['delete', 'del'],
+])
 
 /** The exit code and the first sentence are etcd's. Only a command line that starts with the word gets plain text instead of a log line. */
 export function strayWordError(word: string, argv: readonly string[]): ConfigError {
@@ -16,6 +21,7 @@ export function strayWordError(word: string, argv: readonly string[]): ConfigErr
 
 function hintFor(word: string): string {
   if (Object.hasOwn(flagsFor, word)) return `Did you mean keelson ${flagsFor[word]}?`
-  if (clientWords.includes(word)) return `keelson is the server. To use a running one, try keelsonctl ${word}.`
+  const command = clientCommands.get(word)
+  if (command !== undefined) return `keelson is the server. To use a running one, try keelsonctl ${command}.`
   return 'To start a member, run keelson with only flags, or with none.'
 }
