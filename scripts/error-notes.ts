@@ -1,5 +1,5 @@
 /** What the manual says about each request error. A row of `errorTable` without a note here does not compile. */
-import type { Reason } from '../src/base/errors.ts'
+import { Code, type Reason } from '../src/base/errors.ts'
 
 /** Whether the request that got the error has changed anything. */
 export type Effect = 'No' | 'Maybe' | 'Yes'
@@ -11,6 +11,8 @@ const runbook = (title: string): string => `[${title}](../runbooks.md#${title.to
 const retrySafely = '[Retry safely](guarantees.md#a-write-that-times-out)'
 const atSource = 'Make the change at the source'
 const replicaStatus = 'Run `keelsonctl replica status`'
+const raiseRequestLimit =
+  'Split the value. Or raise `--max-request-bytes` on all members, and the limit of the client: etcdctl and keelsonctl have the same flag'
 const downgrade = 'See [Downgrades](../guides/upgrade.md#downgrades)'
 
 // biome-ignore format: one row for each error
@@ -45,7 +47,7 @@ const space = {
   NoSpace: ['Maybe', 'The store has reached its quota or its memory budget. As in etcd, the write that crosses the quota is applied', `${runbook('Quota nearly full')}, ${runbook('Memory nearly full')}`],
   QuotaExceeded: ['No', 'The write would exceed the size or key limit of a prefix', runbook('Prefix quota nearly full')],
   QuotaRateExceeded: ['No', 'The prefix has used up its [write rate](../guides/quotas.md#write-rate)', 'Retry after a pause, or raise the rate'],
-  RequestTooLarge: ['No', 'The request exceeds `--max-request-bytes`', 'Split the value, or raise the limit on all members'],
+  RequestTooLarge: ['No', 'The request exceeds `--max-request-bytes`', raiseRequestLimit],
   RangeTooLargeForMemory: ['No', "The range's keys do not fit the member's [memory](member.md#memory)", 'Read in pages, or delete in smaller ranges'],
   ResponseTooLargeForMemory: ['Yes', 'The data grew after the write was checked', 'Do not repeat the write. Read the keys in pages'],
   EventsTooLargeForMemory: ['No', "One revision's events do not fit the member's memory", 'Watch with fragments, or without previous values'],
@@ -127,7 +129,7 @@ const administration = {
   ClusterVersionUnavailable: ['No', 'The members have not agreed on a version yet', 'Start all members'],
   DowngradeInProcess: ['No', 'A downgrade is enabled already', downgrade],
   DowngradeWithQuotas: ['No', 'The cluster has quotas', 'Remove them'],
-  DowngradeWithRemote: ['No', 'The cluster follows, feeds or fences another', 'Finish the move, and run `keelsonctl replica forget`'],
+  DowngradeWithRemote: ['No', 'The cluster follows, feeds or fences another', 'After a completed move, run `keelsonctl replica forget`. Do not promote a standby for this: [rebuild it](../runbooks.md#replica-diverged) with the earlier release'],
   DowngradeWithRegions: ['No', 'The member runs C-Raft on release 0.5 or earlier', 'Send the command to a member of a later release'],
 } as const
 
@@ -143,6 +145,17 @@ const replicas = {
   QuotaChangeOnReplica: ['No', 'A replica copies its quotas', atSource],
   AuthChangeWhileFeeding: ['No', 'The feed to another cluster does not carry users and roles', 'End the feed first'],
 } as const
+
+/** Errors that a client library words, or whose text varies. Each text is a part of the message that stays the same. */
+// biome-ignore format: one row for each error
+export const otherErrors: readonly (readonly [texts: readonly string[], code: Code, note: Note])[] = [
+  [['Connection dropped', 'error reading from server'], Code.Unavailable, ['Maybe', 'The connection broke during the call, as when a member crashes', `${retrySafely}. ${runbook('Member down')}`]],
+  [['trying to send message larger than max', 'Attempted to send message with a size larger than'], Code.ResourceExhausted, ['No', "The request exceeds the client's own limit, which is 2 MiB in etcd's Go client and the TypeScript client. If the message names a limit of 2 GiB, the response was too large instead, and the write was applied", raiseRequestLimit]],
+  [['received message larger than max'], Code.ResourceExhausted, ['Maybe', "The request far exceeds `--max-request-bytes`, and has had no effect. Or the response exceeds the client's own limit, and the write was applied", 'The message has the size and the limit. Raise that limit, split the value, or read in pages']],
+  [['an object is longer than'], Code.ResourceExhausted, ['No', 'A request to the JSON gateway far exceeds `--max-request-bytes`', 'Split the value, or raise the limit on all members']],
+  [['want base64'], Code.InvalidArgument, ['No', 'A request to the JSON gateway has a key or value in plain text', "Encode it, as [in this example](http-api.md#etcds-json-gateway)"]],
+  [['because this cluster is'], Code.FailedPrecondition, ['No', 'The `replica` command does not apply in the current phase. The rest of the message gives the reason', replicaStatus]],
+]
 
 /** Errors between members, or from etcd, which a client of Keelson never gets. */
 type Unlisted = 'ClusterIdMismatch' | 'TimeoutWaitAppliedIndex' | 'NotAuthorized' | 'SnapshotBusy' | 'SnapshotStale'

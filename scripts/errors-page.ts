@@ -1,6 +1,6 @@
 /** Renders docs/reference/errors.md. */
-import { codeNames, errorTable, type Reason } from '../src/base/errors.ts'
-import { type Note, sections } from './error-notes.ts'
+import { type Code, codeNames, errorTable, type Reason } from '../src/base/errors.ts'
+import { type Note, otherErrors, sections } from './error-notes.ts'
 
 const introduction = `# Errors
 
@@ -15,13 +15,20 @@ A member that does not start reports an [exit code](member.md#exit-codes) instea
 
 export function errorsPage(): string {
   const tables = Object.entries(sections).map(([title, notes]) => {
-    const rows = Object.entries(notes).map(([reason, note]) => row(reason as Reason, note))
-    return `## ${title}\n\n| Error | Code | Applied | Causes | Remedy |\n|---|---|---|---|---|\n${rows.join('')}`
+    const rows = Object.entries(notes).map(([reason, note]) => {
+      const { text, code } = errorTable[reason as Reason]
+      return row([text], code, note)
+    })
+    return table(title, rows)
   })
-  return [introduction, ...tables].join('\n')
+  const otherRows = otherErrors.map(([texts, code, note]) => row(texts, code, note))
+  return [introduction, ...tables, table('Other errors, by a part of their text', otherRows)].join('\n')
 }
 
-function row(reason: Reason, [effect, causes, remedy]: Note): string {
-  const { text, code } = errorTable[reason]
-  return `| \`${text}\` | ${codeNames[code]} | ${effect} | ${causes} | ${remedy} |\n`
+function table(title: string, rows: readonly string[]): string {
+  return `## ${title}\n\n| Error | Code | Applied | Causes | Remedy |\n|---|---|---|---|---|\n${rows.join('')}`
+}
+
+function row(texts: readonly string[], code: Code, [effect, causes, remedy]: Note): string {
+  return `| ${texts.map((text) => `\`${text}\``).join(' or ')} | ${codeNames[code]} | ${effect} | ${causes} | ${remedy} |\n`
 }

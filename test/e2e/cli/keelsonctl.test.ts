@@ -226,6 +226,29 @@ after(() => shared[Symbol.asyncDispose]())
 const onShared = (args: readonly string[], options: RunOptions = {}) =>
   keelsonctl(['--endpoints', shared.endpoint, ...args], options)
 
+test('the index of errors has what a large or unencoded value gets', async () => {
+  const index = await readFile(new URL('../../../docs/reference/errors.md', import.meta.url), 'utf8')
+  const texts = [...index.matchAll(/^\| (`.*?`) \|/gm)].flatMap(([, cell = '']) => cell.slice(1, -1).split('` or `'))
+  const put = async (megabytes: number, flags: readonly string[] = []) =>
+    (await onShared([...flags, 'put', 'large'], { stdin: 'x'.repeat(megabytes * 1e6) })).stderr
+  const post = async (value: string) => {
+    const body = JSON.stringify({ key: 'YQ==', value })
+    return (await fetch(`http://${shared.endpoint}/v3/kv/put`, { method: 'POST', body })).text()
+  }
+  const errors = [
+    await put(2),
+    await put(3),
+    await put(3, ['--max-request-bytes=4000000']),
+    await post('eHh4'.repeat(1e6)),
+    await post('eHh4'.repeat(2e6)),
+    await post('hello'),
+  ]
+  assert.deepEqual(
+    errors.filter((error) => !texts.some((text) => error.includes(text))),
+    [],
+  )
+})
+
 test('keelsonctl: a session of commands in all output formats', async () => {
   await using server = await freshServer()
   await runSteps(server.endpoint)
