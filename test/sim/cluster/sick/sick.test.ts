@@ -17,7 +17,7 @@ const mutants: Record<string, readonly [Patch, Scenario['fault'], rule: string]>
   'proposed-write-is-retryable': [patch('server/member/loop/proposer.ts', "'TimeoutDueToLeaderFail' : 'Timeout'", "'TimeoutDueToLeaderFail' : BROKEN ? 'Overloaded' : 'Timeout'"), 'hung disk', rules.atMostOnce],
   'watch-ends-without-evidence': [always(outage, "outage?.hasServingPeer === true && outage.stage !== 'brief'"), 'all links cut', rules.watchStays],
   'local-read-is-sent-away': [patch(outage, 'serializable === true', '(!BROKEN && serializable === true)'), 'all links cut', rules.noFailure],
-  'every-client-is-sent-away': [patch(outage, 'if (!retries(call))', 'if (!BROKEN && !retries(call))'), 'all links cut', rules.noFailure],
+  'every-client-is-sent-away': [patch(outage, 'if (!retries(call)) return false', 'if (!retries(call)) return BROKEN'), 'all links cut', rules.noFailure],
   'retries-are-not-spread': [always('protocols/api/outage-admission.ts', 'outage.hasServingPeer && this.#isFailoverOver'), 'all links cut', rules.noFailure],
   'nobody-is-sent-away': [patch(outage, 'return !requiresLeader(call)', 'return BROKEN ? false : !requiresLeader(call)'), 'only sends', rules.noFailure],
   'heartbeats-are-no-evidence': [patch(availability, 'if (hasHeartbeat)', 'if (!BROKEN && hasHeartbeat)'), 'only receives', rules.watchResumes],
