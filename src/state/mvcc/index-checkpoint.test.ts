@@ -163,7 +163,7 @@ test('a checkpoint written during writes is complete, and valid only if those wr
   const { blocks } = checkpointStorage
 
   const older = await restarted(test) // simulates a crash that loses the concurrent writes
-  assert.deepEqual(older.store.checkpointLoadResult, { unusable: 'rows are missing' })
+  assert.deepEqual(older.store.checkpointLoadResult, { unusable: 'it depends on writes that were not yet stored' })
   assert.deepEqual(checkpointStorage.blocks, [], 'it is removed, since it might seem to fit a later state')
 
   // Repeat the same changes, and flush all of them this time.
@@ -186,7 +186,7 @@ test('a checkpoint written during an apply lacks the leases that it detached, an
   assert.ok(half.pause !== undefined)
   await test.store.writeFinalCheckpoint()
   const after = await restarted(test) // the apply never finished
-  assert.deepEqual(after.store.checkpointLoadResult, { unusable: 'rows are missing' })
+  assert.deepEqual(after.store.checkpointLoadResult, { unusable: 'it depends on writes that were not yet stored' })
 })
 
 test('a key whose revisions span several blocks is restored completely, despite puts between blocks', async () => {

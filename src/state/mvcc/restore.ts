@@ -170,8 +170,8 @@ async function restoreFromCheckpoint(
       ? await replayCompaction(index, compaction.finished, yieldToLoop)
       : journal.rowsDropped
   const revision = rows > 0 ? Math.max(last, compaction.scheduled, compaction.finished) : await readRevision(engine)
-  if (reader.revisions + rows - dropped !== count || revision < reader.requiredRevision)
-    return { unusable: 'rows are missing' }
+  if (reader.revisions + rows - dropped !== count || revision < reader.revision) return { unusable: 'rows are missing' }
+  if (revision < reader.requiredRevision) return { unusable: 'it depends on writes that were not yet stored' }
   counts.add('history', compaction.markers.length)
   counts.add('revisions', count)
   const checkpoint = { revision: reader.revision, rowsBehind: rows, bytesBehind: bytes, rowsDropped: dropped, isLegacy }

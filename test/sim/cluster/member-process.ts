@@ -227,7 +227,9 @@ export class MemberProcess extends Process {
       }
       if (/"compacted-rows":[1-9]/.test(line)) runLog.count('checkpoint journals replayed')
       if (line.includes('"counted-rows":false')) runLog.count('starts without a count')
-      if (line.includes('the index checkpoint was unusable')) runLog.count('checkpoints unusable')
+      // A crash may come between a checkpoint and the flush of the writes that ran next to it.
+      if (line.includes('it depends on writes that were not yet stored')) runLog.count('checkpoints ahead of the rows')
+      else if (line.includes('the index checkpoint was unusable')) runLog.count('checkpoints unusable')
       runLog.trace(() => `${this.#machine.name} logs ${line.slice(line.indexOf('"msg"') + 6, -2)}`)
     }
     return createLoggerTo({ write, close: () => undefined }, { level: 'info', format: 'json' })
