@@ -196,6 +196,7 @@ export const rows = [
   { paths: ['docs/reference/access-control.md'], tests: ['test/e2e/security/security-table'] },
   { paths: ['docs/reference/benchmarks.md'], tests: ['test/bench/release/'] },
   { paths: ['docs/reference/configuration.md'], tests: ['src/server/config/flags'] },
+  { paths: ['docs/reference/errors.md'], tests: ['test/e2e/cli/keelsonctl.test.ts'] },
   { paths: ['docs/reference/keelsonctl-reference.md'], tests: ['src/tools/keelsonctl/program'] },
   { paths: ['docs/reference/metrics.md'], tests: ['src/platform/telemetry/'] },
   { paths: ['docs/reference/multi-region.md'], tests: ['test/sim/regions/failure-table.test.ts'] },
