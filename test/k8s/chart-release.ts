@@ -49,6 +49,12 @@ export class ChartRelease {
     return this.plane.helm('upgrade', 'keelson', chartFolder, ...asFlags(settings))
   }
 
+  /** A pod can be ready before the kubelet has delivered a generated password. */
+  async loginDelivered(pod: string): Promise<void> {
+    const read = () => this.plane.kubectl('exec', pod, '--', 'cat', '/login/password')
+    await eventually(`${pod} has its login`, read, 120_000)
+  }
+
   /** Creates the storage class `late`. */
   async addLateStorageClass(): Promise<void> {
     await this.plane.kubectl('apply', '--filename', fileURLToPath(new URL('late-storage-class.yaml', import.meta.url)))

@@ -55,6 +55,7 @@ test('the same values start empty at first, and later bring back the data and it
     'backup.archive.enabled=true,backup.archive.every=100ms',
   ]
   await release.install(...values)
+  await release.loginDelivered('keelson-0')
   assert.match(await awaitEvent('ClusterStartedEmpty'), /latest found no backup/)
   await putAndArchive('in-snapshot')
   await backUp('before')
@@ -67,6 +68,7 @@ test('the same values start empty at first, and later bring back the data and it
 
   await plane.kubectl('create', 'secret', 'generic', 'backup-key', `--from-literal=identity=${identity}`)
   await release.install(...values)
+  await release.loginDelivered('keelson-0')
   assert.equal((await keelsonctl('keelson-0', 'get', 'only-in-archive', '--print-value-only')).trim(), 'yes')
   await backUp('after')
   assert.match(await awaitEvent('ClusterRestored'), /from generation 1 of \/archive\/keelson-archive/)
@@ -116,5 +118,6 @@ test("a staging copy starts from another release's latest backup", { skip }, asy
   const values = 'replicaCount=1,auth.enabled=true,restore.from=latest,restore.identitySecret=backup-key'
   const source = '--set=fullnameOverride=staging,restore.source=default/keelson'
   await release.plane.helm('install', 'staging', chartFolder, '--wait', `--set=${values}`, source)
+  await release.loginDelivered('staging-0')
   assert.equal((await keelsonctl('staging-0', 'get', 'after-the-restore', '--print-value-only')).trim(), 'yes')
 })

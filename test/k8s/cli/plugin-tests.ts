@@ -46,6 +46,7 @@ export function definePluginTests(release: ChartRelease, rootSecret: string, ski
   })
 
   test("keelsonctl in a member's pod needs no flags, and still takes them", { skip }, async () => {
+    await release.loginDelivered('keelson-1')
     const inPod = (...words: string[]) =>
       release.plane.kubectl('exec', 'keelson-1', '--', 'keelsonctl', '--dial-timeout=60s', ...words)
     assert.match(await inPod('endpoint', 'status'), /^https:\/\/keelson-1\.keelson-peers\.default\.svc:2379, /)

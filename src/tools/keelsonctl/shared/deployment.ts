@@ -1,7 +1,7 @@
 /** A cluster that `keelsonctl` finds by itself: a release on Kubernetes, or the member in whose pod it runs. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type ClientOptions, readTlsFiles, type TlsOptions } from '../../../client/index.ts'
+import { type ClientOptions, RequestError, readTlsFiles, type TlsOptions } from '../../../client/index.ts'
 import { readIfExists } from '../../../platform/io/text-file.ts'
 import { memberPod, parseLogin } from '../../../platform/kubernetes/member-pod.ts'
 
@@ -29,6 +29,18 @@ export async function followLogin(read: Deployment['login']): Promise<ClientOpti
   const refresh = async (): Promise<unknown> => Object.assign(login, await read().catch(() => login))
   setInterval(refresh, loginRefreshMs).unref()
   return login
+}
+
+/** A member's pod may start before the Secret with its login exists, and the kubelet adds the files only at its next sync. */
+export function adviseOnMissingLogin(
+  error: unknown,
+  environment: NodeJS.ProcessEnv,
+  directory: string = memberPod.login.path,
+): string | undefined {
+  if (!environment[memberPod.urlVariable] || !(error instanceof RequestError) || error.reason !== 'UserEmpty')
+    return undefined
+  if (!existsSync(directory) || existsSync(join(directory, 'password'))) return undefined
+  return `This pod has no login in ${directory}. The kubelet takes up to two minutes to deliver a new Secret. Try again then, or use 'kubectl keelson', which reads the Secret itself.`
 }
 
 /**

@@ -16,6 +16,7 @@ import { suggestName } from '../../../platform/command-line/suggest-name.ts'
 import { adviseOnPermissions } from '../../../platform/io/permission-advice.ts'
 import { memberIdRemedy } from './arguments.ts'
 import type { Command, Group } from './command.ts'
+import { adviseOnMissingLogin } from './deployment.ts'
 import {
   applyEnvironmentFlags,
   checkTlsFlags,
@@ -83,12 +84,13 @@ export async function runProgram(
     await found.run({ program, session, flags: values as never, args, dashAt, given })
     return 0
   } catch (error) {
-    return reportFailure(program, found, error, { debug, stderr: streams.stderr, qualify })
+    return reportFailure(program, found, error, { debug, environment, stderr: streams.stderr, qualify })
   }
 }
 
 interface FailureOutput {
   readonly debug: boolean
+  readonly environment: NodeJS.ProcessEnv
   readonly stderr: Streams['stderr']
   readonly qualify: Session['qualify']
 }
@@ -98,12 +100,12 @@ function reportFailure(
   program: Program,
   found: Command | undefined,
   error: unknown,
-  { debug, stderr, qualify }: FailureOutput,
+  { debug, environment, stderr, qualify }: FailureOutput,
 ): number {
   const failure =
     error instanceof Failure ? error : new Failure(getExitCode(error), formatErrorMessage(error), { cause: error })
   if (failure.message !== '') stderr.write(`Error: ${escapeLines(qualify(failure.message))}\n`)
-  const advice = adviseOnPermissions(error)
+  const advice = adviseOnPermissions(error) ?? adviseOnMissingLogin(error, environment)
   if (advice !== undefined) stderr.write(`${escapeLines(advice)}\n`)
   if (error instanceof RequestError && unknownMemberReasons.includes(error.reason))
     stderr.write(`${qualify(memberIdRemedy)}\n`)
