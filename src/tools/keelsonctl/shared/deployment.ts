@@ -1,7 +1,8 @@
 /** A cluster that `keelsonctl` finds by itself: a release on Kubernetes, or the member in whose pod it runs. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type ClientOptions, RequestError, readTlsFiles, type TlsOptions } from '../../../client/index.ts'
+import { hasReason } from '../../../client/errors.ts'
+import { type ClientOptions, readTlsFiles, type TlsOptions } from '../../../client/index.ts'
 import { readIfExists } from '../../../platform/io/text-file.ts'
 import { memberPod, parseLogin } from '../../../platform/kubernetes/member-pod.ts'
 
@@ -37,8 +38,7 @@ export function adviseOnMissingLogin(
   environment: NodeJS.ProcessEnv,
   directory: string = memberPod.login.path,
 ): string | undefined {
-  if (!environment[memberPod.urlVariable] || !(error instanceof RequestError) || error.reason !== 'UserEmpty')
-    return undefined
+  if (!environment[memberPod.urlVariable] || !hasReason(error, 'UserEmpty')) return undefined
   if (!existsSync(directory) || existsSync(join(directory, 'password'))) return undefined
   return `This pod has no login in ${directory}. The kubelet takes up to two minutes to deliver a new Secret. Try again then, or use 'kubectl keelson', which reads the Secret itself.`
 }
