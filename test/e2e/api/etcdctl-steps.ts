@@ -4,6 +4,8 @@
  *
  * The same steps run against a real etcd when available, which validates the expectations.
  */
+import { maskIds } from '../../support/mask-ids.ts'
+
 export interface Step {
   readonly args: readonly string[]
   readonly stdin?: string
@@ -16,7 +18,7 @@ export interface Step {
 
 /** Replaces what differs between runs: ids, addresses, durations, sizes, hashes. */
 export function normalise(text: string): string {
-  return text
+  return maskIds(text)
     .replaceAll(/127\.0\.0\.1:\d+/g, '<endpoint>')
     .replaceAll(
       /"(cluster_id|member_id|raft_term|leader|raftIndex|raftAppliedIndex|dbSize|dbSizeInUse)":\d+/g,
@@ -26,7 +28,6 @@ export function normalise(text: string): string {
     .replaceAll(/took( =)? [\d.]+\S*/g, 'took$1 <time>')
     .replaceAll(/, 3\.7\.[1-9]\d*,/g, ', <version>,')
     .replaceAll(/\d+(\.\d+)? (kB|MB|GB|B)\b/g, '<size>')
-    .replaceAll(/\b[0-9a-f]{15,16}\b/g, '<id>')
     .replaceAll(/(<endpoint>, )\d{5,}/g, '$1<hash>')
     .replaceAll(/true, false, \d+, \d+, \d+,/g, 'true, false, <term>, <index>, <applied>,')
 }

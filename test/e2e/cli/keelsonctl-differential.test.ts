@@ -14,6 +14,7 @@ import { runProgram } from '../../../src/tools/keelsonctl/shared/program.ts'
 import { type CommandResult, etcdctl, etcdctlMissing, etcdctlVersion } from '../../support/etcdctl.ts'
 import { freePorts } from '../../support/free-port.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { maskIds } from '../../support/mask-ids.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
 interface Step {
@@ -281,25 +282,22 @@ const commandSessions = { keys, transactions, leases, cluster, users, hexes, oth
 
 /** Replaces values that differ between members and between runs. */
 function normalise(text: string): string {
-  return (
-    text
-      .replaceAll(/127\.0\.0\.1:\d{4,5}/g, '<endpoint>')
-      .replaceAll(/(took( =)?|Took" :|"took":|true │) *"?[\d.]+(µs|ms|s)/g, '$1 <time>')
-      // One id in sixteen is shorter, and some messages pad it with a space instead of a zero.
-      .replaceAll(/ +(?=[0-9a-f]{14,15}\b)/g, ' ')
-      .replaceAll(/\b[0-9a-f]{14,16}\b/g, '<id>')
-      .replaceAll(/"(ID|id|lease|hash|dbSize\w*|raft\w+|leader)":\d+/g, '"$1":0')
-      .replaceAll(/"(ID|Lease|Hash|DBSize\w*|Raft\w+)" : \d+/g, '"$1" : 0')
-      .replaceAll(/ ?[\d.]+ [kMG]?B\b/g, '<size>')
-      .replaceAll(/<endpoint>, \d+, /g, '<endpoint>, <hash>, ')
-      .replaceAll(/<endpoint> │ +\d+ │/g, '<endpoint> │ <hash> │')
-      .replaceAll(/\d+%/g, '<percent>')
-      .replaceAll(/true, false, \d+, \d+, \d+,/g, 'true, false, <raft>,')
-      .replaceAll(/remaining\(\d+s\)/g, 'remaining(<s>)')
-      .replaceAll(/"ttl":\d+/g, '"ttl":0')
-      .replaceAll(/"TTL" : \d+/g, '"TTL" : 0')
-      .replaceAll('etcdctl', 'keelsonctl')
-  )
+  // The decimal fields come first, because a short decimal ID looks like a hexadecimal one.
+  const withoutFields = text
+    .replaceAll(/"(ID|id|lease|hash|dbSize\w*|raft\w+|leader)":\d+\b/g, '"$1":0')
+    .replaceAll(/"(ID|Lease|Hash|DBSize\w*|Raft\w+)" : \d+\b/g, '"$1" : 0')
+  return maskIds(withoutFields)
+    .replaceAll(/127\.0\.0\.1:\d{4,5}/g, '<endpoint>')
+    .replaceAll(/(took( =)?|Took" :|"took":|true │) *"?[\d.]+(µs|ms|s)/g, '$1 <time>')
+    .replaceAll(/ ?[\d.]+ [kMG]?B\b/g, '<size>')
+    .replaceAll(/<endpoint>, \d+, /g, '<endpoint>, <hash>, ')
+    .replaceAll(/<endpoint> │ +\d+ │/g, '<endpoint> │ <hash> │')
+    .replaceAll(/\d+%/g, '<percent>')
+    .replaceAll(/true, false, \d+, \d+, \d+,/g, 'true, false, <raft>,')
+    .replaceAll(/remaining\(\d+s\)/g, 'remaining(<s>)')
+    .replaceAll(/"ttl":\d+/g, '"ttl":0')
+    .replaceAll(/"TTL" : \d+/g, '"TTL" : 0')
+    .replaceAll('etcdctl', 'keelsonctl')
 }
 
 /** Collapses table padding, which depends on the length of the addresses. */

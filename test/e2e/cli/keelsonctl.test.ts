@@ -10,6 +10,7 @@ import { etcdctlProgram } from '../../support/etcd-programs.ts'
 import { type CommandResult, etcdctlMissing, etcdctlVersion } from '../../support/etcdctl.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { maskIds } from '../../support/mask-ids.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { writeStdin } from '../../support/run-command.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -182,14 +183,13 @@ const steps: readonly Step[] = [
 
 /** Replaces values that differ between runs and between servers. */
 function normalise(text: string): string {
-  return text
+  return maskIds(text)
     .replaceAll(/127\.0\.0\.1:\d+/g, '<endpoint>')
     .replaceAll(/"(cluster_id|member_id|raft_term|ID)":\d+/g, '"$1":0')
     .replaceAll(/"(ClusterID|MemberID|RaftTerm)" : \d+/g, '"$1" : 0')
     .replaceAll(/took( =)? [\d.]+(µs|ms|s)/g, 'took$1 <time>')
     .replaceAll(/, [\d.]+ [kMG]?B, [\d.]+ [kMG]?B, \d+%,/g, ', <size>, <size>, <percent>,')
     .replaceAll(/true, false, \d+, \d+, \d+,/g, 'true, false, <raft>,')
-    .replaceAll(/\b[0-9a-f]{15,16}\b/g, '<id>')
 }
 
 async function runSteps(endpoint: string, program?: string): Promise<void> {
