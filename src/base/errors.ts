@@ -311,6 +311,11 @@ export class RequestError extends Error {
   }
 }
 
+/** True if the error is a `RequestError` for one of these rows. */
+export function hasReason(error: unknown, ...reasons: readonly Reason[]): boolean {
+  return error instanceof RequestError && reasons.includes(error.reason)
+}
+
 /** Throws the `RequestError` for the result of a check that returns undefined on success. */
 export function throwIfFailed(reason: Reason | undefined): void {
   if (reason !== undefined) throw new RequestError(reason)

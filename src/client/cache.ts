@@ -1,7 +1,9 @@
 /** A local copy of all keys under a prefix, which a watch keeps up to date. */
+
+import { hasReason } from '../base/errors.ts'
 import { checkArgument, must, type OptionRules } from './arguments.ts'
 import { AbortScope, type BackgroundOptions, createReporter, invokeCallback, repeatUntilAborted } from './background.ts'
-import { hasReason, WatchCanceled } from './errors.ts'
+import { WatchCanceled } from './errors.ts'
 import type { KeyValue } from './keys.ts'
 import type { Namespace } from './namespace.ts'
 import { decodeJson, quoteKey } from './values.ts'

@@ -7,7 +7,7 @@
  */
 import type * as grpc from '@grpc/grpc-js'
 import { toError } from '../base/error-message.ts'
-import { Code, codeNames, errorTable, type Reason, RequestError } from '../base/errors.ts'
+import { Code, codeNames, errorTable, hasReason, type Reason, RequestError } from '../base/errors.ts'
 import type { Header } from './header.ts'
 
 /** A failed call whose message is not in the error table. */
@@ -118,11 +118,6 @@ export function codeOf(error: unknown): Code | undefined {
   return undefined
 }
 
-/** True if the error is the etcd error with this name. */
-export function hasReason(error: unknown, reason: Reason): boolean {
-  return error instanceof RequestError && error.reason === reason
-}
-
 /** True if the status is `Unavailable`, so that the call may succeed on another endpoint. */
 export function isUnavailable(error: unknown): boolean {
   return codeOf(error) === Code.Unavailable
@@ -139,8 +134,7 @@ export function isTransient(error: unknown): boolean {
  * connection to send it on, or the server refused the stream or did not admit the call.
  */
 export function wasNeverProcessed(error: unknown): boolean {
-  if (hasReason(error, 'Overloaded') || hasReason(error, 'NoQuorum') || hasReason(error, 'AuditUnavailable'))
-    return true
+  if (hasReason(error, 'Overloaded', 'NoQuorum', 'AuditUnavailable')) return true
   if (!(error instanceof RpcError) || error.code !== Code.Unavailable) return false
   // A refused stream was never processed (RFC 9113 8.7). This happens to a request that races with the server's GOAWAY.
   const texts = [

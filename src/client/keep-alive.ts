@@ -7,7 +7,7 @@
 
 import type * as grpc from '@grpc/grpc-js'
 import { errorMessage } from '../base/error-message.ts'
-import { RequestError } from '../base/errors.ts'
+import { hasReason, RequestError } from '../base/errors.ts'
 import {
   type LeaseKeepAliveRequestInit,
   type LeaseKeepAliveResponse,
@@ -16,7 +16,7 @@ import {
 import { realClock, sleep } from '../platform/io/clock.ts'
 import { checkOptions, must, type OptionRules } from './arguments.ts'
 import { AbortScope, withDeadline } from './background.ts'
-import { callError, hasReason, isTransient } from './errors.ts'
+import { callError, isTransient } from './errors.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { rejectedTokensMax } from './login.ts'
 import type { CallOptions } from './options.ts'

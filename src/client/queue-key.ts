@@ -8,8 +8,10 @@
  *     such a write, the key is watched whenever no call claims it, and is deleted if it appears.
  *  3. A new claim waits for the deletions in progress, so that it cannot adopt a key that is about to be deleted.
  */
+
+import { hasReason } from '../base/errors.ts'
 import { AbortScope, abortable, createReporter, outlastOutage } from './background.ts'
-import { hasReason, isTransient } from './errors.ts'
+import { isTransient } from './errors.ts'
 import type { Header } from './header.ts'
 import { waitForEvent } from './key-events.ts'
 import type { Namespace } from './namespace.ts'

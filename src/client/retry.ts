@@ -7,9 +7,9 @@
  */
 
 import { backOffMs } from '../base/back-off.ts'
+import { hasReason } from '../base/errors.ts'
 import { type MethodRecovery, rpcTable } from '../base/rpc-table.ts'
 import type { MethodDefinition } from '../generated/runtime/service.ts'
-import { hasReason } from './errors.ts'
 
 /** See `stranded-calls.ts`. `none` is for a call to one particular endpoint, which is never interrupted. */
 export type Recovery = MethodRecovery | 'none'

@@ -1,5 +1,5 @@
 /** The failures of requests to a remote cluster. Their messages are shown to the operator. */
-import { type Reason, RequestError } from '../../base/errors.ts'
+import { hasReason } from '../../base/errors.ts'
 
 /** An attempt failed, and may be repeated. */
 export class RemoteError extends Error {
@@ -14,10 +14,6 @@ export class HistoryMismatch extends RemoteError {
 /** A request did not reach the remote cluster, so even a write may be repeated. */
 export class NotSent extends RemoteError {
   override readonly name = 'NotSent'
-}
-
-export function hasReason(error: unknown, ...reasons: readonly Reason[]): boolean {
-  return error instanceof RequestError && reasons.includes(error.reason)
 }
 
 /** True if the remote cluster rejected the user that connects to it. */

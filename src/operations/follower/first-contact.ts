@@ -5,10 +5,9 @@
  * user therefore fails at once. A timeout can mean a busy cluster or a wrong address, so it is retried, but not forever.
  */
 import { backOffMs } from '../../base/back-off.ts'
-import { Code } from '../../base/errors.ts'
+import { Code, hasReason } from '../../base/errors.ts'
 import { codeOf, DialError } from '../../client/errors.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
-import { hasReason } from './errors.ts'
 
 /** Counted from the first failure. */
 const retryMsMax = 120_000

@@ -4,8 +4,9 @@
  * such as a heartbeat.
  */
 import { openEnd } from '../../base/bytes.ts'
+import { hasReason } from '../../base/errors.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
-import { HistoryMismatch, hasReason } from './errors.ts'
+import { HistoryMismatch } from './errors.ts'
 import type { RemoteMember, RevisionHash } from './remote-member.ts'
 
 const confirmAfterMs = 300

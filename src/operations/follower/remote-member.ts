@@ -5,7 +5,7 @@
  * clients.
  */
 import { hexId } from '../../base/bytes.ts'
-import { Code } from '../../base/errors.ts'
+import { Code, hasReason } from '../../base/errors.ts'
 import { codeOf, isTransient } from '../../client/errors.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { KvService, type RangeRequestInit, type RangeResponse } from '../../generated/etcdserverpb/kv.ts'
@@ -21,7 +21,7 @@ import { type Quota, QuotasService } from '../../generated/keelson/quota.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../generated/runtime/service.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { CallOptions, Connection, Stream } from './connection.ts'
-import { hasReason, NotSent, RemoteError } from './errors.ts'
+import { NotSent, RemoteError } from './errors.ts'
 import { KeepAlives } from './keep-alive-stream.ts'
 import { forEachLimited } from './tasks.ts'
 

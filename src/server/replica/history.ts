@@ -1,7 +1,8 @@
 /** Checks that two clusters have the same history: by their last change, and by hash. */
 
+import { hasReason } from '../../base/errors.ts'
 import type { HashComparison } from '../../generated/keelson/replica.ts'
-import { HistoryMismatch, hasReason } from '../../operations/follower/errors.ts'
+import { HistoryMismatch } from '../../operations/follower/errors.ts'
 import { checkCompaction, checkHash } from '../../operations/follower/hash-check.ts'
 import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import { isOlderAuth, type RemoteMember } from '../../operations/follower/remote-member.ts'

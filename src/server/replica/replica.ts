@@ -4,7 +4,7 @@
  */
 
 import { BrokenInvariant } from '../../base/assert.ts'
-import { RequestError } from '../../base/errors.ts'
+import { hasReason, RequestError } from '../../base/errors.ts'
 import type { QuotaLimits } from '../../generated/keelson/quota.ts'
 import {
   type ReplicaLeaderRequest,
@@ -15,7 +15,6 @@ import {
   type ReplicaStatusInit,
 } from '../../generated/keelson/replica.ts'
 import type { Network } from '../../operations/follower/connection.ts'
-import { hasReason } from '../../operations/follower/errors.ts'
 import { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'

@@ -11,7 +11,7 @@
  */
 
 import { assertCount } from '../../base/bookkeeping.ts'
-import { RequestError } from '../../base/errors.ts'
+import { hasReason, RequestError } from '../../base/errors.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import {
@@ -20,7 +20,7 @@ import {
   SourceChanges,
   type SourceChangesInit,
 } from '../../generated/keelson/replica.ts'
-import { hasReason, NotSent } from '../../operations/follower/errors.ts'
+import { NotSent } from '../../operations/follower/errors.ts'
 import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { RemoteMember } from '../../operations/follower/remote-member.ts'
 import type { CommandResults } from '../../protocols/api/member-port.ts'

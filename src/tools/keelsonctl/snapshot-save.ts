@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { errorMessage, toError } from '../../base/error-message.ts'
-import { DialError, hasReason, isTransient, SnapshotDamaged } from '../../client/errors.ts'
+import { hasReason } from '../../base/errors.ts'
+import { DialError, isTransient, SnapshotDamaged } from '../../client/errors.ts'
 import {
   isOutOfSpace,
   isS3,

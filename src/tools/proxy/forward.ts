@@ -1,8 +1,8 @@
 /** Forwards calls to a member with the caller's token and deadline, and returns the member's response. */
 
 import { setTimeout as pause } from 'node:timers/promises'
-import { Code, RequestError } from '../../base/errors.ts'
-import { callError, hasReason, isInterruption, RpcError, wasOutOfStreamIds } from '../../client/errors.ts'
+import { Code, hasReason, RequestError } from '../../base/errors.ts'
+import { callError, isInterruption, RpcError, wasOutOfStreamIds } from '../../client/errors.ts'
 import type { CallOptions } from '../../client/options.ts'
 import { recoveryOf } from '../../client/retry.ts'
 import type { Transport } from '../../client/transport.ts'
@@ -104,7 +104,7 @@ async function forwardCall(
  */
 function isCausedByProxy(error: unknown, method: MethodDefinition, call: CallContext): boolean {
   if (isInterruption(error)) return recoveryOf(method) === 'repeat'
-  return !retries(call) && earlyReasons.some((reason) => hasReason(error, reason))
+  return !retries(call) && hasReason(error, ...earlyReasons)
 }
 
 async function forwardStream(

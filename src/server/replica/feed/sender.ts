@@ -7,11 +7,11 @@
 
 import { assertQueue } from '../../../base/bookkeeping.ts'
 import { openEnd } from '../../../base/bytes.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code, hasReason } from '../../../base/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
 import { codeOf } from '../../../client/errors.ts'
 import { KvService, type TxnRequestInit, type TxnResponse } from '../../../generated/etcdserverpb/kv.ts'
-import { HistoryMismatch, hasReason } from '../../../operations/follower/errors.ts'
+import { HistoryMismatch } from '../../../operations/follower/errors.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { remotePollIntervalMs } from '../../../operations/follower/state-poller.ts'
 import { runUntilFailure } from '../../../operations/follower/tasks.ts'

@@ -4,8 +4,8 @@
  * a lease only once it has no keys.
  */
 import { hexId } from '../../../base/bytes.ts'
+import { hasReason } from '../../../base/errors.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
-import { hasReason } from '../../../operations/follower/errors.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { forEachLimited } from '../../../operations/follower/tasks.ts'
 import { unknownTtlSeconds } from '../../../state/cluster/replica-state.ts'

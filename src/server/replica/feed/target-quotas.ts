@@ -6,9 +6,8 @@
  * until it has caught up.
  */
 import { errorMessage } from '../../../base/error-message.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { hasReason, RequestError } from '../../../base/errors.ts'
 import { QuotasService } from '../../../generated/keelson/quota.ts'
-import { hasReason } from '../../../operations/follower/errors.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { isSendingToTarget } from '../../../state/cluster/replica-state.ts'
 import type { Event } from '../../../state/mvcc/key-value.ts'

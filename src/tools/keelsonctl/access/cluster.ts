@@ -1,6 +1,6 @@
 /** Reads and changes a cluster's users, roles and quotas through the client API, which etcd also has apart from quotas. */
-import { Code } from '../../../base/errors.ts'
-import { codeOf, hasReason } from '../../../client/errors.ts'
+import { Code, hasReason } from '../../../base/errors.ts'
+import { codeOf } from '../../../client/errors.ts'
 import type { Client } from '../../../client/index.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'

@@ -1,7 +1,7 @@
 /** `archive revert`: like `revert`, but with the old keys from an archive. It uses only etcd's API. */
 
+import { hasReason } from '../../../base/errors.ts'
 import { formatTime } from '../../../base/human-time.ts'
-import { hasReason } from '../../../client/errors.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { command } from '../shared/command.ts'
 import { readConnectedCluster } from '../shared/connected-cluster.ts'

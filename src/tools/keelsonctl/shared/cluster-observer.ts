@@ -6,8 +6,8 @@
  */
 
 import { causeMessage } from '../../../base/error-message.ts'
-import { type Reason, RequestError } from '../../../base/errors.ts'
-import { hasReason, isTransient } from '../../../client/errors.ts'
+import { hasReason, type Reason, RequestError } from '../../../base/errors.ts'
+import { isTransient } from '../../../client/errors.ts'
 import type { Client, Member, Members, StatusResponse } from '../../../client/index.ts'
 import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { MemberReportsResponse } from '../../../generated/keelson/diagnostics.ts'

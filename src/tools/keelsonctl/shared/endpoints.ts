@@ -1,6 +1,7 @@
 /** Support for commands that query each endpoint individually. */
 
-import { hasReason, isUnavailable } from '../../../client/errors.ts'
+import { hasReason } from '../../../base/errors.ts'
+import { isUnavailable } from '../../../client/errors.ts'
 import { ClusterService, type MemberListResponse } from '../../../generated/etcdserverpb/cluster.ts'
 import { bool } from '../../../platform/command-line/flags.ts'
 import { formatGoDuration } from '../../../platform/command-line/go-values.ts'
