@@ -173,7 +173,7 @@ export function ChangesScreen({ path, query }: PageLocation) {
           label="Up to"
           name="until"
           initial={untilMs && formatTimeInput(untilMs)}
-          placeholder="now, or 14:05, or 10m ago"
+          placeholder="now, 14:05, 10m ago"
         />
         <Checkbox name="deletes" initial={request.deletes_only}>
           Only deletes
