@@ -282,11 +282,10 @@ const commandSessions = { keys, transactions, leases, cluster, users, hexes, oth
 
 /** Replaces values that differ between members and between runs. */
 function normalise(text: string): string {
-  // The decimal fields come first, because a short decimal ID looks like a hexadecimal one.
-  const withoutFields = text
-    .replaceAll(/"(ID|id|lease|hash|dbSize\w*|raft\w+|leader)":\d+\b/g, '"$1":0')
-    .replaceAll(/"(ID|Lease|Hash|DBSize\w*|Raft\w+)" : \d+\b/g, '"$1" : 0')
-  return maskIds(withoutFields)
+  // Some IDs are valid as decimal and as hexadecimal numbers, so both get the same placeholder.
+  return maskIds(text)
+    .replaceAll(/"(ID|id|lease|hash|dbSize\w*|raft\w+|leader)":\d+/g, '"$1":<id>')
+    .replaceAll(/"(ID|Lease|Hash|DBSize\w*|Raft\w+)" : \d+/g, '"$1" : <id>')
     .replaceAll(/127\.0\.0\.1:\d{4,5}/g, '<endpoint>')
     .replaceAll(/(took( =)?|Took" :|"took":|true │) *"?[\d.]+(µs|ms|s)/g, '$1 <time>')
     .replaceAll(/ ?[\d.]+ [kMG]?B\b/g, '<size>')
