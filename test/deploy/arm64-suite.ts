@@ -27,7 +27,9 @@ function installForArm64(project: string): string {
   run(projectRoot, 'npm', 'pack', '--silent', `--pack-destination=${project}`)
   const [tarball] = readdirSync(project)
   writeFileSync(join(project, 'package.json'), '{}')
-  run(project, 'npm', 'install', '--cpu=arm64', '--prefer-offline', '--no-audit', '--no-fund', `./${tarball}`)
+  // `npm run` exports the settings of Keelson's own .npmrc, which a user's project does not have.
+  const flags = ['--cpu=arm64', '--no-strict-allow-scripts', '--prefer-offline', '--no-audit', '--no-fund']
+  run(project, 'npm', 'install', ...flags, `./${tarball}`)
   return join(project, 'node_modules/keelson/dist/cli/keelson.js')
 }
 
