@@ -6,9 +6,11 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
+import { totalmem } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { Client } from '../../src/client/index.ts'
+import { chooseProfile } from '../../src/server/app/runtime-profile.ts'
 import { projectRoot } from '../support/installation.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { fetchNode, mainRelease } from '../support/node-releases.mjs'
@@ -34,12 +36,14 @@ function installForArm64(project: string): string {
 }
 
 function startEmulated(program: string, dataDir: string): Promise<KeelsonProcess> {
+  const { semiSpaceMiB, malloc } = chooseProfile(totalmem())
   return KeelsonProcess.start({
     dataDir,
     program,
     node: [emulator, ...emulatedNode],
-    // An explicit heap size keeps the member from executing Node.js again, which would bypass the emulator.
-    nodeArgs: ['--max-old-space-size=1024'],
+    // A member that lacks a startup setting executes Node.js again, which would bypass the emulator.
+    nodeArgs: ['--max-old-space-size=1024', `--max-semi-space-size=${semiSpaceMiB}`],
+    env: malloc,
   })
 }
 
