@@ -10,7 +10,9 @@ import { Client } from '../../../src/client/index.ts'
 import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
 import { TestCa, writePair } from '../../support/certificates.ts'
 import { methods, StreamReader, TestClient } from '../../support/client.ts'
+import { etcdctl, etcdctlMissing, etcdctlStream } from '../../support/etcdctl.ts'
 import { eventually } from '../../support/eventually.ts'
+import { freePorts } from '../../support/free-port.ts'
 import { assertStartFails, KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -133,6 +135,29 @@ test('with TLS on both sides, users keep their identity through a proxy that has
     await assert.rejects(refused, { reason: 'PermissionDenied' })
     break
   }
+})
+
+test("etcdctl's watch continues after a member's restart has invalidated its token", async (t) => {
+  const missing = etcdctlMissing()
+  if (missing !== undefined) return t.skip(missing)
+  await using data = await temporaryDirectory()
+  const [port] = await freePorts(1)
+  await using member = await KeelsonProcess.start({ dataDir: data.path, port })
+  await using proxy = await KeelsonProcess.startProxy('grpc-proxy', [`--endpoints=${member.endpoint}`])
+  await using root = new Client({ endpoints: [member.endpoint], credentials: { user: 'root', password: 'secret' } })
+  await root.auth.addUser('root', 'secret')
+  await root.auth.grantRole('root', 'root')
+  await root.auth.enable()
+  await root.kv.put('k', 'before')
+  const flags = ['--user=root:secret', '--dial-timeout=60s', '--command-timeout=60s']
+  const watch = etcdctlStream(proxy.endpoint, [...flags, 'watch', 'k', '--rev=1'])
+  t.after(watch.stop)
+  assert.deepEqual(await watch.take(3), ['PUT', 'k', 'before'])
+
+  await member.stop()
+  await using restarted = await KeelsonProcess.start({ dataDir: data.path, port })
+  assert.equal((await etcdctl(restarted.endpoint, [...flags, 'put', 'k', 'after'])).status, 0)
+  assert.deepEqual(await watch.take(3), ['PUT', 'k', 'after'])
 })
 
 test("conflicting flags are rejected with etcd's messages", async () => {

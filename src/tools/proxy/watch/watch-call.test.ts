@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { FakeStream, FakeTimers } from '../../../../test/support/fakes/api.ts'
+import { Code } from '../../../base/errors.ts'
 import { Transport } from '../../../client/transport.ts'
 import type { WatchCreateRequestInit, WatchResponseInit } from '../../../generated/etcdserverpb/watch.ts'
 import { WatchRequest } from '../../../generated/etcdserverpb/watch.ts'
@@ -131,7 +132,7 @@ test('when the token of a shared watch expires, only its owner is notified', asy
   member.invalidTokens.add('one')
   member.breakWatches()
   await first.over
-  assert.equal(first.failure?.message, 'etcdserver: invalid auth token')
+  assert.deepEqual([first.failure?.code, first.failure?.message], [Code.Unavailable, 'etcdserver: invalid auth token'])
   member.put('k')
   assert.deepEqual(await second.events(), [2])
   assert.deepEqual(

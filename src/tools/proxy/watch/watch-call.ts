@@ -7,7 +7,7 @@
  */
 
 import { openEnd } from '../../../base/bytes.ts'
-import { codeNames, errorTable, RequestError } from '../../../base/errors.ts'
+import { Code, codeNames, errorTable, RequestError } from '../../../base/errors.ts'
 import { callError, WatchCanceled } from '../../../client/errors.ts'
 import type { Transport } from '../../../client/transport.ts'
 import { KvService, type RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
@@ -19,7 +19,7 @@ import {
   type WatchService,
 } from '../../../generated/etcdserverpb/watch.ts'
 import { EventType } from '../../../generated/mvccpb/kv.ts'
-import type { BidiStream, Handlers } from '../../../protocols/api/service.ts'
+import { type BidiStream, failure, type Handlers } from '../../../protocols/api/service.ts'
 import { inheritCallOptions, toClientError } from '../forward.ts'
 import type { Namespace } from '../namespace.ts'
 import type { EventBatch, SharedWatch, WatchedRange, Watcher } from './shared-watch.ts'
@@ -184,6 +184,12 @@ class WatchCall {
 
   /** Called when a watcher's shared watch has failed. */
   onFailure(watcher: ClientWatcher, error: unknown): void {
+    const reason = error instanceof RequestError || error instanceof WatchCanceled ? error.reason : undefined
+    if (reason === 'InvalidAuthToken' || reason === 'AuthOldRevision') {
+      // Only the client can log in again. etcd's Go client does so, and resumes its watches, only after `Unavailable`.
+      this.#stream.end(failure(Code.Unavailable, errorTable[reason].text))
+      return
+    }
     if (!(error instanceof WatchCanceled)) {
       this.#stream.end(toClientError(callError(error), this.#stream))
       return
