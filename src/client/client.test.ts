@@ -214,6 +214,22 @@ test('a token is fetched once, sent with each call, and renewed when it is rejec
   assert.deepEqual(tokens, ['token1', 'token1', 'token1', 'token2'])
 })
 
+test('a client without a password repeats a write that a change to users or roles has overtaken', async () => {
+  let [calls, rejections] = [0, 2]
+  await using server = await FakeServer.start(
+    unaryHandler(KvService.methods.put, () => {
+      if (++calls <= rejections) throw new RequestError('AuthOldRevision')
+      return { header }
+    }),
+  )
+  await using client = new Client({ endpoints: [server.endpoint] })
+  await client.kv.put('k', 'v')
+  assert.equal(calls, 3)
+  rejections = Number.POSITIVE_INFINITY
+  await assert.rejects(client.kv.put('k', 'v'), { reason: 'AuthOldRevision' })
+  assert.equal(calls, 6)
+})
+
 test('a stream is not opened if its signal aborts while the token is fetched', async () => {
   const abort = new AbortController()
   await using server = await FakeServer.start(

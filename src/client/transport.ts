@@ -275,11 +275,13 @@ export class Transport {
   }
 
   /**
-   * Returns true if the error shows that the client's token is stale. The next call then logs in again.
+   * Returns true if the error shows that the client's token is stale. The next call then logs in again. A certificate's
+   * user has no token, but its call can also be overtaken by a change to users or roles, and is then worth repeating.
    * @param sent the token that was rejected, if known. A token that has been replaced already causes no further login.
    */
   forgetToken(error: unknown, sent?: Pick<OpenStream<unknown>, 'token'>): boolean {
-    return this.#login?.reject(error, (sent ?? this.#login).token) === true
+    if (this.#login === undefined) return hasReason(error, 'AuthOldRevision')
+    return this.#login.reject(error, (sent ?? this.#login).token)
   }
 
   /** Returns the link for a call, or undefined if the call must first wait for a link or for a login. */
