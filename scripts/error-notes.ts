@@ -79,7 +79,7 @@ const access = {
   AuthFailed: ['No', 'The user does not exist, or the password is wrong', runbook('Authentication fails')],
   NoPasswordUser: ['No', 'The user was created with `--no-password`', 'Use its client certificate'],
   InvalidAuthToken: ['No', "The token has expired, or the user's password has changed", 'Log in again. Most clients do that by themselves'],
-  AuthOldRevision: ['No', 'Users or roles have changed since the login, or during the request', 'Log in again, and retry'],
+  AuthOldRevision: ['No', 'Users or roles have changed since the login, or during the request', 'Retry. With a password, log in again first'],
   UserEmpty: ['No', 'Authentication is enabled, and the request has no token or client certificate. Or a new user has no name', 'Log in, or give a name'],
   PermissionDenied: ['No', "No role of the user covers the keys, or the call needs the root role", 'See [who may call each method](access-control.md)'],
   AccessChanged: ['No', 'The user of a stream has lost a permission', 'Open the stream again'],
@@ -150,6 +150,10 @@ const replicas = {
 // biome-ignore format: one row for each error
 export const otherErrors: readonly (readonly [texts: readonly string[], code: Code, note: Note])[] = [
   [['Connection dropped', 'error reading from server'], Code.Unavailable, ['Maybe', 'The connection broke during the call, as when a member crashes', `${retrySafely}. ${runbook('Member down')}`]],
+  [['call interrupted'], Code.Unavailable, ['Maybe', 'The TypeScript client or keelsonctl has stopped waiting for a member that failed, or whose leader changed', retrySafely]],
+  [['cannot connect to'], Code.DeadlineExceeded, ['Maybe', 'The TypeScript client or keelsonctl reached no endpoint, because of a wrong address, a stopped member or a rejected certificate. The text follows `context deadline exceeded`. A write can have been applied only if an earlier connection existed', `${runbook('TLS connection rejected')}, ${runbook('Member down')}`]],
+  [['watch is canceled by the server'], Code.Canceled, ['No', 'etcdctl and keelsonctl end with this text after a watch has failed', 'Look up the reason in the preceding line `watch was canceled`, if there is one, and start the watch again']],
+  [['keelson: log in first'], Code.Unauthenticated, ['No', 'The console has no session. A client certificate does not log a user in there', 'Log in, or pass `--user` to `keelsonctl console`. The user needs a password']],
   [['trying to send message larger than max', 'Attempted to send message with a size larger than'], Code.ResourceExhausted, ['No', "The request exceeds the client's own limit, which is 2 MiB in etcd's Go client and the TypeScript client. If the message names a limit of 2 GiB, the response was too large instead, and the write was applied", raiseRequestLimit]],
   [['received message larger than max'], Code.ResourceExhausted, ['Maybe', "The request far exceeds `--max-request-bytes`, and has had no effect. Or the response exceeds the client's own limit, and the write was applied", 'The message has the size and the limit. Raise that limit, split the value, or read in pages']],
   [['an object is longer than'], Code.ResourceExhausted, ['No', 'A request to the JSON gateway far exceeds `--max-request-bytes`', 'Split the value, or raise the limit on all members']],
