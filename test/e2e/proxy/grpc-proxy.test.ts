@@ -141,7 +141,7 @@ test("etcdctl's watch continues after a member's restart has invalidated its tok
   const missing = etcdctlMissing()
   if (missing !== undefined) return t.skip(missing)
   await using data = await temporaryDirectory()
-  const [port] = await freePorts(1)
+  const [port = 0] = await freePorts(1)
   await using member = await KeelsonProcess.start({ dataDir: data.path, port })
   await using proxy = await KeelsonProcess.startProxy('grpc-proxy', [`--endpoints=${member.endpoint}`])
   await using root = new Client({ endpoints: [member.endpoint], credentials: { user: 'root', password: 'secret' } })
