@@ -118,6 +118,11 @@ export function codeOf(error: unknown): Code | undefined {
   return undefined
 }
 
+/** Returns the error table's row for a failed call or a canceled watch. */
+export function reasonOf(error: unknown): Reason | undefined {
+  return error instanceof RequestError || error instanceof WatchCanceled ? error.reason : undefined
+}
+
 /** True if the status is `Unavailable`, so that the call may succeed on another endpoint. */
 export function isUnavailable(error: unknown): boolean {
   return codeOf(error) === Code.Unavailable

@@ -1,6 +1,6 @@
 /** Exchanges a user and password for a token. All calls share one login, because each costs the server a bcrypt check. */
-import { type Reason, RequestError } from '../base/errors.ts'
-import { WatchCanceled } from './errors.ts'
+import { hasReason, type Reason } from '../base/errors.ts'
+import { reasonOf } from './errors.ts'
 
 /**
  * How many tokens in a row may be rejected before the error is reported. Even a new token can be rejected, if it expires
@@ -38,7 +38,7 @@ export class Login {
 
   /** Returns true if the error says that `token` is stale. The token is then discarded, unless it was replaced already. */
   reject(error: unknown, token: string | undefined): boolean {
-    const reason = error instanceof RequestError || error instanceof WatchCanceled ? error.reason : undefined
+    const reason = reasonOf(error)
     if (reason === undefined || !staleTokenReasons.has(reason)) return false
     if (token === this.#token) this.#isCurrent = false
     return true
@@ -48,7 +48,7 @@ export class Login {
     try {
       this.#token = (await authenticate()).token
     } catch (error) {
-      if (!(error instanceof RequestError && error.reason === 'AuthNotEnabled')) throw error
+      if (!hasReason(error, 'AuthNotEnabled')) throw error
       this.#token = undefined
     }
     this.#isCurrent = true

@@ -11,8 +11,8 @@
 
 import { assert } from '../../../base/assert.ts'
 import { keyToBytes } from '../../../base/bytes.ts'
-import { type Reason, RequestError } from '../../../base/errors.ts'
-import { WatchCanceled } from '../../../client/errors.ts'
+import type { Reason } from '../../../base/errors.ts'
+import { reasonOf } from '../../../client/errors.ts'
 import type { Header } from '../../../client/header.ts'
 import type { Transport } from '../../../client/transport.ts'
 import { Watch } from '../../../client/watch.ts'
@@ -157,7 +157,7 @@ export class SharedWatch {
         return
       } catch (error) {
         if (this.#ended) return
-        const failed = isTokenRejected(error) ? [tokenOwner] : [...this.#watchers]
+        const failed = tokenErrorReasons.has(reasonOf(error)) ? [tokenOwner] : [...this.#watchers]
         for (const watcher of failed) {
           this.#watchers.delete(watcher)
           watcher.onFailure(error)
@@ -232,8 +232,4 @@ export class SharedWatch {
     this.#watch?.close()
     this.#ports.onEmpty(this)
   }
-}
-
-function isTokenRejected(error: unknown): boolean {
-  return (error instanceof RequestError || error instanceof WatchCanceled) && tokenErrorReasons.has(error.reason)
 }

@@ -8,7 +8,7 @@
 
 import { openEnd } from '../../../base/bytes.ts'
 import { Code, codeNames, errorTable, RequestError } from '../../../base/errors.ts'
-import { callError, WatchCanceled } from '../../../client/errors.ts'
+import { callError, reasonOf, WatchCanceled } from '../../../client/errors.ts'
 import type { Transport } from '../../../client/transport.ts'
 import { KvService, type RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
 import {
@@ -184,7 +184,7 @@ class WatchCall {
 
   /** Called when a watcher's shared watch has failed. */
   onFailure(watcher: ClientWatcher, error: unknown): void {
-    const reason = error instanceof RequestError || error instanceof WatchCanceled ? error.reason : undefined
+    const reason = reasonOf(error)
     if (reason === 'InvalidAuthToken' || reason === 'AuthOldRevision') {
       // Only the client can log in again. etcd's Go client does so, and resumes its watches, only after `Unavailable`.
       this.#stream.end(failure(Code.Unavailable, errorTable[reason].text))
