@@ -46,7 +46,7 @@ RUN node deploy/rocksdb/prepare.mjs \
  && chmod -R a+rX,go-w .
 
 FROM node:${NODE}-bookworm-slim
-ARG VERSION=0.7.0
+ARG VERSION=0.8.0
 LABEL org.opencontainers.image.title="Keelson" \
       org.opencontainers.image.description="An etcd-v3-compatible key-value server" \
       org.opencontainers.image.version="${VERSION}" \
