@@ -253,6 +253,9 @@ networkPolicy:
   monitoring: [] # additional NetworkPolicyPeers that can connect to the metrics ports
 
 metrics:
+  prometheus: # set both to get scrape targets, alerts and the dashboard
+    namespace: '' # where Prometheus runs. The NetworkPolicy admits this namespace to the metrics ports
+    release: '' # the Helm release of kube-prometheus-stack, which selects only objects with its name in the label `release`
   auto: false
   serviceMonitor:
     enabled: ''

@@ -1,12 +1,12 @@
 /** Tests what Helm renders from the chart, and what the chart's schema rejects. */
 
 import assert from 'node:assert/strict'
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import type { Manifest } from '../support/kubernetes/chart.ts'
 import * as chart from '../support/kubernetes/chart.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
+import { notesRenderer } from './notes.ts'
 
 const skip = chart.noHelm
 const defaults = chart.valuesFiles().get('default') ?? ''
@@ -165,17 +165,7 @@ test('metrics.auto: enables what the cluster has APIs for, unless a value overri
 })
 
 test('the notes describe the release and its caveats', { skip }, async (t) => {
-  const folder = testDirectory(t)
-  // Helm prints notes only on install, so render them as a manifest here.
-  cpSync(chart.chartFolder, folder, { recursive: true })
-  const body =
-    'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: notes }\ndata:\n  notes: {{ include "keelson.notes" . | toJson }}\n'
-  writeFileSync(join(folder, 'templates/notes.yaml'), body)
-  const notesOf = async (set: string): Promise<string> => {
-    const manifests = chart.parseManifests(await chart.template(defaults, { chart: folder, set }))
-    const found = manifests.find(({ metadata }) => metadata.name === 'notes')
-    return (found as Manifest & { readonly data: { readonly notes: string } }).data.notes
-  }
+  const notesOf = notesRenderer(testDirectory(t))
   const wildcards = 'quotas./a*.keys=1,auth.roles.r.permissions[0].prefix=/b/*,auth.roles.r.permissions[0].access=read'
   assert.match(await notesOf(wildcards), /- "\/a\*" ends in \*.*\n.*Write the prefix "\/b\/"/)
   const plain = await notesOf('replicaCount=4')
@@ -204,7 +194,7 @@ test('the notes describe the release and its caveats', { skip }, async (t) => {
   const keptOut = await notesOf(exposed)
   assert.match(keptOut, /- the NetworkPolicy blocks clients of the LoadBalancer.*\[\{"podSelector":\{\}\},\{"ipBlock"/)
   assert.match(keptOut, /- the certificate contains no external name/)
-  const [, remedy] = /blocks Prometheus.*--set '(.*)'/.exec(keptOut) ?? assert.fail(keptOut)
+  const [, remedy] = /blocks Prometheus.*--set (.*)/.exec(keptOut) ?? assert.fail(keptOut)
   assert.doesNotMatch(
     await notesOf(`${exposed},${remedy},networkPolicy.clients[0].ipBlock.cidr=10.0.0.0/8`),
     /NetworkPolicy/,

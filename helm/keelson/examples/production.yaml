@@ -19,6 +19,8 @@ networkPolicy:
   monitoring: # where Prometheus runs
     - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } }
 metrics:
+  # kube-prometheus-stack ignores the monitors and alerts until you give its namespace and its Helm release name:
+  # prometheus: { namespace: monitoring, release: kube-prometheus-stack }
   serviceMonitor: { enabled: true }
   prometheusRule: { enabled: true }
   dashboard: { enabled: true } # found by Grafana's sidecar

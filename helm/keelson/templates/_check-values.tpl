@@ -25,6 +25,7 @@
 {{- include "keelson.checkService" .Values.service -}}
 {{- include "keelson.checkMetadata" . -}}
 {{- include "keelson.checkLabels" . -}}
+{{- include "keelson.checkPrometheus" . -}}
 {{- include "keelson.checkImage" . -}}
 {{- if not .Chart.IsRoot }}{{ include "keelson.checkParent" . }}{{ end -}}
 {{- end }}

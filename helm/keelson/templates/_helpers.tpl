@@ -240,16 +240,6 @@ imagePullSecrets:
   value: k8s.namespace.name=$(POD_NAMESPACE),k8s.pod.name=$(POD_NAME),k8s.pod.uid=$(POD_UID),k8s.node.name=$(NODE_NAME),k8s.{{ .workload }}.name={{ .name }},k8s.container.name={{ .container }}
 {{- end }}
 
-{{/* Non-empty if a part of `metrics` is rendered. The part's own `enabled` value overrides `metrics.auto`. */}}
-{{- define "keelson.monitoring" -}}
-{{- $enabled := (index .root.Values.metrics .part).enabled -}}
-{{- if kindIs "bool" $enabled -}}
-{{ $enabled | ternary "yes" "" }}
-{{- else if and .root.Values.metrics.auto (.root.Capabilities.APIVersions.Has "monitoring.coreos.com/v1") -}}
-yes
-{{- end -}}
-{{- end }}
-
 {{/* The StatefulSet's annotations that the controller applies. */}}
 {{- define "keelson.controllerSettings" -}}
 {{- if and .Values.persistence.enabled .Values.controller.enabled }}

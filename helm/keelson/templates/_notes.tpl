@@ -59,12 +59,7 @@ Authentication: {{ if include "keelson.enablesAuth" . }}enabled. The root passwo
 {{- range $user, $secret := omit (include "keelson.userSecrets" . | fromJson) "root" }}
 User {{ $user }}: the Secret {{ $secret.name }}.
 {{- end }}
-{{- if include "keelson.monitoring" (dict "root" . "part" "dashboard") }}
-Dashboard: the ConfigMap {{ $name }}-dashboards, for Grafana's sidecar.
-{{- end }}
-{{- if include "keelson.monitoring" (dict "root" . "part" "prometheusRule") }}
-Alerts: kubectl -n {{ $namespace }} get prometheusrules
-{{- end }}
+{{- include "keelson.monitoringNotes" . }}
 {{- if .Values.persistence.enabled }}
 Volumes survive `helm uninstall`. To delete the data:
   kubectl -n {{ $namespace }} delete persistentvolumeclaim -l app.kubernetes.io/instance={{ .Release.Name }},app.kubernetes.io/component=member
@@ -97,6 +92,7 @@ Members need three zones (topologySpread.zone). With fewer, each zone gets one p
 {{- if contains "http://" (join "," (.Values.follow).endpoints) }}{{ $warnings = append $warnings "traffic to the source is not encrypted (follow.endpoints)" }}{{ end }}
 {{- $warnings = concat $warnings (include "keelson.backupWarnings" (dict "root" . "plugin" $plugin) | splitList "\n" | compact) }}
 {{- if ne .Values.topologySpread.host "DoNotSchedule" }}{{ $warnings = append $warnings "members may share a node (topologySpread.host)" }}{{ end }}
+{{- $warnings = concat $warnings (include "keelson.monitoringWarnings" . | splitList "\n" | compact) }}
 {{- with concat $warnings (include "keelson.accessWarnings" . | splitList "\n" | compact) }}
 
 Warnings:
@@ -175,9 +171,6 @@ the certificate contains no external name. Add one with --set 'tls.client.extraH
 anyone who can reach the {{ .Values.service.type }} can read and write all keys (auth.enabled, tls.client.requireCertificate)
 {{- end }}
 {{- if .Values.networkPolicy.enabled }}
-{{- if and (include "keelson.monitoring" (dict "root" . "part" "serviceMonitor")) (not .Values.networkPolicy.monitoring) }}
-the NetworkPolicy blocks Prometheus. If it runs in the namespace monitoring, add --set 'networkPolicy.monitoring[0].namespaceSelector.matchLabels.kubernetes\.io/metadata\.name=monitoring'
-{{- end }}
 {{- $admitted := and .Values.service.loadBalancerSourceRanges (eq (toString .Values.service.externalTrafficPolicy) "Local") }}
 {{- range .Values.networkPolicy.clients }}{{ if .ipBlock }}{{ $admitted = true }}{{ end }}{{ end }}
 {{- if and $outside (not $admitted) }}

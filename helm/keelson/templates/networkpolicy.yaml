@@ -2,6 +2,7 @@
 {{- $member := include "keelson.selector" (dict "root" . "component" "member") }}
 {{- $controller := include "keelson.selector" (dict "root" . "component" "controller") }}
 {{- $script := include "keelson.selector" (dict "root" . "component" "script") }}
+{{- $monitoring := include "keelson.monitoringPeers" . | fromJsonArray }}
 # The peer port is open to members and the controller, and the client port to clients. Egress is not restricted.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -44,7 +45,7 @@ spec:
         {{- with .Values.networkPolicy.clients }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-    {{- with .Values.networkPolicy.monitoring }}
+    {{- with $monitoring }}
     - ports:
         - { protocol: TCP, port: metrics }
       from:
@@ -70,7 +71,7 @@ spec:
         - podSelector:
             matchLabels:
               {{- $member | nindent 14 }}
-        {{- with .Values.networkPolicy.monitoring }}
+        {{- with $monitoring }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
 {{- end }}

@@ -666,7 +666,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: keelson-backup-bind-78812522
+  name: keelson-backup-bind-33498dd9
   namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.8.0

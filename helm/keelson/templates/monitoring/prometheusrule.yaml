@@ -3,12 +3,13 @@
 {{- if not ($.Files.Glob "files/prometheus/*.yaml") }}
 {{- fail "metrics.prometheusRule.enabled: the file is missing from this chart" }}
 {{- end }}
+{{- $labels := include "keelson.monitoringLabels" (dict "root" $ "part" "prometheusRule") | fromJson }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "keelson.fullname" $ }}
   namespace: {{ $.Release.Namespace | quote }}
-  {{- include "keelson.metadata" (dict "root" $ "component" "member" "labels" .labels) | nindent 2 }}
+  {{- include "keelson.metadata" (dict "root" $ "component" "member" "labels" $labels) | nindent 2 }}
 spec:
   groups:
     {{- range $path, $_ := $.Files.Glob "files/prometheus/*.yaml" }}

@@ -1,7 +1,7 @@
 {{- with .Values.metrics.serviceMonitor }}
 {{- if include "keelson.monitoring" (dict "root" $ "part" "serviceMonitor") }}
 {{- $interval := .interval }}
-{{- $labels := .labels }}
+{{- $labels := include "keelson.monitoringLabels" (dict "root" $ "part" "serviceMonitor") | fromJson }}
 {{- $targets := list (dict "name" (include "keelson.fullname" $) "component" "member" "port" "metrics") }}
 {{- if $.Values.controller.enabled }}
 {{- $targets = append $targets (dict "name" (include "keelson.controllerName" $) "component" "controller" "port" "http") }}
