@@ -25,7 +25,7 @@ export interface DirectoryRules {
 
 export const directoryMismatch = {
   status: 409,
-  text: 'data directory mismatch: one of these two members has started without its data. Mount its volume, or replace that member',
+  text: 'data directory mismatch: one of these two members is not on the data directory that the other knows. See docs/runbooks.md#wrong-data-directory',
 } as const
 
 /** A later release may append fields. */

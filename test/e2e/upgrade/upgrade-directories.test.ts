@@ -4,7 +4,7 @@ import { cp, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, pollUntil } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
 import { commandOutput } from '../../support/run-command.ts'
@@ -100,4 +100,28 @@ test('a cluster keeps its quorum on disk copies that were each made just before 
   await first.stop()
   await first.start()
   assert.ok(await first.client.get(last.name))
+})
+
+test('copies from before the upgrade catch up from the one member that has every write', { skip }, async () => {
+  await using cluster = await startCluster({ program: old })
+  const [a = assert.fail(), b = assert.fail(), survivor = assert.fail()] = cluster.members
+  await a.client.put('state', 'night')
+  for (const member of cluster.members) {
+    await member.stop()
+    await cp(member.dataDir, `${member.dataDir}-copy`, { recursive: true })
+    member.program = undefined
+    await member.start()
+  }
+  await eventually('a write succeeds', () => survivor.client.put('state', 'newest'))
+  await Promise.all([a.stop(), b.stop()])
+  await pollUntil('the survivor has no leader', async () => (await survivor.status()).leader === 0n, {
+    intervalMs: 100,
+  })
+  for (const member of [a, b]) {
+    await rm(member.dataDir, { recursive: true })
+    await rename(`${member.dataDir}-copy`, member.dataDir)
+    await member.start()
+    assert.equal(String((await member.client.get('state'))?.value), 'newest')
+  }
+  await cluster.assertConsistent()
 })

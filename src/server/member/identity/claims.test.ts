@@ -11,6 +11,8 @@ const origins = {
   latest: { id: '5', kind: 'empty', timeMs: 5_000 },
   replica: { id: '6', kind: 'replica', timeMs: 6_000 },
   unassigned: { id: '', kind: 'empty', timeMs: 0 },
+  unadopted: { id: '', kind: 'adopted', timeMs: 0 },
+  restoring: { id: '', kind: 'restored', timeMs: 0 },
 }
 
 /** The words are an origin, whether the claim `confirms` or `contradicts` the other one, `keyless` and `voided`. */
@@ -48,13 +50,27 @@ for (const [one, other, expected] of [
   })
 }
 
-test('an upgraded member holds an adopted ID against another one only once it has published its own', () => {
-  const peer = { ...claim('old'), id: 'adopted-3' }
-  const own = { ...claim('old'), id: 'adopted-1', recordedId: 'adopted-2' }
-  assert.equal(matchClaims({ own, peer }), 'mismatch')
-  assert.equal(matchClaims({ own: { ...own, voidedIndex: 0 }, peer }), 'unknown')
-  assert.equal(matchClaims({ own: { ...own, voidedIndex: 0 }, peer: claim('old') }), 'mismatch')
-})
+for (const [directory, own, peer, expected] of [
+  ['a copy from before the upgrade', 'old', 'old', 'unknown'],
+  ['a copy from before the first key', 'old', 'old keyless', 'unknown'],
+  ['a copy from before 0.6', 'adopted', 'unadopted', 'unknown'],
+  ['a copy, while its own origin is still in its log', 'unassigned keyless', 'old', 'unknown'],
+  ['a log that 0.6 left below a mount point', 'old', 'unassigned keyless', 'mismatch'],
+  ['a log that 0.5 left below a mount point', 'adopted', 'unadopted keyless', 'mismatch'],
+  ['a cluster that 0.6 began below the mount points', 'old', 'new', 'mismatch'],
+  ['a directory that was restored by itself', 'old', 'restoring', 'mismatch'],
+] as const) {
+  test(`a member that has recorded an adopted ID judges ${directory} as ${expected}`, () => {
+    const claims = {
+      own: { ...claim(own), recordedId: 'adopted-1' },
+      peer: { ...claim(peer), id: 'adopted-2', voidedIndex: 0 },
+    }
+    assert.equal(matchClaims(claims), expected)
+    assert.equal(matchClaims({ own: claims.peer, peer: claims.own }), expected)
+    assert.equal(matchClaims({ ...claims, own: { ...claims.own, recordedId: 'd1' } }), 'mismatch')
+    assert.equal(matchClaims({ ...claims, peer: { ...claims.peer, id: 'd2' } }), 'mismatch')
+  })
+}
 
 for (const [situation, own, peer, count, state, exits] of [
   ['an empty quorum meets the data', 'new keyless', 'old contradicts', 1, 'served leader', true],

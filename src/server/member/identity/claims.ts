@@ -30,12 +30,24 @@ function confirms({ recordedId }: DirectoryClaim, { id }: DirectoryClaim): boole
   return recordedId !== '' && recordedId === id
 }
 
-function contradicts(claim: DirectoryClaim, other: DirectoryClaim): boolean {
-  const { id, recordedId, recordedIndex, voidedIndex, origin } = claim
+/** True if `claim` has a valid record of another directory than the one that `other` runs on. */
+export function contradicts(claim: DirectoryClaim, other: DirectoryClaim): boolean {
+  const { recordedId, recordedIndex, origin } = claim
   const isVoid = origin.id === other.origin.id && recordedIndex <= other.voidedIndex
-  // Until it has published its own adopted ID, a member may itself be a copy from before the upgrade, with outdated records.
-  const mayBeOutdated = voidedIndex === 0 && [id, recordedId, other.id].every((each) => each.startsWith(adoptedPrefix))
-  return recordedId !== '' && recordedId !== other.id && !isVoid && !mayBeOutdated
+  return recordedId !== '' && recordedId !== other.id && !isVoid && !mayBeCopy(claim, other)
+}
+
+/**
+ * True if `other` and the recorded directory may be copies of one directory from before 0.7, each of which has adopted an ID.
+ *
+ * Copies have no record of each other, so two of them can form a quorum. A member that rejected them would be left out with the
+ * newest writes. A directory that began empty or was restored from a snapshot adopts an ID too, but has another origin.
+ */
+function mayBeCopy({ recordedId, origin }: DirectoryClaim, other: DirectoryClaim): boolean {
+  if (![recordedId, other.id].every((id) => id.startsWith(adoptedPrefix))) return false
+  // Data from before 0.6 has no origin of its own, and after a crash the origin may still be only in the log.
+  const isOriginUnknown = other.origin.kind === 'adopted' || origin.id === ''
+  return origin.id === other.origin.id || (isOriginUnknown && other.hasKeys)
 }
 
 /** True if both sides began empty, hold keys and have run with the other member. Either may be the one below the mount points. */

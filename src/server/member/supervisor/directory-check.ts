@@ -6,7 +6,14 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import { adoptedPrefix } from '../../../state/cluster/directories.ts'
 import type { Divergence } from '../condition/transitions.ts'
 import { isEmpty } from '../history/evidence.ts'
-import { type Claims, findGroundsToExit, hasStartedOver, isAmbiguous, matchClaims } from '../identity/claims.ts'
+import {
+  type Claims,
+  contradicts,
+  findGroundsToExit,
+  hasStartedOver,
+  isAmbiguous,
+  matchClaims,
+} from '../identity/claims.ts'
 import type { DirectoryFile } from '../identity/directory-file.ts'
 import type { DirectoryFacts } from '../identity/own-directory.ts'
 import { WrongDirectory } from '../identity/wrong-directory.ts'
@@ -157,8 +164,8 @@ export class DirectoryCheck implements DirectoryRules {
       'remote-directory': describeDirectory(peer, own),
       'local-directory': describeDirectory(own, peer),
       advice:
-        'check that both members run on their volumes. Mount a missing volume and restart its member, or replace the member if the volume is lost. ' +
-        'See docs/runbooks.md#wrong-data-directory',
+        'check that both members run on their own volumes. If one is not mounted, mount it and restart its member. If one is lost, replace ' +
+        'its member while the others have a quorum, and otherwise recover the quorum from the member with the newest data. See docs/runbooks.md#wrong-data-directory',
     })
   }
 }
@@ -169,7 +176,12 @@ function describeMismatch({ own, peer }: Claims): string {
     if (hasStartedOver(own, peer))
       return "this member has probably started without its data, because a peer's cluster is older"
   }
-  return 'ignoring a peer, because either it or this member has started without its data'
+  const [isPeerMoved, isOwnMoved] = [contradicts(own, peer), contradicts(peer, own)]
+  if (isPeerMoved === isOwnMoved)
+    return "ignoring a peer whose data directory has another origin or other records than this member's"
+  return isPeerMoved
+    ? 'ignoring a peer that runs on another data directory than this member has recorded for it'
+    : 'ignoring a peer that has recorded another data directory for this member'
 }
 
 function describeDirectory({ id, origin }: DirectoryClaim, { recordedId }: DirectoryClaim): string {

@@ -1,4 +1,4 @@
-/** Plays one story on whole members. It uses only what release 0.6 has too, so it also runs in a checkout of that release. */
+/** Plays one story on whole members. */
 import { defined } from '../../../../src/base/assert.ts'
 import { divergenceMarkerPath } from '../../../../src/server/member/data-files.ts'
 import { allKeys, CallFailed, Client, catchCallFailed, cluster, kv } from '../clients/client.ts'
@@ -6,7 +6,8 @@ import { generatePlan, type Plan } from '../plan.ts'
 import { type Outcome, simulate } from '../run.ts'
 import { statePath } from '../state-damage.ts'
 import { World } from '../world.ts'
-import { Server } from './server.ts'
+import { simulateRelease06 } from './release-06.ts'
+import { Server, type Tree } from './server.ts'
 import { type Name, names, type Step, type Story } from './stories.ts'
 
 export interface StoryRequest {
@@ -14,6 +15,12 @@ export interface StoryRequest {
   readonly seed: number
   readonly verbose?: boolean
   readonly mutant?: string
+}
+
+interface Copy {
+  readonly server: Server
+  readonly volume: Tree
+  readonly seenWrites: number
 }
 
 const rules = {
@@ -58,12 +65,16 @@ class Run {
   }
 
   async play({ beginning, steps }: Story): Promise<void> {
-    for (const server of this.#servers) await server.restart()
-    await this.#awaitService(this.#servers)
+    const isUpgraded = beginning === 'upgraded' || beginning === 'old copies'
+    simulateRelease06(isUpgraded)
+    if (beginning === 'upgraded') await this.#leaveLogsBelowMounts()
+    await this.#startAll()
     // Enough entries that a cluster that starts over has the shorter log.
     for (let i = 0; i < 8; i++) await this.#put(defined(this.#servers[0], 'there are members'), true)
     await this.#writeToOriginal()
-    if (beginning !== 'running') for (const server of this.#servers) await server.stop('power')
+    const copies = isUpgraded ? await this.#upgrade() : []
+    if (beginning === 'old copies') await this.#loseTwoMachines(copies)
+    else if (beginning !== 'running') for (const server of this.#servers) await server.stop('power')
     const recovery = beginning === 'recovered' ? (['force a', 'replace b', 'replace c'] as const) : []
     for (const step of [...recovery, ...steps]) {
       this.#world.runLog.note(`step: ${step}`)
@@ -74,6 +85,47 @@ class Run {
       for (const server of this.#members) if (server.isMounted) await this.#checkKeys(server)
     }
     await this.#mountAll()
+  }
+
+  async #startAll(): Promise<void> {
+    for (const server of this.#servers) await server.restart()
+    await this.#awaitService(this.#servers)
+  }
+
+  /** Each member runs alone, so none gets a quorum. */
+  async #leaveLogsBelowMounts(): Promise<void> {
+    for (const server of this.#servers) {
+      await server.restart({ isMounted: false })
+      await this.#settle()
+      await server.stop()
+    }
+  }
+
+  /** Returns a copy of each volume from before the upgrade. */
+  async #upgrade(): Promise<Copy[]> {
+    const copies: Copy[] = []
+    for (const server of this.#servers) {
+      await server.stop()
+      copies.push({ server, volume: await server.readVolume(), seenWrites: server.seenWrites })
+    }
+    simulateRelease06(false)
+    await this.#startAll()
+    await this.#writeToOriginal()
+    return copies
+  }
+
+  /** The first copy must catch up from the survivor. Otherwise the two copies could form a quorum without its writes. */
+  async #loseTwoMachines([, ...copies]: readonly Copy[]): Promise<void> {
+    for (const { server, volume, seenWrites } of copies) {
+      await server.stop('power')
+      await server.writeDataDirectory(volume)
+      server.seenWrites = seenWrites
+    }
+    await this.#world.outside.sleep(stepMs)
+    const { server: first } = defined(copies[0], 'there are copies')
+    await first.restart()
+    await this.#awaitService([first])
+    await this.#writeToOriginal()
   }
 
   async #take(step: Step): Promise<unknown> {

@@ -47,11 +47,11 @@ export class Server {
     await this.stop()
     if (isMounted !== this.isMounted) {
       const visible = await this.#read(dataDir)
-      await this.#write(this.#hidden)
+      await this.writeDataDirectory(this.#hidden)
       this.#hidden = visible
       this.isMounted = isMounted
     }
-    if (volume !== undefined) await this.#write(volume)
+    if (volume !== undefined) await this.writeDataDirectory(volume)
     this.machine.forcesNewCluster = isForced
     this.#world.network.withoutPower.delete(this.machine.address)
     this.machine.process = new MemberProcess(this.#world, this.machine)
@@ -70,7 +70,8 @@ export class Server {
     return tree
   }
 
-  async #write(tree: Tree): Promise<void> {
+  /** Replaces what the member sees in its data directory. */
+  async writeDataDirectory(tree: Tree): Promise<void> {
     const { disk } = this.machine.drive
     disk.drop(dataDir)
     for (const [path, bytes] of tree) {

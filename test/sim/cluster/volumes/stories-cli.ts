@@ -2,6 +2,7 @@
 import type { Outcome } from '../run.ts'
 import { formatRunLog, Totals } from '../runner/report.ts'
 import { Simulator } from '../runner/simulator.ts'
+import { release06Patches } from './release-06.ts'
 import type { StoryRequest } from './run.ts'
 import { beginnings, describeStory, enumerateStories } from './stories.ts'
 
@@ -12,7 +13,10 @@ if (beginning === undefined || !/^\d$/.test(length)) {
   process.exit(2)
 }
 
-using simulator = await Simulator.openWorker<StoryRequest, Outcome>(new URL('worker.ts', import.meta.url), [])
+using simulator = await Simulator.openWorker<StoryRequest, Outcome>(
+  new URL('worker.ts', import.meta.url),
+  release06Patches,
+)
 const stories = [...enumerateStories(beginning, Number(length)).entries()].filter(
   ([seed]) => seed === Number(only ?? seed),
 )

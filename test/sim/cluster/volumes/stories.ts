@@ -3,8 +3,12 @@
 export const names = ['a', 'b', 'c'] as const
 export type Name = (typeof names)[number]
 
-/** `recovered`: member a was forced once and has run ever since, and the others have joined it. */
-export const beginnings = ['running', 'power cut', 'recovered'] as const
+/**
+ *   recovered    member a was forced once and has run ever since, and the others have joined it
+ *   upgraded     a power cut after an upgrade from 0.6, which has left a log below each mount point
+ *   old copies   after that upgrade, b and c lost their machines, and got copies from before it. Member b has started again
+ */
+export const beginnings = ['running', 'power cut', 'recovered', 'upgraded', 'old copies'] as const
 export type Beginning = (typeof beginnings)[number]
 
 /**
@@ -23,6 +27,15 @@ export interface Story {
   readonly steps: readonly Step[]
 }
 
+/** The members that each beginning leaves stopped, and those that it makes different from the others. */
+const outcomes: Record<Beginning, { readonly stopped: readonly Name[]; readonly distinct: readonly Name[] }> = {
+  running: { stopped: [], distinct: [] },
+  'power cut': { stopped: names, distinct: [] },
+  recovered: { stopped: [], distinct: ['a'] },
+  upgraded: { stopped: names, distinct: [] },
+  'old copies': { stopped: ['c'], distinct: names },
+}
+
 /** A procedure takes the place of two steps, because each includes a stop and a start. */
 const costs = { stop: 1, mount: 1, unmount: 1, copy: 2, force: 2, replace: 2 } as const
 
@@ -31,10 +44,11 @@ const costs = { stop: 1, mount: 1, unmount: 1, copy: 2, force: 2, replace: 2 } a
  * them is tried. Two kinds of steps add nothing: one that repeats a member's last, and a write without two unmounted members.
  */
 export function enumerateStories(beginning: Beginning, length: number): Story[] {
+  const { stopped, distinct } = outcomes[beginning]
   const extend = (steps: readonly Step[], left: number): Story[] => {
     const stepsOf = (name: Name) => steps.filter((step) => step.endsWith(` ${name}`))
-    const lastOf = (name: Name) => stepsOf(name).at(-1) ?? `${beginning === 'power cut' ? 'stop' : 'mount'} ${name}`
-    const unnamed = names.filter((name) => stepsOf(name).length === 0 && (beginning !== 'recovered' || name !== 'a'))
+    const lastOf = (name: Name) => stepsOf(name).at(-1) ?? `${stopped.includes(name) ? 'stop' : 'mount'} ${name}`
+    const unnamed = names.filter((name) => stepsOf(name).length === 0 && !distinct.includes(name))
     const next = names
       .filter((name) => !unnamed.slice(1).includes(name))
       .flatMap((name) =>

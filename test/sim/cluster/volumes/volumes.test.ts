@@ -6,11 +6,14 @@ import { patchesOf } from '../mutants.ts'
 import type { Outcome } from '../run.ts'
 import { formatRunLog } from '../runner/report.ts'
 import { Simulator } from '../runner/simulator.ts'
+import { release06Patches } from './release-06.ts'
 import type { StoryRequest } from './run.ts'
 import { describeStory, enumerateStories, type Story } from './stories.ts'
 
 const directoryCheck = 'server/member/supervisor/directory-check.ts'
+const claims = 'server/member/identity/claims.ts'
 const mutants = {
+  'old-copies-are-rejected': [patch(claims, '!mayBeCopy(claim, other)', '(BROKEN || !mayBeCopy(claim, other))')],
   'no-directory-check': [patch(directoryCheck, 'if (this.#facts === undefined)', 'if (BROKEN || !this.#facts)')],
   'used-flag-is-ignored': [
     patch(
@@ -21,7 +24,10 @@ const mutants = {
   ],
 }
 const worker = new URL('worker.ts', import.meta.url)
-const simulator = await Simulator.openWorker<StoryRequest, Outcome>(worker, patchesOf(Object.keys(mutants), mutants))
+const simulator = await Simulator.openWorker<StoryRequest, Outcome>(worker, [
+  ...release06Patches,
+  ...patchesOf(Object.keys(mutants), mutants),
+])
 after(() => simulator[Symbol.dispose]())
 
 async function assertPasses(story: Story, seed: number): Promise<void> {
@@ -33,16 +39,16 @@ for (const [beginning, short, full] of [
   ['power cut', 2, 4],
   ['running', 2, 3],
   ['recovered', 1, 3],
+  ['upgraded', 1, 4],
+  ['old copies', 1, 2],
 ] as const) {
   const length = isFullForm ? full : short
-  test(`no story of up to ${length} steps loses a write or stays down: ${beginning}`, {
-    timeout: 1_800_000,
-  }, async () => {
+  test(`no story of up to ${length} steps loses a write or stays down: ${beginning}`, async () => {
     for (const [seed, story] of enumerateStories(beginning, length).entries()) await assertPasses(story, seed)
   })
 }
 
-const faultsOf06: readonly [Story, keyof typeof mutants, RegExp][] = [
+const knownFaults: readonly [Story, keyof typeof mutants, RegExp][] = [
   [
     { beginning: 'power cut', steps: ['unmount a', 'unmount b', 'mount a', 'mount c', 'stop a'] },
     'no-directory-check',
@@ -51,9 +57,10 @@ const faultsOf06: readonly [Story, keyof typeof mutants, RegExp][] = [
   [{ beginning: 'power cut', steps: ['unmount a', 'unmount b', 'write', 'mount c'] }, 'no-directory-check', /outvoted/],
   [{ beginning: 'recovered', steps: ['stop a', 'copy a'] }, 'used-flag-is-ignored', /lost/],
   [{ beginning: 'recovered', steps: ['stop b', 'stop c', 'force a'] }, 'used-flag-is-ignored', /serves/],
+  [{ beginning: 'old copies', steps: ['mount c'] }, 'old-copies-are-rejected', /serves/],
 ]
 
-for (const [story, mutant, rule] of faultsOf06) {
+for (const [story, mutant, rule] of knownFaults) {
   test(`the story "${describeStory(story)}" passes, and finds the mutant ${mutant}`, async () => {
     assert.ok(enumerateStories(story.beginning, 5).map(describeStory).includes(describeStory(story)))
     for (let seed = 1; seed <= 20; seed++) {
