@@ -26,12 +26,17 @@ export function history({ view: { members } }: Evidence): readonly Finding[] {
 
 /** The rejected peer keeps its client port closed, and may be the one with the data. */
 export function findDirectoryMismatches({ members }: ClusterView): Finding[] {
-  const finding = 'rejects a running peer: one of the two has started without its data'
+  const finding = 'rejects a running peer: one of the two is not on the data directory that the other knows'
   const advice =
     "check each member's volume before you remove or replace any member; see docs/runbooks.md#wrong-data-directory"
   return members
     .filter(({ metrics }) => (metrics?.sum(checkedMetrics.directoryMismatches) ?? 0) > 0)
     .map(({ member }) => memberFinding('directory', 'critical', member, finding, advice))
+}
+
+/** Members that reject each other look disconnected, so this replaces any advice to check the network. */
+export function adviseOnMismatch(cluster: ClusterView): string | undefined {
+  return findDirectoryMismatches(cluster)[0]?.advice
 }
 
 export function keptData({ view: { members } }: Evidence): readonly Finding[] {

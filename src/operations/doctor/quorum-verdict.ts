@@ -1,5 +1,6 @@
 import type { ClusterView } from './cluster-view.ts'
 import { clusterFinding, type Finding } from './finding.ts'
+import { adviseOnMismatch } from './history.ts'
 
 /** Counts voting members, or voting regions. */
 export interface QuorumCount {
@@ -18,7 +19,8 @@ export interface QuorumCount {
  * A minority cannot tell a partition from the loss of the other members, so no verdict names a command that forces a
  * new cluster. The runbook does, after the checks that only an operator can make.
  */
-export function judgeQuorum({ linearizableRead }: ClusterView, count: QuorumCount): Finding | undefined {
+export function judgeQuorum(cluster: ClusterView, count: QuorumCount): Finding | undefined {
+  const { linearizableRead } = cluster
   const { summary, up, unverified, needed, runbook } = count
   const check = 'quorum'
   if (linearizableRead !== 'failed' && (up > needed || (up === needed && unverified === 0))) return undefined
@@ -27,7 +29,8 @@ export function judgeQuorum({ linearizableRead }: ClusterView, count: QuorumCoun
     return clusterFinding(check, 'note', `${proof}, but its margin is unknown: at least ${summary}`)
   }
   if (up >= needed) {
-    const advice = 'run the check again; if this persists, see the leader, disk and damage checks'
+    const advice =
+      adviseOnMismatch(cluster) ?? 'run the check again; if this persists, see the leader, disk and damage checks'
     return clusterFinding(check, 'warning', `${summary}, but a linearizable read failed`, advice)
   }
   if (linearizableRead === undefined && up + unverified >= needed) {
@@ -39,7 +42,8 @@ export function judgeQuorum({ linearizableRead }: ClusterView, count: QuorumCoun
     check,
     'critical',
     `${summary}, ${needed} are needed${read}: the members that respond cannot commit writes`,
-    'the other members are down, or have a quorum behind a partition: check them on their own machines, then start ' +
-      `them or repair the network; if they are permanently lost, see docs/runbooks.md#${runbook}`,
+    adviseOnMismatch(cluster) ??
+      'the other members are down, or have a quorum behind a partition: check them on their own machines, then start ' +
+        `them or repair the network; if they are permanently lost, see docs/runbooks.md#${runbook}`,
   )
 }

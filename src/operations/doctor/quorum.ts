@@ -4,7 +4,7 @@ import { majoritySize } from '../../consensus/raft/quorum.ts'
 import { type ClusterView, getMemberDisplayName, type MemberView } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'
-import { findDirectoryMismatches } from './history.ts'
+import { adviseOnMismatch } from './history.ts'
 import { countVoters, getPresence, isCutOffFromLeader } from './presence.ts'
 import { judgeQuorum } from './quorum-verdict.ts'
 import { regionFindings, regionQuorum } from './region-quorum.ts'
@@ -64,7 +64,7 @@ function assessMember(view: MemberView, cluster: ClusterView, hasQuorum: boolean
       return report(
         hasQuorum ? 'warning' : 'critical',
         `does not respond ${failure}`,
-        findDirectoryMismatches(cluster)[0]?.advice ?? adviseOn(view, cluster, hasQuorum),
+        adviseOnMismatch(cluster) ?? adviseOn(view, cluster, hasQuorum),
       )
   }
 }

@@ -4,6 +4,7 @@ import { defaultLeaderPriority, type Fitness, rankSuccessors } from '../../conse
 import type { MemberView } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'
+import { adviseOnMismatch } from './history.ts'
 import { checkedMetrics } from './member-metrics.ts'
 
 const check = 'sick'
@@ -35,15 +36,19 @@ function reportsStalledDisk({ status }: MemberView): boolean {
 }
 
 /** Reports nothing for etcd and for releases before 0.6. */
-export function sick({ view: { members } }: Evidence): readonly Finding[] {
+export function sick({ view: cluster }: Evidence): readonly Finding[] {
+  const { members } = cluster
   if (members.every(({ metrics }) => metrics?.sum(checkedMetrics.sick) === undefined)) return []
   if (!members.some(findSickness) && !members.some(reportsStalledDisk))
     return [clusterFinding(check, 'ok', 'no member reports that it is stalled, cut off or slow')]
+  const mismatch = adviseOnMismatch(cluster)
   return members.flatMap((view) => {
     const sickness = findSickness(view)
     // The `disk` check reports that error.
     if (sickness === undefined || reportsStalledDisk(view)) return []
-    const { condition, finding, advice } = sickness
+    const { condition, cause, finding } = sickness
+    const isRejecting = cause === 'link' && condition !== 'slow' && mismatch !== undefined
+    const advice = isRejecting ? mismatch : sickness.advice
     return memberFinding(check, condition === 'slow' ? 'warning' : 'critical', view.member, finding, advice)
   })
 }
