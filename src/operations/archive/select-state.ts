@@ -60,6 +60,7 @@ export async function selectState(
     if (current === undefined) return { archive: root, point }
     if (wantsNewest) return selectEnd(current, all, isId(current.baseId, cluster))
     const archive = findBranch(current, all, point)
+    if (point.revision !== undefined) rejectRivals(archive, named ?? all, point.revision)
     const preferred = named?.filter((each) => each.archive === archive).map(({ first }) => first.generation)
     return { archive, point: { ...point, preferred } }
   } catch (error) {
@@ -136,4 +137,28 @@ function findBranch(current: Candidate, all: readonly Candidate[], point: Restor
   const [only = current.archive, second] = new Set(covering.map(({ archive }) => archive))
   if (second !== undefined) throw new AmbiguousBackups('overlap', covering, 'several earlier clusters cover that point')
   return only
+}
+
+/**
+ * A restore or a rollback that does not raise the revision reuses numbers, so a revision alone does not identify a history. A gap
+ * changes nothing, because the operator may mean a revision in that gap. `chooseGenerations` judges the histories within a branch.
+ * @throws AmbiguousBackups if a history outside the `chosen` branch has the revision
+ */
+function rejectRivals(chosen: Archive, candidates: readonly Candidate[], revision: number): void {
+  const areOneHistory = (one: Candidate, other: Candidate): boolean =>
+    isSameWriter(one, other) && isOneSequence(one, other)
+  const reaching = candidates.filter((each) => revision <= each.revision)
+  const holders = candidates.filter(
+    (each) => each.first.revision <= revision && reaching.some((later) => areOneHistory(each, later)),
+  )
+  const own = holders.filter(({ archive }) => archive === chosen)
+  if (holders.every((each) => own.includes(each) || own.some((other) => areOneHistory(each, other)))) return
+  const choices = holders.filter(
+    (each) => each === holders.findLast((other) => other === each || areOneHistory(each, other)),
+  )
+  const problem =
+    own.length > 0
+      ? `several histories have revision ${revision}`
+      : `revision ${revision} is archived only for a history that may no longer be in use`
+  throw new AmbiguousBackups('overlap', choices, problem)
 }

@@ -278,6 +278,40 @@ test("a copy writes next to production's silent archiver, and is the latest only
   assert.equal(await readRevision({}, JSON.parse(verified.stdout).generations[1].cluster_id), bump + 4)
 })
 
+test('a revision that two histories have is refused with the choices, unless a connected cluster decides', async (t) => {
+  const archive = await openArchive(testDirectory(t))
+  const [from, disk] = [join(folder, 'early.db'), join(folder, 'restored-without-bump')]
+  async function putAndArchive(cluster: Awaited<ReturnType<typeof install>>, count: number): Promise<void> {
+    await using running = startArchiver(archive, cluster.endpoints)
+    await running.catchUp()
+    await cluster.put(count)
+    await running.catchUp()
+  }
+  const chosenBranch = async (revision: number, cluster = '') =>
+    (await selectState(archive, { revision }, { cluster })).archive === archive ? 'first' : 'second'
+  const readChoices = async (revision: number, cluster = '') => {
+    const refusal = await chosenBranch(revision, cluster).then(assert.fail, String)
+    return Promise.all([...refusal.matchAll(/--cluster=(\w+) for/g)].map(([, id]) => chosenBranch(revision, id)))
+  }
+  {
+    await using first = await install({ name: 'reused' })
+    await putAndArchive(first, 2)
+    await first.save(from)
+    await putAndArchive(first, 5)
+  }
+  await snapshot('restore', from, `--data-dir=${disk}`, '--initial-cluster-token=reused')
+  await using second = await install({ disk })
+  await putAndArchive(second, 2)
+  assert.equal(await chosenBranch(2), 'first')
+  assert.deepEqual(await readChoices(4), ['first', 'second'])
+  assert.deepEqual(await readChoices(7), ['first'])
+  const clusterId = (await readExtents(archive)).extents[0]?.first.clusterId
+  assert.deepEqual(await readChoices(4, clusterId), ['first', 'second'])
+  assert.match(await previewRevert(archive, second, 4), /Using the branch/)
+  await putAndArchive(second, 5)
+  assert.equal(await chosenBranch(10), 'second')
+})
+
 test('a wiped store is passed over until it has a key, and a restore of the lost data ends the doubt', async (t) => {
   const target = testDirectory(t)
   const [port = 0] = await freePorts(1)
