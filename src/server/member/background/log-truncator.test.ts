@@ -274,6 +274,25 @@ test('a pin beyond its memory limit lasts on disk until the disk fills', async (
   assert.equal(truncator.pinnedIndex, Number.POSITIVE_INFINITY)
 })
 
+for (const [name, hasRetention] of [
+  ['if the disk is short of space', true],
+  ['under C-Raft', false],
+] as const) {
+  test(`a pin holds its entries in memory, but not on disk, ${name}`, async () => {
+    const { log, raftLog } = await logOfSixty()
+    const indexes = { appliedIndex: 60, flushedIndex: 60, syncedIndex: 60, appliedBytes: 6000 }
+    const machine = { ...indexes, confStateRecord: encodeConfState(confState), sync: async () => 60 }
+    const disk = { history: log.history, keepEntries: 5000, storeBytes: () => 0, freeDiskBytes: async () => 0 }
+    const retention = hasRetention ? new LogRetention(disk) : undefined
+    const rest = { logger: silentLogger, snapshotCount: 20, keepEntries: 0, onFailure: assert.ifError }
+    const truncator = new LogTruncator({ machine, raftLog, log, retention, pinnedBytesMax: () => 6000, ...rest }, 0)
+    truncator.pin(10)
+    await truncator.truncate(0)
+    assert.deepEqual([raftLog.firstIndex, truncator.pinnedIndex, log.segmentCount], [11, 10, 1])
+    await log.close()
+  })
+}
+
 test('a repair holds the marker up to its memory limit, and a stopped truncator writes none', async () => {
   const { log, raftLog } = await logOfSixty()
   const indexes = { appliedIndex: 0, flushedIndex: 60, syncedIndex: 60 }

@@ -20,7 +20,7 @@
  *
  * A member that is receiving a snapshot pins the log. If the disk has no room for those entries, or regions need them, the log
  * grows in memory with every write. Above `pinnedBytesMax` such pins are dropped, because sending another snapshot is better
- * than running out of memory.
+ * than running out of memory. Entries that a pin holds in memory are still deleted from the disk, which would otherwise fill.
  */
 import { assert, BrokenInvariant, throwToProcess } from '../../../base/assert.ts'
 import { assertQueue } from '../../../base/bookkeeping.ts'
@@ -96,7 +96,7 @@ export class LogTruncator {
   #waitingBytes = 0
   /** The marker of the state that was opened, until the first sync. It bounds the log of a member that keeps crashing. */
   #opened: WaitingMarker | undefined
-  /** The last sync dropped the entries up to this index from memory. */
+  /** Since the last sync, only pins and members that are behind need the entries up to this index. */
   #compactedIndex: number
   #running: Promise<void> | undefined
   /** When to release again. Infinity unless the disk may keep entries only for members that are behind. */
@@ -307,11 +307,12 @@ export class LogTruncator {
     }
     await this.#writeMarker()
     this.#advanceSnapshot(synced, confState)
-    const releaseTo = Math.min(synced - Math.min(keepEntries, this.#countEntriesThatFit()), this.#pinInMemory())
+    const releaseTo = synced - Math.min(keepEntries, this.#countEntriesThatFit())
     assert(releaseTo <= this.#syncedIndex, 'only synced entries are dropped from memory', releaseTo)
-    raftLog.dropThrough(releaseTo)
+    const dropTo = Math.min(releaseTo, this.#pinInMemory())
+    raftLog.dropThrough(dropTo)
     this.#compactedIndex = releaseTo
-    this.#syncs = this.#syncs.filter(({ index }) => index > releaseTo)
+    this.#syncs = this.#syncs.filter(({ index }) => index > dropTo)
     retention?.freeCache()
     await this.#release(releaseTo)
     logger.info('saved snapshot to disk', { 'snapshot-index': synced, 'log-first-index': raftLog.firstIndex })
