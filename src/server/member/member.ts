@@ -512,7 +512,6 @@ export class Member implements MemberPort {
       flushedIndex,
     )
     this.#services.catchUp.releaseFinishedPins()
-    this.#services.fileSender.tick()
     this.resources.clients.tick()
     this.writes.tick()
     this.background.tick()

@@ -10,7 +10,7 @@
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
-import { type Clock, sleep } from '../../../platform/io/clock.ts'
+import { type Clock, sleep, type Timer } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { checkpointFileName } from '../../../storage/engine/checkpoint-file.ts'
@@ -75,7 +75,7 @@ interface Attempts {
 export class FileSender {
   readonly #options: FileSenderOptions
   readonly #attempts = new Map<bigint, Attempts>()
-  readonly #suspended = new Map<bigint, Transfer & { readonly untilMs: number }>()
+  readonly #suspended = new Map<bigint, Transfer & { readonly expiry: Timer }>()
   #isStopped = false
 
   constructor(options: FileSenderOptions) {
@@ -118,22 +118,18 @@ export class FileSender {
     const close = async (): Promise<void> => {
       const isInstalled = this.#attempts.get(to) !== attempts
       if (isInstalled || this.#isStopped || status === undefined || log === undefined) return end(transfer, isInstalled)
-      this.#suspended.set(to, { ...transfer, untilMs: clock.monotonicMs() + suspendedMs })
+      const replaced = this.#dropSuspended(to)
+      const expiry = clock.setTimer(suspendedMs, () => void this.#dropSuspended(to)) // never rejects
+      this.#suspended.set(to, { ...transfer, expiry })
+      await replaced
     }
     const { copy } = transfer
     return { applied: copy.applied, chunks: countAsFailure(encodeFileStream(files, copy, listed), attempts), close }
   }
 
-  /** Removes the copies that no transfer has continued in time. Call periodically. */
-  tick(): void {
-    for (const [to, { untilMs }] of this.#suspended) {
-      if (this.#isStopped || this.#options.clock.monotonicMs() >= untilMs) void this.#dropSuspended(to) // never rejects
-    }
-  }
-
   stop(): void {
     this.#isStopped = true
-    this.tick()
+    for (const to of this.#suspended.keys()) void this.#dropSuspended(to) // never rejects
   }
 
   async #sendsFiles(to: bigint, attempts: Attempts): Promise<boolean> {
@@ -162,13 +158,18 @@ export class FileSender {
     const isUseful =
       transfer?.listed.some(({ id }) => delivered.has(id)) && log?.continuesFrom(transfer.copy.applied.index)
     if (!isUseful) return this.#dropSuspended(to)
+    return this.#takeSuspended(to)
+  }
+
+  #takeSuspended(to: bigint): Transfer | undefined {
+    const transfer = this.#suspended.get(to)
     this.#suspended.delete(to)
+    transfer?.expiry.cancel()
     return transfer
   }
 
   async #dropSuspended(to: bigint): Promise<undefined> {
-    const transfer = this.#suspended.get(to)
-    this.#suspended.delete(to)
+    const transfer = this.#takeSuspended(to)
     if (transfer !== undefined) await end(transfer, false)
   }
 

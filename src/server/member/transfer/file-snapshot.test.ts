@@ -88,6 +88,7 @@ function connect(t: TestContext, setup: Setup = {}) {
     clock: {
       monotonicMs: () => clock.monotonicMs(),
       setTimer: (ms, run) => {
+        if (ms > 1_000) return clock.setTimer(ms, run)
         waits.push(ms)
         return realClock.setTimer(0, run)
       },
@@ -406,7 +407,6 @@ for (const [when, elapsedMs, freeBytes] of [
     await link.breakAfter(2 * MiB)
     free = freeBytes
     link.clock.advance(elapsedMs)
-    link.fileSender.tick()
     await eventually('the files are deleted', () => link.assertNothingLeft().then(() => true))
     assert.equal(link.pins.size, 0)
   })
