@@ -9,7 +9,7 @@
  * Most files in `test/` spend most of their time waiting, so more files run concurrently than there are processors.
  * `--test-concurrency=N` overrides the number.
  *
- * A file that runs for more than 15 minutes is treated as hung and fails by name, instead of blocking the run.
+ * A file in which no test passes for 15 minutes is treated as hung: it is killed and fails by name, instead of blocking the run.
  * `--test-timeout=MS` overrides the limit.
  */
 import { spawn } from 'node:child_process'

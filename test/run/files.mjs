@@ -2,13 +2,15 @@
  * Runs test files in parallel, each in its own process with this process's options. Prints a line for each file
  * when it finishes, and all output of a file that fails. The failed tests and the totals follow, in Node.js's format.
  *
- * Arguments: the concurrency, the timeout per file, and the files, heaviest first. Files are taken from both ends of
+ * Arguments: the concurrency, how long a file may go without progress, and the files, heaviest first. Files are taken from both ends of
  * the list, so that the heavy ones neither all run at once nor are left until the end. `--verbose` prints the
  * output of every file. `--record=RUN` keeps the outcomes, where RUN is the JSON of `describeRun` in `history.mjs`.
  *
  * With `CI=true`, a skip that `skips.mjs` does not allow counts as a failure.
  */
+import { subscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
+import { resolve } from 'node:path'
 import { run } from 'node:test'
 import { spec as Spec } from 'node:test/reporters'
 import { inspect, parseArgs } from 'node:util'
@@ -38,6 +40,27 @@ const skips = []
 const report = new Spec()
 report.on('data', (text) => process.stdout.write(mapPositions(String(text))))
 
+const children = new Set()
+subscribe('child_process', ({ process: child }) => {
+  children.add(child)
+  child.once('close', () => children.delete(child))
+})
+
+/** Node.js 22 and later apply the timeout to each test, so it ends neither a file that leaves a handle open nor an endless loop. */
+function killHungFile(path) {
+  for (const child of children) {
+    if (!child.spawnargs.some((word) => resolve(word) === resolve(path))) continue
+    const message = `${sourcePath(path)}: killed, because no test has passed in ${timeoutMs} ms. It hangs, or has left a handle open`
+    console.log(`✖ ${message}`)
+    failures.push(message)
+    child.kill('SIGKILL')
+    // The file's own children may hold its pipes open.
+    child.once('exit', () => {
+      for (const pipe of [child.stdout, child.stderr]) pipe.destroy()
+    })
+  }
+}
+
 function recordFailure(file, { name, details: { error } }) {
   process.exitCode = 1
   if (error.failureType === 'subtestsFailed') return
@@ -56,18 +79,22 @@ async function runFile(path) {
   const events = []
   const counts = { tests: 0, pass: 0 }
   let hasFailed = false
+  // The margin lets a test that hangs fail first, by its own name.
+  const watchdog = setTimeout(killHungFile, 1.05 * Number(timeoutMs), path)
   for await (const event of run({ files: [path], concurrency: 1, timeout: Number(timeoutMs) })) {
     const { type, data } = event
     const [, what, count] = (type === 'test:diagnostic' && data.nesting === 0 && summary.exec(data.message)) || []
     if (what === undefined) events.push(event)
     else counts[what] = Number(count)
     if (type !== 'test:pass' && type !== 'test:fail') continue
+    if (type === 'test:pass') watchdog.refresh()
     const reason = skipReason(path, data)
     if (type === 'test:fail' && !data.todo) {
       hasFailed = true
       recordFailure(file, data)
     } else if (reason !== undefined) skips.push({ file, name: data.name, reason })
   }
+  clearTimeout(watchdog)
   const seconds = (performance.now() - beginMs) / 1000
   took.push({ file, seconds })
   for (const [what, count] of Object.entries(counts)) sums.set(what, (sums.get(what) ?? 0) + count)
