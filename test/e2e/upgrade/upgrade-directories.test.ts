@@ -121,7 +121,7 @@ test('copies from before the upgrade catch up from the one member that has every
     await rm(member.dataDir, { recursive: true })
     await rename(`${member.dataDir}-copy`, member.dataDir)
     await member.start()
-    assert.equal(String((await member.client.get('state'))?.value), 'newest')
+    assert.equal(String(await member.client.get('state')), 'newest')
   }
   await cluster.assertConsistent()
 })
