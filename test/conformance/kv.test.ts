@@ -4,6 +4,7 @@ import { Code } from '../../src/base/errors.ts'
 import {
   type RangeRequestInit,
   type RangeResponse,
+  type RequestOpInit,
   SortOrder,
   SortTarget,
 } from '../../src/generated/etcdserverpb/kv.ts'
@@ -107,8 +108,11 @@ const sortRows: readonly (readonly [string, Partial<RangeRequestInit>, readonly 
     { sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.VALUE, keysOnly: true },
     ['c', 'b', 'a'],
   ],
-  // With a sort target but no sort order, the result is first truncated to limit + 1 in key order.
-  ['a limit with a target and no order', { sortTarget: SortTarget.VALUE, limit: 1 }, ['b']],
+  [
+    'a limit with a target and an order',
+    { sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.VALUE, limit: 1 },
+    ['c'],
+  ],
 ]
 
 section('2.2 Range', {}, (behaviour) => {
@@ -123,6 +127,47 @@ section('2.2 Range', {}, (behaviour) => {
       )
     })
   }
+
+  behaviour(
+    'a limit with a target and no order gives the first keys, but etcd sorts only limit + 1 keys',
+    async (subject) => {
+      const { kind, client } = subject
+      const at = subject.prefix()
+      await threeKeys(client, at)
+      const value = { key: at, rangeEnd: prefixRangeEnd(at), sortTarget: SortTarget.VALUE, limit: 1 }
+      const inTxn = async (...others: RequestOpInit[]): Promise<Piece> => {
+        const { responses } = await client.call(methods.txn, {
+          success: [{ request: { case: 'requestRange', value } }, ...others],
+        })
+        return responses[0]?.response?.case === 'responseRange' ? responses[0].response.value : undefined
+      }
+      const results: Piece[] = [
+        await client.call(methods.range, value),
+        await inTxn(),
+        await inTxn({ request: { case: 'requestPut', value: { key: subject.prefix() } } }),
+      ]
+      if (kind === 'keelson')
+        for await (const { rangeResponse } of client.serverStream(methods.rangeStream, value))
+          results.push(rangeResponse)
+      const allowed = { keelson: ['c'], etcd: ['b'], given: ['b', 'c'] }[kind]
+      for (const result of results) {
+        assert.deepEqual([result?.kvs.length, result?.more, result?.count], [1, true, 3])
+        assert.ok(allowed.includes(result?.kvs[0]?.key.slice(at.length) ?? ''), result?.kvs[0]?.key)
+      }
+      if (kind !== 'keelson') return
+      const base64 = (text: string): string => Buffer.from(text, 'latin1').toString('base64')
+      const { json } = await subject.post('/v3/kv/range', {
+        key: base64(at),
+        range_end: base64(value.rangeEnd),
+        sort_target: 'VALUE',
+        limit: 1,
+      })
+      assert.deepEqual(
+        (json['kvs'] as { key: string }[]).map(({ key }) => key),
+        [base64(`${at}c`)],
+      )
+    },
+  )
 
   behaviour('limit: more is set, and count includes the keys beyond the limit', async ({ client, prefix }) => {
     const at = prefix()

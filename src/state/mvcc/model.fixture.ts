@@ -254,7 +254,6 @@ function rangeIn(state: State, request: RangeRequest, revision: number): RangeRe
   const count = all.length
   if (request.countOnly) return { revision, kvs: [], more: false, count }
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision, limit, sortTarget } = request
-  const filtered = minModRevision !== 0 || maxModRevision !== 0 || minCreateRevision !== 0 || maxCreateRevision !== 0
   let kvs = all.filter(
     (kv) =>
       (minModRevision === 0 || kv.modRevision >= minModRevision) &&
@@ -262,7 +261,6 @@ function rangeIn(state: State, request: RangeRequest, revision: number): RangeRe
       (minCreateRevision === 0 || kv.createRevision >= minCreateRevision) &&
       (maxCreateRevision === 0 || kv.createRevision <= maxCreateRevision),
   )
-  if (limit > 0 && request.sortOrder === 0 && !filtered) kvs = kvs.slice(0, limit + 1)
   const by = [
     (a: KeyValue, b: KeyValue) => (a.key < b.key ? -1 : 1),
     (a: KeyValue, b: KeyValue) => a.version - b.version,

@@ -1,5 +1,5 @@
 /**
- * Executes a Range request: collects the keys at a revision, then filters, sorts and limits them as etcd does.
+ * Executes a Range request: collects the keys at a revision, then filters, sorts and limits them.
  *
  * Most results are small and in memory, and `trySync` returns them synchronously. Otherwise `steps` continues where
  * `trySync` stopped. The revision being read does not change between steps.
@@ -364,9 +364,9 @@ export class RangeExecution {
 
 /** The most keys that a range has to collect before it sorts and applies its limit. */
 export function maxKeysToCollect(request: RangeRequest): number {
-  const { limit, countOnly, sortTarget, sortOrder } = request
-  // If the sort order is NONE, etcd truncates to limit + 1 in key order, even if it then sorts by another field.
-  const limitsBeforeSort = !hasFilter(request) && (sortTarget === SortTarget.Key || sortOrder === SortOrder.None)
+  const { limit, countOnly, sortTarget } = request
+  // Without a sort order, etcd also truncates in key order before it sorts by another field, and returns the wrong keys.
+  const limitsBeforeSort = !hasFilter(request) && sortTarget === SortTarget.Key
   return countOnly ? 0 : limitsBeforeSort && limit > 0 ? limit + 1 : Number.MAX_SAFE_INTEGER
 }
 

@@ -14,7 +14,7 @@ import type { CommandRequest, MemberPort } from '../../protocols/api/member-port
 import type { ChunkedResponse } from '../../protocols/api/service.ts'
 import { Model } from './model.fixture.ts'
 import { deleteRequest, putRequest, rangeRequest, txnRequest } from './requests.fixture.ts'
-import type { Outcome, RequestOp, TxnRequest } from './requests.ts'
+import { type Outcome, type RequestOp, SortTarget, type TxnRequest } from './requests.ts'
 
 type Method = 'put' | 'deleteRange' | 'txn'
 
@@ -144,6 +144,22 @@ test('a member without a waiting client reads no value, and its pin expires', as
   assert.deepEqual([ok?.succeeded, store.keyCount, store.state.pins.size], [true, 0, 1])
   await yieldToLoop()
   assert.deepEqual([store.stats.cacheMisses, store.state.pins.size], [0, 0])
+})
+
+test('an apply scans one step of a sorted range with a limit, which release 0.7 has admitted as two keys', async () => {
+  const { store } = await TestStore.open()
+  const { index, steps } = store.state
+  const keyOf = (i: number): string => `k/${String(i).padStart(6, '0')}`
+  for (let i = 4 * steps.keys; i > 0; i--) store.applyPut(putOf(keyOf(i), ''))
+  const oldest = rangeOf({ key: 'k/', rangeEnd: 'k0', sortTarget: SortTarget.Create, limit: 1 })
+  const scannedBefore = index.keysScanned
+  const { ok } = store.applyTxn(
+    txnOf({ case: 'requestPut', value: putOf('a', '') }, { case: 'requestRange', value: oldest }),
+  )
+  assert.deepEqual([ok?.succeeded, store.keyCount], [true, 4 * steps.keys + 1])
+  assert.ok(index.keysScanned - scannedBefore <= steps.keys)
+  const range = (await ok?.readValues?.())?.responses[1]
+  assert.deepEqual(range?.case === 'responseRange' && range.value.kvs.map(({ key }) => key), [keyOf(4 * steps.keys)])
 })
 
 test('a caller without chunks gets the whole result of its write, even if its client has gone', async () => {

@@ -8,7 +8,7 @@ import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { breaksEtcdRestart, level, normalizeGatewayError } from './allowed-differences.ts'
 import { ComparedServer, type Server, type StepResult } from './compared-server.ts'
 import { limits } from './draw/basics.ts'
-import { dropKeysOnlyLeases, lowerPermission } from './etcd-bugs.ts'
+import { dropKeysOnlyLeases, lowerPermission, spellOutSortOrders } from './etcd-bugs.ts'
 import type { Step } from './step.ts'
 
 const args = [
@@ -66,7 +66,7 @@ export async function firstDifference(
     // Compare watches first: canceling a watch or stopping the server drops the responses in flight.
     const watched = step.does === 'call' ? undefined : await watchesDiffer(etcd, keelson)
     if (watched !== undefined) return { ...watched, steps: i }
-    const answers = await Promise.all([etcd.do(step), keelson.do(step)])
+    const answers = await Promise.all([etcd.do(spellOutSortOrders(step)), keelson.do(step)])
     if (breaksEtcdRestart(step, answers[0])) restarts = false
     await lowerPermission(etcd, step, answers[0])
     const [ours, theirs] = answers.map((answer) => dropKeysOnlyLeases(step, normalizeResult(step, answer))).reverse()

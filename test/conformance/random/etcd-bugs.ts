@@ -5,7 +5,7 @@ import {
   type AuthRoleGrantPermissionRequestInit,
   AuthService,
 } from '../../../src/generated/etcdserverpb/auth.ts'
-import { SortTarget } from '../../../src/generated/etcdserverpb/kv.ts'
+import { KvService, SortOrder, SortTarget } from '../../../src/generated/etcdserverpb/kv.ts'
 import type { ComparedServer, StepResult } from './compared-server.ts'
 import type { Step } from './step.ts'
 
@@ -22,6 +22,29 @@ export async function lowerPermission(etcd: ComparedServer, step: Step, result: 
   if (!held?.perm.some((each) => each.key === key && each.rangeEnd === rangeEnd && each.permType !== permType)) return
   await etcd.do({ ...step, method: roleRevokePermission, message: { role, key, rangeEnd } })
   await etcd.do(step)
+}
+
+/**
+ * Without a sort order, etcd applies a limit before it sorts. Returns the step for etcd, with the ascending order that
+ * such a range implies. `RangeStream` accepts no order.
+ */
+export function spellOutSortOrders(step: Step): Step {
+  const { range, txn } = KvService.methods
+  const hasRanges = step.does === 'call' && (step.method === range || step.method === txn)
+  return hasRanges ? { ...step, message: withSortOrders(step.message) } : step
+}
+
+function withSortOrders(message: unknown): unknown {
+  if (Array.isArray(message)) return message.map(withSortOrders)
+  if (typeof message !== 'object' || message === null) return message
+  const { sortOrder = SortOrder.NONE, sortTarget = SortTarget.KEY, limit = 0 } = message as Record<string, unknown>
+  if (sortOrder === SortOrder.NONE && sortTarget !== SortTarget.KEY && Number(limit) > 0)
+    return { ...message, sortOrder: SortOrder.ASCEND }
+  const nested = Object.entries(message).filter(
+    ([name]) => ['success', 'failure', 'request'].includes(name) || (name === 'value' && 'case' in message),
+  )
+  if (nested.length === 0) return message
+  return { ...message, ...Object.fromEntries(nested.map(([name, field]) => [name, withSortOrders(field)])) }
 }
 
 /** etcd omits the lease from a keys-only range. If the step has one, removes the lease of each key without a value. */

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { KeyIndex } from '../../../state/mvcc/key-index.ts'
-import { createKeyCounter } from './request-memory.ts'
+import { plainRange } from '../../../state/mvcc/range.ts'
+import { SortOrder, SortTarget } from '../../../state/mvcc/requests.ts'
+import { createKeyCounter, rangeHeapBytes } from './request-memory.ts'
 
 test('a range at a past revision is charged for its own deleted keys only', () => {
   const index = new KeyIndex()
@@ -12,4 +14,14 @@ test('a range at a past revision is charged for its own deleted keys only', () =
   assert.equal(count('config/', 'config0', true), 1)
   assert.equal(count('jobs/', 'jobs0', true), 5000)
   assert.equal(count('jobs/', 'jobs0', false), 1)
+})
+
+test('a sorted range is charged for all its keys despite a limit, and a page by key is not', () => {
+  const page = { ...plainRange('a', 'b'), limit: 1 }
+  const growthOf = (request: typeof page): number =>
+    rangeHeapBytes(request, () => 2_000_000, 10) - rangeHeapBytes(request, () => 1_000_000, 10)
+  const oldest = { ...page, sortTarget: SortTarget.Create }
+  assert.ok(growthOf(oldest) > 1_000_000)
+  assert.equal(growthOf(oldest), growthOf({ ...oldest, sortOrder: SortOrder.Ascend }))
+  for (const sortOrder of Object.values(SortOrder)) assert.equal(growthOf({ ...page, sortOrder }), 0)
 })
