@@ -258,7 +258,13 @@ test('a read-only transaction has only ranges, and is serializable if all of the
   const local: RequestOpInit = { request: { case: 'requestRange', value: { key: 'a', serializable: true } } }
   const rows = [
     { request: {}, route: TxnRoute.Local },
-    { request: { compare: [{ key: 'a' }] }, route: TxnRoute.Local },
+    { request: { compare: [{ key: 'a' }] }, route: TxnRoute.Linearized },
+    { request: { compare: [{ key: 'a' }], success: [local] }, route: TxnRoute.Local },
+    { request: { compare: [{ key: 'a' }], failure: [local] }, route: TxnRoute.Local },
+    {
+      request: { success: [{ request: { case: 'requestTxn' as const, value: { compare: [{ key: 'a' }] } } }] },
+      route: TxnRoute.Replicated,
+    },
     { request: { success: [local], failure: [local] }, route: TxnRoute.Local },
     { request: { success: [local], failure: [get('a')] }, route: TxnRoute.Linearized },
     { request: { success: [get('a'), del('b')] }, route: TxnRoute.Replicated },

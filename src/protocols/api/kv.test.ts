@@ -152,6 +152,7 @@ test('a read-only transaction is not proposed, and is linearizable unless every 
   })
   const rows = [
     { request: {}, linearized: 0 },
+    { request: { compare: [{ key: 'a' }] }, linearized: 1 },
     { request: { success: [get(true)] }, linearized: 0 },
     { request: { success: [get(true)], failure: [get(false)] }, linearized: 1 },
   ]

@@ -52,6 +52,7 @@ const rows: Record<string, readonly [MethodDefinition, request: object, metadata
   'a streamed get':               [rangeStream, {}, {}, '- - -', 'DiskStalled CutOff CutOff'],
   'a serializable get':           [range, { serializable: true }, {}, '- - -'],
   'a read-only txn':              [txn, readTxn(false), {}, 'Overloaded Overloaded Overloaded'],
+  'a txn that only compares':     [txn, TxnRequest.create({ compare: [{ key: 'k' }] }), {}, 'Overloaded Overloaded Overloaded'],
   'a serializable txn':           [txn, readTxn(true), {}, '- - -'],
   'a watch':                      [watch, {}, {}, '- - -'],
   'a watch with a newer token':   [watch, {}, { token: 'new' }, 'DiskStalled CutOff CutOff'],

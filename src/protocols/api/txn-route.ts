@@ -12,9 +12,18 @@ export const TxnRoute = {
 } as const
 export type TxnRoute = (typeof TxnRoute)[keyof typeof TxnRoute]
 
-/** Returns the highest route that an operation of either branch needs. Compares need none, as in etcd. */
-export function routeTxn({ success, failure }: TxnRequest): TxnRoute {
-  return raiseRoute(raiseRoute(TxnRoute.Local, success), failure)
+/** Returns the highest route that an operation of either branch needs. The compares see the same state as the operations. */
+export function routeTxn(request: TxnRequest): TxnRoute {
+  if (onlyCompares(request)) return TxnRoute.Linearized
+  return raiseRoute(raiseRoute(TxnRoute.Local, request.success), request.failure)
+}
+
+/**
+ * Such a transaction is a read that has not asked for possibly outdated data, for example the check that a lock is still
+ * held. etcd serves it from local state, which is a bug.
+ */
+export function onlyCompares({ compare, success, failure }: TxnRequest): boolean {
+  return compare.length > 0 && success.length === 0 && failure.length === 0
 }
 
 function raiseRoute(from: TxnRoute, ops: readonly RequestOp[]): TxnRoute {

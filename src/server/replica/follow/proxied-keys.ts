@@ -10,6 +10,7 @@ import { EventType } from '../../../generated/mvccpb/kv.ts'
 import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
 import type { RemoteMember, WatchStream as SourceWatch } from '../../../operations/follower/remote-member.ts'
 import type { Call, KeysPort } from '../../../protocols/api/member-port.ts'
+import { onlyCompares } from '../../../protocols/api/txn-route.ts'
 import { eventKeyValue } from '../../../state/mvcc/copy-events.ts'
 import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import type { RangeRequest, RangeResult, TxnResult } from '../../../state/mvcc/requests.ts'
@@ -47,7 +48,12 @@ export class ProxiedKeys implements KeysPort {
 
   readTxn(request: TxnRequest, call: Call): TxnResult | Promise<TxnResult> {
     const { auth } = this.#local.member
-    const read = () => this.#read((member) => member.call(KvService.methods.txn, request)).then(toTxnResult)
+    const read = () =>
+      this.#read(async (member) => {
+        // etcd and release 0.7 would compare with the member's local state, however outdated.
+        if (onlyCompares(request)) await member.readRevision()
+        return member.call(KvService.methods.txn, request)
+      }).then(toTxnResult)
     return auth.enabled ? auth.readTxn(call, request, read) : read()
   }
 
