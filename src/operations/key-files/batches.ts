@@ -1,10 +1,13 @@
 /** Size limits of imports and exports. */
+import { keyToBytes } from '../../base/bytes.ts'
+import { formatBinarySize } from '../../base/format-size.ts'
 import type { Pair } from './key-files.ts'
 
 /** An export is assembled in memory, so that a failed read never leaves a file that looks complete. */
 const maxExportBytes = 128 << 20
 /** A member rejects edits with more keys. */
 const maxBatchKeys = 10_000
+const shownKeyBytes = 200
 
 /** The approximate size of a pair in a transaction, where the key also appears in a comparison. */
 function estimateSize({ key, value }: Pair): number {
@@ -24,6 +27,12 @@ export function splitIntoBatches(pairs: readonly Pair[], maxRequestBytes: number
     freeBytes -= estimateSize(pair)
   }
   return batches
+}
+
+/** Names the largest pair of a batch that exceeds the request limit. */
+export function describeLargestPair(batch: readonly Pair[]): string {
+  const { key, value } = batch.reduce((largest, pair) => (estimateSize(pair) > estimateSize(largest) ? pair : largest))
+  return `${JSON.stringify(keyToBytes(key.slice(0, shownKeyBytes)).toString())}, whose value has ${formatBinarySize(value.length)}`
 }
 
 /** @throws Error if the pages exceed the size limit of an export */

@@ -4,8 +4,10 @@ import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { keyToBytes } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { Code, hasReason } from '../../base/errors.ts'
+import { codeOf } from '../../client/errors.ts'
 import { type EditResponse, ExplorerService } from '../../generated/keelson/explorer.ts'
-import { splitIntoBatches } from '../../operations/key-files/batches.ts'
+import { describeLargestPair, splitIntoBatches } from '../../operations/key-files/batches.ts'
 import type { Pair, ReadOptions } from '../../operations/key-files/key-files.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, text } from '../../platform/command-line/flags.ts'
@@ -49,26 +51,52 @@ file is validated before anything is written. Existing keys are overwritten and 
       key: prefix + key,
       value,
     }))
-    const edits = splitIntoBatches(pairs, session.globals['max-request-bytes'] || defaultRequestBytes).map((batch) => ({
-      case: 'import' as const,
-      value: { entries: batch.map(({ key, value }) => ({ key, value: keyToBytes(value) })) },
-    }))
+    const batches = splitIntoBatches(pairs, session.globals['max-request-bytes'] || defaultRequestBytes)
     const previews: EditResponse[] = []
-    for (const edit of edits) previews.push(await callExplorer(session, ExplorerService.methods.preview, { edit }))
+    for (const batch of batches) previews.push(await sendBatch(session, 'preview', batch))
     const write = createBulkWriter(session)
-    for (const [i, edit] of flags['dry-run'] ? [] : edits.entries()) {
+    for (const [i, batch] of flags['dry-run'] ? [] : batches.entries()) {
       try {
-        const request = { edit, digest: previews[i]?.digest ?? '' }
-        await write(() => callExplorer(session, ExplorerService.methods.apply, request))
+        await write(() => sendBatch(session, 'apply', batch, previews[i]?.digest))
       } catch (error) {
         const advice = 'Import the file again to apply the rest.'
-        if (i > 0) session.printStderr(`${i} of ${edits.length} transactions were applied. ${advice}`)
+        if (i > 0) session.printStderr(`${i} of ${batches.length} transactions were applied. ${advice}`)
         throw error
       }
     }
     await session.print(importReport(session, previews, flags['dry-run']))
   },
 })
+
+async function sendBatch(
+  session: Session,
+  step: 'preview' | 'apply',
+  batch: readonly Pair[],
+  digest = '',
+): Promise<EditResponse> {
+  const entries = batch.map(({ key, value }) => ({ key, value: keyToBytes(value) }))
+  const edit = { case: 'import', value: { entries } } as const
+  try {
+    return await callExplorer(session, ExplorerService.methods[step], { edit, digest })
+  } catch (cause) {
+    if (!exceedsRequestLimit(cause)) throw cause
+    const text =
+      batch.length === 1
+        ? `cannot import the key ${describeLargestPair(batch)}: it exceeds the request limit. Remove it from the file, or raise --max-request-bytes on the members and pass the same flag to keelsonctl`
+        : `cannot import a batch of ${batch.length} keys: it exceeds the request limit. Pass the members' --max-request-bytes to keelsonctl, which then sends smaller batches. The largest key is ${describeLargestPair(batch)}`
+    throw new Failure(ExitCode.Error, `${text} (${errorMessage(cause)})`, { cause })
+  }
+}
+
+/** The limit is checked by this client, by the member's gRPC server, by its plan of the edit, and before the proposal. */
+function exceedsRequestLimit(error: unknown): boolean {
+  const code = codeOf(error)
+  if (code === Code.ResourceExhausted) return /^(Attempted to send|grpc: received) message/.test(errorMessage(error))
+  return (
+    hasReason(error, 'RequestTooLarge') ||
+    (code === Code.InvalidArgument && errorMessage(error).includes('(--max-request-bytes)'))
+  )
+}
 
 async function readPairs(session: Session, path: string, { format, flatten }: Required<ReadOptions>): Promise<Pair[]> {
   // Loaded here, so that other commands do not load the YAML library.

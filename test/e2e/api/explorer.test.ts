@@ -295,6 +295,28 @@ test('the explorer', async (t) => {
     assert.deepEqual(await read('in/'), { 'in/db/host': 'h' })
   })
 
+  await t.test(
+    'keelsonctl: an import with an oversized value names its key and the flag, and writes nothing',
+    async () => {
+      await using files = await temporaryDirectory()
+      const path = join(files.path, 'keys.json')
+      // The limits of the member's plan, of this client, and of the member's gRPC server.
+      for (const [bytes, ...flags] of [[1_600_000], [2_200_000], [2_200_000, '--max-request-bytes=3000000']] as const) {
+        await writeFile(path, JSON.stringify({ 'over/a': 'v', 'over/logo': 'x'.repeat(bytes), 'over/z': 'v' }))
+        const { status, stderr } = await ctl('import', path, ...flags)
+        assert.match(
+          stderr,
+          /cannot import the key "over\/logo", whose value has [\d.]+ MiB.*raise --max-request-bytes/,
+        )
+        assert.equal(status, 1)
+      }
+      await writeFile(path, JSON.stringify({ 'over/a': 'x'.repeat(900_000), 'over/b': 'x'.repeat(1_000_000) }))
+      const { stderr } = await ctl('import', path, '--max-request-bytes=9000000')
+      assert.match(stderr, /batch of 2 keys.*Pass the members' --max-request-bytes.*largest key is "over\/b"/)
+      assert.deepEqual(await read('over/'), {})
+    },
+  )
+
   await t.test('a lock that had to wait was acquired when its predecessor was deleted', async () => {
     const claim = async (leaseId: bigint) =>
       (await client.kv.put(`queue/${leaseId.toString(16)}`, '', { leaseId })).header.revision

@@ -1,6 +1,6 @@
 /** Import and export. */
 import { useRef } from 'preact/hooks'
-import { collectPages, splitIntoBatches } from '../../../../operations/key-files/batches.ts'
+import { collectPages, describeLargestPair, splitIntoBatches } from '../../../../operations/key-files/batches.ts'
 import { downloadFileName, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { type FileFormat, findFormat } from '../../../../operations/key-files/documents.ts'
 import { keyFileLimits, type Pair, readKeyFile, writeKeyFile } from '../../../../operations/key-files/key-files.ts'
@@ -29,6 +29,11 @@ export function Import() {
       key: prefix + key,
       value,
     }))
+    const oversized = pairs.filter(({ key, value }) => key.length + value.length > session().maxRequestBytes)
+    if (oversized.length > 0)
+      throw new Error(
+        `The key ${describeLargestPair(oversized)}, exceeds the request limit. Remove it from the file, or raise --max-request-bytes on the members.`,
+      )
     const edits = splitIntoBatches(pairs, session().maxRequestBytes).map((batch) => ({
       import: { entries: batch.map(({ key, value }) => ({ key: btoa(key), value: btoa(value) })) },
     }))
