@@ -267,6 +267,32 @@ test('progress requests to a lagging member get a single response once it catche
   assert.deepEqual(await client.events(), [3])
 })
 
+test('a late response to a progress request does not overtake the events of a newer watcher', async () => {
+  await using member = await FakeMember.start()
+  using proxy = proxyOf(member)
+  member.put('b')
+  const [client, other] = [proxy.open(), proxy.open()]
+  for (const each of [client, other]) {
+    each.create({ key: 'a' })
+    await each.next()
+  }
+  await member.until(() => member.watches.size === 1)
+  member.silent = true
+  for (const each of [client, other])
+    each.send(WatchRequest.create({ requestUnion: { case: 'progressRequest', value: {} } }))
+  // The newer watcher's own upstream watch never opens.
+  proxy.ranges.add = () => undefined
+  client.create({ key: 'b', startRevision: 2 })
+  await client.next()
+  member.silent = false
+  proxy.timers.pass(1_000)
+  assert.equal((await other.next()).watchId, -1)
+  assert.deepEqual(
+    client.written.map(({ created }) => created),
+    [true, true],
+  )
+})
+
 test('the namespace is added to keys in requests and stripped from keys in responses', async () => {
   await using member = await FakeMember.start()
   using proxy = proxyOf(member, 'team/')

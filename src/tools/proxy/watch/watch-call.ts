@@ -176,7 +176,9 @@ class WatchCall {
       watch.queryProgress(this, (watchRevision) => {
         revision = Math.min(revision, watchRevision)
         if (--missing > 0 || this.#detached) return
-        for (const { start } of this.#watchers.values()) if (start > revision) return
+        // A watcher that was created while the request waited, for example through a fault, may still be catching up.
+        for (const { start, nextRevision } of this.#watchers.values())
+          if (start > revision || nextRevision <= revision) return
         this.send({ header: { revision }, watchId: noWatchId })
       })
     }
