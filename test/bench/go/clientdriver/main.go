@@ -69,9 +69,12 @@ func (c command) run(ctx context.Context) error {
 	case "serializable-get":
 		return c.call(ctx, client, clientv3.OpGet(c.Key, clientv3.WithSerializable()))
 	case "watch":
-		return c.watch(ctx, client)
+		return c.watch(client.Watch(ctx, c.Key), false)
 	case "leader-watch":
-		return c.watch(clientv3.WithRequireLeader(ctx), client)
+		return c.watch(client.Watch(clientv3.WithRequireLeader(ctx), c.Key), false)
+	case "progress-watch":
+		// A stream of its own, because it could not move together with the quiet watches.
+		return c.watch(clientv3.NewWatcher(client).Watch(ctx, c.Key, clientv3.WithProgressNotify()), true)
 	case "lease", "lock", "election":
 		return c.runInSession(ctx, client)
 	}
@@ -85,10 +88,13 @@ func (c command) call(ctx context.Context, client *clientv3.Client, op clientv3.
 	return err
 }
 
-func (c command) watch(ctx context.Context, client *clientv3.Client) error {
-	for response := range client.Watch(ctx, c.Key) {
+func (c command) watch(responses clientv3.WatchChan, wantsProgress bool) error {
+	for response := range responses {
 		if err := response.Err(); err != nil {
 			return err
+		}
+		if len(response.Events) == 0 && !wantsProgress {
+			c.reply("unrequested", "")
 		}
 		for _, event := range response.Events {
 			c.reply("event", string(event.Kv.Value))

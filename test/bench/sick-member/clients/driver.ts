@@ -11,6 +11,7 @@ export interface Task {
   end?: { readonly kind: 'done' | 'failed'; readonly atMs: number }
   lastEvent?: string
   lastError?: string
+  hasUnrequested?: true
 }
 
 export class Driver implements AsyncDisposable {
@@ -57,6 +58,7 @@ export class Driver implements AsyncDisposable {
   #onReply({ id, kind, text }: Reply): void {
     const { key, task } = defined(this.#commands[id], 'a reply belongs to a command')
     if (kind === 'event') task.lastEvent = text
+    if (kind === 'unrequested') task.hasUnrequested = true
     if (kind === 'done' || kind === 'failed') task.end = { kind, atMs: Date.now() }
     if (kind !== 'warning' && kind !== 'failed') return
     // The lease of a failed waiter may still report errors.

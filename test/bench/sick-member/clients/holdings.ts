@@ -33,6 +33,7 @@ export function trackWatch(key: string, task: Task): Holding {
     },
     trigger: (store) => store.put(key, 'after'),
     inspect: async () => {
+      if (task.hasUnrequested) return { state: 'unrequested', reason: 'a response without events', isSettled: true }
       if (task.end !== undefined) return lost(task, 'ended')
       return task.lastEvent === 'after' ? kept : lost(task, 'silent')
     },

@@ -26,7 +26,7 @@ export const libraries: readonly Library[] = [
     command: [goProgram('clientdriver')],
     connections,
     isRoundRobin: true,
-    watches: ['watch', 'leader-watch'],
+    watches: ['watch', 'leader-watch', 'progress-watch'],
     waiters: ['lock', 'election'],
   },
   {

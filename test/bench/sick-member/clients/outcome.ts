@@ -10,8 +10,11 @@ export interface Failure {
   readonly error: string
 }
 
-/** From best to worst. `blocking` is a waiter that has failed, but whose key is still in the queue. */
-export const states = ['kept', 'lost', 'blocking'] as const
+/**
+ * From best to worst. `blocking` is a waiter that has failed, but whose key is still in the queue. `unrequested` is a watch
+ * that has got a response which it did not ask for, and which crashes many applications.
+ */
+export const states = ['kept', 'lost', 'blocking', 'unrequested'] as const
 
 /** What became of a watch, a lease, a waiter or a primary. */
 export interface Fate {

@@ -5,8 +5,8 @@
 
 export type Connection = 'one' | 'all' | 'service'
 export type CallKind = 'put' | 'get' | 'serializable-get'
-/** Runs until the library gives up the watch. */
-export type WatchKind = 'watch' | 'leader-watch'
+/** Runs until the library gives up the watch. Only `progress-watch` requests progress notifications. */
+export type WatchKind = 'watch' | 'leader-watch' | 'progress-watch'
 /**
  * Runs until the lock or the leadership is acquired. `lock` and `election` are the library's own queues, and the services are the server's.
  * `key-lock` has no queue: it waits until it can create the key `/locks/KEY`.
@@ -31,8 +31,11 @@ export interface Command {
 
 export interface Reply {
   readonly id: number
-  /** `done` and `failed` end the command. An `event` has a watched value, and a `warning` an error after which the command continues. */
-  readonly kind: 'done' | 'failed' | 'event' | 'warning'
+  /**
+   * `done` and `failed` end the command. An `event` has a watched value, and a `warning` an error after which the command continues.
+   * `unrequested` is a response without events that has reached the application, which did not ask for progress notifications.
+   */
+  readonly kind: 'done' | 'failed' | 'event' | 'warning' | 'unrequested'
   readonly text: string
 }
 

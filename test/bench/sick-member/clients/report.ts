@@ -1,10 +1,11 @@
 /** Prints the tables and findings of the comparison. */
 import { formatDecimal, Table } from '../../figures.ts'
-import { type Experience, findExperience, lossesOf, type Outcome, recoveryMs } from './outcome.ts'
+import { type Experience, type Fate, findExperience, lossesOf, type Outcome, recoveryMs } from './outcome.ts'
 import { describeSituation, type Situation } from './situations.ts'
 import type { Finding } from './verdict.ts'
 
 const shownErrorChars = 170
+const marks: Partial<Record<Fate['state'], string>> = { blocking: '!', unrequested: '?' }
 const inSeconds = (ms: number): string => formatDecimal(ms / 1000, 1)
 const nameRun = ({ server, isRepeat }: Outcome): string => (isRepeat ? `${server}, repeated` : server)
 const nameClient = ({ client, connection }: Experience | Finding): string => `${client}, ${connection}`
@@ -14,7 +15,7 @@ function describe(experience: Experience | undefined): string {
   if (experience === undefined) return 'not run'
   const { length } = experience.failures
   const failures = length === 0 ? [] : [`${length} until ${inSeconds(recoveryMs(experience))} s`]
-  const losses = lossesOf(experience).map(([name, { state }]) => (state === 'blocking' ? `${name}!` : name))
+  const losses = lossesOf(experience).map(([name, { state }]) => `${name}${marks[state] ?? ''}`)
   return [...failures, ...losses].join(', ') || 'ok'
 }
 
@@ -29,7 +30,7 @@ export function printSituation(situation: Situation, runs: readonly Outcome[]): 
   ]
   const widthOf = (column: number): number => 2 + Math.max(...[titles, ...rows].map((row) => row[column]?.length ?? 0))
   const table = new Table(
-    `${describeSituation(situation)}: failed calls, and what was lost. "!" marks a failed waiter whose key blocks the queue.`,
+    `${describeSituation(situation)}: failed calls, and what was lost. "!" marks a failed waiter whose key blocks the queue, and "?" an unrequested response.`,
     titles.map((title, column) => ({ title, width: widthOf(column), align: 'left' })),
   )
   for (const row of rows) table.row(row)

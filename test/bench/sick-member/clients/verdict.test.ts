@@ -31,6 +31,12 @@ test('a loss counts only if it is worse than on etcd', () => {
   assert.deepEqual(topics(withLock('lost'), withLock('blocking')), [])
 })
 
+test('an unrequested response counts even if etcd loses the watch', () => {
+  const withWatch = (state: Fate['state']): Outcome => run({ fates: { watch: { state } } })
+  for (const state of ['kept', 'lost'] as const)
+    assert.deepEqual(topics(withWatch('unrequested'), withWatch(state)), ['watch'])
+})
+
 test('a client may fail a fifth more calls than on etcd, plus two', () => {
   assert.deepEqual(topics(run(failing(2)), run()), [])
   assert.deepEqual(topics(run(failing(3)), run()), ['failed calls'])

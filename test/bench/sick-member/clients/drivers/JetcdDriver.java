@@ -5,6 +5,7 @@ import io.etcd.jetcd.Client;
 import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
+import io.etcd.jetcd.watch.WatchResponse;
 import io.grpc.stub.StreamObserver;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
@@ -58,7 +59,7 @@ public final class JetcdDriver implements Runnable {
       case "watch" -> {
         client.getWatchClient().watch(
             key,
-            response -> response.getEvents().forEach(event -> reply("event", event.getKeyValue().getValue().toString(UTF_8))),
+            this::onWatchResponse,
             error -> reply("warning", describe(error)),
             () -> completed.complete(null));
         completed.get();
@@ -71,6 +72,13 @@ public final class JetcdDriver implements Runnable {
       case "election-service" -> client.getElectionClient().campaign(key, startLease(client), VALUE).get();
       default -> throw new IllegalArgumentException("unknown operation in " + command);
     }
+  }
+
+  private void onWatchResponse(WatchResponse response) {
+    if (response.getEvents().isEmpty()) {
+      reply("unrequested", "");
+    }
+    response.getEvents().forEach(event -> reply("event", event.getKeyValue().getValue().toString(UTF_8)));
   }
 
   private void await(CompletableFuture<?> call) throws Exception {

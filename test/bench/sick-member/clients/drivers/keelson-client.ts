@@ -10,7 +10,10 @@ serve(({ endpoints, deadlineMs: timeoutMs }) => {
     get: ({ key }) => client.kv.get(key, { timeoutMs }),
     'serializable-get': ({ key }) => client.kv.get(key, { timeoutMs, serializable: true }),
     watch: async ({ key }, send) => {
-      for await (const { events } of client.watch(key)) for (const { kv } of events) send('event', kv.value.toString())
+      for await (const { events } of client.watch(key)) {
+        if (events.length === 0) send('unrequested', '')
+        for (const { kv } of events) send('event', kv.value.toString())
+      }
     },
     lease: async ({ key, ttlSeconds }) => {
       const { id } = await client.leases.grant(ttlSeconds)

@@ -22,6 +22,7 @@ serve(({ endpoints }) => {
     watch: ({ key }, send) => {
       const watcher = client.watch().key(key).watcher()
       watcher.on('put', ({ value }) => send('event', value.toString()))
+      watcher.on('data', ({ events }) => events.length === 0 && send('unrequested', ''))
       watcher.on('disconnected', ({ message }) => send('warning', message))
       return once(watcher, 'end')
     },

@@ -59,9 +59,12 @@ class Application:
 
 class GrpcApplication(Application):
     def watch(self, command):
-        events, _ = self.client.watch(command["key"])
-        for event in events:
-            reply(command, "event", event.value.decode())
+        responses, _ = self.client.watch_response(command["key"])
+        for response in responses:
+            if not response.events:
+                reply(command, "unrequested")
+            for event in response.events:
+                reply(command, "event", event.value.decode())
 
     def key_lock(self, command):
         if not self.client.lock(command["key"], ttl=command["ttlSeconds"]).acquire(timeout=None):
@@ -70,6 +73,8 @@ class GrpcApplication(Application):
 
 class GatewayApplication(Application):
     def watch(self, command):
+        """The library passes on only events, so no application sees a response without any."""
+
         def on_event(event):
             reply(command, "event", event["kv"]["value"].decode())
 
