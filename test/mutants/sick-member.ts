@@ -32,10 +32,16 @@ export const sickMemberMutants: readonly Mutant[] = [
     'sick member: a response of a client port stays evidence': ['this.#clientPortStates.delete(id)', 'void id'],
   }),
   ...mutate('protocols/api/watch-failover.ts', {
-    'sick member: a watch ends without its progress': [' && reportPositions()', ''],
+    'sick member: a watch ends without its progress': [' && this.#streams.get(stream)?.reportPositions()', ''],
+    'sick member: a watch moves without a report of the peers': ['?? Number.POSITIVE_INFINITY', '?? 1'],
     'sick member: the watch of any client ends': ['!isGoClient(stream)', 'false'],
   }),
-  ...mutate('state/mvcc/watch-stream.ts', { 'sick member: the last progress skips unsent events': [': watcher.next - 1', ': publishedRevision'] }, 'src/protocols/api/watch-failover.test.ts'),
+  ...mutate('state/mvcc/watcher.ts', { 'sick member: the last progress skips unsent events': [': this.next - 1', ': publishedRevision'] }, 'src/protocols/api/watch-failover.test.ts'),
+  ...mutate('state/mvcc/watch-stream.ts', {
+    'sick member: a plain watch gets a progress notification': ["!watcher.progressNotify || watcher.status", 'watcher.status'],
+    'sick member: a watch moves although the peers have compacted': ['Math.max(oldestRevision, host.compactRevision)', 'host.compactRevision'],
+    'sick member: a moved watch gets an event from before its creation': ['known === 0 && host.mayHaveChanged(watcher)', 'false'],
+  }, 'src/protocols/api/watch-failover.test.ts'),
   ...mutate('protocols/api/queue-cleanup.ts', { 'sick member: a key is deleted late although a member may not claim it': ['isSafe === true', 'true'] }),
   ...mutate(`${availability}/readiness-budget.ts`, { 'sick member: a slow member is never ready': ['this.#unreadyMs >= unreadyMsMax', 'false'] }, `src/${availability}/detector.test.ts`),
 ]

@@ -1,7 +1,16 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** The peer calls of a repair. See docs/internals/repair.md. */
 import type { Codec, JsonObject, ListsToJson } from '../runtime/codec.ts'
-import { fromBool, fromList, fromObject, fromText, fromUint32, fromUint64Number, pick } from '../runtime/json.ts'
+import {
+  fromBool,
+  fromInt64Number,
+  fromList,
+  fromObject,
+  fromText,
+  fromUint32,
+  fromUint64Number,
+  pick,
+} from '../runtime/json.ts'
 import { type FieldNames, Reader } from '../runtime/reader.ts'
 import {
   allocate,
@@ -136,6 +145,8 @@ export interface ConditionResponse {
   readonly emptyOriginId: string
   /** A repeated Lock or Campaign call writes its key again. See src/protocols/api/queue-cleanup.ts. */
   readonly claimsQueueKeys: boolean
+  /** The lowest revision at which a watch can start. Release 0.7 sends 0. */
+  readonly oldestRevision: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -151,6 +162,7 @@ export interface ConditionResponseInit {
   readonly neverHadLeader?: boolean | undefined
   readonly emptyOriginId?: string | undefined
   readonly claimsQueueKeys?: boolean | undefined
+  readonly oldestRevision?: number | undefined
 }
 
 export const ConditionResponse: Codec<ConditionResponse, ConditionResponseInit> = {
@@ -220,6 +232,9 @@ export function sizeConditionResponse(m: ConditionResponseInit): number {
   if (m.claimsQueueKeys !== undefined && m.claimsQueueKeys) {
     bytes += 1 + 1
   }
+  if (m.oldestRevision !== undefined && m.oldestRevision !== 0) {
+    bytes += 1 + sizeNumber(m.oldestRevision)
+  }
   return bytes
 }
 
@@ -271,6 +286,10 @@ export function writeConditionResponse(m: ConditionResponseInit, buffer: Buffer,
     buffer[at++] = 88
     at = writeBool(buffer, at, m.claimsQueueKeys)
   }
+  if (m.oldestRevision !== undefined && m.oldestRevision !== 0) {
+    buffer[at++] = 96
+    at = writeNumber(buffer, at, m.oldestRevision)
+  }
   return at
 }
 
@@ -286,6 +305,7 @@ const fieldsOfConditionResponse: FieldNames = {
   9: 'never_had_leader',
   10: 'empty_origin_id',
   11: 'claims_queue_keys',
+  12: 'oldest_revision',
 }
 
 export function readConditionResponse(r: Reader): ConditionResponse {
@@ -300,6 +320,7 @@ export function readConditionResponse(r: Reader): ConditionResponse {
   let neverHadLeader: boolean = false
   let emptyOriginId: string = ''
   let claimsQueueKeys: boolean = false
+  let oldestRevision: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -337,6 +358,9 @@ export function readConditionResponse(r: Reader): ConditionResponse {
       case 88:
         claimsQueueKeys = r.bool()
         break
+      case 96:
+        oldestRevision = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.repair.ConditionResponse', fieldsOfConditionResponse)
     }
@@ -353,6 +377,7 @@ export function readConditionResponse(r: Reader): ConditionResponse {
     neverHadLeader,
     emptyOriginId,
     claimsQueueKeys,
+    oldestRevision,
   }
 }
 
@@ -369,6 +394,7 @@ export function createConditionResponse(init?: ConditionResponseInit): Condition
     neverHadLeader: init?.neverHadLeader ?? false,
     emptyOriginId: init?.emptyOriginId ?? '',
     claimsQueueKeys: init?.claimsQueueKeys ?? false,
+    oldestRevision: init?.oldestRevision ?? 0,
   }
 }
 
@@ -386,6 +412,7 @@ export function toJsonConditionResponse(m: ConditionResponseInit, _lists?: Lists
   if (m.neverHadLeader !== undefined && m.neverHadLeader) json['never_had_leader'] = m.neverHadLeader
   if (m.emptyOriginId !== undefined && m.emptyOriginId !== '') json['empty_origin_id'] = m.emptyOriginId
   if (m.claimsQueueKeys !== undefined && m.claimsQueueKeys) json['claims_queue_keys'] = m.claimsQueueKeys
+  if (m.oldestRevision !== undefined && m.oldestRevision !== 0) json['oldest_revision'] = String(m.oldestRevision)
   return json
 }
 
@@ -419,6 +446,10 @@ export function fromJsonConditionResponse(json: unknown, depth = 0): ConditionRe
     claimsQueueKeys: fromBool(
       pick(from, 'claims_queue_keys', 'claimsQueueKeys'),
       'keelson.repair.ConditionResponse.claims_queue_keys',
+    ),
+    oldestRevision: fromInt64Number(
+      pick(from, 'oldest_revision', 'oldestRevision'),
+      'keelson.repair.ConditionResponse.oldest_revision',
     ),
   }
 }

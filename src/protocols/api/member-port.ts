@@ -74,6 +74,8 @@ export interface ServingStatus {
   /** True if the member has just confirmed its quorum, and accepts requests. */
   readonly serves: boolean
   readonly isReady: boolean
+  /** The lowest revision at which a watch can start. Release 0.7 omits it. */
+  readonly oldestRevision?: number | undefined
 }
 
 /** Receives a request's error or result. Called exactly once, and never synchronously. */
@@ -303,6 +305,8 @@ export interface MemberPort {
   readonly isUnfit?: boolean
   readonly outage?: Outage | undefined
   readonly servingStatus?: ServingStatus | undefined
+  /** During an outage, the lowest revision at which a watch can start at the peers that serve, if one has reported it. */
+  readonly oldestPeerRevision?: number | undefined
   /** Set while a member that serves should get no new clients. */
   readonly unreadyReason?: string | undefined
   /** Returns an error while this member serves nothing but its status. */

@@ -115,7 +115,10 @@ class WatchCall {
       if (this.#followers === undefined) this.#onDrained()
       else this.#transfer?.onStreamChanged()
     })
-    if (this.#watches.reportPositions !== undefined) this.#failover?.track(this.#stream, () => this.#reportPositions())
+    this.#failover?.track(this.#stream, {
+      canResume: (oldestRevision) => this.#watches.canResume?.(oldestRevision) === true,
+      reportPositions: () => this.#reportPositions(),
+    })
     this.#stream.listen({
       onMessage: (request) => this.#onRequest(request),
       // Watchers continue until the client cancels the RPC.

@@ -8,7 +8,11 @@ import { servingProbeTarget } from '../../protocols/http/serving-probe.ts'
 import type { AskClientPort } from '../member/availability/peer-survey.ts'
 import { queryTimeoutMs } from '../member/peers/queries.ts'
 
-const statusShape = shape.object({ serves: shape.boolean, isReady: shape.boolean })
+const statusShape = shape.object({
+  serves: shape.boolean,
+  isReady: shape.boolean,
+  oldestRevision: shape.optional(shape.integerFrom(1)),
+})
 const bodyBytesMax = 4096
 
 /** @param tls the credentials of this member's own client port */

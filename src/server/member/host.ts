@@ -242,6 +242,10 @@ export class Host implements MemberPort {
     return this.#member?.availability.servingStatus
   }
 
+  get oldestPeerRevision(): number | undefined {
+    return this.#member?.availability.oldestPeerRevision
+  }
+
   get unreadyReason(): string | undefined {
     return this.#member?.availability.unreadyReason
   }

@@ -21,10 +21,11 @@
 
 import { assert, defined } from '../../base/assert.ts'
 import { assertCount, assertQueue } from '../../base/bookkeeping.ts'
-import { openEnd } from '../../base/bytes.ts'
+import { keyRange, openEnd } from '../../base/bytes.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import { areLarge, type Change, changesPerYield, totalChangeBytes } from './change.ts'
 import { EventPlanner } from './event-plan.ts'
+import { newestRecord } from './key-index.ts'
 import type { Store } from './store.ts'
 import { UnsyncedWatchers, type UnsyncedWatchersOptions } from './unsynced-watchers.ts'
 import { EventBatch, WatchRounds } from './watch-rounds.ts'
@@ -51,6 +52,9 @@ const directCostMax = workCost.slice
 const directWatchersMax = 8
 /** Up to this many revisions in a flush get one message each, as in etcd. More are merged for each watched range. */
 const separateRevisionsMax = 4
+
+/** `mayHaveChanged` gives up on a larger range, because a sick member calls it for all its watchers at once. */
+const inspectedKeysMax = 64
 
 /** Heap usage of a watcher, its group and their map entries. */
 const watcherHeapBytes = 308
@@ -208,6 +212,14 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   get publishedRevision(): number {
     const first = this.#pending[0]
     return first === undefined ? this.#store.revision : first.revision - 1
+  }
+
+  mayHaveChanged({ key, rangeEnd, start }: Watcher): boolean {
+    const { index } = this.#store.state
+    const span = keyRange(key, rangeEnd === '' ? `${key}\0` : rangeEnd)
+    const slots: number[] = []
+    index.collect(span, inspectedKeysMax + 1, slots)
+    return slots.length > inspectedKeysMax || slots.some((slot) => index.mainRevisionOf(slot, newestRecord) >= start)
   }
 
   registerWatcher(watcher: Watcher): void {

@@ -63,9 +63,12 @@ export interface WatchStream {
    */
   tickProgress(): void
   /**
-   * Tells each watcher up to which revision it has received everything, whether or not it has requested progress. Call it
-   * before the stream is ended. Absent if the stream only relays another cluster's events.
+   * True if, after `reportPositions`, etcd's Go client can resume every watcher without a lost or a repeated event.
+   * Absent if the stream only relays another cluster's events.
+   * @param oldestRevision the lowest start revision that the other members accept
    */
+  canResume?(oldestRevision: number): boolean
+  /** Notifies the watchers that have requested progress, without waiting for the interval. Call it before the stream is ended. */
   reportPositions?(): void
   /** Signals that the sink can accept messages again. */
   drained(): void
@@ -80,6 +83,8 @@ export interface WatchStreamHost {
   readonly compactRevision: number
   readonly fragmentBytes: number
   readonly planner: EventPlanner
+  /** False if no key in the watcher's range has changed in or after its start revision. True if that is not known. */
+  mayHaveChanged(watcher: Watcher): boolean
   /** Registers a new or unblocked watcher as synced or behind, depending on its `next`. */
   registerWatcher(watcher: Watcher): void
   /** Removes a watcher from the synced or behind set. */
@@ -169,6 +174,7 @@ export class HubStream implements WatchStream {
     if (this.#watchers.size === 0 || this.#full) return
     const revision = this.#host.publishedRevision
     for (const watcher of this.#watchers.values()) if (!watcher.canReportProgress(revision)) return
+    for (const watcher of this.#watchers.values()) watcher.resumeRevision = Math.max(watcher.resumeRevision, revision)
     this.#send({ ...blank, watchId: broadcastId, revision })
   }
 
@@ -179,18 +185,40 @@ export class HubStream implements WatchStream {
       const hasSent = watcher.sentSinceTick
       watcher.sentSinceTick = false
       if (hasSent || this.#full || !watcher.canReportProgress(revision)) continue
-      this.#send({ ...blank, watchId: watcher.id, revision })
+      this.#sendProgress(watcher, revision)
     }
+  }
+
+  canResume(oldestRevision: number): boolean {
+    const host = this.#host
+    // The client may come back to this member.
+    const oldest = Math.max(oldestRevision, host.compactRevision)
+    for (const watcher of this.#watchers.values()) {
+      if (watcher.status === 'compacted') continue
+      const position = watcher.position(host.publishedRevision)
+      const known = watcher.progressNotify ? Math.max(watcher.resumeRevision, position) : watcher.resumeRevision
+      if ((known || watcher.start) < oldest || (watcher.prevKv && position < oldest)) return false
+      // The client resumes at the revision of the creation, and would get that revision's events, which precede the watch.
+      if (known === 0 && host.mayHaveChanged(watcher)) return false
+    }
+    return true
   }
 
   reportPositions(): void {
     const { publishedRevision } = this.#host
     for (const watcher of this.#watchers.values()) {
-      const revision = watcher.canReportProgress(publishedRevision) ? publishedRevision : watcher.next - 1
+      if (!watcher.progressNotify || watcher.status === 'compacted') continue
+      const revision = watcher.position(publishedRevision)
       // Older Go clients resume at the revision of a notification, and would get its events again.
-      if (watcher.status !== 'compacted' && revision > watcher.lastEventRevision)
-        this.#send({ ...blank, watchId: watcher.id, revision })
+      if (revision > watcher.resumeRevision) this.#sendProgress(watcher, revision)
     }
+  }
+
+  /** Applications that have not requested progress read the first event of each response, and crash without one. */
+  #sendProgress(watcher: Watcher, revision: number): void {
+    assert(watcher.progressNotify, 'a watcher gets only the progress notifications that it has requested', watcher.id)
+    watcher.resumeRevision = Math.max(watcher.resumeRevision, revision)
+    this.#send({ ...blank, watchId: watcher.id, revision })
   }
 
   drained(): void {
@@ -257,7 +285,7 @@ export class HubStream implements WatchStream {
    */
   sendEvents(watcher: Watcher, revision: number, events: readonly Event[], lists: EventLists): number {
     watcher.sentSinceTick = true
-    watcher.lastEventRevision = events.at(-1)?.kv.modRevision ?? revision
+    watcher.resumeRevision = (events.at(-1)?.kv.modRevision ?? revision) + 1
     this.#host.countEvents(events.length)
     const lacksPrevious = watcher.prevKv && lists.lacksPrevious
     if ((lacksPrevious || isLarge(events.length)) && this.#tryDefer(watcher, revision, events, lists))

@@ -45,8 +45,11 @@ export class Watcher {
   readonly start: number
   /** The first revision not yet delivered. */
   next: number
-  /** The revision of the last event that was sent, or at first the requested start revision. */
-  lastEventRevision: number
+  /**
+   * Where etcd's Go client would resume: at the requested start revision, after the last event, or at the last progress
+   * notification (newer clients resume after it). It is 0 while a watcher without a start revision has received nothing.
+   */
+  resumeRevision: number
   /** The events that wait for a round. Only a synced watcher has any. */
   queued: EventBatch[] | undefined = undefined
   /** True if events were sent since the last progress tick. */
@@ -59,7 +62,7 @@ export class Watcher {
     this.id = id
     this.start = startRevision === 0 ? revision : startRevision
     this.next = startRevision === 0 ? revision + 1 : startRevision
-    this.lastEventRevision = startRevision
+    this.resumeRevision = startRevision
     this.key = request.key
     this.rangeEnd = request.rangeEnd
     this.#flags =
@@ -93,6 +96,11 @@ export class Watcher {
    */
   canReportProgress(revision: number): boolean {
     return this.status === 'synced' && this.queued === undefined && this.start <= revision
+  }
+
+  /** The revision up to which the watcher has been sent all its events. */
+  position(publishedRevision: number): number {
+    return this.canReportProgress(publishedRevision) ? publishedRevision : this.next - 1
   }
 
   /** True if the change passes the watcher's filters. */

@@ -32,6 +32,7 @@ test('a member with mutual TLS tells a peer whether it serves, but responds for 
   const serves = async (): Promise<boolean> => (await ask(asked.clientUrl, clusterId, asked.id)).serves
 
   await pollUntil('the member serves', serves)
+  assert.equal((await ask(asked.clientUrl, clusterId, asked.id)).oldestRevision, 1)
   await assert.rejects(ask(asked.clientUrl, clusterId, other.id), /status 404/)
   await assert.rejects(ask(asked.clientUrl, clusterId + 1n, asked.id), /status 404/)
   other.pause()

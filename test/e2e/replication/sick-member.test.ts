@@ -85,15 +85,11 @@ for (const [name, { role, inject, condition, args = [], hasOldPeers, isShort }] 
     await using own = new Client({ endpoints: [front], credentials, requestTimeoutMs: 60_000 })
     const agent = new Agent({ keepAlive: true })
     t.after(() => agent.destroy())
-    const takeEvent = async (): Promise<string[]> => {
-      const [line = ''] = await watchWithLeader.take(1)
-      return line.startsWith('progress notify') ? takeEvent() : [line, ...(await watchWithLeader.take(2))]
-    }
     const useClients = async (value: string, { watchesResume }: { watchesResume: boolean }): Promise<void> => {
       await Promise.all([own.put('key', value), succeed(proxy.endpoint, ['put', 'proxied', value])])
       for (const key of watchesResume ? ['written', 'watched'] : ['written'])
         await eventually(`the value is ${key}`, async () => (await direct.get(key)) === value || undefined)
-      if (watchesResume) assert.deepEqual(await takeEvent(), ['PUT', 'key', value])
+      if (watchesResume) assert.deepEqual(await watchWithLeader.take(3), ['PUT', 'key', value])
       assert.match(String(await renewals.take(1)), /keepalived/)
     }
     await useClients('before', { watchesResume: true })

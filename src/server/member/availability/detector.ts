@@ -49,6 +49,8 @@ export interface PeerState {
   readonly status: 'asked' | 'silent' | 'exited' | 'responds' | 'serves'
   /** True if the peer's condition lets it pass the readiness check, and its last read has not failed. */
   readonly isReady: boolean
+  /** The lowest revision at which a watch can start there, if the peer serves and has reported it. */
+  readonly oldestRevision?: number | undefined
 }
 
 export interface Observation {

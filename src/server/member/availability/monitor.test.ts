@@ -14,7 +14,7 @@ function setUp({ quorum = 2, regions = undefined as object | undefined } = {}) {
   const clock = new SimulatedClock()
   const condition = new MemberCondition()
   condition.report({ kind: 'agreed' })
-  const network = { isUp: true, connectedMs: 0, reachesClientPorts: false, hasHeartbeats: false }
+  const network = { isUp: true, connectedMs: 0, reachesClientPorts: false, hasHeartbeats: false, compactsAt: [0, 0] }
   const seen = { asked: new Set<bigint>(), withdrawals: 0 }
   const readIndexes: number[] = []
   const consensus = {
@@ -35,7 +35,8 @@ function setUp({ quorum = 2, regions = undefined as object | undefined } = {}) {
     ...fakePeerCalls((id) => {
       seen.asked.add(id)
       return {
-        condition: () => respond(network.isUp, { condition: 'healthy' }),
+        condition: () =>
+          respond(network.isUp, { condition: 'healthy', oldestRevision: network.compactsAt[Number(id) - 2] }),
         memberList: () => respond(network.isUp, {}),
       }
     }),
@@ -44,8 +45,8 @@ function setUp({ quorum = 2, regions = undefined as object | undefined } = {}) {
     ...{ clock, condition, consensus, peers, regions, memberId: 1n, logger: silentLogger },
     config: { heartbeatIntervalMs: 100, electionTimeoutMs: 1_000 },
     reads: { takeLatestIndex: () => readIndexes.pop() },
-    machine: { membership, appliedIndex: 5 },
-    askClientPort: () => respond(network.reachesClientPorts, { serves: true, isReady: true }),
+    machine: { membership, appliedIndex: 5, store: { compactRevision: -1 } },
+    askClientPort: () => respond(network.reachesClientPorts, { serves: true, isReady: true, oldestRevision: 30 }),
   }
   const monitor = new AvailabilityMonitor(parts as unknown as MemberParts, (ids) => ids.length >= quorum)
   /** Changes the network, and returns the condition after that many seconds. */
@@ -162,4 +163,19 @@ test('a member tells its peers that it serves only with a fresh read index, and 
   assert.deepEqual(await statusAfter(1), [true, false])
   condition.report(findings.disputed)
   assert.deepEqual(await statusAfter(1), [false, false])
+})
+
+test('during an outage, a member knows the latest compaction that its serving peers report', async () => {
+  const { monitor, consensus, after } = setUp()
+  const oldestAfter = async (...args: Parameters<typeof after>) => {
+    await after(...args)
+    return monitor.oldestPeerRevision
+  }
+  assert.equal(monitor.servingStatus.oldestRevision, 1)
+  consensus.disk.heldTicks = 20
+  assert.equal(await oldestAfter(2), undefined, 'release 0.7 reports nothing')
+  assert.equal(await oldestAfter(2, { compactsAt: [7, 0] }), 7)
+  assert.equal(await oldestAfter(2, { compactsAt: [7, 9] }), 9)
+  assert.equal(await oldestAfter(2, { isUp: false }), undefined)
+  assert.equal(await oldestAfter(2, { reachesClientPorts: true }), 30)
 })

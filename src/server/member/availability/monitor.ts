@@ -48,6 +48,7 @@ export class AvailabilityMonitor {
   readonly #exitedMs = new Map<bigint, number>()
   #detector: AvailabilityDetector | undefined
   #survey: PeerSurvey | undefined
+  #peers: readonly PeerState[] = []
   #heartbeats = 0
   #hasQuorum = false
 
@@ -68,7 +69,14 @@ export class AvailabilityMonitor {
   get servingStatus(): ServingStatus {
     const { permits, outage } = this.#parts.condition
     const serves = this.#hasQuorum && permits.serves && outage === undefined
-    return { serves, isReady: serves && permits.leads && permits.keepsClients }
+    const oldestRevision = Math.max(1, this.#parts.machine.store.compactRevision)
+    return { serves, isReady: serves && permits.leads && permits.keepsClients, oldestRevision }
+  }
+
+  /** The peers apply the same compactions, so the highest report is the latest. */
+  get oldestPeerRevision(): number | undefined {
+    const reports = this.#peers.flatMap(({ oldestRevision }) => oldestRevision ?? [])
+    return reports.length === 0 ? undefined : Math.max(...reports)
   }
 
   /** Call it after each tick of the loop. */
@@ -95,6 +103,7 @@ export class AvailabilityMonitor {
   stop(): void {
     this.#survey?.stop()
     this.#survey = undefined
+    this.#peers = []
   }
 
   #startSurvey(): PeerSurvey {
@@ -117,7 +126,9 @@ export class AvailabilityMonitor {
       electionTimeoutMs: (regions ?? config).electionTimeoutMs,
       isQuorum: this.#isQuorum,
     })
-    return this.#detector.tick(this.#observe())
+    const observation = this.#observe()
+    this.#peers = observation.peers
+    return this.#detector.tick(observation)
   }
 
   #observe(): Observation {

@@ -6,7 +6,7 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { ServingStatus } from '../../../protocols/api/member-port.ts'
 import { conditionTable } from '../condition/permits.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
-import { queryTimeoutMs, readCondition, readMembers } from '../peers/queries.ts'
+import { type ConditionReport, queryTimeoutMs, readCondition, readMembers } from '../peers/queries.ts'
 import type { PeerState } from './detector.ts'
 
 const pauseMs = 500
@@ -80,8 +80,10 @@ export class PeerSurvey {
   async #askClientPort(id: bigint, ask: AskClientPort): Promise<PeerState | undefined> {
     const { clusterId, clientUrlsOf, logger } = this.#options
     try {
-      const { serves, isReady } = await Promise.any(clientUrlsOf(id).map((url) => ask(url, clusterId, id)))
-      return { id, status: serves ? 'serves' : 'responds', isReady }
+      const { serves, isReady, oldestRevision } = await Promise.any(
+        clientUrlsOf(id).map((url) => ask(url, clusterId, id)),
+      )
+      return serves ? { id, status: 'serves', isReady, oldestRevision } : { id, status: 'responds', isReady }
     } catch (error) {
       logger.debug('a peer does not respond on its client port', { 'remote-peer-id': hexId(id), error })
       return undefined
@@ -92,14 +94,14 @@ export class PeerSurvey {
     const { peers, logger } = this.#options
     let state: PeerState = { id, status: 'silent', isReady: false }
     try {
-      const { condition, isSick } = await readCondition(peers, id).catch(assumeHealthyIfOld)
+      const { condition, isSick, oldestRevision } = await readCondition(peers, id).catch(assumeHealthyIfOld)
       const { serves, leads } = conditionTable[condition]
       state = { id, status: 'responds', isReady: serves && leads && !isSick }
       if (!serves) return state
       // Without a quorum the read takes its whole timeout, and the peer must not count as silent for that long.
       if (this.#states.get(id)?.status === 'asked') this.#states.set(id, state)
       await readMembers(peers, id, queryTimeoutMs)
-      return { ...state, status: 'serves' }
+      return { ...state, status: 'serves', oldestRevision: oldestRevision || undefined }
     } catch (error) {
       logger.debug('a peer serves no linearizable read', { 'remote-peer-id': hexId(id), error })
       return { id, status: error instanceof RequestError ? 'responds' : state.status, isReady: false }
@@ -108,7 +110,7 @@ export class PeerSurvey {
 }
 
 /** Release 0.4 does not report its condition. */
-function assumeHealthyIfOld(error: unknown): { readonly condition: 'healthy'; readonly isSick: false } {
+function assumeHealthyIfOld(error: unknown): Pick<ConditionReport, 'condition' | 'isSick' | 'oldestRevision'> {
   if (!isUnknownCall(error)) throw error
-  return { condition: 'healthy', isSick: false }
+  return { condition: 'healthy', isSick: false, oldestRevision: 0 }
 }

@@ -18,7 +18,10 @@ export function isRepairSnapshot({ context }: Message): boolean {
 }
 
 export interface PeerReport
-  extends Omit<ConditionReport, 'isSick' | 'hasCompared' | 'neverHadLeader' | 'emptyOriginId' | 'claimsQueueKeys'> {
+  extends Omit<
+    ConditionReport,
+    'isSick' | 'hasCompared' | 'neverHadLeader' | 'emptyOriginId' | 'claimsQueueKeys' | 'oldestRevision'
+  > {
   readonly id: bigint
   /** Release 0.4 sends its state but grants no swap, and 0.3 reports nothing. */
   readonly release: 'current' | '0.4' | '0.3'

@@ -60,6 +60,7 @@ function reportCondition(member: Member, from: bigint, { entryIndex }: Condition
     condition: condition.ofData,
     claimsQueueKeys: true,
     isSick: !condition.permits.keepsClients,
+    oldestRevision: member.availability.servingStatus.oldestRevision,
     isLeader,
     lastIndex: consensus.status().lastIndex,
     ...reportEntry(member, entryIndex),

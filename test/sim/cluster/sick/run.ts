@@ -86,10 +86,8 @@ class Run {
     await outside.sleep(1.5 * detectionMs)
     const isSick = target.member?.condition.outage !== undefined
     runLog.count(`members ${target.member?.condition.current}`)
-    // A member that hears nothing has no evidence. With regions, the leader's heartbeats reach only its own region.
-    const hasEvidence =
-      world.profile.hasClientNetwork ||
-      ['hung disk', 'cut from the leader', layout !== 'regions' && 'only receives'].includes(fault)
+    // A member that cannot ask a peer does not know whether the watch's revision is compacted there.
+    const hasEvidence = world.profile.hasClientNetwork || ['hung disk', 'cut from the leader'].includes(fault)
     for (const seen of hasEvidence ? [plain, withLeader] : [withLeader])
       if (!seen.includes(revision)) runLog.fail(rules.watchResumes, `it is at ${seen.at(-1)}, not at ${revision}`)
     const { ttl } = await this.#inspector.call(lease.leaseTimeToLive, { id }, { at: world.leader as Machine })

@@ -46,6 +46,8 @@ export const storyFaults = {
   'calls and watches outlast a brief fault': ['hung disk', 'cut from the leader', 'cut from all peers'],
   'a write that times out after the detection has no effect': ['hung disk', 'cut from all peers'],
   'quiet watches outlive compactions before and during a long fault': ['hung disk', 'cut from all peers'],
+  'watches stay if the other members compact as the fault begins': ['hung disk', 'cut from all peers'],
+  'a comparison does not confirm a lock that another client has got': ['cut from all peers'],
   'renewals go on': ['hung disk'],
   'a waiter keeps its place': ['hung disk', 'cut from all peers'],
   'a waiter keeps its place while a snapshot is installed': ['cut from all peers'],

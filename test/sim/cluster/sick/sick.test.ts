@@ -31,6 +31,8 @@ const queue = 'protocols/api/lock-queue.ts'
 const storyMutants: Record<string, readonly [Patch, StoryName]> = {
   'stalled-member-forwards-writes': [patch('server/member/loop/proposer.ts', '0n || this.#loop.state.isBlockedByDisk', '0n || (!BROKEN && this.#loop.state.isBlockedByDisk)'), 'a write that times out after the detection has no effect'],
   'returning-watch-is-rejected': [always('protocols/api/watch-failover.ts', 'startRevision === 0'), 'quiet watches outlive compactions before and during a long fault'],
+  'compacted-watch-moves': [patch('protocols/api/watch-failover.ts', 'this.#backend.oldestPeerRevision ??', '(BROKEN ? 1 : this.#backend.oldestPeerRevision) ??'), 'watches stay if the other members compact as the fault begins'],
+  'comparison-is-local': [never('protocols/api/txn-route.ts', 'compare.length > 0'), 'a comparison does not confirm a lock that another client has got'],
   'waiter-fails-after-a-timeout': [always(queue, 'call.canceled || !hasUncertainOutcome(error)'), 'a call that joins the queue as the fault begins gets the lock'],
   'late-key-stays': [never(queue, 'joined.isNew'), 'a call that is canceled while it joins the queue leaves no key'],
   'key-is-not-claimed': [always(queue, 'this.#holders.has(modRevision)'), 'a waiter that gives up and calls another member keeps the lock that it gets there'],

@@ -1,5 +1,6 @@
 /** What a client with one endpoint keeps through a fault of its member: calls, leases, watches and places in a queue. */
 import assert from 'node:assert/strict'
+import { CompareResult } from '../../../../src/generated/etcdserverpb/kv.ts'
 import { type WatchResponse, WatchService } from '../../../../src/generated/etcdserverpb/watch.ts'
 import { LockService } from '../../../../src/generated/v3lockpb/v3lock.ts'
 import { CallFailed, type CallOptions, Client, catchCallFailed, kv, lease } from '../clients/client.ts'
@@ -81,17 +82,20 @@ export class Story {
   }
 
   /** Watches the key `quiet` at the sick member, and resumes there by the rules of the Go client. */
-  watch(options: CallOptions): { readonly events: number; readonly ends: number } {
-    const seen = { events: 0, ends: 0 }
+  watch(options: CallOptions, progressNotify = false): Readonly<Record<'events' | 'ends' | 'notifications', number>> {
+    const seen = { events: 0, ends: 0, notifications: 0 }
     let startRevision = 0
     const take = ({ header, created, canceled, events }: WatchResponse): 'more' => {
       seen.events += events.length
+      if (!created && !canceled && events.length === 0) seen.notifications++
       if (created) startRevision ||= header?.revision ?? 0
       else if (!canceled) startRevision = (header?.revision ?? 0) + 1
       return 'more'
     }
     const open = async (): Promise<void> => {
-      const request = { requestUnion: { case: 'createRequest', value: { key: 'quiet', startRevision } } } as const
+      const request = {
+        requestUnion: { case: 'createRequest', value: { key: 'quiet', startRevision, progressNotify } },
+      } as const
       const at = { ...options, at: this.sick, deadlineMs: foreverMs }
       await catchCallFailed(this.client.stream(WatchService.methods.watch, request, at, take))
       seen.ends++
@@ -138,14 +142,48 @@ export const stories: Readonly<Record<StoryName, (story: Story) => Promise<void>
   },
 
   'quiet watches outlive compactions before and during a long fault': async (story) => {
-    const [other, go] = [story.watch({}), story.watch({ isGoClient: true })]
+    const go = { isGoClient: true }
+    const [other, compacted, notified] = [story.watch({}), story.watch(go), story.watch(go, true)]
     await story.sleep(1)
     await story.compact()
+    await story.sleep(1)
+    const recent = story.watch(go)
     await story.sleep(1)
     await story.during(() => story.sleep(15).then(() => story.compact()))
     await story.put('quiet')
     await story.sleep(1)
-    assert.deepEqual([other.events, other.ends, go.events, go.ends > 0], [1, 0, 1, true])
+    const stayed = { events: 1, ends: 0, notifications: 0 }
+    assert.deepEqual([other, compacted], [stayed, stayed])
+    assert.deepEqual([recent.events, recent.ends > 0, recent.notifications], [1, true, 0])
+    assert.deepEqual([notified.events, notified.ends > 0], [1, true])
+  },
+
+  'watches stay if the other members compact as the fault begins': async (story) => {
+    const watches = [story.watch({ isGoClient: true }), story.watch({ isGoClient: true }, true)]
+    await story.sleep(1)
+    await story.during(async () => {
+      await story.sleep(2)
+      await story.compact()
+      await story.sleep(13)
+    })
+    await story.put('quiet')
+    await story.sleep(1)
+    for (const seen of watches) assert.deepEqual(seen, { events: 1, ends: 0, notifications: 0 })
+  },
+
+  'a comparison does not confirm a lock that another client has got': async (story) => {
+    const { client, sick } = story
+    await story.grantLeases()
+    const key = await story.lock(1n, sick)
+    const compare = [{ key, result: CompareResult.GREATER, targetUnion: { case: 'version', value: 0 } }] as const
+    const isOwner = async () => (await client.call(kv.txn, { compare }, { at: sick })).succeeded
+    assert.equal(await isOwner(), true)
+    await story.during(async () => {
+      await story.unlock()
+      assert.equal(await story.lock(2n, story.healthy), 'job/2')
+      await assert.rejects(isOwner(), CallFailed)
+    })
+    assert.equal(await isOwner(), false)
   },
 
   'renewals go on': async (story) => {
