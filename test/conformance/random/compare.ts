@@ -8,7 +8,7 @@ import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { breaksEtcdRestart, level, normalizeGatewayError } from './allowed-differences.ts'
 import { ComparedServer, type Server, type StepResult } from './compared-server.ts'
 import { limits } from './draw/basics.ts'
-import { dropKeysOnlyLeases, lowerPermission, spellOutSortOrders } from './etcd-bugs.ts'
+import { dropKeysOnlyLeases, lowerPermission, repeatClaim, spellOutSortOrders } from './etcd-bugs.ts'
 import type { Step } from './step.ts'
 
 const args = [
@@ -69,6 +69,7 @@ export async function firstDifference(
     const answers = await Promise.all([etcd.do(spellOutSortOrders(step)), keelson.do(step)])
     if (breaksEtcdRestart(step, answers[0])) restarts = false
     await lowerPermission(etcd, step, answers[0])
+    await repeatClaim(etcd, keelson, step)
     const [ours, theirs] = answers.map((answer) => dropKeysOnlyLeases(step, normalizeResult(step, answer))).reverse()
     if (isDeepStrictEqual(ours, theirs)) continue
     const about = step.does === 'call' ? step.method.path : step.does

@@ -6,6 +6,8 @@ import {
   AuthService,
 } from '../../../src/generated/etcdserverpb/auth.ts'
 import { KvService, SortOrder, SortTarget } from '../../../src/generated/etcdserverpb/kv.ts'
+import { ElectionService } from '../../../src/generated/v3electionpb/v3election.ts'
+import { LockService } from '../../../src/generated/v3lockpb/v3lock.ts'
 import type { ComparedServer, StepResult } from './compared-server.ts'
 import type { Step } from './step.ts'
 
@@ -22,6 +24,21 @@ export async function lowerPermission(etcd: ComparedServer, step: Step, result: 
   if (!held?.perm.some((each) => each.key === key && each.rangeEnd === rangeEnd && each.permType !== permType)) return
   await etcd.do({ ...step, method: roleRevokePermission, message: { role, key, rangeEnd } })
   await etcd.do(step)
+}
+
+/** A `Lock` or `Campaign` that finds its key may write it again on Keelson, but not on etcd. Repeats that write on etcd. */
+export async function repeatClaim(etcd: ComparedServer, keelson: ComparedServer, step: Step): Promise<void> {
+  if (step.does !== 'call') return
+  if (step.method !== LockService.methods.lock && step.method !== ElectionService.methods.campaign) return
+  const { name, lease } = step.message as { readonly name?: string; readonly lease?: bigint }
+  const key = `${name}/${lease?.toString(16)}`
+  const readVersion = async (server: ComparedServer): Promise<number> => {
+    const result = await server.do({ ...step, method: KvService.methods.range, message: { key }, json: false })
+    return (result as { messages?: readonly { kvs: { version: number }[] }[] }).messages?.[0]?.kvs[0]?.version ?? 0
+  }
+  const [theirs, ours] = await Promise.all([readVersion(etcd), readVersion(keelson)])
+  if (theirs === 0 || ours !== theirs + 1) return
+  await etcd.do({ ...step, method: KvService.methods.put, message: { key, ignoreValue: true, ignoreLease: true } })
 }
 
 /**
