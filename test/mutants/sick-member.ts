@@ -15,6 +15,7 @@ export const sickMemberMutants: readonly Mutant[] = [
     'sick member: an election counts as isolation': ['this.#options.isQuorum(mayRun)', 'true'],
     'sick member: a second failed peer counts as isolation': ['isQuorum(mayRun)', 'isQuorum(silent)'],
     'sick member: the first peer to serve after an election is evidence': ['  evidence: 1,', '  evidence: 0.3,'],
+    'sick member: heartbeats are no evidence': ['if (hasHeartbeat)', 'if (false)'],
     'sick member: a relapse costs nothing': ['this.#outages - 1', '0'],
     'sick member: all members can be unready at once': ['peers.length === 0 ||', 'true ||'],
   }),

@@ -15,12 +15,12 @@ const always = (file: string, find: string): Patch => patch(file, find, `(BROKEN
 // biome-ignore format: one row per mutant
 const mutants: Record<string, readonly [Patch, Scenario['fault'], rule: string]> = {
   'proposed-write-is-retryable': [patch('server/member/loop/proposer.ts', "'TimeoutDueToLeaderFail' : 'Timeout'", "'TimeoutDueToLeaderFail' : BROKEN ? 'Overloaded' : 'Timeout'"), 'hung disk', rules.atMostOnce],
-  'watch-ends-without-evidence': [always(outage, "outage?.hasServingPeer === true && outage.stage !== 'brief'"), 'all links cut', rules.watchStays],
+  'watch-ends-without-evidence': [patch('protocols/api/watch-failover.ts', 'this.#timer = undefined', "this.#timer = undefined; if (BROKEN && this.#backend.outage) for (const each of this.#streams.keys()) each.end(new RequestError('CutOff'))"), 'all links cut', rules.watchStays],
   'local-read-is-sent-away': [patch(outage, 'serializable === true', '(!BROKEN && serializable === true)'), 'all links cut', rules.noFailure],
   'every-client-is-sent-away': [patch(outage, 'if (!retries(call)) return false', 'if (!retries(call)) return BROKEN'), 'all links cut', rules.noFailure],
   'retries-are-not-spread': [always('protocols/api/outage-admission.ts', 'outage.hasServingPeer && this.#isFailoverOver'), 'all links cut', rules.noFailure],
   'nobody-is-sent-away': [patch(outage, 'return !requiresLeader(call)', 'return BROKEN ? false : !requiresLeader(call)'), 'only sends', rules.noFailure],
-  'heartbeats-are-no-evidence': [patch(availability, 'if (hasHeartbeat)', 'if (!BROKEN && hasHeartbeat)'), 'only receives', rules.watchResumes],
+  'peers-report-no-compaction': [patch('server/member/availability/peer-survey.ts', 'oldestRevision || undefined', '(!BROKEN && oldestRevision) || undefined'), 'hung disk', rules.watchResumes],
   'member-returns-at-once': [patch(availability, '(isRecovering ?', '(!BROKEN && isRecovering ?'), 'hung disk', rules.returnsSlowly],
 }
 
