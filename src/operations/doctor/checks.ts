@@ -161,6 +161,12 @@ function learners({ view: { members, regions } }: Evidence): readonly Finding[] 
 const noMajorityAdvice =
   'do not replace any member yet: run keelsonctl snapshot save on each (with --endpoints or --pod), and see docs/runbooks.md#members-have-different-data'
 
+/** False for etcd. Releases up to 0.7 do not report `--auto-disarm-nospace`, so its default is assumed. */
+function clearsNoSpace(view: MemberView | undefined): boolean {
+  if (view === undefined || (readRelease(view) === undefined && view.status?.origin === undefined)) return false
+  return view.metrics?.sum(checkedMetrics.autoDisarm) !== 0
+}
+
 function alarms({ view: { members, alarms: raised } }: Evidence): readonly Finding[] {
   if (raised === undefined) {
     return [clusterFinding('alarms', 'note', 'cannot list alarms: this requires a voting member with a quorum')]
@@ -173,8 +179,11 @@ function alarms({ view: { members, alarms: raised } }: Evidence): readonly Findi
     if (alarm === AlarmType.NOSPACE) {
       const finding =
         'NOSPACE: the quota or the memory budget was used up, and the cluster rejects writes that add data'
-      const advice =
-        'find the largest prefix with keelsonctl weigh, delete unused keys and compact, or raise the limit that the quota or memory check reports; then keelsonctl alarm disarm'
+      // The leader clears the alarm of a member that is down.
+      const leader = members.find(({ member, status }) => status?.leader === member.id)
+      const advice = clearsNoSpace(view?.status === undefined ? leader : view)
+        ? 'find the largest prefix with keelsonctl weigh, delete unused keys and compact: the alarm clears by itself once a compaction leaves a tenth free. To raise the limit instead, see docs/runbooks.md#alarm-raised'
+        : 'find the largest prefix with keelsonctl weigh, delete unused keys and compact, or raise the limit that the quota or memory check reports; then keelsonctl alarm disarm'
       return { ...common, finding, advice }
     }
     if (view === undefined && memberId !== 0n) {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { clusterOf, type SeenMember } from '../../../test/support/fixtures/cluster-view.ts'
+import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhase, ReplicaStatus } from '../../generated/keelson/replica.ts'
 import { checks } from './checks.ts'
 import { compaction } from './compaction.ts'
@@ -44,4 +45,17 @@ test('a replica gets no advice, because it never compacts by itself', () => {
   const countIn = (phase: ReplicaPhase) =>
     compaction({ ...evidence, replica: { status: ReplicaStatus.create({ phase }) } }).length
   assert.deepEqual([countIn(ReplicaPhase.FOLLOWING), countIn(ReplicaPhase.PRIMARY)], [0, 1])
+})
+
+test('a NOSPACE alarm gets the advice to disarm it only where it does not clear by itself', () => {
+  const release = 'keelson_member_info{name="a",version="0.7.0"} 1\n'
+  const advises = (metrics: string): boolean => {
+    const view = clusterOf([{ name: 'a', metrics }])
+    const alarms = view.members.map(({ member }) => ({ memberId: member.id, alarm: AlarmType.NOSPACE }))
+    const evidence = { view: { ...view, alarms }, certificates: [], hashes: undefined, nowMs: 0 }
+    const finding = checks.flatMap((check) => check(evidence)).find(({ check }) => check === 'alarms')
+    return /alarm disarm/.test(finding?.advice ?? assert.fail())
+  }
+  const withFlag = (value: number): string => `${release}keelson_auto_disarm_nospace_enabled_count ${value}\n`
+  assert.deepEqual([withFlag(1), release, withFlag(0), ''].map(advises), [false, false, true, true])
 })

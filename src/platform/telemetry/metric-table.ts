@@ -417,6 +417,10 @@ const keelson = {
     'keelson_memory_headroom_ratio',
     'Unused fraction of the memory budget for keys, revisions, leases and users. At 0 the member raises NOSPACE.',
   ),
+  autoDisarmEnabled: gauge(
+    'keelson_auto_disarm_nospace_enabled_count',
+    'Whether this member clears a NOSPACE alarm by itself after a compaction (--auto-disarm-nospace).',
+  ),
   compactToFitEnabled: gauge(
     'keelson_compact_to_fit_enabled_count',
     'Whether --compact-to-fit applies to this store, so that history cannot stop writes.',

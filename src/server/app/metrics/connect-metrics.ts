@@ -91,6 +91,7 @@ export function connectMetrics(metrics: Metrics, host: Host, config: Config): vo
     valueCacheHits: ofMember(({ machine }) => machine.store.stats.cacheHits),
     valueCacheMisses: ofMember(({ machine }) => machine.store.stats.cacheMisses),
     memoryHeadroom: () => Math.max(0, 1 - (host.running?.background.memory.usage ?? 0)),
+    autoDisarmEnabled: ofMember(({ background }) => Number(background.space.disarmsItself)),
     compactToFitEnabled: ofMember(({ background }) => Number(background.fit.isEnabled)),
     compactToFitRevisions: ofMember(({ background }) => background.fit.totals.revisions),
     compactToFitCurrentValues: ofMember(({ background }) => background.fit.currentValuesRatio),

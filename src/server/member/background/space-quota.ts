@@ -84,6 +84,10 @@ export class SpaceQuota {
     else logger.info('enabled backend quota', logFields)
   }
 
+  get disarmsItself(): boolean {
+    return this.#options.autoDisarm
+  }
+
   get isRaisingAlarm(): boolean {
     return this.#raising !== undefined
   }

@@ -176,7 +176,7 @@ export class Following {
     const [alarm] = maintenance.alarms()
     if (alarm !== undefined) {
       const name = describeAlarm({ ...alarm, alarm: alarm.alarm as AlarmType })
-      throw new ReplicaError(`this cluster has the alarm ${name}: remove the cause and disarm the alarm`)
+      throw new ReplicaError(`this cluster has the alarm ${name}: remove the cause, and disarm the alarm if it stays`)
     }
     const { dbSizeInUse, dbSizeQuota } = maintenance.status()
     if (dbSizeQuota <= 0 || dbSizeInUse < dbSizeQuota) return

@@ -70,7 +70,7 @@ export function Disarm({ alarm, memberId }: ClusterUpdate['alarms'][number]) {
     <FormDialog title={`Disarm ${alarm}`} action="Disarm" confirm={alarm} work={work}>
       <p>
         {alarm === 'NOSPACE'
-          ? 'Free some space first, or the alarm is raised again: delete keys, compact, defragment.'
+          ? 'By default, this alarm clears by itself once a compaction leaves a tenth of the space free. Disarm it after you have raised the quota or the memory limit. Without free space, it is raised again.'
           : 'Replace the damaged member first, or clients may read wrong data from it. If a replica was promoted, the alarm is its fence and must stay.'}
       </p>
     </FormDialog>

@@ -6,7 +6,7 @@ const explanations: readonly (readonly [RegExp, string])[] = [
   [/^mvcc: required revision is a future revision$/, 'This revision does not exist yet. Choose an earlier one.'],
   [
     /^mvcc: database space exceeded$/,
-    'The database is full. Free some space, then disarm the NOSPACE alarm under Operate.',
+    'The database is full. Delete unused keys, and compact under Operate. By default, the NOSPACE alarm then clears by itself.',
   ],
   [/^no leader$/, 'The cluster has no leader. Check its members under Cluster.'],
   [/^request timed out/, 'The request timed out, and a write may still take effect. Check the members under Cluster.'],
