@@ -163,6 +163,7 @@ export const errorTable = {
   RangeTooLargeForMemory: {
     code: Code.FailedPrecondition,
     text: 'keelson: the range has too many keys for the memory of this member: read it in pages with a limit, or delete it in smaller ranges and compact in between',
+    hasDetail: true,
   },
   /** The data grew, or the memory shrank, after the write was checked and proposed. */
   ResponseTooLargeForMemory: {

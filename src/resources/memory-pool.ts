@@ -74,6 +74,8 @@ const nothing = new Holding()
 export class MemoryPool {
   /** A read that needs more memory than this is rejected. */
   readBytesMax = Number.MAX_SAFE_INTEGER
+  /** What a compaction of all history would add to `readBytesMax`. */
+  historyBytes = 0
   /** Metric: calls that were rejected for lack of memory. */
   rejectedRequests = 0
   readonly #soon: (next: () => void) => void

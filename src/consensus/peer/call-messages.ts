@@ -171,6 +171,9 @@ export const fitCompaction = json(
     isFull: boolean,
   }),
 )
+export const fitSettings = json(
+  pick({ isEnabled: boolean, quotaBytes: number, heapBytes: number, processBytes: number, valueCacheBytes: number }),
+)
 export const fitResponse = json(pick({ isRefused: boolean }))
 
 // --- the console ---

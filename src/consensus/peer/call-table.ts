@@ -93,6 +93,7 @@ export const callTable = {
   vitals:          { service: 'member', since: '0.6', callers: 'members', isIdempotent: true, request: message.vitalsReport,  response: message.vitalsReport },
   watchedRevision: { service: 'member', since: '0.7', callers: 'members', isIdempotent: true, request: message.noBody,        response: message.watchedRevision },
   compactToFit:    { service: 'member', since: '0.7', callers: 'members', isIdempotent: true, request: message.fitCompaction, response: message.fitResponse },
+  fitSettings:     { service: 'member', since: '0.8', callers: 'members', isIdempotent: true, request: message.noBody,        response: message.fitSettings },
 
   console: { service: 'console', since: '0.1', callers: 'members', isIdempotent: isReport, request: message.consoleRequest, response: message.consoleResponse },
 

@@ -65,6 +65,7 @@ const wire: Readonly<Record<CallName, readonly [Wire, Wire]>> = {
   historyHasKeys: [['{}'], ['{}']],
   vitals: [[vitals], [vitals]],
   watchedRevision: [[''], ['{"revision":5}']],
+  fitSettings: [[''], ['{"isEnabled":true,"quotaBytes":-1,"heapBytes":3,"processBytes":4,"valueCacheBytes":2}']],
   compactToFit: [
     ['{"limit":"quota","revision":5,"usefulRevision":3,"urgentRevision":4,"isFull":false}'],
     ['{"isRefused":true}'],

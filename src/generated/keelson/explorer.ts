@@ -3768,6 +3768,13 @@ export interface Revert {
   readonly from: string
   /** Undo one write: cover only the keys that the revision after `revision` changed. */
   readonly undo: boolean
+  /** The `growth` of the previous batch's preview. */
+  readonly earlierGrowth: EditGrowth | undefined
+  /**
+   * For the first Apply after a pause: the `growth` of the last batch's preview. If that is a hazard by now, Apply writes
+   * nothing, and sets `hazard`.
+   */
+  readonly wholeGrowth: EditGrowth | undefined
 }
 
 /** To be encoded: what is missing has its default. */
@@ -3779,6 +3786,8 @@ export interface RevertInit {
   readonly batched?: boolean | undefined
   readonly from?: string | undefined
   readonly undo?: boolean | undefined
+  readonly earlierGrowth?: EditGrowthInit | undefined
+  readonly wholeGrowth?: EditGrowthInit | undefined
 }
 
 export const Revert: Codec<Revert, RevertInit> = {
@@ -3834,6 +3843,12 @@ export function sizeRevert(m: RevertInit): number {
   if (m.undo !== undefined && m.undo) {
     bytes += 1 + 1
   }
+  if (m.earlierGrowth !== undefined) {
+    bytes += 1 + keep(reserve(), sizeEditGrowth(m.earlierGrowth))
+  }
+  if (m.wholeGrowth !== undefined) {
+    bytes += 1 + keep(reserve(), sizeEditGrowth(m.wholeGrowth))
+  }
   return bytes
 }
 
@@ -3867,6 +3882,16 @@ export function writeRevert(m: RevertInit, buffer: Buffer, start: number): numbe
     buffer[at++] = 56
     at = writeBool(buffer, at, m.undo)
   }
+  if (m.earlierGrowth !== undefined) {
+    buffer[at++] = 66
+    at = writeKept(buffer, at)
+    at = writeEditGrowth(m.earlierGrowth, buffer, at)
+  }
+  if (m.wholeGrowth !== undefined) {
+    buffer[at++] = 74
+    at = writeKept(buffer, at)
+    at = writeEditGrowth(m.wholeGrowth, buffer, at)
+  }
   return at
 }
 
@@ -3878,6 +3903,8 @@ const fieldsOfRevert: FieldNames = {
   5: 'batched',
   6: 'from',
   7: 'undo',
+  8: 'earlier_growth',
+  9: 'whole_growth',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -3889,6 +3916,8 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
   let batched: boolean = false
   let from: string = ''
   let undo: boolean = false
+  let earlierGrowth: EditGrowth | undefined
+  let wholeGrowth: EditGrowth | undefined
   if (earlier !== undefined) {
     key = earlier.key
     prefix = earlier.prefix
@@ -3897,6 +3926,8 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
     batched = earlier.batched
     from = earlier.from
     undo = earlier.undo
+    earlierGrowth = earlier.earlierGrowth
+    wholeGrowth = earlier.wholeGrowth
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -3922,11 +3953,23 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
       case 56:
         undo = r.bool()
         break
+      case 66: {
+        const outer = r.enter()
+        earlierGrowth = readEditGrowth(r, earlierGrowth)
+        r.leave(outer)
+        break
+      }
+      case 74: {
+        const outer = r.enter()
+        wholeGrowth = readEditGrowth(r, wholeGrowth)
+        r.leave(outer)
+        break
+      }
       default:
         r.skip(tag, 'keelson.explorer.Revert', fieldsOfRevert)
     }
   }
-  return { key, prefix, revision, dropEndedLeases, batched, from, undo }
+  return { key, prefix, revision, dropEndedLeases, batched, from, undo, earlierGrowth, wholeGrowth }
 }
 
 export function createRevert(init?: RevertInit): Revert {
@@ -3938,10 +3981,12 @@ export function createRevert(init?: RevertInit): Revert {
     batched: init?.batched ?? false,
     from: init?.from ?? '',
     undo: init?.undo ?? false,
+    earlierGrowth: init?.earlierGrowth === undefined ? undefined : createEditGrowth(init.earlierGrowth),
+    wholeGrowth: init?.wholeGrowth === undefined ? undefined : createEditGrowth(init.wholeGrowth),
   }
 }
 
-export function toJsonRevert(m: RevertInit, _lists?: ListsToJson): JsonObject {
+export function toJsonRevert(m: RevertInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.key !== undefined && m.key !== '') json['key'] = latin1ToBase64(m.key)
   if (m.prefix !== undefined && m.prefix) json['prefix'] = m.prefix
@@ -3950,6 +3995,8 @@ export function toJsonRevert(m: RevertInit, _lists?: ListsToJson): JsonObject {
   if (m.batched !== undefined && m.batched) json['batched'] = m.batched
   if (m.from !== undefined && m.from !== '') json['from'] = latin1ToBase64(m.from)
   if (m.undo !== undefined && m.undo) json['undo'] = m.undo
+  if (m.earlierGrowth !== undefined) json['earlier_growth'] = toJsonEditGrowth(m.earlierGrowth, lists)
+  if (m.wholeGrowth !== undefined) json['whole_growth'] = toJsonEditGrowth(m.wholeGrowth, lists)
   return json
 }
 
@@ -3967,6 +4014,212 @@ export function fromJsonRevert(json: unknown, depth = 0): Revert {
     batched: fromBool(pick(from, 'batched', 'batched'), 'keelson.explorer.Revert.batched'),
     from: fromBase64Latin1(pick(from, 'from', 'from'), 'keelson.explorer.Revert.from'),
     undo: fromBool(pick(from, 'undo', 'undo'), 'keelson.explorer.Revert.undo'),
+    earlierGrowth: optional(pick(from, 'earlier_growth', 'earlierGrowth'), (value) =>
+      fromJsonEditGrowth(value, depth + 1),
+    ),
+    wholeGrowth: optional(pick(from, 'whole_growth', 'wholeGrowth'), (value) => fromJsonEditGrowth(value, depth + 1)),
+  }
+}
+
+/** What the batches of a revert add to the store. A client only passes it from one preview to the next. */
+export interface EditGrowth {
+  readonly rowBytes: number
+  /** The change in the size and in the number of the current values. */
+  readonly currentBytes: number
+  readonly keys: number
+  /** The added memory, with all history and with only the history from the reverted revision on. */
+  readonly memoryBytes: number
+  readonly keptMemoryBytes: number
+  /** The room in the quota that the largest transaction needs. */
+  readonly costBytesMax: number
+}
+
+/** To be encoded: what is missing has its default. */
+export interface EditGrowthInit {
+  readonly rowBytes?: number | undefined
+  readonly currentBytes?: number | undefined
+  readonly keys?: number | undefined
+  readonly memoryBytes?: number | undefined
+  readonly keptMemoryBytes?: number | undefined
+  readonly costBytesMax?: number | undefined
+}
+
+export const EditGrowth: Codec<EditGrowth, EditGrowthInit> = {
+  typeName: 'keelson.explorer.EditGrowth',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeEditGrowth(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeEditGrowth(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeEditGrowth(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeEditGrowth(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeEditGrowth(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readEditGrowth(new Reader(buffer, start, end))
+  },
+  create: createEditGrowth,
+  toJson: toJsonEditGrowth,
+  fromJson: (json) => fromJsonEditGrowth(json),
+}
+
+export function sizeEditGrowth(m: EditGrowthInit): number {
+  let bytes = 0
+  if (m.rowBytes !== undefined && m.rowBytes !== 0) {
+    bytes += 1 + sizeNumber(m.rowBytes)
+  }
+  if (m.currentBytes !== undefined && m.currentBytes !== 0) {
+    bytes += 1 + sizeNumber(m.currentBytes)
+  }
+  if (m.keys !== undefined && m.keys !== 0) {
+    bytes += 1 + sizeNumber(m.keys)
+  }
+  if (m.memoryBytes !== undefined && m.memoryBytes !== 0) {
+    bytes += 1 + sizeNumber(m.memoryBytes)
+  }
+  if (m.keptMemoryBytes !== undefined && m.keptMemoryBytes !== 0) {
+    bytes += 1 + sizeNumber(m.keptMemoryBytes)
+  }
+  if (m.costBytesMax !== undefined && m.costBytesMax !== 0) {
+    bytes += 1 + sizeNumber(m.costBytesMax)
+  }
+  return bytes
+}
+
+export function writeEditGrowth(m: EditGrowthInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.rowBytes !== undefined && m.rowBytes !== 0) {
+    buffer[at++] = 8
+    at = writeNumber(buffer, at, m.rowBytes)
+  }
+  if (m.currentBytes !== undefined && m.currentBytes !== 0) {
+    buffer[at++] = 16
+    at = writeNumber(buffer, at, m.currentBytes)
+  }
+  if (m.keys !== undefined && m.keys !== 0) {
+    buffer[at++] = 24
+    at = writeNumber(buffer, at, m.keys)
+  }
+  if (m.memoryBytes !== undefined && m.memoryBytes !== 0) {
+    buffer[at++] = 32
+    at = writeNumber(buffer, at, m.memoryBytes)
+  }
+  if (m.keptMemoryBytes !== undefined && m.keptMemoryBytes !== 0) {
+    buffer[at++] = 40
+    at = writeNumber(buffer, at, m.keptMemoryBytes)
+  }
+  if (m.costBytesMax !== undefined && m.costBytesMax !== 0) {
+    buffer[at++] = 48
+    at = writeNumber(buffer, at, m.costBytesMax)
+  }
+  return at
+}
+
+const fieldsOfEditGrowth: FieldNames = {
+  1: 'row_bytes',
+  2: 'current_bytes',
+  3: 'keys',
+  4: 'memory_bytes',
+  5: 'kept_memory_bytes',
+  6: 'cost_bytes_max',
+}
+
+/** A field that comes twice continues the message that came first: `earlier`. */
+export function readEditGrowth(r: Reader, earlier?: EditGrowth): EditGrowth {
+  let rowBytes: number = 0
+  let currentBytes: number = 0
+  let keys: number = 0
+  let memoryBytes: number = 0
+  let keptMemoryBytes: number = 0
+  let costBytesMax: number = 0
+  if (earlier !== undefined) {
+    rowBytes = earlier.rowBytes
+    currentBytes = earlier.currentBytes
+    keys = earlier.keys
+    memoryBytes = earlier.memoryBytes
+    keptMemoryBytes = earlier.keptMemoryBytes
+    costBytesMax = earlier.costBytesMax
+  }
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 8:
+        rowBytes = r.int64Number()
+        break
+      case 16:
+        currentBytes = r.int64Number()
+        break
+      case 24:
+        keys = r.int64Number()
+        break
+      case 32:
+        memoryBytes = r.int64Number()
+        break
+      case 40:
+        keptMemoryBytes = r.int64Number()
+        break
+      case 48:
+        costBytesMax = r.int64Number()
+        break
+      default:
+        r.skip(tag, 'keelson.explorer.EditGrowth', fieldsOfEditGrowth)
+    }
+  }
+  return { rowBytes, currentBytes, keys, memoryBytes, keptMemoryBytes, costBytesMax }
+}
+
+export function createEditGrowth(init?: EditGrowthInit): EditGrowth {
+  return {
+    rowBytes: init?.rowBytes ?? 0,
+    currentBytes: init?.currentBytes ?? 0,
+    keys: init?.keys ?? 0,
+    memoryBytes: init?.memoryBytes ?? 0,
+    keptMemoryBytes: init?.keptMemoryBytes ?? 0,
+    costBytesMax: init?.costBytesMax ?? 0,
+  }
+}
+
+export function toJsonEditGrowth(m: EditGrowthInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.rowBytes !== undefined && m.rowBytes !== 0) json['row_bytes'] = String(m.rowBytes)
+  if (m.currentBytes !== undefined && m.currentBytes !== 0) json['current_bytes'] = String(m.currentBytes)
+  if (m.keys !== undefined && m.keys !== 0) json['keys'] = String(m.keys)
+  if (m.memoryBytes !== undefined && m.memoryBytes !== 0) json['memory_bytes'] = String(m.memoryBytes)
+  if (m.keptMemoryBytes !== undefined && m.keptMemoryBytes !== 0) json['kept_memory_bytes'] = String(m.keptMemoryBytes)
+  if (m.costBytesMax !== undefined && m.costBytesMax !== 0) json['cost_bytes_max'] = String(m.costBytesMax)
+  return json
+}
+
+export function fromJsonEditGrowth(json: unknown, depth = 0): EditGrowth {
+  const from = fromObject(json, 'keelson.explorer.EditGrowth', depth)
+
+  return {
+    rowBytes: fromInt64Number(pick(from, 'row_bytes', 'rowBytes'), 'keelson.explorer.EditGrowth.row_bytes'),
+    currentBytes: fromInt64Number(
+      pick(from, 'current_bytes', 'currentBytes'),
+      'keelson.explorer.EditGrowth.current_bytes',
+    ),
+    keys: fromInt64Number(pick(from, 'keys', 'keys'), 'keelson.explorer.EditGrowth.keys'),
+    memoryBytes: fromInt64Number(pick(from, 'memory_bytes', 'memoryBytes'), 'keelson.explorer.EditGrowth.memory_bytes'),
+    keptMemoryBytes: fromInt64Number(
+      pick(from, 'kept_memory_bytes', 'keptMemoryBytes'),
+      'keelson.explorer.EditGrowth.kept_memory_bytes',
+    ),
+    costBytesMax: fromInt64Number(
+      pick(from, 'cost_bytes_max', 'costBytesMax'),
+      'keelson.explorer.EditGrowth.cost_bytes_max',
+    ),
   }
 }
 
@@ -4784,6 +5037,13 @@ export interface EditResponse {
   readonly digest: string
   /** The first key of a batched revert's next batch. Empty in the last batch. */
   readonly next: string
+  /** Set by the preview of a revert: the growth by this batch and the earlier ones. Releases up to 0.7 leave it out. */
+  readonly growth: EditGrowth | undefined
+  /**
+   * Set by the preview of a revert's last batch, if the revert's writes could make `--compact-to-fit` remove the revision
+   * that it reads. It gives the cause. The client must then apply no batch.
+   */
+  readonly hazard: string
 }
 
 /** To be encoded: what is missing has its default. */
@@ -4793,6 +5053,8 @@ export interface EditResponseInit {
   readonly unchanged?: number | undefined
   readonly digest?: string | undefined
   readonly next?: string | undefined
+  readonly growth?: EditGrowthInit | undefined
+  readonly hazard?: string | undefined
 }
 
 export const EditResponse: Codec<EditResponse, EditResponseInit> = {
@@ -4844,6 +5106,12 @@ export function sizeEditResponse(m: EditResponseInit): number {
   if (m.next !== undefined && m.next !== '') {
     bytes += 1 + sizeLatin1(m.next)
   }
+  if (m.growth !== undefined) {
+    bytes += 1 + keep(reserve(), sizeEditGrowth(m.growth))
+  }
+  if (m.hazard !== undefined && m.hazard !== '') {
+    bytes += 1 + sizeUtf8(m.hazard)
+  }
   return bytes
 }
 
@@ -4873,10 +5141,27 @@ export function writeEditResponse(m: EditResponseInit, buffer: Buffer, start: nu
     buffer[at++] = 42
     at = writeLatin1(buffer, at, m.next)
   }
+  if (m.growth !== undefined) {
+    buffer[at++] = 50
+    at = writeKept(buffer, at)
+    at = writeEditGrowth(m.growth, buffer, at)
+  }
+  if (m.hazard !== undefined && m.hazard !== '') {
+    buffer[at++] = 58
+    at = writeUtf8(buffer, at, m.hazard)
+  }
   return at
 }
 
-const fieldsOfEditResponse: FieldNames = { 1: 'header', 2: 'changes', 3: 'unchanged', 4: 'digest', 5: 'next' }
+const fieldsOfEditResponse: FieldNames = {
+  1: 'header',
+  2: 'changes',
+  3: 'unchanged',
+  4: 'digest',
+  5: 'next',
+  6: 'growth',
+  7: 'hazard',
+}
 
 export function readEditResponse(r: Reader): EditResponse {
   let header: ResponseHeader | undefined
@@ -4884,6 +5169,8 @@ export function readEditResponse(r: Reader): EditResponse {
   let unchanged: number = 0
   let digest: string = ''
   let next: string = ''
+  let growth: EditGrowth | undefined
+  let hazard: string = ''
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -4909,11 +5196,20 @@ export function readEditResponse(r: Reader): EditResponse {
       case 42:
         next = r.latin1()
         break
+      case 50: {
+        const outer = r.enter()
+        growth = readEditGrowth(r, growth)
+        r.leave(outer)
+        break
+      }
+      case 58:
+        hazard = r.utf8()
+        break
       default:
         r.skip(tag, 'keelson.explorer.EditResponse', fieldsOfEditResponse)
     }
   }
-  return { header, changes, unchanged, digest, next }
+  return { header, changes, unchanged, digest, next, growth, hazard }
 }
 
 export function createEditResponse(init?: EditResponseInit): EditResponse {
@@ -4923,6 +5219,8 @@ export function createEditResponse(init?: EditResponseInit): EditResponse {
     unchanged: init?.unchanged ?? 0,
     digest: init?.digest ?? '',
     next: init?.next ?? '',
+    growth: init?.growth === undefined ? undefined : createEditGrowth(init.growth),
+    hazard: init?.hazard ?? '',
   }
 }
 
@@ -4934,6 +5232,8 @@ export function toJsonEditResponse(m: EditResponseInit, lists: ListsToJson = eag
   if (m.unchanged !== undefined && m.unchanged !== 0) json['unchanged'] = String(m.unchanged)
   if (m.digest !== undefined && m.digest !== '') json['digest'] = m.digest
   if (m.next !== undefined && m.next !== '') json['next'] = latin1ToBase64(m.next)
+  if (m.growth !== undefined) json['growth'] = toJsonEditGrowth(m.growth, lists)
+  if (m.hazard !== undefined && m.hazard !== '') json['hazard'] = m.hazard
   return json
 }
 
@@ -4948,6 +5248,8 @@ export function fromJsonEditResponse(json: unknown, depth = 0): EditResponse {
     unchanged: fromInt64Number(pick(from, 'unchanged', 'unchanged'), 'keelson.explorer.EditResponse.unchanged'),
     digest: fromText(pick(from, 'digest', 'digest'), 'keelson.explorer.EditResponse.digest'),
     next: fromBase64Latin1(pick(from, 'next', 'next'), 'keelson.explorer.EditResponse.next'),
+    growth: optional(pick(from, 'growth', 'growth'), (value) => fromJsonEditGrowth(value, depth + 1)),
+    hazard: fromText(pick(from, 'hazard', 'hazard'), 'keelson.explorer.EditResponse.hazard'),
   }
 }
 

@@ -53,6 +53,13 @@ export interface Origin {
   readonly starts: readonly MemberStart[]
   /** True if release 0.7 or later founded the cluster without data. Release 0.6 drops the field when it updates the record. */
   readonly isFoundedEmpty: boolean
+  /**
+   * True if the history began with the data of a store in which `--compact-to-fit=if-new` was active. Releases up to 0.7
+   * drop this field and the next when they update the record.
+   */
+  readonly inheritsIfNew: boolean
+  /** The `--compact-to-fit` of the latest announcement that had one, or empty. */
+  readonly compactToFit: string
 }
 
 /** To be encoded: what is missing has its default. */
@@ -68,6 +75,8 @@ export interface OriginInit {
   readonly index?: number | undefined
   readonly starts?: readonly MemberStartInit[] | undefined
   readonly isFoundedEmpty?: boolean | undefined
+  readonly inheritsIfNew?: boolean | undefined
+  readonly compactToFit?: string | undefined
 }
 
 export const Origin: Codec<Origin, OriginInit> = {
@@ -139,6 +148,12 @@ export function sizeOrigin(m: OriginInit): number {
   if (m.isFoundedEmpty !== undefined && m.isFoundedEmpty) {
     bytes += 1 + 1
   }
+  if (m.inheritsIfNew !== undefined && m.inheritsIfNew) {
+    bytes += 1 + 1
+  }
+  if (m.compactToFit !== undefined && m.compactToFit !== '') {
+    bytes += 1 + sizeUtf8(m.compactToFit)
+  }
   return bytes
 }
 
@@ -194,6 +209,14 @@ export function writeOrigin(m: OriginInit, buffer: Buffer, start: number): numbe
     buffer[at++] = 88
     at = writeBool(buffer, at, m.isFoundedEmpty)
   }
+  if (m.inheritsIfNew !== undefined && m.inheritsIfNew) {
+    buffer[at++] = 96
+    at = writeBool(buffer, at, m.inheritsIfNew)
+  }
+  if (m.compactToFit !== undefined && m.compactToFit !== '') {
+    buffer[at++] = 106
+    at = writeUtf8(buffer, at, m.compactToFit)
+  }
   return at
 }
 
@@ -209,6 +232,8 @@ const fieldsOfOrigin: FieldNames = {
   9: 'index',
   10: 'starts',
   11: 'is_founded_empty',
+  12: 'inherits_if_new',
+  13: 'compact_to_fit',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -224,6 +249,8 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
   let index: number = 0
   const starts: MemberStart[] = earlier === undefined ? [] : (earlier.starts as MemberStart[])
   let isFoundedEmpty: boolean = false
+  let inheritsIfNew: boolean = false
+  let compactToFit: string = ''
   if (earlier !== undefined) {
     id = earlier.id
     kind = earlier.kind
@@ -234,6 +261,8 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
     version = earlier.version
     index = earlier.index
     isFoundedEmpty = earlier.isFoundedEmpty
+    inheritsIfNew = earlier.inheritsIfNew
+    compactToFit = earlier.compactToFit
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -277,11 +306,31 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
       case 88:
         isFoundedEmpty = r.bool()
         break
+      case 96:
+        inheritsIfNew = r.bool()
+        break
+      case 106:
+        compactToFit = r.utf8()
+        break
       default:
         r.skip(tag, 'keelson.origin.Origin', fieldsOfOrigin)
     }
   }
-  return { id, kind, timeMs, clusterId, source, sourceRevision, predecessors, version, index, starts, isFoundedEmpty }
+  return {
+    id,
+    kind,
+    timeMs,
+    clusterId,
+    source,
+    sourceRevision,
+    predecessors,
+    version,
+    index,
+    starts,
+    isFoundedEmpty,
+    inheritsIfNew,
+    compactToFit,
+  }
 }
 
 export function createOrigin(init?: OriginInit): Origin {
@@ -297,6 +346,8 @@ export function createOrigin(init?: OriginInit): Origin {
     index: init?.index ?? 0,
     starts: init?.starts?.map((item) => createMemberStart(item)) ?? [],
     isFoundedEmpty: init?.isFoundedEmpty ?? false,
+    inheritsIfNew: init?.inheritsIfNew ?? false,
+    compactToFit: init?.compactToFit ?? '',
   }
 }
 
@@ -315,6 +366,8 @@ export function toJsonOrigin(m: OriginInit, lists: ListsToJson = eagerLists): Js
   if (m.starts !== undefined && m.starts.length > 0)
     json['starts'] = lists(m.starts, (item) => toJsonMemberStart(item, lists))
   if (m.isFoundedEmpty !== undefined && m.isFoundedEmpty) json['is_founded_empty'] = m.isFoundedEmpty
+  if (m.inheritsIfNew !== undefined && m.inheritsIfNew) json['inherits_if_new'] = m.inheritsIfNew
+  if (m.compactToFit !== undefined && m.compactToFit !== '') json['compact_to_fit'] = m.compactToFit
   return json
 }
 
@@ -343,6 +396,8 @@ export function fromJsonOrigin(json: unknown, depth = 0): Origin {
       pick(from, 'is_founded_empty', 'isFoundedEmpty'),
       'keelson.origin.Origin.is_founded_empty',
     ),
+    inheritsIfNew: fromBool(pick(from, 'inherits_if_new', 'inheritsIfNew'), 'keelson.origin.Origin.inherits_if_new'),
+    compactToFit: fromText(pick(from, 'compact_to_fit', 'compactToFit'), 'keelson.origin.Origin.compact_to_fit'),
   }
 }
 
@@ -629,6 +684,8 @@ export interface OriginAnnouncement {
   /** Identifies this start, and becomes the origin's ID if there is none yet. */
   readonly nonce: string
   readonly timeMs: number
+  /** The member's `--compact-to-fit`. Releases up to 0.7 leave it empty. */
+  readonly compactToFit: string
 }
 
 /** To be encoded: what is missing has its default. */
@@ -637,6 +694,7 @@ export interface OriginAnnouncementInit {
   readonly appliedIndex?: number | undefined
   readonly nonce?: string | undefined
   readonly timeMs?: number | undefined
+  readonly compactToFit?: string | undefined
 }
 
 export const OriginAnnouncement: Codec<OriginAnnouncement, OriginAnnouncementInit> = {
@@ -683,6 +741,9 @@ export function sizeOriginAnnouncement(m: OriginAnnouncementInit): number {
   if (m.timeMs !== undefined && m.timeMs !== 0) {
     bytes += 1 + sizeNumber(m.timeMs)
   }
+  if (m.compactToFit !== undefined && m.compactToFit !== '') {
+    bytes += 1 + sizeUtf8(m.compactToFit)
+  }
   return bytes
 }
 
@@ -705,10 +766,20 @@ export function writeOriginAnnouncement(m: OriginAnnouncementInit, buffer: Buffe
     buffer[at++] = 32
     at = writeNumber(buffer, at, m.timeMs)
   }
+  if (m.compactToFit !== undefined && m.compactToFit !== '') {
+    buffer[at++] = 42
+    at = writeUtf8(buffer, at, m.compactToFit)
+  }
   return at
 }
 
-const fieldsOfOriginAnnouncement: FieldNames = { 1: 'origin', 2: 'applied_index', 3: 'nonce', 4: 'time_ms' }
+const fieldsOfOriginAnnouncement: FieldNames = {
+  1: 'origin',
+  2: 'applied_index',
+  3: 'nonce',
+  4: 'time_ms',
+  5: 'compact_to_fit',
+}
 
 /** A field that comes twice continues the message that came first: `earlier`. */
 export function readOriginAnnouncement(r: Reader, earlier?: OriginAnnouncement): OriginAnnouncement {
@@ -716,11 +787,13 @@ export function readOriginAnnouncement(r: Reader, earlier?: OriginAnnouncement):
   let appliedIndex: number = 0
   let nonce: string = ''
   let timeMs: number = 0
+  let compactToFit: string = ''
   if (earlier !== undefined) {
     origin = earlier.origin
     appliedIndex = earlier.appliedIndex
     nonce = earlier.nonce
     timeMs = earlier.timeMs
+    compactToFit = earlier.compactToFit
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -740,11 +813,14 @@ export function readOriginAnnouncement(r: Reader, earlier?: OriginAnnouncement):
       case 32:
         timeMs = r.int64Number()
         break
+      case 42:
+        compactToFit = r.utf8()
+        break
       default:
         r.skip(tag, 'keelson.origin.OriginAnnouncement', fieldsOfOriginAnnouncement)
     }
   }
-  return { origin, appliedIndex, nonce, timeMs }
+  return { origin, appliedIndex, nonce, timeMs, compactToFit }
 }
 
 export function createOriginAnnouncement(init?: OriginAnnouncementInit): OriginAnnouncement {
@@ -753,6 +829,7 @@ export function createOriginAnnouncement(init?: OriginAnnouncementInit): OriginA
     appliedIndex: init?.appliedIndex ?? 0,
     nonce: init?.nonce ?? '',
     timeMs: init?.timeMs ?? 0,
+    compactToFit: init?.compactToFit ?? '',
   }
 }
 
@@ -762,6 +839,7 @@ export function toJsonOriginAnnouncement(m: OriginAnnouncementInit, lists: Lists
   if (m.appliedIndex !== undefined && m.appliedIndex !== 0) json['applied_index'] = String(m.appliedIndex)
   if (m.nonce !== undefined && m.nonce !== '') json['nonce'] = m.nonce
   if (m.timeMs !== undefined && m.timeMs !== 0) json['time_ms'] = String(m.timeMs)
+  if (m.compactToFit !== undefined && m.compactToFit !== '') json['compact_to_fit'] = m.compactToFit
   return json
 }
 
@@ -776,5 +854,9 @@ export function fromJsonOriginAnnouncement(json: unknown, depth = 0): OriginAnno
     ),
     nonce: fromText(pick(from, 'nonce', 'nonce'), 'keelson.origin.OriginAnnouncement.nonce'),
     timeMs: fromInt64Number(pick(from, 'time_ms', 'timeMs'), 'keelson.origin.OriginAnnouncement.time_ms'),
+    compactToFit: fromText(
+      pick(from, 'compact_to_fit', 'compactToFit'),
+      'keelson.origin.OriginAnnouncement.compact_to_fit',
+    ),
   }
 }

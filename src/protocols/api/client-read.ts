@@ -2,6 +2,7 @@
 import { RequestError } from '../../base/errors.ts'
 import type { Client } from '../../resources/clients.ts'
 import { type MemoryUse, type Reservation, smallBytes } from '../../resources/memory-pool.ts'
+import { rangeTooLargeError } from '../../resources/memory-shortage.ts'
 import { MemoryTally } from '../../resources/memory-tally.ts'
 import type { Resources } from '../../resources/resources.ts'
 import type { ReadControl } from '../../state/mvcc/requests.ts'
@@ -77,8 +78,10 @@ export class ClientRead implements ReadControl {
 
   async reserve(bytes: number, purpose?: 'plan'): Promise<void> {
     const { memory } = this.#resources
-    if (bytes > memory.readBytesMax)
-      throw new RequestError(this.#followsWrite ? 'ResponseTooLargeForMemory' : 'RangeTooLargeForMemory')
+    if (bytes > memory.readBytesMax) {
+      if (this.#followsWrite) throw new RequestError('ResponseTooLargeForMemory')
+      throw rangeTooLargeError(bytes - memory.readBytesMax, memory.historyBytes)
+    }
     await this.acquire(bytes, useFor(bytes))
     // Reading and encoding up to one chunk follows without another pause.
     if (purpose !== 'plan' && bytes > smallBytes && bytes < inlineResponseBytesMax) await this.turn(bytes)

@@ -9,6 +9,7 @@
 import type { RequestError } from '../../base/errors.ts'
 import type { Permission } from '../../generated/authpb/auth.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
+import type { EditGrowth } from '../../generated/keelson/explorer.ts'
 import type { Origin } from '../../generated/keelson/origin.ts'
 import type { Quota, QuotaSetRequest } from '../../generated/keelson/quota.ts'
 import type { Command } from '../../generated/keelson/raft.ts'
@@ -282,6 +283,13 @@ export interface QuotasPort {
   list(under: string, call: Call): readonly Quota[]
 }
 
+/** The writes that restore the keys of `revision`. */
+export interface RevertForecast {
+  readonly revision: number
+  readonly growth: EditGrowth
+  readonly isOneTransaction: boolean
+}
+
 export interface MemberPort {
   readonly clusterId: bigint
   readonly memberId: bigint
@@ -332,6 +340,12 @@ export interface MemberPort {
    * errors as writes.
    */
   linearizeWithWriteErrors(call: Call, done: Done<void>): void
+
+  /**
+   * Returns the cause if the writes could make `--compact-to-fit` remove the revision.
+   * @param pause awaited between the slices of a pass over the index, which it can end by rejecting
+   */
+  findRevertHazard(forecast: RevertForecast, pause: () => Promise<void>): Promise<string | undefined>
 
   /** See `QueueCleanup`. Undefined if a member does not respond. */
   doAllMembersClaimQueueKeys(): Promise<boolean | undefined>

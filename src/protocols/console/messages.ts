@@ -417,6 +417,10 @@ export type Edit =
         readonly from?: Base64
         /** If true, the edit covers only the keys that the revision after `revision` changed. */
         readonly undo?: boolean
+        /** The `growth` of the previous batch's preview. */
+        readonly earlier_growth?: object | undefined
+        /** The `growth` of the last preview. If it is a hazard by now, the member writes nothing, and returns `hazard`. */
+        readonly whole_growth?: object | undefined
       }
     }
   | { readonly copy: Move }
@@ -452,4 +456,8 @@ export interface EditResponse extends ResponseWithHeader {
   readonly digest: string
   /** The `from` of a batched revert's next batch. Absent in the last batch. */
   readonly next?: Base64
+  /** What a revert adds to the store, up to this batch. */
+  readonly growth?: object
+  /** In a revert's last batch: why its writes could compact the revision that it reads. No batch may be applied then. */
+  readonly hazard?: string
 }

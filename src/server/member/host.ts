@@ -13,6 +13,7 @@ import type {
   Done,
   MemberPort,
   ReadScope,
+  RevertForecast,
 } from '../../protocols/api/member-port.ts'
 import { Resources } from '../../resources/resources.ts'
 import { BulkJobs } from './bulk/bulk-jobs.ts'
@@ -311,6 +312,10 @@ export class Host implements MemberPort {
 
   get quotas(): MemberPort['quotas'] {
     return this.member.quotas
+  }
+
+  async findRevertHazard(forecast: RevertForecast, pause: () => Promise<void>): Promise<string | undefined> {
+    return this.member.findRevertHazard(forecast, pause)
   }
 
   async doAllMembersClaimQueueKeys(): Promise<boolean | undefined> {

@@ -13,6 +13,7 @@ import type {
   Done,
   MemberPort,
   ReadScope,
+  RevertForecast,
 } from '../../protocols/api/member-port.ts'
 import type { Resources } from '../../resources/resources.ts'
 import { acceptsWrites } from '../../state/cluster/replica-state.ts'
@@ -475,6 +476,10 @@ export class Member implements MemberPort {
     return sendStateSnapshot({ ...source, pace }, message, send).finally(transfer.end)
   }
 
+  findRevertHazard(forecast: RevertForecast, pause: () => Promise<void>): Promise<string | undefined> {
+    return this.background.fit.findRevertHazard(forecast, pause)
+  }
+
   async doAllMembersClaimQueueKeys(): Promise<boolean | undefined> {
     // A replica's clients may also use its source, which may be etcd.
     if (!this.acceptsWrites) return false
@@ -555,6 +560,7 @@ export class Member implements MemberPort {
       appliedIndex: this.machine.appliedIndex,
       nonce: hexId(this.#parts.entropy.u64()),
       timeMs: Math.floor(this.#clock.wallMs()),
+      compactToFit: this.#config.compactToFit,
     }
     const memberAttributes = { name, clientUrls: [...advertiseClientUrls] }
     const directoryAnnouncement = { directoryId: this.ownDirectory.id, records: this.machine.membership.directories }

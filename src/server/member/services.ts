@@ -208,7 +208,7 @@ export function createServices(parts: MemberParts) {
     history,
     background,
     versions,
-    keys: new KeyReads({ machine, config, resources }, auth, requestSpans, memory),
+    keys: new KeyReads({ machine, config, resources }, auth, requestSpans, background),
     leases,
     cluster: new ClusterMembers(
       { config, condition, memberId, clock, logger, machine, consensus, proposals, peers, regions, tracer, onRemoved },

@@ -4,10 +4,10 @@ import { Random } from '../../../test/support/random.ts'
 import type { Origin } from '../../generated/keelson/origin.ts'
 import {
   adoptedOrigin,
+  countsAsNew,
   deriveOrigin,
   emptyOrigin,
   hasMissedUpdate,
-  isFoundedEmpty,
   mergeOrigin,
   promoteOrigin,
   startsMax,
@@ -22,7 +22,13 @@ test('members agree on the first ID and on all starts after any series of upgrad
     let index = 0
     const announce = (member: (typeof members)[number]): void => {
       member.isUpgraded = true
-      const announcement = { origin: member.origin, appliedIndex: index++, nonce: `n${index}`, timeMs: index }
+      const announcement = {
+        origin: member.origin,
+        appliedIndex: index++,
+        nonce: `n${index}`,
+        timeMs: index,
+        compactToFit: random.pick(['never', 'if-new']),
+      }
       const responding = upgraded().filter((each) => hasMissedUpdate(each.origin, announcement))
       for (const each of upgraded()) each.origin = mergeOrigin(each.origin, announcement, index, 'c')
       responding.forEach(announce)
@@ -42,10 +48,10 @@ test('members agree on the first ID and on all starts after any series of upgrad
   }
 })
 
-function announce(own: Origin, origin: Origin, index: number, isUnwritten = false): Origin {
+function announce(own: Origin, origin: Origin, index: number, isUnwritten = false, compactToFit = 'if-new'): Origin {
   return mergeOrigin(
     own,
-    { origin, appliedIndex: index - 1, nonce: `n${index}`, timeMs: index },
+    { origin, appliedIndex: index - 1, nonce: `n${index}`, timeMs: index, compactToFit },
     index,
     'c',
     isUnwritten,
@@ -56,21 +62,21 @@ function announce(own: Origin, origin: Origin, index: number, isUnwritten = fals
 const withoutFounding = (origin: Origin): Origin => ({ ...origin, isFoundedEmpty: false })
 
 test('a founding without data is recorded, and reaches a member that joins or that ran release 0.6', () => {
-  assert.equal(isFoundedEmpty(emptyOrigin), false)
+  assert.equal(countsAsNew(emptyOrigin), false)
   const founded = announce(emptyOrigin, emptyOrigin, 3, true)
-  assert.equal(isFoundedEmpty(founded), true)
+  assert.equal(countsAsNew(founded), true)
   for (const other of [adoptedOrigin, emptyOrigin, withoutFounding(founded)]) {
-    assert.equal(isFoundedEmpty(announce(founded, other, 9)), true)
-    assert.equal(isFoundedEmpty(announce(other, founded, 9)), true)
+    assert.equal(countsAsNew(announce(founded, other, 9)), true)
+    assert.equal(countsAsNew(announce(other, founded, 9)), true)
   }
-  const missed = { origin: withoutFounding(founded), appliedIndex: 3, nonce: 'n', timeMs: 0 }
+  const missed = { origin: withoutFounding(founded), appliedIndex: 3, nonce: 'n', timeMs: 0, compactToFit: '' }
   assert.equal(hasMissedUpdate(founded, missed), true)
   assert.equal(hasMissedUpdate(founded, { ...missed, origin: founded }), false)
 })
 
 test('no other history counts as founded empty, even if a founding member first starts after the upgrade', () => {
   const founded = announce(emptyOrigin, emptyOrigin, 3, true)
-  const from = { origin: founded, fallbackId: undefined, revision: 1 }
+  const from = { origin: adoptedOrigin, fallbackId: undefined, revision: 1 }
   const earlier = withoutFounding(emptyOrigin)
   const others = [
     adoptedOrigin,
@@ -78,13 +84,63 @@ test('no other history counts as founded empty, even if a founding member first 
     ...(['restored', 'forced', 'replica'] as const).map((kind) => deriveOrigin(kind, from)),
   ]
   for (const other of others) {
-    assert.equal(isFoundedEmpty(announce(other, emptyOrigin, 3)), false)
+    assert.equal(countsAsNew(announce(other, emptyOrigin, 3)), false)
     for (const own of [other, emptyOrigin]) {
       const assigned = announce(own, other, 3, true)
-      assert.equal(isFoundedEmpty(assigned), false)
-      assert.equal(isFoundedEmpty(announce(assigned, emptyOrigin, 4, true)), false)
+      assert.equal(countsAsNew(assigned), false)
+      assert.equal(countsAsNew(announce(assigned, emptyOrigin, 4, true)), false)
     }
   }
   const promoted = promoteOrigin(founded, { id: 's', revision: 1, timeMs: 0 }, 0)
-  assert.equal(isFoundedEmpty(announce(promoted, founded, 9)), false)
+  assert.equal(countsAsNew(announce(promoted, founded, 9)), false)
+})
+
+const kinds = ['restored', 'forced', 'replica'] as const
+const derive = (kind: (typeof kinds)[number], origin: Origin): Origin =>
+  deriveOrigin(kind, { origin, fallbackId: undefined, revision: 1 })
+const recover = (kind: (typeof kinds)[number], origin: Origin): Origin =>
+  announce(derive(kind, origin), derive(kind, origin), 3)
+/** What release 0.7 makes of a record. */
+const withoutInheritance = (origin: Origin): Origin => ({ ...origin, inheritsIfNew: false, compactToFit: '' })
+
+test('if-new stays active through any series of recoveries, but only if it was active', () => {
+  const foundWith = (setting: string): Origin => announce(emptyOrigin, emptyOrigin, 3, true, setting)
+  const active = foundWith('if-new')
+  const sources: readonly [Origin, boolean][] = [
+    [active, true],
+    [withoutInheritance(active), true],
+    [announce(active, withoutInheritance(active), 4, false, ''), true],
+    [announce(foundWith('never'), active, 4), true],
+    [foundWith('never'), false],
+    [foundWith('always'), false],
+    [announce(active, active, 4, false, 'never'), false],
+    [announce(foundWith('never'), withoutInheritance(active), 4, false, ''), false],
+    [announce(adoptedOrigin, adoptedOrigin, 3), false],
+    [withoutInheritance(recover('forced', active)), false],
+  ]
+  for (const [i, [source, stays]] of sources.entries()) {
+    for (const kind of kinds) {
+      const recovered = recover(kind, source)
+      const promoted = promoteOrigin(recovered, { id: 's', revision: 1, timeMs: 0 }, 0)
+      const interrupted = recover('forced', derive(kind, source))
+      for (const each of [recovered, announce(promoted, promoted, 9), recover('restored', promoted), interrupted])
+        assert.equal(countsAsNew(each), stays, `source ${i}, ${kind}`)
+    }
+  }
+})
+
+test('a member that ran release 0.7 learns of the inheritance, but a store that 0.7 restored never gets it', () => {
+  const active = announce(emptyOrigin, emptyOrigin, 3, true)
+  const restored = recover('restored', active)
+  const returned = withoutInheritance(restored)
+  const missed = { origin: returned, appliedIndex: 3, nonce: 'n', timeMs: 0, compactToFit: '' }
+  assert.equal(hasMissedUpdate(restored, missed), true)
+  assert.equal(hasMissedUpdate(restored, { ...missed, origin: restored }), false)
+  assert.deepEqual(announce(returned, restored, 9), announce(restored, returned, 9))
+  assert.equal(countsAsNew(announce(returned, restored, 9)), true)
+  assert.equal(countsAsNew(announce(returned, returned, 9)), false)
+  // The last member is restored after the upgrade, and then applies the log of the others.
+  const late = derive('restored', active)
+  assert.equal(countsAsNew(announce(late, withoutInheritance(late), 3)), false)
+  assert.equal(countsAsNew(announce(returned, late, 9)), false)
 })

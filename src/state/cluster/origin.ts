@@ -10,7 +10,8 @@
  * Invariants:
  *  1. The result of no command depends on the record.
  *  2. Only a bootstrap or a forced new cluster removes an ID.
- *  3. Only the entry that assigns the ID can establish `isFoundedEmpty`. Later entries pass it on under the same ID.
+ *  3. Only the entry that assigns the ID can establish `isFoundedEmpty` or `inheritsIfNew`. Later entries pass them on under
+ *     the same ID.
  */
 import { assert } from '../../base/assert.ts'
 import { type MemberStart, Origin, type OriginAnnouncement, type Predecessor } from '../../generated/keelson/origin.ts'
@@ -44,9 +45,21 @@ export function isKind(origin: Origin | undefined, kind: OriginKind): boolean {
   return origin?.kind === kind
 }
 
-/** True if the log has recorded that release 0.7 or later founded the cluster without data. */
-export function isFoundedEmpty(origin: Origin): boolean {
-  return origin.id !== '' && origin.isFoundedEmpty
+/** The fields of a record that each let `--compact-to-fit=if-new` remove history. */
+const ifNewMarks = ['isFoundedEmpty', 'inheritsIfNew'] as const
+type IfNewMark = (typeof ifNewMarks)[number]
+
+/** True if the log has recorded that `--compact-to-fit=if-new` applies to the store. */
+export function countsAsNew(origin: Origin): boolean {
+  return origin.id !== '' && ifNewMarks.some((mark) => origin[mark])
+}
+
+/**
+ * True if `--compact-to-fit=if-new` was active in the store. Release 0.7 does not record its setting, so a store that it
+ * founded empty counts as active. An interrupted forced new cluster derives from a record that has no ID yet.
+ */
+export function wasIfNewActive(origin: Origin = adoptedOrigin): boolean {
+  return (origin.inheritsIfNew || countsAsNew(origin)) && ['', 'if-new'].includes(origin.compactToFit)
 }
 
 /** Returns the record only if the log has assigned its ID. */
@@ -61,12 +74,12 @@ export function deriveOrigin(kind: 'restored' | 'forced' | 'replica', from: Prov
   const parent = id === undefined ? [] : [{ id, revision, timeMs: 0, start: '', isSource: true }]
   const others = predecessors.map((each) => ({ start: '', ...each, isSource: false }))
   return Origin.create({
-    ...{ kind, source, sourceRevision: revision, version: 1 },
+    ...{ kind, source, sourceRevision: revision, version: 1, inheritsIfNew: wasIfNewActive(origin) },
     predecessors: mergePredecessors([...parent, ...others, ...inheritPredecessors(origin)]),
   })
 }
 
-/** A promotion keeps the ID, because the cluster continues its own data. */
+/** A promotion keeps the ID and `inheritsIfNew`, because the cluster continues its own data. */
 export function promoteOrigin(origin: Origin, source: HistoryEnd, timeMs: number): Origin {
   return {
     ...origin,
@@ -115,15 +128,21 @@ export function mergeOrigin(
   const starts = [...byIndex.values()].sort((a, b) => a.index - b.index).slice(-startsMax)
   assert(id !== '' || own.id === '', 'an announcement never removes the ID', own.id)
   // A founding member that first starts after an upgrade announces a new record, although an earlier release founded the cluster.
-  const founds = own.id === '' && announced.id === '' && announced.isFoundedEmpty && isUnwritten
-  const isKnown = [own, announced].some((each) => each.id === id && each.isFoundedEmpty)
-  return { ...later, id, index: assignedAt, starts, isFoundedEmpty: isKind(later, 'empty') && (founds || isKnown) }
+  const establishes = (mark: IfNewMark): boolean => own.id === '' && announced.id === '' && announced[mark]
+  const isKnown = (mark: IfNewMark): boolean => [own, announced].some((each) => each.id === id && each[mark])
+  const isFoundedEmpty = (establishes('isFoundedEmpty') && isUnwritten) || isKnown('isFoundedEmpty')
+  return {
+    ...{ ...later, id, index: assignedAt, starts },
+    isFoundedEmpty: isKind(later, 'empty') && isFoundedEmpty,
+    inheritsIfNew: establishes('inheritsIfNew') || isKnown('inheritsIfNew'),
+    compactToFit: announcement.compactToFit || own.compactToFit,
+  }
 }
 
 /** True if the announcing member has missed an update while it ran an earlier release, and needs to hear `own`. */
 export function hasMissedUpdate(own: Origin, { origin = adoptedOrigin, appliedIndex }: OriginAnnouncement): boolean {
   if (origin.id !== '' && origin.version < own.version) return true
-  if (origin.id === own.id && isFoundedEmpty(own) && !origin.isFoundedEmpty) return true
+  if (own.id !== '' && origin.id === own.id && ifNewMarks.some((mark) => own[mark] && !origin[mark])) return true
   return own.starts.some((start) => start.index <= appliedIndex && lacksStart(origin, start))
 }
 

@@ -4,14 +4,16 @@
  * A compaction drops a record once it reaches the key's next revision, and a tombstone once it passes it:
  *
  *   put 2, put 5, delete 7   ->   a compaction at 5 frees the first put, at 7 the second, and at 8 the tombstone and the key
+ *
+ * The memory of a key's history shrinks in steps, and keys that are rewritten in turn all reach a step together. A history that
+ * is cut to just below a step would take the step again with its next write, so a step counts as freed only with a margin.
  */
 import { assert } from '../../base/assert.ts'
-import { numbersPerRecord } from './key-history.ts'
-import { type KeyIndex, newestRecord } from './key-index.ts'
+import { type HistoryMemory, type KeyHistories, numbersPerRecord } from './key-history.ts'
+import { type KeyIndex, newestRecord, notFound } from './key-index.ts'
 
 export interface Freed {
   rowBytes: number
-  /** The memory is an estimate: a key's history grows and shrinks in steps. */
   heapBytes: number
   offHeapBytes: number
   keys: number
@@ -31,6 +33,8 @@ export interface RevisionSpan {
 const pointsMax = 1024
 /** The keys and records that are visited between two pauses, in under a millisecond. */
 const sliceRecords = 16_384
+/** The margin below a step: a quarter of the revisions that stay, up to this many. */
+const marginRecordsMax = 8
 
 /**
  * Returns evenly spaced points, in ascending order. The last one is at the end of the span.
@@ -47,17 +51,19 @@ export function* surveyHistory(index: KeyIndex, { after, upTo }: RevisionSpan): 
   let visited = 0
   for (let slot = 0; slot < slots.highWaterMark; slot++) {
     if (++visited % sliceRecords === 0) yield
-    const perRecord = index.olderRecordsEnd(slot) > 0 ? slots.histories.memoryPerRecord(slot) : undefined
-    for (let record = 0; perRecord !== undefined && record < index.olderRecordsEnd(slot); record += numbersPerRecord) {
-      const next = record + numbersPerRecord < index.olderRecordsEnd(slot) ? record + numbersPerRecord : newestRecord
-      const nextRevision = index.mainRevisionOf(slot, next)
-      const isTombstone = index.versionOf(slot, record) === 0
-      const freedAt = isTombstone ? Math.min(nextRevision, index.mainRevisionOf(slot, record) + 1) : nextRevision
+    let held: HistoryMemory | undefined
+    for (let record = 0; record < index.olderRecordsEnd(slot); record += numbersPerRecord) {
+      const freedAt = findFreeingRevision(index, slot, record)
       if (freedAt > upTo) break
       const bucket = bucketOf(freedAt)
       bucket.rowBytes += index.rowBytesOf(slot, record)
-      bucket.heapBytes += perRecord.heapBytes
-      bucket.offHeapBytes += perRecord.offHeapBytes
+      held ??= slots.histories.memoryAfter(slot)
+      const left = forecastMemory(slots.histories, slot, record / numbersPerRecord + 1)
+      if (left.offHeapBytes < held.offHeapBytes) {
+        bucket.heapBytes += held.heapBytes - left.heapBytes
+        bucket.offHeapBytes += held.offHeapBytes - left.offHeapBytes
+        held = left
+      }
       if (++visited % sliceRecords === 0) yield
     }
     // A free slot has revision 0.
@@ -67,6 +73,76 @@ export function* surveyHistory(index: KeyIndex, { after, upTo }: RevisionSpan): 
   }
   const total = nothingFreed()
   return buckets.map((bucket, i) => ({ ...add(total, bucket), revision: Math.min(upTo, after + (i + 1) * width) }))
+}
+
+/** The index as a compaction would leave it. */
+export interface Kept extends Omit<Freed, 'keys'> {
+  /** The part of `rowBytes` that the keys' current values take. */
+  currentRowBytes: number
+}
+
+/** Measures what stays after a compaction at `revision`. Yields between slices. An earlier compaction may run meanwhile. */
+export function* measureKept(index: KeyIndex, revision: number): Generator<void, Kept> {
+  const kept: Kept = { rowBytes: 0, heapBytes: 0, offHeapBytes: 0, currentRowBytes: 0 }
+  const { slots } = index
+  let visited = 0
+  for (let slot = 0; slot < slots.highWaterMark; slot++) {
+    if (++visited >= sliceRecords) {
+      visited = 0
+      yield
+    }
+    const newest = index.mainRevisionOf(slot, newestRecord)
+    if (newest === 0 || (!index.isLive(slot) && newest < revision)) continue
+    const dropped = countDropped(index, slot, revision)
+    for (let record = dropped * numbersPerRecord; record < index.olderRecordsEnd(slot); record += numbersPerRecord) {
+      kept.rowBytes += index.rowBytesOf(slot, record)
+      visited++
+    }
+    const [key, history] = [slots.memoryOfKey(slot), forecastMemory(slots.histories, slot, dropped)]
+    kept.rowBytes += index.rowBytesOf(slot, newestRecord)
+    kept.heapBytes += key.heapBytes + history.heapBytes
+    kept.offHeapBytes += key.offHeapBytes + history.offHeapBytes
+    if (index.isLive(slot)) kept.currentRowBytes += index.rowBytesOf(slot, newestRecord)
+  }
+  return kept
+}
+
+/** Returns the memory that another write to a key adds to the index as it is, and to `measureKept` for `revision`. */
+export function measureNextRecord(
+  index: KeyIndex,
+  slot: number,
+  revision: number,
+): { readonly memoryBytes: number; readonly keptMemoryBytes: number } {
+  const { histories } = index.slots
+  const dropped = countDropped(index, slot, revision)
+  const growth = (before: HistoryMemory, after: HistoryMemory): number =>
+    Math.ceil(after.heapBytes + after.offHeapBytes - before.heapBytes - before.offHeapBytes)
+  return {
+    memoryBytes: growth(histories.memoryAfter(slot), histories.memoryAfter(slot, 0, 1)),
+    keptMemoryBytes: growth(forecastMemory(histories, slot, dropped), forecastMemory(histories, slot, dropped, 1)),
+  }
+}
+
+/** Counts the older records of a key that a compaction at `revision` drops. */
+function countDropped(index: KeyIndex, slot: number, revision: number): number {
+  const record = index.recordAt(slot, revision)
+  if (record === notFound) return 0
+  if (record === newestRecord) return index.olderRecordsEnd(slot) / numbersPerRecord
+  return record / numbersPerRecord + Number(findFreeingRevision(index, slot, record) <= revision)
+}
+
+/** Returns the lowest revision at which a compaction drops one of a key's older records. */
+function findFreeingRevision(index: KeyIndex, slot: number, record: number): number {
+  const next = record + numbersPerRecord < index.olderRecordsEnd(slot) ? record + numbersPerRecord : newestRecord
+  const nextRevision = index.mainRevisionOf(slot, next)
+  const isTombstone = index.versionOf(slot, record) === 0
+  return isTombstone ? Math.min(nextRevision, index.mainRevisionOf(slot, record) + 1) : nextRevision
+}
+
+/** Like `memoryAfter`, with the margin. */
+function forecastMemory(histories: KeyHistories, slot: number, dropped: number, added = 0): HistoryMemory {
+  const kept = histories.lengthOf(slot) / numbersPerRecord - dropped + added
+  return histories.memoryAfter(slot, dropped, added + Math.min(marginRecordsMax, Math.floor(kept / 4)))
 }
 
 export function nothingFreed(): Freed {

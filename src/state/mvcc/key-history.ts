@@ -18,10 +18,19 @@ const chunkHeapBytes = 256
 /** Memory per byte of a short history's capacity, allowing for holes and free space in the arena. */
 const arenaOverheadFactor = 1.4
 
+export interface HistoryMemory {
+  readonly heapBytes: number
+  readonly offHeapBytes: number
+}
+
 class LongHistory {
   readonly chunks: Float64Array[] = []
   /** Offset of the first number in the first chunk. */
   #start = 0
+
+  get start(): number {
+    return this.#start
+  }
 
   get(index: number): number {
     const position = this.#start + index
@@ -66,14 +75,17 @@ export class KeyHistories {
     return arenaOverheadFactor * this.#shortBytes + this.#chunks * chunkNumbers * numberBytes
   }
 
-  /** One revision's share of the memory of a slot's history, which must not be empty. */
-  memoryPerRecord(slot: number): { readonly heapBytes: number; readonly offHeapBytes: number } {
-    const page = this.#pages.get(slot)
-    const at = pageOffset(slot)
-    const records = this.lengthOf(slot) / numbersPerRecord
-    const chunks = page.long?.[at]?.chunks.length ?? 0
-    const offHeapBytes = arenaOverheadFactor * (page.lengths[at] as number) + chunks * chunkNumbers * numberBytes
-    return { heapBytes: (chunks * chunkHeapBytes) / records, offHeapBytes: offHeapBytes / records }
+  /** The memory that a slot's history would take without its first `dropped` revisions, and then with `added` new ones. */
+  memoryAfter(slot: number, dropped = 0, added = 0): HistoryMemory {
+    const long = this.#pages.find(slot)?.long?.[pageOffset(slot)]
+    const kept = this.lengthOf(slot) - dropped * numbersPerRecord
+    const length = kept + added * numbersPerRecord
+    const staysLong = long !== undefined && kept > shortNumbersMax / 2
+    if (!staysLong && length <= shortNumbersMax)
+      return { heapBytes: 0, offHeapBytes: arenaOverheadFactor * capacityBytesFor(length) }
+    const start = staysLong ? (long.start + dropped * numbersPerRecord) % chunkNumbers : 0
+    const chunks = Math.ceil((start + length) / chunkNumbers)
+    return { heapBytes: chunks * chunkHeapBytes, offHeapBytes: chunks * chunkNumbers * numberBytes }
   }
 
   /** The count of numbers in a slot's history. */

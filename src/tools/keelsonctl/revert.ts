@@ -1,7 +1,9 @@
 /** `revert`: restores the keys under a prefix to their state at a revision. */
 
 import { createHash } from 'node:crypto'
-import { EditResponse, ExplorerService, type RevertInit } from '../../generated/keelson/explorer.ts'
+import { hasReason } from '../../base/errors.ts'
+import { describeRevertHazard } from '../../base/revert-hazard.ts'
+import { type EditGrowth, EditResponse, ExplorerService, type RevertInit } from '../../generated/keelson/explorer.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { integer, text } from '../../platform/command-line/flags.ts'
 import { command } from './shared/command.ts'
@@ -19,6 +21,8 @@ interface Batch {
 }
 
 const resumeAdvice = 'run the same command again, without --digest, to revert the remaining keys'
+const compactedAdvice =
+  'the revision has been compacted meanwhile, so a second run cannot work. Revert the remaining keys from a backup, with --from-snapshot or archive revert'
 
 const snapshotFlags = { ...backupRevertFlags, ...sourceFlags }
 
@@ -29,7 +33,8 @@ export const revert = command({
   description: `Restores changed and deleted keys, and deletes newly created ones. This creates a new revision, so a revert can itself be
 reverted. Up to 10,000 keys or the member's --max-request-bytes are written in one transaction, and more in several. If a key
 changes concurrently, the command stops before that key's transaction. After an interruption, run the command again
-before the revision is compacted: keys that are already restored stay as they are.
+before the revision is compacted: keys that are already restored stay as they are. If the revert's own writes could make
+--compact-to-fit remove the revision, the command writes nothing, and prints the commands that revert from a snapshot.
 
 With --from-snapshot, the old keys come from a snapshot file, an s3:// name or a data directory. On Kubernetes, they can also
 come from a name that 'backups' lists. This works after a compaction, and with etcd. A transaction then has up to ${txnKeysMax} keys,
@@ -59,7 +64,15 @@ and --to-revision defaults to the snapshot's revision.`,
     }
     const batches = await previewBatches(session, value)
     const preview = summarize(batches)
+    const hazard = await findHazard(session, batches)
+    const endangered = {
+      ...{ key, isPrefix: value.prefix, revision, dropsEndedLeases: value.dropEndedLeases },
+      largestBytes: preview.changes.reduce((most, each) => Math.max(most, each.key.length + each.afterBytes), 0),
+      currentRevision: preview.header?.revision ?? 0,
+    }
+    const refusal = hazard && describeRevertHazard(endangered, hazard, session.connectionFlags())
     if (flags['dry-run']) {
+      if (refusal) session.printStderr(`Warning: ${refusal}`)
       if (batches.length > 1) session.printStderr(`This revert needs ${batches.length} transactions.`)
       return session.print(editReport(session, preview, true))
     }
@@ -69,6 +82,7 @@ and --to-revision defaults to the snapshot's revision.`,
         ExitCode.Error,
         'the keys have changed since the preview, and nothing was written: preview again',
       )
+    if (refusal) throw new Failure(ExitCode.Error, refusal)
     await session.print(editReport(session, { ...preview, header: await applyBatches(session, batches) }, false))
   },
 })
@@ -76,13 +90,23 @@ and --to-revision defaults to the snapshot's revision.`,
 async function previewBatches(session: Session, revert: RevertInit): Promise<Batch[]> {
   const batches: Batch[] = []
   let from = ''
+  let earlierGrowth: EditGrowth | undefined
   do {
-    const edit = { case: 'revert', value: { ...revert, batched: true, from } } as const
+    const edit = { case: 'revert', value: { ...revert, batched: true, from, earlierGrowth } } as const
     const preview = await callExplorer(session, ExplorerService.methods.preview, { edit })
     batches.push({ edit, preview })
     from = preview.next
+    earlierGrowth = preview.growth
   } while (from !== '')
   return batches
+}
+
+/** Returns the cause if the writes could compact the revision that they restore. */
+async function findHazard(session: Session, batches: readonly Batch[]): Promise<string | undefined> {
+  const previews = batches.map(({ preview }) => preview)
+  if (previews.every(({ growth }) => growth !== undefined)) return previews.at(-1)?.hazard
+  if (previews.every(({ changes }) => changes.length === 0)) return undefined
+  return (await import('./revert-estimate.ts')).estimateHazard(session, previews)
 }
 
 /** A single batch keeps the member's digest, which `Apply` also accepts. */
@@ -111,7 +135,8 @@ async function applyBatches(session: Session, batches: readonly Batch[]): Promis
       applied++
     })
   } catch (error) {
-    if (applied > 0) session.printStderr(`${applied} of ${batches.length} transactions were applied: ${resumeAdvice}.`)
+    const advice = hasReason(error, 'Compacted') ? compactedAdvice : resumeAdvice
+    if (applied > 0) session.printStderr(`${applied} of ${batches.length} transactions were applied: ${advice}.`)
     throw error
   }
   return header

@@ -11,6 +11,8 @@ import { checkBootstrapConfig } from '../../server/config/check-bootstrap.ts'
 import { parseInitialCluster } from '../../server/config/initial-cluster.ts'
 import { parseUrls } from '../../server/config/urls.ts'
 import { etcdDatabasePath, walDirectory } from '../../server/member/data-files.ts'
+import { wasIfNewActive } from '../../state/cluster/origin.ts'
+import type { EtcdDatabase } from '../../state/etcd-database/database.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import type { Session } from './shared/session.ts'
@@ -73,6 +75,7 @@ ${storeHelp}`,
     const initialCluster = parseInitialCluster(flags['initial-cluster'])
     const dataDir = flags['data-dir'] || `${name}.etcd`
     let copy: LocalCopy | undefined
+    let historyNote: string | undefined
     try {
       const advertisePeerUrls = parseUrls(flags['initial-advertise-peer-urls'])
       const problem = await checkBootstrapConfig({ name, initialCluster, advertisePeerUrls })
@@ -92,7 +95,14 @@ ${storeHelp}`,
           const file = await SnapshotFile.open(copy, (bytes) => progress.add(bytes))
           progress.setTotal(checked ? file.databaseBytes * 2 : file.databaseBytes)
           if (checked) await file.verify()
-          return openSnapshotDatabase(file)
+          const database = await openSnapshotDatabase(file)
+          try {
+            if (bumpRevision === 0) historyNote = await describeHistory(database)
+            return database
+          } catch (error) {
+            await database[Symbol.asyncDispose]()
+            throw error
+          }
         },
         dataDir,
         walDir: flags['wal-dir'],
@@ -107,6 +117,7 @@ ${storeHelp}`,
         `restored snapshot ${path} to ${dataDir}: ${rows} rows, revision ${revision}, ` +
           `member ${hexId(memberId)} of cluster ${hexId(clusterId)}`,
       )
+      if (historyNote !== undefined) session.printStderr(historyNote)
     } catch (cause) {
       if (!(cause instanceof Error) || cause instanceof Failure) throw cause
       throw new Failure(ExitCode.Error, cause.message, { cause })
@@ -115,6 +126,18 @@ ${storeHelp}`,
     }
   },
 })
+
+/** Returns a note if the snapshot has history, and its cluster removed history to fit. */
+async function describeHistory(database: EtcdDatabase): Promise<string | undefined> {
+  const [first, last] = [Math.max(1, database.compactRevision), await database.revision()]
+  const origin = await database.origin()
+  if (first >= last || !(wasIfNewActive(origin) || origin?.compactToFit === 'always')) return undefined
+  const removing = wasIfNewActive(origin) ? 'if-new stays active in it, and' : 'always'
+  return (
+    `Note: the restored store has the revisions ${first} to ${last}. --compact-to-fit=${removing} removes the oldest when ` +
+    'space runs short. To preserve them, start every member with --compact-to-fit=never, or keep the snapshot'
+  )
+}
 
 /**
  * A snapshot has no trace of etcd's v2 keys, but the files around a database in its data directory do.

@@ -22,8 +22,7 @@ import {
   type RewriteLoad,
   rewrite,
 } from '../../support/rewrite-load.ts'
-import { commandOutput } from '../../support/run-command.ts'
-import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
+import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
 const KiB = 1024
@@ -168,7 +167,7 @@ test('no write fails across regions', full, async () => {
   await assertKeptWhatFits(cluster, 2 * MiB)
 })
 
-test('a replica follows the compactions, and does not inherit the founding', full, async () => {
+test('a replica follows the compactions, and compacts to fit once it is promoted', full, async () => {
   await using source = await startCluster({ members: 1, args: flags(4 * MiB) })
   await using replica = await startReplica(source.endpoints, { args: flags(4 * MiB) })
   await using sourceClient = new Client({ endpoints: source.endpoints })
@@ -177,9 +176,11 @@ test('a replica follows the compactions, and does not inherit the founding', ful
   await assertSameState(sourceClient, replicaClient)
   await writeQuota(source, 4 * MiB, { valueBytes: 32 * KiB })
   await assertSameState(sourceClient, replicaClient)
+  assert.equal(await readMetric(replica.member(0), 'enabled_count'), 0)
   await replicaCalls(replicaClient).promote({ ignoreClients: true })
   assert.equal(countFitCompactions(replica), 0)
-  assert.equal(await readMetric(replica.member(0), 'enabled_count'), 0)
+  await writeQuota(replica, 4 * MiB, { valueBytes: 32 * KiB }, 2)
+  assertNoAlarmWasRaised(replica)
 })
 
 test('a watcher on a follower that has stopped reading is overtaken, with a warning', full, async () => {
@@ -212,35 +213,96 @@ test('no write fails while a client leaves a list unread that does not fit into 
   session.destroy()
 })
 
-test(
-  'a joining member agrees on the founding, and a restored store keeps its history until it is told otherwise',
-  full,
-  async (t) => {
-    const load = { keys: 4, valueBytes: 16 * KiB }
-    const snapshot = join(testDirectory(t), 'snapshot.db')
-    const keelsonctl = (...words: string[]) => commandOutput(process.execPath, [keelsonctlProgram, ...words])
-    await using cluster = await startCluster({ members: 1, args: flags(MiB) })
-    await rewrite(clientsOf(cluster), load, 200)
-    const joiner = await cluster.newMember([`--join=${cluster.member(0).peerUrl}`])
-    await joiner.start()
-    assert.equal(await readMetric(joiner, 'enabled_count'), 1)
-    await keelsonctl('snapshot', 'save', snapshot, `--endpoints=${cluster.member(0).endpoint}`)
+const smallLoad = { keys: 4, valueBytes: 16 * KiB }
 
-    await using restored = await startCluster({
-      members: 1,
-      args: flags(MiB),
-      prepare: async ({ members: [{ name, dataDir, peerUrl } = assert.fail()] }) => {
-        const peers = [`--initial-cluster=${name}=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`]
-        await keelsonctl('snapshot', 'restore', snapshot, `--name=${name}`, `--data-dir=${dataDir}`, ...peers)
-      },
-    })
-    const member = restored.member(0)
-    await assert.rejects(rewrite([member.client], load, 200), noSpace)
-    assert.equal(countFitCompactions(restored), 0)
-    await eventually('the alarm is raised', async () => (await member.status()).errors[0])
-    await member.stop()
-    await member.start(['--compact-to-fit=always'])
-    await eventually('the alarm clears', () => member.client.put('key', 'value'))
-    await rewrite([member.client], load, 200)
-  },
-)
+async function keelsonctl(...words: string[]): Promise<string> {
+  const { status, stderr } = await runKeelsonctl(words)
+  assert.equal(status, 0, stderr)
+  return stderr
+}
+
+/** Starts a member with `if-new` on the snapshot. */
+async function restore(snapshot: string, ...more: string[]): Promise<{ cluster: TestCluster; output: string }> {
+  let output = ''
+  const cluster = await startCluster({
+    members: 1,
+    args: flags(MiB),
+    prepare: async ({ members: [{ name, dataDir, peerUrl } = assert.fail()] }) => {
+      const peers = [`--initial-cluster=${name}=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`]
+      output = await keelsonctl(
+        'snapshot',
+        'restore',
+        snapshot,
+        `--name=${name}`,
+        `--data-dir=${dataDir}`,
+        ...peers,
+        ...more,
+      )
+    },
+  })
+  return { cluster, output }
+}
+
+test('if-new stays active through a forced new cluster and a restore, which says how to preserve the history', async (t) => {
+  const snapshot = join(testDirectory(t), 'snapshot.db')
+  await using cluster = await startCluster({ members: 1, args: flags(MiB) })
+  const member = cluster.member(0)
+  await member.stop()
+  await member.start(['--force-new-cluster'])
+  await rewrite([member.client], smallLoad, 100)
+  await keelsonctl('snapshot', 'save', snapshot, `--endpoints=${member.endpoint}`)
+  const { cluster: started, output } = await restore(snapshot)
+  await using restored = started
+  assert.match(output, /if-new stays active.*--compact-to-fit=never/)
+  await rewrite(clientsOf(restored), smallLoad, 100)
+})
+
+test('a joining member agrees on the founding, and if-new stays active through an archive', full, async (t) => {
+  const [location, snapshot] = [testDirectory(t), join(testDirectory(t), 'snapshot.db')]
+  await using cluster = await startCluster({ members: 1, args: flags(MiB) })
+  const joiner = await cluster.newMember([`--join=${cluster.member(0).peerUrl}`])
+  await joiner.start()
+  assert.equal(await readMetric(joiner, 'enabled_count'), 1)
+  await using running = startArchiver(await openArchive(location), cluster.endpoints)
+  await rewrite([cluster.member(0).client], smallLoad, 10)
+  await running.catchUp()
+  await keelsonctl('archive', 'restore', `file:${location}`, snapshot)
+  const { cluster: started, output } = await restore(snapshot, '--bump-revision=1000', '--mark-compacted')
+  await using restored = started
+  assert.doesNotMatch(output, /compact-to-fit/)
+  await rewrite(clientsOf(restored), smallLoad, 200)
+})
+
+test('a store that kept its history keeps it after a restore, until it is told otherwise', full, async (t) => {
+  const snapshot = join(testDirectory(t), 'snapshot.db')
+  await using cluster = await startCluster({ members: 1, args: flags(MiB, 'never') })
+  await rewrite(clientsOf(cluster), smallLoad, 10)
+  await keelsonctl('snapshot', 'save', snapshot, `--endpoints=${cluster.member(0).endpoint}`)
+  await using restored = (await restore(snapshot)).cluster
+  const member = restored.member(0)
+  await assert.rejects(rewrite([member.client], smallLoad, 200), noSpace)
+  assert.equal(countFitCompactions(restored), 0)
+  await eventually('the alarm is raised', async () => (await member.status()).errors[0])
+  const { stdout } = await runKeelsonctl(['doctor', `--endpoints=${member.endpoint}`])
+  assert.match(stdout, /clears\s+by\s+itself/)
+  await member.stop()
+  await member.start(['--compact-to-fit=always'])
+  await eventually('the alarm clears', () => member.client.put('key', 'value'))
+  await rewrite([member.client], smallLoad, 200)
+})
+
+for (const setting of ['if-new', 'never']) {
+  const outcome = setting === 'never' ? 'is named when it blocks' : 'leaves the memory for'
+  test(`with ${setting}, history ${outcome} a delete of all keys`, {
+    skip: setting === 'never' && fullFormOnly,
+  }, async () => {
+    const args = [...flags(-1, setting), '--max-txn-ops=1000', '--memory-limit-bytes=128MiB']
+    await using cluster = await startCluster({ members: 1, args })
+    const { client } = cluster.member(0)
+    // Of 32 MiB, the delete takes 20, the keys 4, and four old revisions of each 9.
+    await rewrite([client], { keys: 40_000, valueBytes: 1, keysPerWrite: 1000, writers: 2 }, 200_000)
+    const deleteAll = () => client.call(methods.deleteRange, { key: '/load/', rangeEnd: '/load0' })
+    if (setting === 'never') await assert.rejects(deleteAll(), /history holds \d+ MiB of that memory/)
+    else assert.equal((await deleteAll()).deleted, 40_000)
+  })
+}

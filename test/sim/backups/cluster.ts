@@ -25,7 +25,13 @@ export interface Snapshot extends Backup, History {
 
 export function start(disk: Disk, entry: number, timeMs: number): Disk {
   const log = [...disk.log, entry]
-  const announcement = { origin: disk.record, appliedIndex: disk.log.length, nonce: `a${entry}`, timeMs }
+  const announcement = {
+    origin: disk.record,
+    appliedIndex: disk.log.length,
+    nonce: `a${entry}`,
+    timeMs,
+    compactToFit: '',
+  }
   return { ...disk, log, record: mergeOrigin(disk.record, announcement, log.length, identify(disk).clusterId) }
 }
 

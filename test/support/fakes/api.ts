@@ -100,6 +100,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
       rolesOf: () => [],
       permissionsOf: () => [],
     },
+    findRevertHazard: async () => undefined,
     doAllMembersClaimQueueKeys: async () => true,
     clusterVersion: () => '3.7.0',
     keys: {

@@ -16,6 +16,7 @@ import { checkTxnQuota } from '../kv.ts'
 import type { Call, MemberPort } from '../member-port.ts'
 import { failure, type ResponseStream, type Timers } from '../service.ts'
 import { planEdit, requireReadableSpan } from './edits.ts'
+import { measureGrowth } from './growth.ts'
 import { EditPlan } from './plan.ts'
 import { type RevisionTime, type RevisionTimes, unknownTime } from './revision-times.ts'
 import { search } from './search.ts'
@@ -136,18 +137,42 @@ export class Explorer {
   }
 
   async preview(request: Wire.EditRequest): Promise<Wire.EditResponseInit> {
-    const { plan, revision } = await this.#plan(request)
-    return this.#editResponse(plan, revision)
+    const { plan, reader } = await this.#plan(request)
+    const response = this.#editResponse(plan, reader.revision)
+    if (request.edit?.case !== 'revert') return response
+    const revert = request.edit.value
+    const growth = await measureGrowth(reader, revert, plan)
+    if (plan.next !== '' || growth.rowBytes === 0) return { ...response, growth }
+    return {
+      ...response,
+      growth,
+      hazard: await this.#findHazard(reader, revert, growth, revert.earlierGrowth === undefined),
+    }
   }
 
   async apply(request: Wire.EditRequest): Promise<Wire.EditResponseInit> {
-    const { plan, revision } = await this.#plan(request)
+    const { plan, reader } = await this.#plan(request)
     if (request.digest === '') throw failure(Code.InvalidArgument, 'keelson: an edit needs the digest of its preview')
     if (request.digest !== plan.digest) throw stalePreviewError
-    if (plan.txn.success.length === 0) return this.#editResponse(plan, revision)
+    if (plan.txn.success.length === 0) return this.#editResponse(plan, reader.revision)
+    const revert = request.edit?.case === 'revert' ? request.edit.value : undefined
+    if (revert?.wholeGrowth !== undefined) {
+      const isOneTransaction = revert.earlierGrowth === undefined && plan.next === ''
+      const hazard = await this.#findHazard(reader, revert, revert.wholeGrowth, isOneTransaction)
+      if (hazard !== undefined) return { header: header(this.#backend, reader.revision), hazard }
+    }
     const result = await this.#propose(plan.txn)
     if (!result.succeeded) throw stalePreviewError
     return this.#editResponse(plan, result.revision)
+  }
+
+  #findHazard(
+    reader: KeyspaceReader,
+    { revision }: Wire.Revert,
+    growth: Wire.EditGrowth,
+    isOneTransaction: boolean,
+  ): Promise<string | undefined> {
+    return this.#backend.findRevertHazard({ revision, growth, isOneTransaction }, () => reader.yieldOneIteration())
   }
 
   #openReader(): KeyspaceReader {
@@ -171,13 +196,13 @@ export class Explorer {
     return { sinceRevision: compactRevision, sinceMs: timeErrorMs <= exactErrorMs ? timeMs : 0 }
   }
 
-  async #plan(request: Wire.EditRequest): Promise<{ plan: EditPlan; revision: number }> {
+  async #plan(request: Wire.EditRequest): Promise<{ plan: EditPlan; reader: KeyspaceReader }> {
     await this.#linearize()
     const reader = this.#openReader()
     const batched = request.edit?.case === 'revert' && request.edit.value.batched
     const plan = new EditPlan(this.#backend.limits.maxRequestBytes, { batched })
     await planEdit(reader, request, plan)
-    return { plan, revision: reader.revision }
+    return { plan, reader }
   }
 
   #editResponse({ changes, unchanged, digest, next }: EditPlan, revision: number): Wire.EditResponseInit {

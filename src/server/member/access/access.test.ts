@@ -200,7 +200,10 @@ test('a large range or transaction that fails because permissions changed releas
   await fixture.flush()
   const parts = { machine: { auth: at.auth, store }, config: {} } as MemberParts
   const memory = { check: () => undefined } as unknown as MemoryGuard
-  const reads = new KeyReads(parts, at.access, new RequestSpans('off'), memory)
+  const reads = new KeyReads(parts, at.access, new RequestSpans('off'), {
+    memory,
+    fit: { waitForMemory: () => undefined },
+  })
 
   const done = async () => undefined
   const control = {

@@ -4,6 +4,7 @@ import type { Resources } from '../../../resources/resources.ts'
 import { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import type { RangeRequest, RangeResult, ReadControl, TxnRequest, TxnResult } from '../../../state/mvcc/requests.ts'
 import type { WatchSink, WatchStream } from '../../../state/mvcc/watch-stream.ts'
+import type { FitCompactor } from '../background/fit-compactor.ts'
 import type { MemoryGuard } from '../background/memory-guard.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { type HeapEstimate, rangeHeapBytes, txnHeapBytes } from '../state/request-memory.ts'
@@ -16,6 +17,7 @@ export class KeyReads implements KeysPort {
   readonly #auth: Access
   readonly #requestSpans: RequestSpans
   readonly #memory: MemoryGuard
+  readonly #fit: Pick<FitCompactor, 'waitForMemory'>
   readonly #chunkBytes: number
   readonly #resources: Resources
 
@@ -23,8 +25,9 @@ export class KeyReads implements KeysPort {
     { machine, config, resources }: Pick<MemberParts, 'machine' | 'config' | 'resources'>,
     auth: Access,
     requestSpans: RequestSpans,
-    memory: MemoryGuard,
+    { memory, fit }: { readonly memory: MemoryGuard; readonly fit: Pick<FitCompactor, 'waitForMemory'> },
   ) {
+    this.#fit = fit
     this.#memory = memory
     this.#machine = machine
     this.#auth = auth
@@ -34,8 +37,9 @@ export class KeyReads implements KeysPort {
   }
 
   range(request: RangeRequest, call: Call | undefined, control?: ReadControl): RangeResult | Promise<RangeResult> {
-    if (call?.span === undefined) return this.#range(request, call, control)
-    return this.#requestSpans.range(call.span, request, () => this.#range(request, call, control))
+    if (call?.span === undefined && request.rangeEnd === '') return this.#range(request, call, control)
+    const read = () => this.#withMemoryWait(call, () => this.#range(request, call, control))
+    return call?.span === undefined ? read() : this.#requestSpans.range(call.span, request, read)
   }
 
   #range(
@@ -50,9 +54,8 @@ export class KeyReads implements KeysPort {
   }
 
   readTxn(request: TxnRequest, call: Call, control?: ReadControl): TxnResult | Promise<TxnResult> {
-    if (call.span !== undefined)
-      return this.#requestSpans.txn(call.span, request, () => this.#readTxn(request, call, control))
-    return this.#readTxn(request, call, control)
+    const read = () => this.#withMemoryWait(call, () => this.#readTxn(request, call, control))
+    return call.span === undefined ? read() : this.#requestSpans.txn(call.span, request, read)
   }
 
   #readTxn(request: TxnRequest, call: Call, control: ReadControl | undefined): TxnResult | Promise<TxnResult> {
@@ -60,6 +63,21 @@ export class KeyReads implements KeysPort {
     if (!auth.enabled) return store.readTxn(this.#checkMemory(request, txnHeapBytes), control)
     const read = () => store.readTxn(this.#checkMemory(request, txnHeapBytes), control)
     return this.#auth.readTxn<TxnResult>(call, request, read, ({ deferred }) => deferred?.close())
+  }
+
+  /** Repeats a read that lacked memory once, if a compaction is about to free that memory. */
+  #withMemoryWait<Result>(call: Call | undefined, read: () => Result | Promise<Result>): Result | Promise<Result> {
+    const repeat = (error: unknown): Promise<Result> => {
+      const waiting = this.#fit.waitForMemory(error, call)
+      if (waiting === undefined) throw error
+      return waiting.then(read)
+    }
+    try {
+      const result = read()
+      return result instanceof Promise ? result.catch(repeat) : result
+    } catch (error) {
+      return repeat(error)
+    }
   }
 
   /** @throws RequestError if the request needs more memory than is available */

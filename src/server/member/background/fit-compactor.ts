@@ -9,29 +9,35 @@
  * - A follower that is nearly full surveys too, and sends its plan to the leader. It may have lower limits than the leader, or
  *   a large write waiting.
  *
+ * A burst can also fill the memory that is reserved for requests. A large request then waits for the compaction too.
+ *
  * A new leader needs nothing from its predecessor, because each plan is made from the store alone.
  */
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
-import { type CommandRequest, toPromise } from '../../../protocols/api/member-port.ts'
+import { type Call, type CommandRequest, type RevertForecast, toPromise } from '../../../protocols/api/member-port.ts'
+import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
-import { isFoundedEmpty } from '../../../state/cluster/origin.ts'
+import { countsAsNew } from '../../../state/cluster/origin.ts'
 import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import { type CompactToFit, requestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { quotaCost, rulesOf } from '../state/command-table.ts'
-import { requestCompaction } from './fit-calls.ts'
+import { type FitSettings, requestCompaction } from './fit-calls.ts'
+import { findRevertHazard } from './fit-hazard.ts'
 import {
   assertMayCompact,
   chooseRevision,
   dueUsageMin,
   type FitCompaction,
   type FitLimit,
+  limitNames,
   type Spared,
+  type Usage,
   urgentUsageMin,
 } from './fit-plan.ts'
-import { quotaShare, readUsage, type Survey, type SurveyParts, surveyStore } from './fit-survey.ts'
+import { quotaShare, readPressure, readUsage, type Survey, type SurveyParts, surveyStore } from './fit-survey.ts'
 import { disarmFraction, type SpaceQuota } from './space-quota.ts'
 import { WatchedRevisions } from './watched-revisions.ts'
 
@@ -40,7 +46,7 @@ export function compactsToFit(
   setting: CompactToFit,
   { origin, replica }: Pick<Membership, 'origin' | 'replica'>,
 ): boolean {
-  return setting !== 'never' && acceptsWrites(replica) && (setting === 'always' || isFoundedEmpty(origin))
+  return setting !== 'never' && acceptsWrites(replica) && (setting === 'always' || countsAsNew(origin))
 }
 
 type FitParts = SurveyParts &
@@ -65,6 +71,8 @@ const retryMs = 1_000
 const creditShare = 0.03
 /** A waiting write asks again on each tick, so an older demand belongs to a write that has gone. */
 const demandMs = 1_000
+/** A request stops waiting for memory this long before its deadline, so that its client learns the cause. */
+const responseMarginMs = 500
 
 export class FitCompactor {
   /** Metrics. The compactions that this member has proposed as leader. */
@@ -79,8 +87,14 @@ export class FitCompactor {
   /** The write at the head of the admission queue, if it does not fit. */
   #demand: { readonly costBytes: number; readonly compactRevision: number; readonly atMs: number } | undefined
   #creditBytes = 0
+  readonly #memoryWaits = new Set<{
+    readonly call: Call
+    readonly untilMs: number
+    resume(): void
+    fail(error: Error): void
+  }>()
   #followerRequest: { readonly from: bigint; readonly compaction: FitCompaction } | undefined
-  #last: { readonly survey: Survey; readonly atMs: number } | undefined
+  #last: { readonly survey: Survey; readonly pressure: Usage; readonly atMs: number } | undefined
   /** When a compaction was first and last found urgent, by any member, since this leader's previous one. */
   #urgent: { readonly sinceMs: number; readonly lastMs: number } | undefined
   /** Oldest first. Only the first can be older than `recentMs`. */
@@ -96,6 +110,19 @@ export class FitCompactor {
 
   get isEnabled(): boolean {
     return compactsToFit(this.#parts.config.compactToFit, this.#parts.machine.membership)
+  }
+
+  /** Serves the peer call `fitSettings`. A replica cannot read its source's limits, and assumes that they are its own. */
+  get settings(): FitSettings {
+    const { config, machine, memory } = this.#parts
+    const { origin, replica } = machine.membership
+    const { limits, valueCacheBytes } = memory.budget
+    const isEnabled = acceptsWrites(replica) ? this.isEnabled : origin.inheritsIfNew || config.compactToFit === 'always'
+    return { isEnabled, quotaBytes: config.quotaBackendBytes, ...limits, valueCacheBytes }
+  }
+
+  findRevertHazard(forecast: RevertForecast, pause: () => Promise<void>): Promise<string | undefined> {
+    return findRevertHazard(this.#parts, this.settings, forecast, pause)
   }
 
   /** True while a write that does not fit waits for a compaction, and must not be rejected. */
@@ -141,6 +168,36 @@ export class FitCompactor {
     return true
   }
 
+  /**
+   * Returns undefined unless a request was rejected for memory that a compaction is about to free. Otherwise resolves once the
+   * request should be checked again, for the last time.
+   */
+  waitForMemory(rejection: unknown, call: Call | undefined): Promise<void> | undefined {
+    if (!(rejection instanceof HistoryHoldsMemory) || call === undefined || !this.#isInReserve) return undefined
+    const { config, clock } = this.#parts
+    const untilMs = Math.min(
+      clock.monotonicMs() + requestTimeoutMs(config.electionTimeoutMs),
+      (call.deadlineMs ?? Number.POSITIVE_INFINITY) - responseMarginMs,
+    )
+    return new Promise((resume, fail) => this.#memoryWaits.add({ call, untilMs, resume, fail }))
+  }
+
+  /** True while history takes memory that is reserved for requests, and that a compaction can free. */
+  get #isInReserve(): boolean {
+    return this.isEnabled && !this.#stop.signal.aborted && readPressure(this.#parts).memory > 1
+  }
+
+  #resumeMemoryWaits(): void {
+    if (this.#memoryWaits.size === 0) return
+    const [isInReserve, nowMs] = [this.#isInReserve, this.#parts.clock.monotonicMs()]
+    for (const wait of this.#memoryWaits) {
+      if (wait.call.canceled) wait.fail(new RequestError('Canceled'))
+      else if (!isInReserve || nowMs >= wait.untilMs) wait.resume()
+      else continue
+      this.#memoryWaits.delete(wait)
+    }
+  }
+
   onLeader(mayDelete: boolean): void {
     this.#leading = mayDelete
     this.watched.reset()
@@ -152,6 +209,7 @@ export class FitCompactor {
     const { config, machine, clock, onFatal } = this.#parts
     if (config.compactToFit === 'never' || this.#stop.signal.aborted) return
     this.#sampleRevision()
+    this.#resumeMemoryWaits()
     this.watched.tick()
     machine.store.state.pins.isSpaceShort = this.isEnabled && this.#isSpaceShort
     if (!this.isEnabled) {
@@ -174,6 +232,8 @@ export class FitCompactor {
 
   stop(): void {
     this.#stop.abort()
+    for (const { fail } of this.#memoryWaits) fail(new RequestError('Stopped'))
+    this.#memoryWaits.clear()
   }
 
   /** Serves the peer call `compactToFit`. The follower repeats its request for as long as it is nearly full. */
@@ -201,15 +261,16 @@ export class FitCompactor {
     const { machine, clock } = this.#parts
     if (this.#waitingBytes !== undefined) return true
     const usage = readUsage(this.#parts)
-    const highest = Math.max(usage.quota, usage.memory)
-    const keepsAlarm = machine.alarms.has(AlarmType.NOSPACE) && highest > disarmFraction
+    const pressure = readPressure(this.#parts)
+    const highest = Math.max(pressure.quota, pressure.memory)
+    const keepsAlarm = machine.alarms.has(AlarmType.NOSPACE) && Math.max(usage.quota, usage.memory) > disarmFraction
     if (highest < (this.#leading ? dueUsageMin : followerUsageMin) && !keepsAlarm) {
       this.#last = undefined
       return false
     }
     if (this.#last === undefined || this.#last.survey.compaction?.isFull === true) return true
-    const { survey, atMs } = this.#last
-    const change = Math.max(Math.abs(usage.quota - survey.usage.quota), Math.abs(usage.memory - survey.usage.memory))
+    const { pressure: before, atMs } = this.#last
+    const change = Math.max(Math.abs(pressure.quota - before.quota), Math.abs(pressure.memory - before.memory))
     // Below the urgent level, there is time to spare the passes over the index.
     const step = highest < urgentUsageMin ? 4 * resurveyUsage : resurveyUsage
     return change >= step || clock.monotonicMs() - atMs >= resurveyMs
@@ -223,9 +284,10 @@ export class FitCompactor {
       hasNoSpaceAlarm: machine.alarms.has(AlarmType.NOSPACE),
     }
     const { compactRevision } = machine.store
+    const pressure = readPressure(this.#parts)
     const survey = await surveyStore(this.#parts, demand, this.#stop.signal)
     if (survey === undefined || machine.store.compactRevision !== compactRevision) return
-    this.#last = { survey, atMs: clock.monotonicMs() }
+    this.#last = { survey, pressure, atMs: clock.monotonicMs() }
     const { compaction, exhausted, current } = survey
     if (compaction !== undefined && this.#leading) return this.#compact(compaction, memberId)
     if (compaction !== undefined && (await this.#askLeader(compaction))) return
@@ -333,15 +395,13 @@ export class FitCompactor {
     if (this.#hasExplainedOff || this.#samples.length < 2 || origin.id === '' || !acceptsWrites(replica)) return
     this.#hasExplainedOff = true
     logger.info(
-      '--compact-to-fit=if-new keeps all history, because this store is not known to have been founded empty',
+      '--compact-to-fit=if-new keeps all history, because this store is not known to have been founded empty, or to continue one that compacted to fit',
       {
         advice: 'set --compact-to-fit=always, so that history cannot stop writes',
       },
     )
   }
 }
-
-const limitNames: Readonly<Record<FitLimit, string>> = { quota: 'quota', memory: 'memory budget' }
 
 /** True for a command that the quota lets through, but a full memory budget may reject. */
 function needsMemory(request: CommandRequest): boolean {

@@ -4,9 +4,12 @@ import { Random } from '../../../../test/support/random.ts'
 import {
   assertMayCompact,
   chooseRevision,
+  dueUsageMin,
   type FitCompaction,
   type FitFacts,
   type FitLimit,
+  findOverrunLimit,
+  measureMemoryPressure,
   planFit,
   type Spared,
 } from './fit-plan.ts'
@@ -23,15 +26,20 @@ function store(
     ...usageAt(usedPercent - i - 1.001),
     revision: i + 1,
   }))
-  return { usage: usageAt(usedPercent), forecasts, waitingShare: 0, hasNoSpaceAlarm: false, ...more }
+  return { usage: usageAt(usedPercent), forecasts, waitingShare: 0, memoryCapacity: 1, hasNoSpaceAlarm: false, ...more }
 }
 
 const alarm = { hasNoSpaceAlarm: true }
+const reserve = { memoryCapacity: 0.5 }
 const plans: readonly [name: string, facts: FitFacts, expected: object | FitLimit | undefined][] = [
   ['below 80 % nothing is removed', store(79, 10), undefined],
   ['above 80 % the history is cut to 70 %', store(81, 10), { revision: 11, urgentRevision: undefined }],
   ['above 95 % a cut to 85 % is urgent', store(96, 50), { revision: 26, urgentRevision: 11 }],
   ['the memory budget is judged like the quota', store(96, 50, {}, 'memory'), { revision: 26, urgentRevision: 11 }],
+  ['history below the reserve for requests stays', store(33, 10, reserve, 'memory'), undefined],
+  ['history makes way for requests', store(35, 10, reserve, 'memory'), { revision: 9, urgentRevision: undefined }],
+  ['history in the reserve makes it urgent', store(60, 10, reserve, 'memory'), { revision: 34, urgentRevision: 22 }],
+  ['the reserve does not concern the quota', store(60, 10, reserve), undefined],
   ['large current values keep their little history', store(91, 80), undefined],
   ['large current values get less headroom', store(93, 80), { revision: 5, urgentRevision: undefined }],
   ['current values of 91 % keep all history', store(99, 91), undefined],
@@ -96,6 +104,35 @@ test('a slow watcher keeps its revisions for as long as writes can go on', () =>
   assert.equal(choose(store(100, 50)), 15)
   assert.equal(choose(store(98, 50, { waitingShare: 0.02 })), 15)
   assert.equal(choose(store(98, 50, alarm)), 13)
+  assert.equal(choose(store(98, 10, reserve, 'memory')), undefined)
+  assert.equal(choose(store(100, 10, reserve, 'memory')), 62)
+})
+
+test('the pressure on the memory reveals every compaction that is due', () => {
+  for (let current = 0; current < 90; current += 7) {
+    for (let used = current + 1; used < 100; used++) {
+      const memoryCapacity = (current + (100 - current) / 4) / 100
+      const isDue = planFit(store(used, current, { memoryCapacity }, 'memory')).compaction !== undefined
+      const pressure = measureMemoryPressure(used / 100, current / 100, memoryCapacity)
+      assert.ok(!isDue || pressure >= dueUsageMin - 1e-3, `${used} % with ${current} %`)
+    }
+  }
+})
+
+test('a revision is in danger if a plan would pass it, and not if it is two percent short of that', () => {
+  const random = new Random(2)
+  for (let round = 0; round < 5_000; round++) {
+    const limit = random.pick(['quota', 'memory'] as const)
+    const current = random.below(89)
+    const used = current + 1 + random.below(60)
+    const memoryCapacity = Math.min(1, (current + (100 - current) * random.pick([0.25, 0.5, 1])) / 100)
+    const facts = store(used, current, { memoryCapacity }, limit)
+    const kept = random.pick(facts.forecasts)
+    const planned = planFit(facts).compaction?.revision ?? 0
+    const found = findOverrunLimit({ ...facts, kept, current: facts.forecasts.at(-1) ?? kept })
+    if (planned > kept.revision) assert.equal(found, limit, JSON.stringify([used, current, kept]))
+    if (planned === 0 || planned + 2 <= kept.revision) assert.equal(found, undefined)
+  }
 })
 
 test('a write that does not fit always gets a compaction or a verdict, and every choice keeps the rules', () => {

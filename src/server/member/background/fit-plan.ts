@@ -1,5 +1,5 @@
 /**
- * Decides how much history `--compact-to-fit` removes. Both functions are pure.
+ * Decides how much history `--compact-to-fit` removes. All functions are pure.
  *
  * The quota and the memory budget are judged alike, in fractions of the limit. The *room* of a limit is the part that the
  * current values leave free, but at most a half. The thresholds are fractions of the room, so that a store with large current
@@ -9,6 +9,9 @@
  *   up to 50 %         80 %        70 %            95 %            85 %                99 %
  *   80 %               92 %        88 %            98 %            94 %                99.6 %
  *   90 % or more      never
+ *
+ * For the memory budget, the limit of these thresholds is the capacity that leaves requests their memory (`request-reserve.ts`).
+ * Only *full* refers to the whole budget, because writes go on until that is used up.
  *
  * Rules:
  *  1. Nothing is removed for a limit that the current values fill: a compaction would not keep writes going for long.
@@ -22,6 +25,8 @@ import { disarmFraction } from './space-quota.ts'
 export const fitLimits = ['quota', 'memory'] as const
 export type FitLimit = (typeof fitLimits)[number]
 
+export const limitNames: Readonly<Record<FitLimit, string>> = { quota: 'quota', memory: 'memory budget' }
+
 /** The used fraction of each limit. */
 export type Usage = Readonly<Record<FitLimit, number>>
 
@@ -30,12 +35,18 @@ export interface Forecast extends Usage {
   readonly revision: number
 }
 
-export interface FitFacts {
+/** What the limits hold back. */
+export interface Reserves {
+  /** The fraction of the quota that a waiting write needs. */
+  readonly waitingShare: number
+  /** The fraction of the memory budget up to which history may grow. It is above the current values, or 1. */
+  readonly memoryCapacity: number
+}
+
+export interface FitFacts extends Reserves {
   readonly usage: Usage
   /** In ascending order. The last one is at the store's revision, and so describes the current values. */
   readonly forecasts: readonly Forecast[]
-  /** The fraction of the quota that a waiting write needs. */
-  readonly waitingShare: number
   readonly hasNoSpaceAlarm: boolean
 }
 
@@ -67,8 +78,10 @@ const urgentTargetFree = 0.3
 const fullFree = 0.02
 /** The least that a compaction frees, as a fraction of the room. */
 const usefulFreed = 0.1
+/** A compaction frees at most this much more of a limit than its target needs, unless one revision holds more. */
+export const forecastPrecision = 0.01
 
-/** No compaction is due below this usage, and none is urgent below the next. */
+/** No compaction is due below this usage or pressure, and none is urgent below the next. */
 export const dueUsageMin = 1 - dueFree * roomMax
 export const urgentUsageMin = 1 - urgentFree * roomMax
 
@@ -88,8 +101,7 @@ function planLimit(facts: FitFacts, limit: FitLimit, waiting: Usage): FitCompact
   const { usage, forecasts, hasNoSpaceAlarm } = facts
   const used = usage[limit]
   const current = forecasts.at(-1)?.[limit] ?? used
-  const capacity = 1 - waiting[limit]
-  const room = Math.min(roomMax, capacity - current)
+  const { capacity, room } = measureRoom(facts, limit, current)
   const keepsAlarm = hasNoSpaceAlarm && used > disarmFraction
   if (capacity - used > dueFree * room && !keepsAlarm) return undefined
   // The alarm clears only below `disarmFraction`, and the targets for large current values are above that.
@@ -103,8 +115,44 @@ function planLimit(facts: FitFacts, limit: FitLimit, waiting: Usage): FitCompact
   const isUrgent = keepsAlarm || capacity - used <= urgentFree * room
   const urgentRevision = isUrgent ? revisionFor(capacity - urgentTargetFree * room) : undefined
   const usefulRevision = Math.min(urgentRevision ?? revision, revisionFor(used - usefulFreed * room))
-  const isFull = keepsAlarm || capacity - used <= fullFree * room
+  const end = 1 - waiting[limit]
+  const isFull = keepsAlarm || (isUrgent && end - used <= fullFree * Math.min(roomMax, end - current))
   return { limit, revision, usefulRevision, urgentRevision, isFull }
+}
+
+function measureRoom(reserves: Reserves, limit: FitLimit, current: number): { capacity: number; room: number } {
+  const capacity = limit === 'quota' ? 1 - reserves.waitingShare : reserves.memoryCapacity
+  return { capacity, room: Math.min(roomMax, capacity - current) }
+}
+
+/** Restates a usage of the memory budget on the scale of a store whose room is the largest, and that has no reserve. */
+export function measureMemoryPressure(used: number, current: number, memoryCapacity: number): number {
+  if (current >= disarmFraction) return used
+  const { capacity, room } = measureRoom({ waitingShare: 0, memoryCapacity }, 'memory', current)
+  return Math.max(used, 1 - (roomMax * (capacity - used)) / room)
+}
+
+/** A store after some planned writes. */
+export interface FitOutlook extends Reserves {
+  readonly usage: Usage
+  /** The usage after a compaction at the revision that has to stay. */
+  readonly kept: Usage
+  readonly current: Usage
+}
+
+/**
+ * Returns a limit for which a compaction could pass the revision that has to stay.
+ *
+ * For example, a deleted prefix has 45 % of the quota. Restoring it makes a compaction due at 90 %, and nothing older can be
+ * removed to reach 70 %. A prefix of 30 % is safe in any store without other values: the oldest history goes first.
+ */
+export function findOverrunLimit(outlook: FitOutlook): FitLimit | undefined {
+  return fitLimits.find((limit) => {
+    // Current values that end above `disarmFraction` may have been below it on the way.
+    const { capacity, room } = measureRoom(outlook, limit, Math.min(outlook.current[limit], disarmFraction))
+    const isDue = capacity - outlook.usage[limit] <= dueFree * room
+    return isDue && outlook.kept[limit] + forecastPrecision > capacity - targetFree * room
+  })
 }
 
 /** The highest revisions at which a compaction spares something. */

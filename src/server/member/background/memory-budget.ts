@@ -149,6 +149,11 @@ export class MemoryBudget {
     )
   }
 
+  /** The usage at which the data leaves this much memory free. */
+  usageThatLeaves(freeBytes: number): number {
+    return (this.#usableProcessBytes - freeBytes) / this.dataBytesMax
+  }
+
   /** Deletes are allowed under NOSPACE and add tombstones, but only until this returns true. */
   isAtHardLimit({ heapBytes, offHeapBytes }: Footprint): boolean {
     return heapBytes >= 0.85 * this.#usableHeapBytes || heapBytes + offHeapBytes >= 0.95 * this.#usableProcessBytes

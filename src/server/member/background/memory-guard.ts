@@ -1,6 +1,7 @@
 import { RequestError } from '../../../base/errors.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { MemoryPool } from '../../../resources/memory-pool.ts'
+import { rangeTooLargeError } from '../../../resources/memory-shortage.ts'
 import { runSteps } from '../../../state/mvcc/client-reads.ts'
 import { deletedKeyHeapBytes } from '../../../state/mvcc/key-slots.ts'
 import type { RequestOp } from '../../../state/mvcc/requests.ts'
@@ -11,6 +12,7 @@ import { rulesOf } from '../state/command-table.ts'
 import { createKeyCounter, deleteHeapBytes, type HeapEstimate, txnHeapBytes } from '../state/request-memory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { Footprint, MemoryBudget } from './memory-budget.ts'
+import type { CurrentData } from './request-reserve.ts'
 
 /**
  * Tombstones that cannot be compacted yet do not count against the budget, up to this fraction of it. Their memory is
@@ -44,6 +46,30 @@ export class MemoryGuard {
     }
   }
 
+  /**
+   * Estimates the store without its history, and with this many keys of the average size. `rowBytes` is an upper bound.
+   * It needs no pass over the index.
+   */
+  estimateCurrentData(keys = this.#machine.store.state.index.liveKeys): CurrentData {
+    const { store, hub } = this.#machine
+    const { index } = store.state
+    const { footprint } = this
+    const share = Math.max(0, keys) / Math.max(1, index.keys)
+    const estimate = (kind: 'heapBytes' | 'offHeapBytes'): number =>
+      footprint[kind] - index.footprint[kind] + share * (index.footprint[kind] - index.slots.histories[kind])
+    return {
+      footprint: { ...footprint, heapBytes: estimate('heapBytes'), offHeapBytes: estimate('offHeapBytes'), keys },
+      rowBytes: index.rowBytes,
+      keyBytes: index.slots.keys.copyHeapBytes,
+      watcherBytes: hub.watcherBytes,
+    }
+  }
+
+  /** What a compaction of all history would add to the free memory. */
+  get #historyBytes(): number {
+    return this.budget.freeBytes(this.estimateCurrentData().footprint) - this.budget.freeBytes(this.footprint)
+  }
+
   /** The used fraction of the budget. At 1 the data must stop growing. */
   get usage(): number {
     return this.budget.usage(this.footprint) - Math.min(tombstoneAllowance, this.#keptTombstoneUsage())
@@ -70,6 +96,7 @@ export class MemoryGuard {
   resizePool(pool: MemoryPool): void {
     const { footprint, budget } = this
     pool.readBytesMax = budget.freeBytes(footprint)
+    pool.historyBytes = this.#historyBytes
     pool.limitBytes = budget.poolBytes(footprint, this.#machine.hub.watcherBytes)
   }
 
@@ -84,8 +111,11 @@ export class MemoryGuard {
     const atMost = heapBytes(request, () => index.keys, keyBytes)
     if (atMost === 0) return undefined
     const available = this.budget.requestHeapBytes(this.footprint, hub.watcherBytes)
-    if (atMost <= available || heapBytes(request, createKeyCounter(index), keyBytes) <= available) return undefined
-    return new RequestError('RangeTooLargeForMemory')
+    if (atMost <= available) return undefined
+    const needed = heapBytes(request, createKeyCounter(index), keyBytes)
+    if (needed <= available) return undefined
+    const withoutHistory = this.budget.requestHeapBytes(this.estimateCurrentData().footprint, hub.watcherBytes)
+    return rangeTooLargeError(needed - available, withoutHistory - available)
   }
 
   /** Checked before a command is proposed. Puts and lease grants are checked together with the quota. */
@@ -123,7 +153,7 @@ export class MemoryGuard {
     if (atMost <= freeBytes) return undefined
     const steps = measureWriteMemory(state, [op], isSentWhole)
     return runSteps(state, steps, new LoadedRows(), { turn }).then((bytes) =>
-      bytes > freeBytes ? new RequestError('RangeTooLargeForMemory') : undefined,
+      bytes > freeBytes ? rangeTooLargeError(bytes - freeBytes, this.#historyBytes) : undefined,
     )
   }
 

@@ -82,11 +82,11 @@ export class ClientWrites {
     else this.admission.submit(request, call, finish, span)
   }
 
-  #proposeAdmitted(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
+  #proposeAdmitted(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined, mayWait = true): void {
     const { machine, memory, resources, onFatal } = this.#options
     const tooLarge = memory.checkCommand(request)
     if (tooLarge !== undefined) {
-      setImmediate(() => finish(tooLarge, undefined))
+      setImmediate(() => this.#rejectOrRetry(tooLarge, mayWait, request, call, finish, span))
       return
     }
     // A replica receives the response from its source in one message.
@@ -101,10 +101,33 @@ export class ClientWrites {
         .catch(toRequestError)
         .then((error) => {
           if (error === undefined && !call.canceled) this.#proposeChecked(request, call, finish, span)
-          else finish(error ?? new RequestError('Canceled'), undefined)
+          else this.#rejectOrRetry(error ?? new RequestError('Canceled'), mayWait, request, call, finish, span)
         })
         .catch(onFatal)
     }
+  }
+
+  /** A command that lacks memory is checked once more, if a compaction is about to free that memory. */
+  #rejectOrRetry(
+    error: RequestError,
+    mayWait: boolean,
+    request: CommandRequest,
+    call: Call,
+    finish: Finish,
+    span: Span | undefined,
+  ): void {
+    const { fit, onFatal } = this.#options
+    const waiting = mayWait ? fit.waitForMemory(error, call) : undefined
+    if (waiting === undefined) {
+      finish(error, undefined)
+      return
+    }
+    waiting
+      .then(
+        () => this.#proposeAdmitted(request, call, finish, span, false),
+        (failure: unknown) => finish(toRequestError(failure), undefined),
+      )
+      .catch(onFatal)
   }
 
   #proposeChecked(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {

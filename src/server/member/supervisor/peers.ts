@@ -392,6 +392,7 @@ export class Peers implements PeerLink {
       },
       vitals: (report, { from }) => member().placement.serve(from, report),
       watchedRevision: () => ({ revision: member().background.fit.watched.readOwn() }),
+      fitSettings: () => member().background.fit.settings,
       compactToFit: (compaction, { from }) => member().background.fit.serveRequest(from, compaction),
       snapshotStatus: () => {
         this.transport.noteWaitingSnapshot()

@@ -64,6 +64,9 @@ const origin = object({
   predecessors: list(object({ id: string, revision: count, timeMs: number, isSource: boolean, start: string })),
   // Release 0.6 leaves it out.
   isFoundedEmpty: (value: unknown, path: string): boolean => optional(boolean)(value, path) ?? false,
+  // Releases up to 0.7 leave them out.
+  inheritsIfNew: (value: unknown, path: string): boolean => optional(boolean)(value, path) ?? false,
+  compactToFit: (value: unknown, path: string): string => optional(string)(value, path) ?? '',
 })
 
 /** The origin of the running cluster, and the readable backups in one target. */

@@ -77,7 +77,7 @@ export async function runProgram(
     const globals = parsed.values as unknown as GlobalValues
     debug = globals.debug
     checkTlsFlags(globals, parsed.given)
-    const flags = { globals, given: parsed.given, usesKubernetes, programName: program.name }
+    const flags = { globals, given: parsed.given, typed: commandLine.given, usesKubernetes, programName: program.name }
     await using session = new Session(flags, environment, streams)
     qualify = (message) => session.qualify(message)
     const { values, args, dashAt, given } = parsed

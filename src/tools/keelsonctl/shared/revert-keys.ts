@@ -1,6 +1,7 @@
 /** Reverts a prefix to the keys of an archive or a snapshot. It uses only etcd's API. */
 import { createHash } from 'node:crypto'
 import { hexId, prefixEnd } from '../../../base/bytes.ts'
+import { hasReason } from '../../../base/errors.ts'
 import type { Client } from '../../../client/index.ts'
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import { KvService, type RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
@@ -122,17 +123,37 @@ function summarize(plans: readonly EditPlan[], header: ResponseHeader | undefine
   return EditResponse.create({ header, changes: plans.flatMap((plan) => plan.changes), unchanged, digest })
 }
 
-/** Returns the header of the last transaction, if there was one. */
+/** True if the member has a lower --max-request-bytes or --max-txn-ops than a transaction needs. */
+function exceedsRequestLimit(error: unknown): boolean {
+  return hasReason(error, 'RequestTooLarge', 'TooManyOps') || /received message larger than max/.test(String(error))
+}
+
+/** Returns the header of the last transaction, if there was one. Transactions shrink until the member accepts them. */
 async function apply(session: Session, plans: readonly EditPlan[]): Promise<ResponseHeader | undefined> {
   const batches = plans.filter(({ txn }) => txn.success.length > 0)
   const total = batches.reduce((sum, { txn }) => sum + txn.success.length, 0)
   let header: ResponseHeader | undefined
   let written = 0
-  await writeBatches(session, batches, async ({ txn }) => {
-    const response = await session.call(KvService.methods.txn, txn)
-    if (!response.succeeded) throw new Error('a key has changed in the meantime')
-    header = response.header
-    written += txn.success.length
+  let keysMax = txnKeysMax
+  // A batch that a quota has rejected is sent again, and continues after the keys that it has written.
+  const positions = new Map<EditPlan, number>()
+  await writeBatches(session, batches, async (plan) => {
+    for (let from = positions.get(plan) ?? 0; from < plan.txn.success.length; ) {
+      const [compare, success] = [
+        plan.txn.compare.slice(from, from + keysMax),
+        plan.txn.success.slice(from, from + keysMax),
+      ]
+      const response = await session.call(KvService.methods.txn, { compare, success }).catch((error: unknown) => {
+        if (success.length === 1 || !exceedsRequestLimit(error)) throw error
+        keysMax = Math.ceil(success.length / 2)
+      })
+      if (response === undefined) continue
+      if (!response.succeeded) throw new Error('a key has changed in the meantime')
+      header = response.header
+      written += success.length
+      from += success.length
+      positions.set(plan, from)
+    }
   }).catch((cause: Error) => {
     const progress = `${written} of ${total} keys are reverted: run the command again`
     throw new Failure(ExitCode.Error, `${cause.message}. ${progress}`, { cause })

@@ -49,6 +49,8 @@ export interface SessionFlags {
   readonly globals: GlobalValues
   /** The flags that were set on the command line or through the environment. */
   readonly given: ReadonlySet<string>
+  /** The flags that were set on the command line. */
+  readonly typed?: ReadonlySet<string>
   /** True if the command addresses a release on Kubernetes. */
   readonly usesKubernetes: boolean
   /** As the user types it, such as `kubectl keelson`. */
@@ -59,6 +61,11 @@ export interface SessionFlags {
 const forwardedDialTimeoutMs = 10_000
 
 const fileFlags = ['cacert', 'cert', 'key', 'password-file', 'kubeconfig'] as const
+/** They select the cluster and the user, and hold no secret. */
+const repeatedFlags = [
+  ...(['endpoints', 'discovery-srv', 'discovery-srv-name', 'insecure-discovery', 'insecure-transport'] as const),
+  ...(['insecure-skip-tls-verify', 'cacert', 'cert', 'key', 'user', 'password-file'] as const),
+]
 
 export class Session implements AsyncDisposable {
   readonly globals: GlobalValues
@@ -111,6 +118,12 @@ export class Session implements AsyncDisposable {
   qualify(message: string): string {
     const namespace = this.#openNamespace
     return namespace === undefined ? message : qualifyCommands(message, this.commandPrefixes(namespace))
+  }
+
+  /** The flags with which an advised command reaches the same cluster as the same user. It prompts for a password again. */
+  connectionFlags(): string[] {
+    const values = { ...this.globals, user: this.globals.user.replace(/:.*/s, '') }
+    return repeatedFlags.filter((name) => this.#flags.typed?.has(name)).map((name) => `--${name}=${values[name]}`)
   }
 
   /** Undefined if the flags alone describe the cluster. */

@@ -3,6 +3,7 @@
 import { GitCompareArrows } from 'lucide-preact'
 import { useMemo, useState } from 'preact/hooks'
 import { type SizeChange, writeWithinQuotas } from '../../../../base/edit-order.ts'
+import { describeRevertHazard } from '../../../../base/revert-hazard.ts'
 import { retryAtWriteRate } from '../../../../base/write-rate.ts'
 import { type Bytes, escapeBytes } from '../../../../operations/key-files/bytes.ts'
 import { type Base64, type Edit, type EditResponse, routes } from '../../messages.ts'
@@ -27,6 +28,8 @@ interface Plan {
 }
 
 const resumeAdvice = 'To resume, repeat the same action. Keys that are already written stay as they are.'
+const compactedAdvice =
+  'A second attempt cannot work. Restore the remaining keys from a backup, with keelsonctl revert --from-snapshot or archive revert.'
 const tones = { CREATE: 'good', UPDATE: 'warn', DELETE: 'bad', SKIP: 'plain' } as const
 
 /** The confirmation text: the key or prefix, or its last 80 bytes if it is longer. */
@@ -50,6 +53,25 @@ function sizeChanges(preview: EditResponse | undefined): SizeChange[] {
     beforeBytes: before_bytes,
     afterBytes: after_bytes,
   }))
+}
+
+/** Returns the refusal if the writes of a revert could compact the revision that it reads. */
+function describeHazard(edit: Edit | undefined, previews: readonly EditResponse[]): string | undefined {
+  const response = previews.at(-1)
+  if (edit === undefined || !('revert' in edit) || !response?.hazard) return undefined
+  const { key, prefix = false, revision, drop_ended_leases = false, undo } = edit.revert
+  const revert = {
+    key: new TextDecoder().decode(Uint8Array.from(decodeBase64(key), (byte) => byte.charCodeAt(0))),
+    ...{ isPrefix: prefix, revision: Number(revision), dropsEndedLeases: drop_ended_leases },
+    largestBytes: previews
+      .flatMap(sizeChanges)
+      .reduce((most, each) => Math.max(most, each.key.length + each.afterBytes), 0),
+    currentRevision: int64ToNumber(response.header.revision),
+  }
+  const scope = undo
+    ? '\nThat also reverts the later changes. Check it with --dry-run, or add --only-deleted to undo a delete.'
+    : ''
+  return describeRevertHazard(revert, response.hazard).replace(/^t/, 'T') + scope
 }
 
 function Changes({ changes, unchanged }: { changes: readonly PlannedChange[]; unchanged: number }) {
@@ -106,8 +128,9 @@ function Preview({ title, name, edits, next, previews }: Plan & { previews: read
   const applied = useMemo(() => new Set<number>(), [previews])
   const explain = (cause: Error) => {
     if (applied.size === 0) throw cause
+    const advice = cause.message.includes('required revision has been compacted') ? compactedAdvice : resumeAdvice
     throw new Error(
-      `${applied.size} of ${edits.length} transactions were applied before this error: ${describeError(cause.message)}\n${resumeAdvice}`,
+      `${applied.size} of ${edits.length} transactions were applied before this error: ${describeError(cause.message)}\n${advice}`,
       { cause },
     )
   }
@@ -122,17 +145,28 @@ function Preview({ title, name, edits, next, previews }: Plan & { previews: read
       changesOf: (i) => sizeChanges(previews[i]),
       listQuotas: listSizeQuotas,
       write: async (i) => {
-        await retryAtWriteRate(() => call(routes.apply, { ...edits[i], digest: previews[i]?.digest }), wait)
+        const edit = edits[i]
+        // The store may have grown since the preview, so the member checks a revert again before its first write.
+        const isFirst = applied.size === 0 && edit !== undefined && 'revert' in edit
+        const checked = isFirst ? { revert: { ...edit.revert, whole_growth: previews.at(-1)?.growth } } : edit
+        const request = { ...checked, digest: previews[i]?.digest }
+        const response = await retryAtWriteRate(() => call<EditResponse>(routes.apply, request), wait)
+        const refusal = describeHazard(edit, [...previews, response])
+        if (refusal !== undefined) throw new Error(refusal)
         applied.add(i)
       },
     }).catch(explain)
     if (next !== undefined) location.assign(next)
     return `Changed ${formatQuantity(writes.length, 'key')}.`
   }
-  if (writes.length === 0)
+  const refusal = describeHazard(edits.at(-1), previews)
+  if (writes.length === 0 || refusal !== undefined)
     return (
       <Dialog wide title={title}>
-        <div class="stack">{list}</div>
+        <div class="stack">
+          {refusal !== undefined && <Notice tone="bad">{refusal}</Notice>}
+          {list}
+        </div>
       </Dialog>
     )
   const confirm = writes.some(({ action }) => action !== 'CREATE') ? confirmationText(name) : undefined
@@ -167,7 +201,8 @@ export async function preview(plan: Plan) {
   for (const edit of edits) {
     const response = await call<EditResponse>(routes.preview, edit)
     previews.push(response)
-    if (response.next !== undefined && 'revert' in edit) edits.push({ revert: { ...edit.revert, from: response.next } })
+    if (response.next !== undefined && 'revert' in edit)
+      edits.push({ revert: { ...edit.revert, from: response.next, earlier_growth: response.growth } })
   }
   return <Preview {...plan} edits={edits} previews={previews} />
 }

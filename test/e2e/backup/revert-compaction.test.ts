@@ -1,0 +1,141 @@
+/** The writes of a revert never make `--compact-to-fit` remove the revision that it reads. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Client } from '../../../src/client/index.ts'
+import { ExplorerService } from '../../../src/generated/keelson/explorer.ts'
+import { methods } from '../../support/client.ts'
+import { type ClusterMember, startCluster } from '../../support/cluster.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
+import { countOriginals, deleteApp, followAdvice, valueBytes, writeApp } from '../../support/revert-stories.ts'
+import { countFitCompactions, rewrite } from '../../support/rewrite-load.ts'
+import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { testDirectory } from '../../support/temporary-directory.ts'
+
+const full = { skip: fullFormOnly }
+/** A hundred values fill it, so that a number of keys is a percentage. */
+const quota = `--quota-backend-bytes=${100 * (valueBytes + 50)}`
+/** A transaction of a revert has three keys. */
+const args = ['--compact-to-fit=if-new', '--unsafe-no-fsync', `--max-request-bytes=${4 * valueBytes}`]
+const startOne = (...more: string[]) => startCluster({ members: 1, args: [...args, quota, ...more] })
+
+function revert({ endpoint }: ClusterMember, revision: number, ...more: string[]) {
+  return runKeelsonctl(['revert', '/app/', `--to-revision=${revision}`, `--endpoints=${endpoint}`, ...more])
+}
+
+async function assertRefused(member: ClusterMember, revision: number, cause: RegExp, ...more: string[]) {
+  const before = (await member.status()).header?.revision
+  const { status, stderr } = await revert(member, revision, ...more)
+  assert.equal(status, 1, stderr)
+  assert.match(stderr, cause)
+  assert.equal((await member.status()).header?.revision, before)
+  return stderr
+}
+
+async function assertReverts(member: ClusterMember, revision: number, keys: number): Promise<void> {
+  const { status, stderr } = await revert(member, revision)
+  assert.equal(status, 0, stderr)
+  assert.equal(await countOriginals(member.client), keys)
+}
+
+test('a store that is full of history reverts a small delete, and refuses a large one with advice that works', async (t) => {
+  await using cluster = await startOne()
+  const member = cluster.member(0)
+  await rewrite([member.client], { keys: 2, valueBytes }, 120)
+  const small = await deleteApp(member.client, 28)
+  const compactions = countFitCompactions(cluster)
+  await assertReverts(member, small, 28)
+  assert.ok(countFitCompactions(cluster) > compactions)
+  assert.equal(await countOriginals(member.client, small), 28)
+
+  const large = await deleteApp(member.client, 52)
+  const dryRun = await revert(member, large, '--dry-run')
+  assert.match(dryRun.stdout, /52 to change/)
+  assert.match(dryRun.stderr, /Warning: .*--compact-to-fit/)
+  await followAdvice(await assertRefused(member, large, /quota of member m1/), testDirectory(t))
+  assert.equal(await countOriginals(member.client), 52)
+})
+
+test('an overwrite counts with its old, its wrong and its restored values', full, async (t) => {
+  await using cluster = await startOne('--max-txn-ops=2')
+  const member = cluster.member(0)
+  const revision = await writeApp(member.client, 30)
+  await writeApp(member.client, 30, 'b')
+  await followAdvice(await assertRefused(member, revision, /quota/), testDirectory(t))
+  assert.equal(await countOriginals(member.client), 30)
+})
+
+test('a second run counts only the remaining keys', full, async () => {
+  await using cluster = await startOne()
+  const member = cluster.member(0)
+  const revision = await deleteApp(member.client, 38)
+  await writeApp(member.client, 25)
+  await assertReverts(member, revision, 38)
+})
+
+test('one transaction is refused only if it would wait for a compaction of its revision', full, async () => {
+  for (const keys of [45, 55]) {
+    await using cluster = await startOne('--max-request-bytes=1572864')
+    const member = cluster.member(0)
+    const revision = await deleteApp(member.client, keys)
+    await (keys < 50 ? assertReverts(member, revision, keys) : assertRefused(member, revision, /quota/))
+  }
+})
+
+test('a store that keeps its history is not refused', full, async () => {
+  await using cluster = await startOne('--compact-to-fit=never')
+  await assertReverts(cluster.member(0), await deleteApp(cluster.member(0).client, 45), 45)
+})
+
+test('the quota of another member counts, also for a user without root, unless that member is down', full, async () => {
+  await using cluster = await startCluster({
+    args: [...args, '--bcrypt-cost=4', '--election-timeout=5000'],
+    prepare: ({ members }) => {
+      for (const member of members.slice(2)) member.args = [...member.args, quota]
+    },
+  })
+  const member = cluster.member(0)
+  const revision = await deleteApp(member.client, 45)
+  for (const command of [
+    ...['user add root:r', 'user grant-role root root', 'user add app:a', 'role add app', 'user grant-role app app'],
+    ...['role grant-permission app readwrite /app/ --prefix', 'auth enable'],
+  ])
+    assert.equal((await runKeelsonctl([...command.split(' '), `--endpoints=${member.endpoint}`])).status, 0, command)
+  const refused = await revert(member, revision, '--user=app:a')
+  assert.match(refused.stderr, /quota of member m3.*root role.* --user=app\n/s)
+  await cluster.member(2).stop()
+  assert.match((await revert(member, revision, '--user=app:a')).stdout, /45 changed/)
+})
+
+test('the memory budget counts', full, async () => {
+  const flags = ['--max-txn-ops=1000', '--memory-limit-bytes=128MiB', '--max-request-bytes=1572864']
+  await using cluster = await startOne('--quota-backend-bytes=-1', ...flags)
+  const member = cluster.member(0)
+  const load = { valueBytes: 1, keysPerWrite: 1000, writers: 1 }
+  const revertLoad = (revision: number) =>
+    runKeelsonctl(['revert', '/load/', `--to-revision=${revision}`, `--endpoints=${member.endpoint}`])
+  const few = await rewrite([member.client], { ...load, keys: 15_000 }, 15_000)
+  await member.client.call(methods.deleteRange, { key: '/load/', rangeEnd: '/load0' })
+  assert.match((await revertLoad(few)).stdout, /15000 changed/)
+  const many = await rewrite([member.client], { ...load, keys: 60_000 }, 60_000)
+  for (const [key, rangeEnd] of [
+    ['/load/', '/load/00003'],
+    ['/load/00003', '/load0'],
+  ])
+    await member.client.call(methods.deleteRange, { key, rangeEnd })
+  assert.match((await revertLoad(many)).stderr, /memory budget of member m1/)
+})
+
+test('a preview forecasts the growth of the store', async () => {
+  await using cluster = await startOne('--max-request-bytes=1572864')
+  const member = cluster.member(0)
+  const revision = await writeApp(member.client, 5)
+  await writeApp(member.client, 8, 'b')
+  await using client = new Client({ endpoints: cluster.endpoints })
+  const edit = { case: 'revert', value: { key: '/app/', prefix: true, revision } } as const
+  const { growth = assert.fail(), digest } = await client.call(ExplorerService.methods.preview, { edit })
+  const before = (await member.status()).dbSizeInUse
+  await client.call(ExplorerService.methods.apply, { edit, digest })
+  const spareBytes = before + growth.rowBytes - (await member.status()).dbSizeInUse
+  assert.ok(spareBytes >= 0 && spareBytes < 100, `${spareBytes}`)
+  assert.equal(growth.keys, -3)
+})
