@@ -77,8 +77,12 @@ groups:
           summary: The cluster may have lost quorum.
           description: '{{ $labels.job }}: only {{ $value }} members can be scraped, and none confirms a quorum.'
           runbook_url: docs/runbooks.md#member-down
+      # Unlike etcd's alert, this one gives a restarted member two more minutes to find the leader, if the cluster has one.
       - alert: etcdNoLeader
-        expr: etcd_server_has_leader{job=~".*keelson.*"} == 0
+        expr: >-
+          etcd_server_has_leader{job=~".*keelson.*"} == 0
+          unless (time() - process_start_time_seconds{job=~".*keelson.*"} < 120
+          and ignoring (instance, pod) etcd_server_is_leader{job=~".*keelson.*"} == 1)
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -427,15 +431,28 @@ groups:
   # Only the holder of the Lease observes the cluster. The gauges of a standby are 0 or outdated.
   - name: keelson-controller
     rules:
+      # The margin of three or four voters is 0 for a whole rolling upgrade, because Prometheus misses the few seconds between two pods.
+      # The wait allows two minutes for each pod. Without `instance`, a change of the active controller does not restart the wait.
       - alert: KeelsonQuorumAtRisk
         expr: >-
-          keelson_controller_quorum_margin{job=~".*keelson.*"} < 1 and keelson_controller_voters{job=~".*keelson.*"} > 2
-          and keelson_controller_lease_held{job=~".*keelson.*"} == 1
-        for: 2m
+          min without (instance, pod) (keelson_controller_quorum_margin{job=~".*keelson.*"} < 1
+          and keelson_controller_voters{job=~".*keelson.*"} > 2 and keelson_controller_lease_held{job=~".*keelson.*"} == 1)
+        for: 10m
         labels: { severity: critical }
         annotations:
           summary: One more failure would lose quorum.
           description: '{{ $labels.job }}: {{ $value }} more voters are active than a quorum needs.'
+          runbook_url: docs/runbooks.md#quorum-at-risk
+      # No healthy rollout has a negative margin, so this rule does not wait for one to finish.
+      - alert: KeelsonQuorumAtRisk
+        expr: >-
+          keelson_controller_quorum_margin{job=~".*keelson.*"} < 0 and keelson_controller_voters{job=~".*keelson.*"} > 2
+          and keelson_controller_lease_held{job=~".*keelson.*"} == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Fewer voters are active than a quorum needs.
+          description: '{{ $labels.job }}: the controller sees no active quorum.'
           runbook_url: docs/runbooks.md#quorum-at-risk
       # A cluster that is scaled to 0 keeps its members on purpose.
       - alert: KeelsonMembershipNotSynced

@@ -6,6 +6,8 @@ import { fileURLToPath } from 'node:url'
 import { annotations, rows } from './panels.mjs'
 
 const columns = 24
+/** The value of a variable's `hide` that removes it from the page. */
+const hidden = 2
 const source = { type: 'prometheus', uid: `\${datasource}` }
 
 /** The label selectors of every query. A missing label counts as the empty string, which `.*` matches. */
@@ -108,14 +110,7 @@ function dashboard() {
     time: { from: 'now-1h', to: 'now' },
     refresh: '30s',
     timezone: '',
-    templating: {
-      list: [
-        { name: 'datasource', type: 'datasource', query: 'prometheus', label: 'data source' },
-        variable('namespace', 'label_values(etcd_server_has_leader, namespace)'),
-        variable('cluster', 'label_values(etcd_server_has_leader{namespace=~"$namespace"}, job)'),
-        variable('pod', 'label_values(etcd_server_has_leader{namespace=~"$namespace",job=~"$cluster"}, instance)'),
-      ],
-    },
+    templating: { list: variables() },
     annotations: {
       list: annotations.map(({ name, expr, color }) => ({
         name,
@@ -131,6 +126,33 @@ function dashboard() {
   }
 }
 
+/**
+ * Many programs export `process_*`, `grpc_*` and `etcd_*` metrics, and may share a job with Keelson. So "All" clusters and pods
+ * are the values that their queries find, and never `.*`. The queries find Keelson's instances, and etcd's only on request.
+ */
+function variables() {
+  const offered = 'instance=~"$keelson|$etcd"'
+  return [
+    { name: 'datasource', type: 'datasource', query: 'prometheus', label: 'data source' },
+    { ...variable('keelson', 'label_values(keelson_member_info, instance)'), hide: hidden, skipUrlSync: true },
+    choice('etcd', 'include etcd', { no: 'none', yes: '.+' }),
+    // Outside Kubernetes, no series has this label.
+    { ...variable('namespace', `label_values(etcd_server_has_leader{${offered}}, namespace)`), allValue: '.*' },
+    variable('cluster', `label_values(etcd_server_has_leader{${offered},namespace=~"$namespace"}, job)`),
+    variable(
+      'pod',
+      `label_values(etcd_server_has_leader{${offered},namespace=~"$namespace",job=~"$cluster"}, instance)`,
+    ),
+  ]
+}
+
+/** A drop-down list of the keys of `values`, which starts at the first. */
+function choice(name, label, values) {
+  const options = Object.entries(values).map(([text, value], i) => ({ text, value, selected: i === 0 }))
+  const query = options.map(({ text, value }) => `${text} : ${value}`).join(', ')
+  return { name, label, type: 'custom', query, options, current: options[0] }
+}
+
 function variable(name, query) {
   return {
     name,
@@ -140,7 +162,6 @@ function variable(name, query) {
     refresh: 2,
     includeAll: true,
     multi: true,
-    allValue: '.*',
     current: { text: 'All', value: '$__all' },
     sort: 1,
   }

@@ -10,7 +10,7 @@ import { alertRules } from '../support/monitoring.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const folder = join(root, 'deploy/prometheus')
-const testFiles = ['keelson.rules.test.yaml', 'keelson.rules.long.test.yaml']
+const testFiles = ['keelson.rules.test.yaml', 'keelson.rules.long.test.yaml', 'keelson.rules.rollout.test.yaml']
 const promtool = process.env['PROMTOOL'] ?? 'promtool'
 const missing = spawnSync(promtool, ['--version']).error !== undefined
 const skip = missing ? 'promtool is not on the PATH (Debian: apt-get install prometheus)' : false

@@ -1,4 +1,5 @@
 /** Loads the Prometheus rules and the dashboard, and extracts the metrics that they query. */
+import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -19,7 +20,16 @@ export interface RuleGroup {
   readonly rules: readonly Rule[]
 }
 
+interface Variable {
+  readonly name: string
+  readonly query: string | { readonly query: string }
+  readonly allValue?: string
+  readonly current?: { readonly text: string }
+  readonly options?: readonly { readonly text: string; readonly value: string }[]
+}
+
 interface Dashboard {
+  readonly templating: { readonly list: readonly Variable[] }
   readonly panels: readonly { readonly title: string; readonly targets?: readonly { readonly expr: string }[] }[]
   readonly annotations: { readonly list: readonly { readonly expr?: string }[] }
 }
@@ -37,6 +47,31 @@ export function alertRules(): { readonly alert: string; readonly annotations: Re
 
 export function dashboard(): Dashboard {
   return JSON.parse(readFileSync(join(root, 'deploy/grafana/keelson.json'), 'utf8')) as Dashboard
+}
+
+/**
+ * Resolves the dashboard's variables as Grafana does, and returns a function that expands them in a query.
+ *
+ * @param labelValues returns the values that a label has in the series of a selector
+ * @param chosen the option that the user has chosen for a variable. The others keep their defaults
+ */
+export async function openDashboard(
+  labelValues: (selector: string, label: string) => Promise<string[]> | string[],
+  chosen: Readonly<Record<string, string>> = {},
+): Promise<(query: string) => string> {
+  const values = new Map([['__rate_interval', '1m']])
+  const expand = (query: string) => query.replaceAll(/\$(\w+)/g, (text, name) => values.get(name) ?? assert.fail(text))
+  for (const { name, query, allValue, current, options } of dashboard().templating.list) {
+    if (typeof query === 'string') {
+      const option = options?.find(({ text }) => text === (chosen[name] ?? current?.text))
+      if (option !== undefined) values.set(name, option.value)
+      continue
+    }
+    const [, selector = '', label = ''] = /^label_values\((.+), (\w+)\)$/.exec(query.query) ?? assert.fail(query.query)
+    const found = await labelValues(expand(selector), label)
+    values.set(name, chosen[name] ?? allValue ?? `(${found.join('|')})`)
+  }
+  return expand
 }
 
 /** Every query, with the rule or panel that uses it. */

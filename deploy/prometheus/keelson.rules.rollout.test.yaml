@@ -1,0 +1,65 @@
+# Rolling upgrades and lost members, at the chart's scrape interval and kube-prometheus-stack's evaluation interval.
+rule_files: [keelson.rules.yaml]
+evaluation_interval: 30s
+
+tests:
+  - name: three or four pods need two minutes each, and Prometheus sees no recovery between them
+    interval: 15s
+    input_series:
+      - { series: 'keelson_controller_quorum_margin{job="keelson/three-controller",instance="x"}', values: 1x3 0x26 1x18 }
+      - { series: 'keelson_controller_voters{job="keelson/three-controller",instance="x"}', values: 3x49 }
+      - { series: 'keelson_controller_lease_held{job="keelson/three-controller",instance="x"}', values: 1x49 }
+      # The controller also misses one observation.
+      - { series: 'keelson_controller_quorum_margin{job="keelson/four-controller",instance="x"}', values: 1x3 0x17 -1x1 0x15 1x9 }
+      - { series: 'keelson_controller_voters{job="keelson/four-controller",instance="x"}', values: 4x49 }
+      - { series: 'keelson_controller_lease_held{job="keelson/four-controller",instance="x"}', values: 1x49 }
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertstate="firing"}[12m])', eval_time: 12m, exp_samples: [] }
+
+  - name: a voter that stays away is critical after ten minutes, even if the active controller changes
+    interval: 15s
+    input_series:
+      - { series: 'keelson_controller_quorum_margin{job="keelson-controller",instance="x"}', values: 0x40 }
+      - { series: 'keelson_controller_voters{job="keelson-controller",instance="x"}', values: 3x40 }
+      - { series: 'keelson_controller_lease_held{job="keelson-controller",instance="x"}', values: 1x19 0x20 }
+      - { series: 'keelson_controller_quorum_margin{job="keelson-controller",instance="y"}', values: -1x19 0x20 }
+      - { series: 'keelson_controller_voters{job="keelson-controller",instance="y"}', values: 0x19 3x20 }
+      - { series: 'keelson_controller_lease_held{job="keelson-controller",instance="y"}', values: 0x19 1x20 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="KeelsonQuorumAtRisk", severity="critical"}', value: 1 }
+
+  - name: a lost quorum is critical after two minutes
+    interval: 15s
+    input_series:
+      - { series: 'keelson_controller_quorum_margin{job="keelson-controller",instance="x"}', values: -1x8 }
+      - { series: 'keelson_controller_voters{job="keelson-controller",instance="x"}', values: 3x8 }
+      - { series: 'keelson_controller_lease_held{job="keelson-controller",instance="x"}', values: 1x8 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="KeelsonQuorumAtRisk", severity="critical"}', value: 1 }
+
+  - name: a restarted member has two more minutes to find the leader, but only if there is one
+    interval: 15s
+    input_series:
+      - { series: 'etcd_server_has_leader{job="keelson/restarted",instance="a"}', values: 0x12 }
+      - { series: 'process_start_time_seconds{job="keelson/restarted",instance="a"}', values: 0x12 }
+      - { series: 'etcd_server_is_leader{job="keelson/restarted",instance="b"}', values: 1x12 }
+      - { series: 'etcd_server_has_leader{job="keelson/cut-off",instance="a"}', values: 0x12 }
+      - { series: 'process_start_time_seconds{job="keelson/cut-off",instance="a"}', values: -3600x12 }
+      - { series: 'etcd_server_is_leader{job="keelson/cut-off",instance="b"}', values: 1x12 }
+      - { series: 'etcd_server_has_leader{job="keelson/lost",instance="a"}', values: 0x12 }
+      - { series: 'process_start_time_seconds{job="keelson/lost",instance="a"}', values: 0x12 }
+      - { series: 'etcd_server_is_leader{job="keelson/lost",instance="b"}', values: 0x12 }
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="etcdNoLeader", alertstate="firing"})
+        eval_time: 1m
+        exp_samples: &atOnce
+          - { labels: '{job="keelson/cut-off"}', value: 1 }
+          - { labels: '{job="keelson/lost"}', value: 1 }
+      - { expr: 'count by (job) (ALERTS{alertname="etcdNoLeader", alertstate="firing"})', eval_time: 2m30s, exp_samples: *atOnce }
+      - { expr: 'count(ALERTS{alertname="etcdNoLeader", alertstate="firing"})', eval_time: 3m, exp_samples: [{ labels: '{}', value: 3 }] }
