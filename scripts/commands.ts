@@ -38,6 +38,10 @@ const groups: Readonly<Record<string, Group>> = {
       'older-etcd': ['test/conformance/older-etcd-cli.ts', 'build etcd 3.5 and 3.6, for the replica tests (needs Go)'],
       helm: ['scripts/build-helm.ts', 'build Helm (needs Go)'],
       kubernetes: ['test/k8s/main.ts', 'build a Kubernetes control plane (needs Linux, root and Go)', '--build'],
+      'kubernetes-addons': [
+        'test/k8s/addons-cli.ts',
+        "build the Prometheus Operator, Prometheus and kube-router's NetworkPolicy controller (needs Go)",
+      ],
       clients: [
         'test/clients/clients-cli.ts',
         'build the Go, Python and Rust clients (needs their toolchains, protoc)',
@@ -50,7 +54,7 @@ const groups: Readonly<Record<string, Group>> = {
       'rpc-suites': ['test/rpc/suites-cli.ts', "build h2spec and grpc-go's interoperability client (needs Go)"],
       consumers: [
         'test/consumers/consumers-cli.ts',
-        'install argocd, compose, grpcurl, kubeadm, moto, patroni, prometheus, seaweedfs, tooz and vault, or the named ones (needs conda)',
+        'install argocd, compose, grpcurl, helm4, kubeadm, moto, patroni, prometheus, seaweedfs, tooz and vault, or the named ones (needs conda)',
       ],
     },
   },
@@ -146,7 +150,7 @@ const groups: Readonly<Record<string, Group>> = {
 }
 
 function usage(groupName: string, { byDefault, commands }: Group): string {
-  const rows = Object.entries(commands).map(([name, [, summary]]) => `  ${name.padEnd(16)}${summary}`)
+  const rows = Object.entries(commands).map(([name, [, summary]]) => `  ${name.padEnd(19)}${summary}`)
   return [`usage: npm run ${groupName} -- [SUBCOMMAND] [ARGS...]   (default: ${byDefault})`, ...rows].join('\n')
 }
 

@@ -20,9 +20,9 @@ export class ChartRelease {
   #plane: ControlPlane | undefined
 
   /** Starts the control plane before the file's first test and stops it after the last. */
-  constructor(skip: string | false, extraImages: Images = {}) {
+  constructor(skip: string | false, extraImages: Images = {}, planeOptions: readonly string[] = []) {
     before(async () => {
-      if (!skip) this.#plane = await ControlPlane.up(programsFolder(), extraImages)
+      if (!skip) this.#plane = await ControlPlane.up(programsFolder(), extraImages, planeOptions)
     })
     after(() => this.#plane?.[Symbol.asyncDispose]())
   }

@@ -1,123 +1,220 @@
-/**
- * A real Prometheus that discovers its targets through the API server. This file takes the place of the Prometheus
- * Operator: it translates the installed ServiceMonitors and PrometheusRules into configuration files.
- */
+/** The real Prometheus Operator and Prometheus, as pods of the test control plane. */
 import assert from 'node:assert/strict'
-import { writeFile } from 'node:fs/promises'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { eventuallyWhileRunning } from '../support/eventually.ts'
-import { installations } from '../support/external-programs.ts'
-import { freePorts } from '../support/free-port.ts'
-import { at, type Manifest } from '../support/kubernetes/chart.ts'
-import type { ControlPlane } from '../support/kubernetes/control-plane.ts'
-import { LoggedProcess } from '../support/logged-process.ts'
+import { setTimeout as pause } from 'node:timers/promises'
+import { eventually } from '../support/eventually.ts'
+import { at, type Manifest, root } from '../support/kubernetes/chart.ts'
+import type { ControlPlane, Images } from '../support/kubernetes/control-plane.ts'
 import type { Rule, RuleGroup } from '../support/monitoring.ts'
+import { addonsDirectory, operatorManifests } from './addons.ts'
 
 export type Labels = Readonly<Record<string, string>>
 
-interface ServiceMonitorSpec {
-  readonly namespaceSelector: { readonly matchNames: readonly string[] }
-  readonly selector: { readonly matchLabels: Labels }
-  readonly endpoints: readonly {
-    readonly port: string
-    readonly path: string
-    readonly interval: string
-    readonly relabelings: readonly { readonly targetLabel: string; readonly replacement: string }[]
-  }[]
+/** The namespace and the release name in the README's command. */
+export const stack = { namespace: 'monitoring', release: 'kube-prometheus-stack' }
+/** These alerts are true on a busy test machine. */
+export const latencyAlerts = /Slow$|Durations$|EventLoopLag|DiskStalled/
+/** Includes the kubelet's update of a volume, a reload, and two of the stack's intervals. */
+const limitMs = 300_000
+const pollMs = 1000
+
+const serverImage = 'quay.io/prometheus/prometheus'
+const imageOf = (program: string) => ({ rootfs: addonsDirectory, command: [`/bin/${program}`] })
+export const prometheusImages: Images = {
+  [serverImage]: imageOf('prometheus'),
+  'quay.io/prometheus-operator/prometheus-operator': imageOf('operator'),
+  'quay.io/prometheus-operator/prometheus-config-reloader': imageOf('prometheus-config-reloader'),
 }
 
-const discovered = (name: string) => ({ source_labels: [`__meta_kubernetes_${name.replaceAll(/\W/g, '_')}`] })
-/** The target labels that the operator sets, and their sources in the service discovery. */
-const operatorLabels = {
-  namespace: 'namespace',
-  service: 'service_name',
-  pod: 'pod_name',
-  container: 'pod_container_name',
-  job: 'service_name',
-  endpoint: 'endpoint_port_name',
+const files = (pattern: RegExp) =>
+  readdirSync(operatorManifests).flatMap((name) =>
+    pattern.test(name) ? `--filename=${join(operatorManifests, name)}` : [],
+  )
+
+/** Creates the namespace, and in it the service account `prometheus` with these cluster-wide permissions. */
+function createAccount(plane: ControlPlane, namespace: string, role: string): Promise<void> {
+  const apiGroup = 'rbac.authorization.k8s.io'
+  return plane.apply(
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name: 'prometheus' } },
+    {
+      apiVersion: `${apiGroup}/v1`,
+      kind: 'ClusterRoleBinding',
+      metadata: { name: `prometheus-${namespace}` },
+      roleRef: { apiGroup, kind: 'ClusterRole', name: role },
+      subjects: [{ kind: 'ServiceAccount', namespace, name: 'prometheus' }],
+    },
+  )
 }
 
-function scrapeConfigs(monitor: Manifest, kubeconfig: string): object[] {
-  const { namespaceSelector, selector, endpoints } = at<ServiceMonitorSpec>(monitor, 'spec')
-  const namespaces = { names: namespaceSelector.matchNames }
-  const keep = (name: string, regex: string) => ({ ...discovered(name), regex, action: 'keep' })
-  return endpoints.map(({ port, path, interval, relabelings }, i) => ({
-    job_name: `serviceMonitor/${monitor.metadata.name}/${i}`,
-    metrics_path: path,
-    scrape_interval: interval,
-    kubernetes_sd_configs: [{ role: 'endpoints', kubeconfig_file: kubeconfig, namespaces }],
-    relabel_configs: [
-      ...Object.entries(selector.matchLabels).map(([name, value]) => keep(`service_label_${name}`, value)),
-      keep('endpoint_port_name', port),
-      { ...discovered('pod_phase'), regex: 'Failed|Succeeded', action: 'drop' },
-      ...Object.entries(operatorLabels).map(([label, source]) => ({ ...discovered(source), target_label: label })),
-      ...relabelings.map(({ targetLabel, ...rest }) => ({ target_label: targetLabel, ...rest })),
-    ],
-  }))
-}
-
-export class Prometheus extends LoggedProcess {
+export class Prometheus {
   readonly #plane: ControlPlane
-  readonly #directory: string
   readonly #address: string
+  #loads = 0
 
-  private constructor(plane: ControlPlane, directory: string, address: string) {
-    const program = installations.prometheus.program('prometheus')
-    super([program, `--web.listen-address=${address}`, '--web.enable-lifecycle'], { cwd: directory })
+  private constructor(plane: ControlPlane, address: string) {
     this.#plane = plane
-    this.#directory = directory
     this.#address = address
   }
 
-  /** Starts scraping, without rules. */
-  static async start(plane: ControlPlane, directory: string): Promise<Prometheus> {
-    const monitors = at<Manifest[]>(await plane.json('servicemonitors'), 'items')
-    const config = {
-      global: { evaluation_interval: '3s' },
-      rule_files: ['*.rules'],
-      scrape_configs: monitors.flatMap((monitor) => scrapeConfigs(monitor, plane.kubeconfig)),
+  /** Installs the Operator, and a Prometheus with the default selectors and intervals of kube-prometheus-stack. */
+  static async startStack(plane: ControlPlane, evaluationInterval = '30s'): Promise<Prometheus> {
+    const definitions = files(/^monitoring\.coreos\.com_(prometheuses|prometheusrules|\w+monitors|probes)\./)
+    await plane.kubectl('apply', '--server-side', ...definitions)
+    await plane.kubectl('wait', '--for=condition=Established', '--timeout=2m', ...definitions)
+    await plane.kubectl(
+      'apply',
+      ...files(/^prometheus-(cluster-role\.|operator-(cluster-role|deployment|service-account))/),
+    )
+    await createAccount(plane, stack.namespace, 'prometheus')
+    const selectors = ['serviceMonitor', 'podMonitor', 'probe', 'rule'].flatMap((kind) => [
+      [`${kind}Selector`, { matchLabels: { release: stack.release } }],
+      [`${kind}NamespaceSelector`, {}],
+    ])
+    await plane.apply({
+      apiVersion: 'monitoring.coreos.com/v1',
+      kind: 'Prometheus',
+      metadata: { namespace: stack.namespace, name: 'stack' },
+      spec: {
+        ...Object.fromEntries(selectors),
+        serviceAccountName: 'prometheus',
+        scrapeInterval: '30s',
+        evaluationInterval,
+      },
+    })
+    return Prometheus.#connect(plane, stack.namespace, 'prometheus-stack-0')
+  }
+
+  /** Starts a Prometheus without the Operator, with the configuration and the permissions of the monitoring guide. */
+  static async startPlain(plane: ControlPlane, namespace: string): Promise<Prometheus> {
+    const read = (path: string) => readFileSync(join(root, path), 'utf8')
+    const [, config] =
+      /without the Operator\n.*?```yaml\n(.*?)```/s.exec(read('docs/guides/monitoring.md')) ?? assert.fail()
+    const copies = ['kubernetes.scrape.yaml', 'keelson.rules.yaml'].map((name) => [
+      name,
+      read(`deploy/prometheus/${name}`),
+    ])
+    const metadata = { namespace, name: 'prometheus' }
+    const container = {
+      name: 'prometheus',
+      image: serverImage,
+      args: ['--config.file=/config/prometheus.yml', '--storage.tsdb.path=/tmp/data'],
+      volumeMounts: [{ name: 'config', mountPath: '/config' }],
     }
-    // JSON is valid YAML.
-    await writeFile(join(directory, 'prometheus.yml'), JSON.stringify(config))
-    const [port] = await freePorts(1)
-    const server = new Prometheus(plane, directory, `127.0.0.1:${port}`)
-    await server.killOnFailure(eventuallyWhileRunning([server], 'Prometheus is ready', () => server.query('up')))
+    await plane.kubectl('create', 'clusterrole', 'pod-reader', '--verb=list,watch', '--resource=pods')
+    await createAccount(plane, namespace, 'pod-reader')
+    await plane.apply(
+      {
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata,
+        data: { 'prometheus.yml': config, ...Object.fromEntries(copies) },
+      },
+      {
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata,
+        spec: {
+          serviceAccountName: 'prometheus',
+          containers: [container],
+          volumes: [{ name: 'config', configMap: { name: 'prometheus' } }],
+        },
+      },
+    )
+    return Prometheus.#connect(plane, namespace, 'prometheus')
+  }
+
+  static async #connect(plane: ControlPlane, namespace: string, pod: string): Promise<Prometheus> {
+    await plane.kubectl('-n', namespace, 'wait', '--for=create', `pod/${pod}`, '--timeout=150s')
+    await plane.kubectl('-n', namespace, 'wait', '--for=condition=Ready', `pod/${pod}`, '--timeout=150s')
+    const address = at(await plane.json('-n', namespace, 'pod', pod), 'status', 'podIP')
+    const server = new Prometheus(plane, `${address}:9090`)
+    await eventually('Prometheus is ready', () => server.query('up'))
     return server
   }
 
-  /** Loads the rules of every release, each passed through `adapt`. */
+  /** Has the Operator load a copy of each PrometheusRule that it does not select, with each rule passed through `adapt`. */
   async loadRules(adapt: (rule: Rule) => Rule): Promise<void> {
-    for (const resource of at<Manifest[]>(await this.#plane.json('prometheusrules'), 'items')) {
-      const installed = at<RuleGroup[]>(resource, 'spec', 'groups')
-      const groups = installed.map((group) => ({ ...group, rules: group.rules.map(adapt) }))
-      await writeFile(join(this.#directory, `${resource.metadata.name}.rules`), JSON.stringify({ groups }))
+    const load = ++this.#loads
+    const originals = at<Manifest[]>(
+      await this.#plane.json('prometheusrules', `--selector=release!=${stack.release}`),
+      'items',
+    )
+    const copies = originals.map(({ apiVersion, kind, metadata: { name }, spec }) => {
+      const groups = at<RuleGroup[]>(spec, 'groups').map((group) => ({ ...group, rules: group.rules.map(adapt) }))
+      const marker = { name: 'marker', rules: [{ record: 'test:load', expr: `vector(${load})`, labels: { name } }] }
+      const metadata = { name: `${name}-adapted`, labels: { release: stack.release } }
+      return { apiVersion, kind, metadata, spec: { groups: [...groups, marker] } }
+    })
+    await this.#plane.apply(...copies)
+    await this.until(
+      'the rules are loaded',
+      async () => (await this.query(`test:load == ${load}`)).length,
+      copies.length,
+    )
+  }
+
+  /** Waits until `read` returns `expected`. */
+  async until<T>(what: string, read: () => Promise<T>, expected: T): Promise<void> {
+    const check = async () => {
+      await pause(pollMs)
+      assert.deepEqual(await read(), expected)
+      return true
     }
-    await this.#request('-/reload', 'POST')
+    await eventually(what, check, limitMs)
   }
 
   async query(query: string): Promise<{ labels: Labels; value: number }[]> {
-    const body = JSON.parse(await this.#request(`api/v1/query?${new URLSearchParams({ query })}`))
-    const series = at<{ metric: Labels; value: [time: number, value: string] }[]>(body, 'data', 'result')
-    return series.map(({ metric, value }) => ({ labels: metric, value: Number(value[1]) }))
+    const { result } = await this.#get<{ result: { metric: Labels; value: [time: number, value: string] }[] }>(
+      `query?${new URLSearchParams({ query })}`,
+    )
+    return result.map(({ metric, value }) => ({ labels: metric, value: Number(value[1]) }))
+  }
+
+  labelValues(selector: string, label: string): Promise<string[]> {
+    return this.#get(`label/${label}/values?${new URLSearchParams({ 'match[]': selector })}`)
+  }
+
+  /** The number of targets by job and health, such as `{ 'keelson up': 3 }`. */
+  async targets(): Promise<Record<string, number>> {
+    const { activeTargets } = await this.#get<{ activeTargets: { labels: Labels; health: string }[] }>(
+      'targets?state=active',
+    )
+    const counts: Record<string, number> = {}
+    for (const key of activeTargets.map(({ labels, health }) => `${labels['job']} ${health}`))
+      counts[key] = (counts[key] ?? 0) + 1
+    return counts
   }
 
   /** The pending and firing alerts. An alert that two rules raise appears twice. */
   async alerts(): Promise<{ labels: Labels; state: string }[]> {
-    return at(JSON.parse(await this.#request('api/v1/alerts')), 'data', 'alerts')
+    return at(await this.#get('alerts'), 'alerts')
   }
 
-  /** True if every rule has been evaluated without an error after this wall clock time. */
-  async hasEvaluatedSince(timeMs: number): Promise<boolean> {
-    const body = JSON.parse(await this.#request('api/v1/rules'))
-    return at<{ rules: { health: string; lastEvaluation: string }[] }[]>(body, 'data', 'groups')
-      .flatMap(({ rules }) => rules)
-      .every(({ health, lastEvaluation }) => health === 'ok' && Date.parse(lastEvaluation) > timeMs)
+  /** Waits until there are rules, and each has been evaluated again without an error. Returns their names. */
+  async awaitEvaluation(): Promise<string[]> {
+    const startMs = Date.now()
+    const read = async () => {
+      const { groups } = await this.#get<{ groups: { rules: LoadedRule[] }[] }>('rules')
+      return groups.flatMap(({ rules }) => rules)
+    }
+    const isFresh = ({ health, lastEvaluation }: LoadedRule) => health === 'ok' && Date.parse(lastEvaluation) > startMs
+    await this.until('rules are loaded', async () => (await read()).length > 0, true)
+    await this.until('all rules are evaluated', async () => (await read()).filter((rule) => !isFresh(rule)), [])
+    return (await read()).map(({ name }) => name)
   }
 
-  async #request(path: string, method = 'GET'): Promise<string> {
-    const response = await fetch(`http://${this.#address}/${path}`, { method, signal: AbortSignal.timeout(60_000) })
+  async #get<T>(path: string): Promise<T> {
+    const response = await fetch(`http://${this.#address}/api/v1/${path}`, { signal: AbortSignal.timeout(60_000) })
     const text = await response.text()
     assert.ok(response.ok, `${path}: ${text}`)
-    return text
+    return JSON.parse(text).data
   }
+}
+
+interface LoadedRule {
+  readonly name: string
+  readonly health: string
+  readonly lastEvaluation: string
 }

@@ -172,7 +172,11 @@ export const rows = [
   { paths: [...controller('authority-'), ...templates('tls/')], kubernetes: ['security/cert-manager'] },
   { paths: templates('_bitnami', 'parent/'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: templates('_flags'), kubernetes: ['packaging/chart-features', 'replica/chart-', 'replication/'] },
-  { paths: templates('monitoring/'), kubernetes: ['monitoring/'] },
+  { paths: [...templates('monitoring/'), 'deploy/prometheus/kubernetes.'], kubernetes: ['monitoring/'] },
+  {
+    paths: [...templates('networkpolicy'), 'test/k8s/addons/'],
+    kubernetes: ['monitoring/', 'security/network-policy'],
+  },
   { paths: ['deploy/grafana/', 'deploy/prometheus/', 'scripts/grafana/'], tests: ['test/deploy/', 'test/helm/'] },
 
   // Pages, with the tests that run their commands or check their tables

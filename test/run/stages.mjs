@@ -249,8 +249,8 @@ export const stages = {
     nightly: true,
     commands: ['suite -- kubernetes'],
     ...controlPlane,
-    tools: [...controlPlane.tools, 'consumers argocd kubeadm moto prometheus', 'release'],
-    packages: { ...controlPlane.packages, 'age-keygen': 'age' },
+    tools: [...controlPlane.tools, 'kubernetes-addons', 'consumers argocd helm4 kubeadm moto', 'release'],
+    packages: { ...controlPlane.packages, 'age-keygen': 'age', ipset: 'ipset', iptables: 'iptables' },
   },
   containers: {
     summary: 'the image on Docker and under a real kubelet',

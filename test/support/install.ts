@@ -66,10 +66,10 @@ export function createVirtualEnvironment(directory: string, requirements: string
  * Builds packages of the Go module in the directory `module`. All builds, including `test/k8s/plane/build.sh`, use the same flags, so
  * they share Go's build cache. Omitting debug information and collecting less garbage in the compiler make them faster.
  */
-export function goBuild(module: string, output: string, packages: string): boolean {
+export function goBuild(module: string, output: string, packages: string, tags: readonly string[] = []): boolean {
   const env = { GOGC: '400', ...process.env, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' }
   const flags = ['-mod=readonly', '-trimpath', '-buildvcs=false', '-gcflags=all=-dwarf=false']
-  return step('go', ['build', ...flags, '-o', output, packages], { cwd: module, env })
+  return step('go', ['build', ...flags, `-tags=${tags.join()}`, '-o', output, packages], { cwd: module, env })
 }
 
 export function hasGo(): boolean {

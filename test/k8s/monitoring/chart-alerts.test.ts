@@ -3,36 +3,19 @@
  * for those of the archiver, which belongs to `keelson-b`. Each test continues from the state of the previous one.
  */
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
-import { after, before, test } from 'node:test'
-import { setTimeout as pause } from 'node:timers/promises'
-import { eventually, pollUntil } from '../../support/eventually.ts'
-import { installations } from '../../support/external-programs.ts'
-import { chartFolder, root } from '../../support/kubernetes/chart.ts'
-import { skipLong } from '../../support/kubernetes/control-plane.ts'
-import { dashboard, metricsIn, type Rule, rules } from '../../support/monitoring.ts'
-import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { test } from 'node:test'
+import { eventually } from '../../support/eventually.ts'
+import { chartFolder } from '../../support/kubernetes/chart.ts'
+import { dashboard, metricsIn, openDashboard, type Rule, rules } from '../../support/monitoring.ts'
+import { skipWithoutAddons as skip } from '../addons.ts'
 import { ChartRelease } from '../chart-release.ts'
-import { type Labels, Prometheus } from '../prometheus.ts'
+import { type Labels, latencyAlerts, Prometheus, prometheusImages, stack } from '../prometheus.ts'
 
-const skip = skipLong || installations.prometheus.testOptions.skip
-const release = new ChartRelease(skip)
+const release = new ChartRelease(skip, prometheusImages)
 const jobPrefix = 'keelson/default/'
 const members = `job="${jobPrefix}keelson"`
 const controllers = `job="${jobPrefix}keelson-controller"`
-/** These alerts are true on a busy test machine. */
-const latencyAlerts = /Slow$|Durations$|EventLoopLag|DiskStalled/
-const intervalMs = 1000
 let prometheus: Prometheus
-let directory: Awaited<ReturnType<typeof temporaryDirectory>>
-
-before(async () => {
-  directory = await temporaryDirectory()
-})
-after(async () => {
-  await prometheus?.kill()
-  await directory[Symbol.asyncDispose]()
-})
 
 const kubectl = (...words: string[]) => release.plane.kubectl(...words)
 const values = async (query: string) => (await prometheus.query(query)).map(({ value }) => value)
@@ -45,28 +28,18 @@ function shorten(rule: Rule): Rule {
   return { ...rule, expr, ...(rule.for === undefined ? {} : { for: '12s' }) }
 }
 
-async function waitForResult<T>(what: string, read: () => Promise<T>, expected: T): Promise<void> {
-  const check = async () => {
-    await pause(intervalMs)
-    assert.deepEqual(await read(), expected)
-    return true
-  }
-  await eventually(what, check, 150_000)
-}
-
 function waitForValue(query: string, expected: number): Promise<void> {
-  return waitForResult(`${query} is ${expected}`, () => values(query), [expected])
+  return prometheus.until(`${query} is ${expected}`, () => values(query), [expected])
 }
 
 /** Waits until exactly these alerts fire and no other is pending, so that a longer wait would add none. */
 async function waitForAlerts(...expected: string[]): Promise<void> {
-  const startMs = Date.now()
-  await pollUntil('all rules are evaluated', () => prometheus.hasEvaluatedSince(startMs), { intervalMs })
+  await prometheus.awaitEvaluation()
   const read = async () => {
     const alerts = (await prometheus.alerts()).filter(isRelevant)
     return alerts.map(({ labels, state }) => `${describe(labels)} ${state}`).sort()
   }
-  await waitForResult('the expected alerts fire', read, expected.map((alert) => `${alert} firing`).sort())
+  await prometheus.until('the expected alerts fire', read, expected.map((alert) => `${alert} firing`).sort())
 }
 
 /** The alerts that have fired at any time. */
@@ -79,22 +52,21 @@ async function podOf(query: string): Promise<string> {
   return eventually(query, async () => (await prometheus.query(query))[0]?.labels['pod'])
 }
 
-/** The values of each query of a panel. `cluster` is the dashboard's variable, and the others are set to All. */
-function panelValues(title: string, cluster: string): Promise<number[][]> {
+/** The values of each query of a panel, for one cluster or for all. */
+async function panelValues(title: string, chosen: { cluster?: string }): Promise<number[][]> {
   const { targets = [] } = dashboard().panels.find((panel) => panel.title === title) ?? assert.fail(title)
-  const variables: Labels = { $cluster: cluster, $namespace: '.*', $pod: '.*', $__rate_interval: '1m' }
-  return Promise.all(targets.map(({ expr }) => values(expr.replaceAll(/\$\w+/g, (name) => variables[name] ?? name))))
+  const expand = await openDashboard((selector, label) => prometheus.labelValues(selector, label), chosen)
+  return Promise.all(targets.map(({ expr }) => values(expand(expr))))
 }
 
 test('two healthy releases raise no alert', { skip }, async () => {
-  const definitions = `--filename=${join(root, 'test/k8s/monitoring-crds.yaml')}`
-  await kubectl('apply', definitions)
-  await kubectl('wait', '--for=condition=Established', definitions)
-  const set = '--set=metrics.auto=true,metrics.serviceMonitor.interval=4s,minReadySeconds=0,resources.requests.cpu=10m'
+  prometheus = await Prometheus.startStack(release.plane, '3s')
+  // Only the monitors get the stack's label. `loadRules` gives it to copies of the rules.
+  const monitors = `metrics.serviceMonitor.labels.release=${stack.release},metrics.serviceMonitor.interval=4s`
+  const set = `--set=metrics.auto=true,${monitors},minReadySeconds=0,resources.requests.cpu=10m`
   await release.install(set)
   await release.plane.helm('install', 'keelson-b', chartFolder, set, '--set=backup.archive.enabled=true')
   await release.rolledOut()
-  prometheus = await Prometheus.start(release.plane, directory.path)
   await waitForValue('sum(keelson_controller_membership_synced)', 2)
   await waitForValue('sum(up)', 11)
   await prometheus.loadRules((rule) => rule)
@@ -108,14 +80,14 @@ test('every counter that a rule uses is exported before its first event', { skip
 })
 
 test('the dashboard counts only members, and shows each controller series once', { skip }, async () => {
-  const shows = (title: string, cluster: string, expected: number[][]) =>
-    waitForResult(`${title} of ${cluster}`, () => panelValues(title, cluster), expected)
-  for (const { title } of dashboard().panels) await panelValues(title, '.*')
-  await shows('Members responding', '.*', [[6]])
+  const shows = (title: string, chosen: { cluster?: string }, expected: number[][]) =>
+    prometheus.until(`${title} of ${chosen.cluster ?? 'all'}`, () => panelValues(title, chosen), expected)
+  for (const { title } of dashboard().panels) await panelValues(title, {})
+  await shows('Members responding', {}, [[6]])
   for (const cluster of [`${jobPrefix}keelson`, `${jobPrefix}keelson-b`]) {
-    await shows('Members responding', cluster, [[3]])
-    await shows('Desired and actual members', cluster, [[3], [3], [0], [0], [1]])
-    await shows('Learner lag', cluster, [[0]])
+    await shows('Members responding', { cluster }, [[3]])
+    await shows('Desired and actual members', { cluster }, [[3], [3], [0], [0], [1]])
+    await shows('Learner lag', { cluster }, [[0]])
   }
 })
 
@@ -170,7 +142,7 @@ test('the quorum is reported as lost when two pods or all pods are pending', { s
 test('the first replacement of a member raises its alert', { skip }, async () => {
   await kubectl('delete', 'pvc/data-keelson-2', 'pod/keelson-2', '--wait=false')
   const expected = ['keelson-controller: KeelsonMemberReplaced']
-  await waitForResult('the alert has fired', () => history('cause="dataLost"'), expected)
+  await prometheus.until('the alert has fired', () => history('cause="dataLost"'), expected)
   await waitForAlerts()
 })
 

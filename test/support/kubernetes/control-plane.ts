@@ -3,6 +3,7 @@
  * built once, which takes ten minutes: see `main.ts`.
  */
 import { execFile } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -73,14 +74,23 @@ export class ControlPlane implements AsyncDisposable {
     this.#api = new KubeApi(this.kubeconfig, 4)
   }
 
-  /** `programs` is the directory of the binaries. `extraImages` take precedence over those of `images.json`. */
-  static async up(programs = programsFolder(), extraImages: Images = {}): Promise<ControlPlane> {
+  /**
+   * @param programs the directory of the binaries
+   * @param extraImages take precedence over those of `images.json`
+   * @param options further options of `up.sh`
+   */
+  static async up(
+    programs = programsFolder(),
+    extraImages: Images = {},
+    options: readonly string[] = [],
+  ): Promise<ControlPlane> {
     const work = await mkdtemp(join(tmpdir(), 'keelson-k8s-'))
     // The pods run the same Node.js as the tests.
     const env = { ...goToolEnv, KEELSON_NODE: process.execPath }
     const extra = join(work, 'extra-images.json')
     await writeFile(extra, JSON.stringify({ images: extraImages }))
-    await run(script('up'), [programs, work, '--images', extra, '--images', images], { env, timeout: upLimitMs })
+    const words = [programs, work, '--images', extra, '--images', images, ...options]
+    await run(script('up'), words, { env, timeout: upLimitMs })
     return new ControlPlane(work)
   }
 
@@ -139,6 +149,13 @@ export class ControlPlane implements AsyncDisposable {
     const port = `pod${ip.split('.').slice(2).join('.')}`
     const shaper = `dev ${port} root tbf rate ${rate} burst 32kb latency 400ms`
     await commandOutput('bash', ['-c', `. ${this.#work}/env.sh && ip netns exec $MK8S_NETWORK tc qdisc add ${shaper}`])
+  }
+
+  /** Creates or updates these objects. */
+  async apply(...items: readonly object[]): Promise<void> {
+    const file = join(this.#work, `${randomUUID()}.json`)
+    await writeFile(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
+    await this.kubectl('apply', '--server-side', '--filename', file)
   }
 
   async json(...words: readonly string[]): Promise<Record<string, unknown>> {

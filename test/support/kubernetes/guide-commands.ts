@@ -35,6 +35,13 @@ export function kubernetesGuideCommands(): string[] {
   return sections.flatMap(({ blocks }) => blocks).flatMap((block) => block.split(/(?<!\\)\n/))
 }
 
+/** The commands of the README's section on Kubernetes. */
+export function readmeKubernetesCommands(): string[] {
+  const sections = readFileSync(new URL('../../README.md', guides), 'utf8').split(/^## /m)
+  const section = sections.find((text) => text.startsWith('On Kubernetes\n')) ?? assert.fail('no such section')
+  return (section.match(/(?<=```sh\n)[^`]+(?=\n```)/g) ?? []).flatMap((block) => block.split(/(?<!\\)\n/))
+}
+
 type GuideStep = { readonly command: string } | { readonly yaml: string }
 
 export function backupGuideSections(): Map<string, GuideStep[]> {
