@@ -63,3 +63,18 @@ tests:
           - { labels: '{job="keelson/lost"}', value: 1 }
       - { expr: 'count by (job) (ALERTS{alertname="etcdNoLeader", alertstate="firing"})', eval_time: 2m30s, exp_samples: *atOnce }
       - { expr: 'count(ALERTS{alertname="etcdNoLeader", alertstate="firing"})', eval_time: 3m, exp_samples: [{ labels: '{}', value: 3 }] }
+
+  - name: a cluster that replaces another is no split brain, but one that starts next to another is
+    interval: 15s
+    input_series:
+      - { series: 'keelson_member_info{job="keelson/reinstalled",instance="a",cluster_id="1"}', values: 1x3 }
+      - { series: 'keelson_member_info{job="keelson/reinstalled",instance="b",cluster_id="2"}', values: _x4 1x4 }
+      - { series: 'process_start_time_seconds{job="keelson/reinstalled",instance="b"}', values: _x4 50x4 }
+      - { series: 'keelson_member_info{job="keelson/split",instance="a",cluster_id="1"}', values: 1x8 }
+      - { series: 'keelson_member_info{job="keelson/split",instance="b",cluster_id="2"}', values: _x4 1x4 }
+      - { series: 'process_start_time_seconds{job="keelson/split",instance="b"}', values: _x4 50x4 }
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS)
+        eval_time: 1m
+        exp_samples:
+          - { labels: '{alertname="KeelsonSplitBrain", job="keelson/split"}', value: 1 }

@@ -250,11 +250,14 @@ groups:
           summary: An alarm is active.
           description: '{{ $labels.job }}: {{ $labels.alarm_type }} for member {{ $labels.server_id }}.'
           runbook_url: docs/runbooks.md#alarm-raised
+      # If a scrape job is deleted, its series stay for five minutes. So only members that were scraped after the latest start of a
+      # member count, and a reinstalled cluster is not compared with its predecessor.
       - alert: KeelsonSplitBrain
         expr: >-
           keelson_controller_split_brain{job=~".*keelson.*"} > 0 and keelson_controller_lease_held{job=~".*keelson.*"} == 1
           or count without (cluster_id) (count without (instance, pod, member_id, name, version)
-          (keelson_member_info{job=~".*keelson.*"})) > 1
+          (keelson_member_info{job=~".*keelson.*"} unless timestamp(keelson_member_info{job=~".*keelson.*"})
+          < on (namespace, job) group_left () max by (namespace, job) (process_start_time_seconds{job=~".*keelson.*"}))) > 1
         labels: { severity: critical }
         annotations:
           summary: One scrape job contains several clusters.
