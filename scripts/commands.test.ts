@@ -42,6 +42,7 @@ test('every tool that cannot be installed is reported, and the command fails', (
     'older-etcd',
     'helm',
     'kubernetes',
+    'kubernetes-addons',
     'clients',
     'generators',
     'client-drivers',
