@@ -335,6 +335,24 @@ test('a StatefulSet without a replica count gets its initial count, and only a c
   assert.deepEqual(world.steps.slice(install.length + 2), ['remove 2', 'remove 1'])
 })
 
+test('a server-side apply is recorded as harmless only once its second is over, and never next to a defaulted count', async () => {
+  const world = new World()
+  assert.ok(world.set !== undefined)
+  const recorded = () => world.set?.annotations['keelson/count-outlasted']
+  world.set = { ...world.set, applies: 'first' }
+  const controller = world.controller()
+  controller.start()
+  await world.live(0.5)
+  assert.equal(recorded(), undefined)
+  await world.live(20)
+  assert.equal(recorded(), 'first')
+  const annotations = { ...world.set.annotations, 'keelson/paused': 'true' }
+  world.set = { ...world.set, annotations, applies: 'second', replicas: 1, countSource: 'defaulted' }
+  controller.trigger()
+  await world.live(60)
+  assert.deepEqual([recorded(), world.set.replicas], ['first', 1])
+})
+
 test('a new template replaces one pod at a time, the leader last', async () => {
   const world = new World()
   world.policy = { ...world.policy, managedUpdates: true }

@@ -11,8 +11,12 @@ export function findCountSource({ managedFields = [], annotations = {} }: V1Obje
   const owners = managedFields.filter(ownsCount)
   if (owners.some(hasChosenCount)) return 'explicit'
   // Two things leave the count without an owner: a server-side apply without a count, and `kubectl scale` to 0. Kubernetes records no
-  // owner for later scaling either. If both are possible, the count is in doubt. Raising it gives it an owner, so the next one counts.
-  if (managedFields.length > 0 && owners.length === 0) return managedFields.some(appliesSpec) ? 'defaulted' : 'explicit'
+  // owner for later scaling either. An apply can be ruled out if there has been none since the controller last saw a chosen count.
+  // Otherwise the count is in doubt. Raising it gives it an owner, so the next one counts.
+  if (managedFields.length > 0 && owners.length === 0)
+    return ['', annotations[metadataKeys.countOutlasted]].includes(describeApplies({ managedFields }))
+      ? 'explicit'
+      : 'defaulted'
   // A create or an update also owns the defaults that it was given, so only its manifest can tell.
   if (annotations[metadataKeys.externalReplicas] !== undefined) return 'defaulted'
   const lastApplied = annotations[lastAppliedKey]
@@ -21,6 +25,15 @@ export function findCountSource({ managedFields = [], annotations = {} }: V1Obje
   const chartReplicas = annotations[metadataKeys.chartReplicas]
   if (chartReplicas === undefined) return 'unknown'
   return chartReplicas === '1' ? 'manifest' : 'defaulted'
+}
+
+/** Identifies the latest server-side apply of each manager of the spec, to the second. Empty if there is none. */
+export function describeApplies({ managedFields = [] }: V1ObjectMeta): string {
+  return managedFields
+    .filter(appliesSpec)
+    .map(({ manager, time = 0 }) => `${manager}@${new Date(time).toISOString()}`)
+    .sort()
+    .join()
 }
 
 function ownsCount({ fieldsV1 }: V1ManagedFieldsEntry): boolean {

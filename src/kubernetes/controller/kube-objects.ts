@@ -10,7 +10,7 @@ import type {
 } from '@kubernetes/client-node'
 import { memberPod } from '../../platform/kubernetes/member-pod.ts'
 import { findMissingProtection } from './claim-protection.ts'
-import { findCountSource } from './count-source.ts'
+import { describeApplies, findCountSource } from './count-source.ts'
 import type {
   KubeBackupPod,
   KubeClaim,
@@ -35,6 +35,7 @@ export function toKubeSet({ metadata, spec, status }: V1StatefulSet): KubeSet {
     start: spec?.ordinals?.start ?? 0,
     replicas: spec?.replicas ?? 1,
     countSource: findCountSource(metadata ?? {}),
+    applies: describeApplies(metadata ?? {}),
     generation: metadata?.generation,
     updatesPods:
       (spec?.updateStrategy?.type === 'RollingUpdate' && !spec.updateStrategy.rollingUpdate?.partition) ||

@@ -27,7 +27,7 @@ export type PeerScheme = 'http' | 'https'
  * Where a replica count of 1 came from.
  * - `explicit`: a request that named the count, such as `kubectl scale`.
  * - `manifest`: a manifest with a count.
- * - `defaulted`: Kubernetes, because the manifest has no count.
+ * - `defaulted`: Kubernetes, because the manifest has no count. Also a count for which that cannot be ruled out.
  * - `unknown`: a manifest of which nothing is recorded.
  */
 export type CountSource = 'explicit' | 'manifest' | 'defaulted' | 'unknown'
@@ -39,6 +39,8 @@ export interface KubeSet {
   readonly start: number
   readonly replicas: number
   readonly countSource?: CountSource | undefined
+  /** The result of `describeApplies`. */
+  readonly applies?: string
   /** Rises with each change of the spec. */
   readonly generation?: number | undefined
   /** True if every outdated pod is due to be replaced without the user. */

@@ -25,6 +25,8 @@ export const metadataKeys = {
   chartReplicas: 'keelson/chart-replicas',
   externalReplicas: 'keelson/external-replicas',
   assumedReplicas: 'keelson/assumed-replicas',
+  /** The server-side applies after which the controller has seen a count that was no default. */
+  countOutlasted: 'keelson/count-outlasted',
   /** Who keeps each CA from which cert-manager issues: `client=controller,peer=certManager`. */
   authorities: 'keelson/authorities',
   volumeDeleted: 'keelson/volume-deleted',

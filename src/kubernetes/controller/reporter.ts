@@ -10,7 +10,7 @@ import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Condition, Notice, NoticeReason, Plan, Step } from './actions.ts'
 import { formatHealth } from './health.ts'
-import type { Kube } from './kube.ts'
+import type { Kube, KubeSet } from './kube.ts'
 import {
   getStatusText,
   metadataKeys,
@@ -22,6 +22,8 @@ import {
 import type { Observation } from './observe.ts'
 import { isOriginKnown, originNotice } from './origin.ts'
 import type { PodView } from './pod-state.ts'
+
+const applyTimeResolutionMs = 1_000
 
 export interface ReporterOptions {
   readonly kube: Kube
@@ -37,6 +39,7 @@ export class Reporter {
   /** UIDs of the claims that the last pass could not annotate. */
   #unprotected = new Set<string>()
   readonly #conditions = new Map<string, { readonly status: string; readonly since: string }>()
+  #applies = { text: '', sinceMs: 0 }
 
   constructor(options: ReporterOptions) {
     this.#options = options
@@ -67,11 +70,23 @@ export class Reporter {
     const recordedId = bootstrapRecord?.phase === 'cluster' ? bootstrapRecord.clusterId.toString(16) : undefined
     if (recordedId !== undefined && set.annotations[metadataKeys.clusterId] !== recordedId)
       annotations[metadataKeys.clusterId] = recordedId
+    const outlasted = this.#findOutlastedApplies(set)
+    if (outlasted !== '' && set.annotations[metadataKeys.countOutlasted] !== outlasted)
+      annotations[metadataKeys.countOutlasted] = outlasted
     // Any write outdates the saved copy (`recreate-set.ts`), and the verdict names the step, so the recreation would start over forever.
     const isCopied = plan.step?.kind === 'copySet' || plan.step?.kind === 'recreateSet'
     if (!isCopied && Object.keys(annotations).length > 0) await kube.annotateSet(annotations)
     await this.#labelPods(observation, plan)
     await this.#writeStatus(observation, plan)
+  }
+
+  /** Returns the set's server-side applies if they are known to have left no defaulted count, and otherwise ''. */
+  #findOutlastedApplies({ applies = '', replicas, countSource }: KubeSet): string {
+    const nowMs = this.#options.clock.monotonicMs()
+    if (applies !== this.#applies.text) this.#applies = { text: applies, sinceMs: nowMs }
+    // Until their second is over, another apply could drop the count and look the same.
+    const areDistinct = nowMs - this.#applies.sinceMs >= applyTimeResolutionMs
+    return areDistinct && (replicas !== 1 || countSource !== 'defaulted') ? applies : ''
   }
 
   /** Posts the event for a completed step. */
@@ -159,7 +174,7 @@ function eventForStep(step: Step, plan: Plan): [reason: NoticeReason, message: s
       if (step.to === step.from) return undefined
       return [
         'ReplicasSet',
-        `the manifest sets no replica count, so the controller raised it from ${step.from} to ${step.to}. To remove members, use kubectl scale`,
+        `the replica count may be a default of Kubernetes, as after a manifest without a count, so the controller removed no member and raised it from ${step.from} to ${step.to}. If you wanted fewer members, run kubectl scale now`,
       ]
     case 'growClaim':
       return ['VolumeGrowing', `${step.claim.name} grows from ${step.claim.capacity} to ${step.size}`]

@@ -183,6 +183,39 @@ test('a count that Kubernetes has defaulted removes no member, and kubectl scale
   assert.equal(await count('MemberRemoved'), 2)
 })
 
+test('under server-side apply, kubectl scale to 1 counts after a scale to 0, and a dropped count does not', {
+  skip,
+}, async () => {
+  const { plane } = release
+  await release.emptyNamespace()
+  const manifests = await plane.helm('template', 'keelson', chartFolder, '--skip-tests', `--set=${small}`)
+  const applyOnServer = async (text: string): Promise<void> => {
+    await writeFile(join(folder, 'manifests.yaml'), text)
+    await plane.kubectl('apply', '--server-side', '--field-manager=helm', '--filename', join(folder, 'manifests.yaml'))
+  }
+  const count = async (reason: string) => (await plane.events()).filter((event) => event.reason === reason).length
+  await applyOnServer(manifests)
+  await plane.settled(3)
+  await plane.scale(0)
+  await plane.scale(3)
+  await plane.settled(3)
+  await plane.scale(1)
+  await plane.settled(1)
+  await plane.scale(0)
+  await plane.scale(1)
+  await plane.settled(1)
+  assert.deepEqual([await count('ReplicasSet'), await count('MemberRemoved')], [0, 2])
+
+  await applyOnServer(manifests.replace('  replicas: 3\n', '  replicas: 1\n'))
+  await applyOnServer(manifests)
+  await plane.settled(3)
+  // As a post-renderer would.
+  await applyOnServer(manifests.replace('  replicas: 3\n', ''))
+  await eventually('the count is restored', async () => (await count('ReplicasSet')) > 0 || undefined)
+  await waitUntilSettled()
+  assert.deepEqual([await release.replicas(), await count('MemberRemoved')], [3, 2])
+})
+
 test('members without volumes survive a defaulted count and the deletion of all pods', { skip }, async () => {
   const { plane } = release
   await release.emptyNamespace()
