@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { eventually } from '../support/eventually.ts'
-import { at, type Manifest, parseManifests } from '../support/kubernetes/chart.ts'
+import { at, chartFolder, type Manifest, parseManifests } from '../support/kubernetes/chart.ts'
 import type { ControlPlane } from '../support/kubernetes/control-plane.ts'
 import { commandOutput } from '../support/run-command.ts'
 
@@ -21,6 +21,25 @@ export interface TlsFiles {
   readonly cert: string
   readonly key: string
   readonly ca: string
+}
+
+const certificateDefinition = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: 'certificates.cert-manager.io' },
+  spec: {
+    group: 'cert-manager.io',
+    scope: 'Namespaced',
+    names: { kind: 'Certificate', plural: 'certificates' },
+    versions: [
+      {
+        name: 'v1',
+        served: true,
+        storage: true,
+        schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+      },
+    ],
+  },
 }
 
 export class CertManager {
@@ -42,6 +61,16 @@ export class CertManager {
       if (stored === undefined || new X509Certificate(stored.cert).subject !== `CN=${spec.commonName}`)
         await this.issue(spec)
     }
+  }
+
+  /** Installs the release `keelson` with Helm, whose later upgrades then see the cluster. */
+  async install(values: string): Promise<void> {
+    const args = ['keelson', chartFolder, `--set=${values}`]
+    await this.#apply([certificateDefinition])
+    await this.#plane.kubectl('wait', '--for=condition=Established', `crd/${certificateDefinition.metadata.name}`)
+    this.#manifests = parseManifests(await this.#plane.helm('template', ...args))
+    for (const spec of this.#certificates()) await this.issue(spec)
+    await this.#plane.helm('install', ...args)
   }
 
   /** Renews the rendered Certificates that have these Secrets. */

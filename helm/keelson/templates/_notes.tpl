@@ -164,6 +164,9 @@ the {{ $side }} port also accepts unencrypted traffic without a certificate unti
 every certificate from the issuer {{ .Values.tls.certManager.issuerRef.name }} opens the peer port, which gives full control. Set extraFlags.peer-cert-allowed-cn to the members' names, or use tls.peer.mode=secret with a CA of their own
 {{- end }}
 {{- end }}
+{{- if and (eq .Values.tls.peer.mode "auto") (include "keelson.pinsPeerKey" .) }}
+the members still trust the former issuer, so they keep accepting only their own key. Finish the switch as in docs/guides/kubernetes-security.md#issuers-that-refuse-a-reused-key
+{{- end }}
 {{- if and $outside (has $client.mode (list "auto" "certManager")) (not $client.extraHosts) }}
 the certificate contains no external name. Add one with --set 'tls.client.extraHosts={NAME,ADDRESS}'
 {{- end }}

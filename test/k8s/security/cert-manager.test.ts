@@ -8,6 +8,7 @@ import { longLimitMs } from '../../support/deadline.ts'
 import { eventually } from '../../support/eventually.ts'
 import { chartFolder } from '../../support/kubernetes/chart.ts'
 import { skipLong } from '../../support/kubernetes/control-plane.ts'
+import { guideSections } from '../../support/kubernetes/guide-commands.ts'
 import { keelsonImage } from '../../support/kubernetes/images.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
 import { SteadyWrites } from '../../support/steady-writes.ts'
@@ -82,6 +83,59 @@ test("an upgrade closes the peer port to the issuer's other certificates, and fa
     await release.rolledOut()
     await sync(values, oldChart)
   })
+})
+
+test("the guide's move to the controller's CA never opens the peer port to the issuer's other certificates", {
+  skip,
+}, async (t) => {
+  const { manager } = setUp(t)
+  const { plane } = release
+  t.after(() => plane.helm('uninstall', 'keelson'))
+  const issuerRef = { name: 'company' }
+  await manager.issue({ secretName: 'company', commonName: 'company', isCA: true, issuerRef })
+  const shop = await manager.issue({ secretName: 'shop', commonName: 'keelson-peer', dnsNames: [host], issuerRef })
+  const values = `${small},tls.peer.mode=certManager,tls.certManager.issuerRef.name=company`
+  await manager.install(values)
+  await release.rolledOut()
+  const isPinned = async () =>
+    /same.key/i.test(await plane.kubectl('get', 'statefulset/keelson', '-o', 'jsonpath={.spec}'))
+  const assertClosed = async (): Promise<void> => {
+    const ca = shop.ca + (await manager.read('keelson-peer-tls'))?.ca
+    await assert.rejects(request(2380, '/members', { ...shop, ca }), /socket hang up|ECONNRESET|alert/)
+  }
+  const steps = guideSections('kubernetes-security.md').get('Issuers that refuse a reused key') ?? []
+  const [toAuto = '', deleteSecret = '', endCheck = ''] = steps.flatMap((step) =>
+    'command' in step ? step.command : [],
+  )
+  const run = async (command: string): Promise<void> => {
+    const [program, ...words] = command.replace('-n keelson ', '').replace('helm/keelson', chartFolder).split(' ')
+    await (program === 'helm' ? plane.helm(...words) : plane.kubectl(...words))
+    await release.rolledOut()
+  }
+
+  await using client = new Client({
+    endpoints: await release.endpoint(),
+    dialTimeoutMs: 60_000,
+    requestTimeoutMs: 60_000,
+  })
+  await using writes = new SteadyWrites({ writers: 2, gapMs: 100, write: (id) => client.kv.put(`load/${id}`, '') })
+  await writes.assertUndisturbedBy(async () => {
+    assert.match(await release.upgrade('tls.peer.mode=auto'), /still trust the former issuer/)
+    await assertClosed()
+    await run(toAuto)
+    await assertClosed()
+    assert.match(await release.upgrade('--dry-run=server', 'extraFlags.peer-require-same-key=null'), /SAME_KEY/)
+    await run(deleteSecret)
+    const { cert } = await eventually('the Secret is created', () => manager.read('keelson-peer-tls'))
+    for (const pod of ['keelson-0', 'keelson-1', 'keelson-2']) {
+      const read = () => plane.kubectl('exec', pod, '--', 'cat', '/tls/peer/tls.crt')
+      await eventually('the certificate arrives', async () => (await read()) === cert || undefined)
+    }
+    await assertClosed()
+    await run(endCheck)
+  })
+  assert.equal(await isPinned(), false)
+  await assertClosed()
 })
 
 test("an application's certificate outlasts a renewal of the release's CA", { skip }, async (t) => {

@@ -44,12 +44,17 @@ Non-empty if the peer port accepts only the key of the release's own peer certif
 An issuer from issuerRef also signs for applications, and for any name that they request. The members and the controller share one
 certificate, so its key identifies them. This does not apply if the cluster has members outside the release, if extraFlags gives the
 members other certificates, or during a transition. The user's own setting of the flag decides in every case.
+
+After a switch to the mode auto, the controller goes on trusting that issuer. The check therefore stays until the Secret has only the
+controller's CA.
 */}}
 {{- define "keelson.pinsPeerKey" -}}
 {{- $tls := .Values.tls -}}
 {{- $off := list "" "0" "f" "false" -}}
 {{- $chosen := include "keelson.flagValue" (dict "root" . "flag" "peer-require-same-key") -}}
-{{- if ne $tls.peer.mode "certManager" -}}
+{{- if eq $tls.peer.mode "auto" -}}
+{{- if and (not $chosen) (not $tls.peer.transition) (include "keelson.hasPinnedPods" .) (include "keelson.trustsOtherPeerCa" .) }}true{{ end -}}
+{{- else if ne $tls.peer.mode "certManager" -}}
 {{- else if $chosen -}}
 {{- if not (has (lower $chosen) $off) }}true{{ end -}}
 {{- else if and $tls.certManager.issuerRef (not $tls.peer.transition) -}}
@@ -62,15 +67,29 @@ members other certificates, or during a transition. The user's own setting of th
 {{- end -}}
 {{- end }}
 
+{{/* Non-empty if the live StatefulSet's members accept only their own key. */}}
+{{- define "keelson.hasPinnedPods" -}}
+{{- $pod := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.fullname" .) | dig "spec" "template" dict -}}
+{{- $isPinned := include "keelson.flagsOfPod" $pod | fromJson | dig "peer-require-same-key" "" | toString | eq "true" -}}
+{{- range dig "spec" "containers" list $pod }}{{ range .env -}}
+{{- if and (eq .name "KEELSON_PEER_REQUIRE_SAME_KEY") (eq (toString .value) "true") }}{{ $isPinned = true }}{{ end -}}
+{{- end }}{{ end -}}
+{{- if $isPinned }}true{{ end -}}
+{{- end }}
+
+{{/* Empty only if the live Secret of the peers trusts just the controller's CA. */}}
+{{- define "keelson.trustsOtherPeerCa" -}}
+{{- $own := lookup "v1" "Secret" .Release.Namespace (printf "%s-peer-ca" (include "keelson.fullname" .)) | dig "data" "tls.crt" "" -}}
+{{- $trusted := lookup "v1" "Secret" .Release.Namespace (include "keelson.tlsSecret" (dict "root" . "side" "peer")) | dig "data" "ca.crt" "" -}}
+{{- if or (not $trusted) (ne (b64dec $trusted | nospace) (b64dec $own | nospace)) }}true{{ end -}}
+{{- end }}
+
 {{/* Rejects a change of the peers' Secret while a member accepts only its own key. */}}
 {{- define "keelson.checkPeerKey" -}}
 {{- $pod := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.fullname" .) | dig "spec" "template" dict -}}
 {{- $before := include "keelson.flagsOfPod" $pod | fromJson | dig "listen-peer-urls" "" | include "keelson.trafficOfUrls" -}}
 {{- if and (eq $before "tls") (eq (include "keelson.peerTraffic" .) "tls") -}}
-{{- $isPinned := include "keelson.pinsPeerKey" . -}}
-{{- range $pod.spec.containers }}{{ range .env -}}
-{{- if and (eq .name "KEELSON_PEER_REQUIRE_SAME_KEY") (eq (toString .value) "true") }}{{ $isPinned = true }}{{ end -}}
-{{- end }}{{ end -}}
+{{- $isPinned := or (include "keelson.pinsPeerKey" .) (include "keelson.hasPinnedPods" .) -}}
 {{- $secret := include "keelson.tlsSecret" (dict "root" . "side" "peer") -}}
 {{- range $pod.spec.volumes -}}
 {{- if and $isPinned (eq .name "peer-tls") (ne .secret.secretName $secret) -}}
