@@ -40,6 +40,19 @@ for (const [voters, hops] of [
   })
 }
 
+for (const [voters, hops, reason] of [
+  [2, 2, undefined],
+  [3, 2, undefined],
+  [4, 4, 'noSlots'],
+  [5, 4, 'noSlots'],
+] as const) {
+  test(`with ${voters} voters and entries of at most one byte in slots, a write takes ${hops} hops at a follower`, () => {
+    const group = groupOf(voters, { fastPath: { ...fastPath, maxEntryBytes: 1 } })
+    assert.deepEqual([countHops(group, 2n), group.status(1n).reason], [hops, reason])
+    assert.equal(group.status(2n).counters.votes.cast, 0)
+  })
+}
+
 test('only the proposer receives an offer, which replaces its commit notice, and no slot is used', () => {
   const group = groupOf(3).propose(2n, 'v')
   const sent: string[] = []

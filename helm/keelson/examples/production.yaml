@@ -3,6 +3,7 @@
 topologySpread:
   host: DoNotSchedule # a node failure affects at most one member
 tls:
+  # If your issuerRef refuses to sign a key twice, as Venafi can, see docs/guides/kubernetes-security.md#issuers-that-refuse-a-reused-key
   peer: { mode: certManager }
   client: { mode: certManager, requireCertificate: true }
 persistence:
@@ -26,3 +27,4 @@ metrics:
   dashboard: { enabled: true } # found by Grafana's sidecar
 extraFlags:
   enable-fast-path: true # three voters commit in one round trip; see docs/guides/kubernetes-production.md#early-commit
+  fast-path-max-entry-bytes: 1 # more than three voters use ordinary Raft

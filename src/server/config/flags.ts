@@ -231,7 +231,7 @@ export const flags = {
   zone: keelson(text, '', "This member's zone, for --leader-priority-rules."),
   'enable-fast-path': keelson(bool, false, 'Commit writes sent to a follower in two hops instead of four. With more than three voters: three hops, under light load. Takes effect once all members enable it.'),
   'fast-path-window': fastPathLimit('window', int, 'Number of log indexes above the commit index that fast proposals may use.'),
-  'fast-path-max-entry-bytes': fastPathLimit('maxEntryBytes', bytes, 'Maximum size of a write on the fast path. Larger writes take the classic path.'),
+  'fast-path-max-entry-bytes': fastPathLimit('maxEntryBytes', bytes, 'Maximum size of a write on the fast path with more than three voters. Larger writes take the classic path, so 1 leaves only early commit with two or three voters.'),
   'fast-path-max-inflight': fastPathLimit('maxInflight', int, 'Maximum number of fast proposals in flight from this member. Further writes take the classic path.'),
   'fast-path-max-pending': fastPathLimit('maxPending', int, 'The leader closes the fast path if it has more uncommitted entries than this.'),
   'fast-path-min-round-trip': keelson(nonNegativeDuration, 1, 'The leader closes the fast path if its round trip to a majority is shorter than this, because the fast path would be slower. 0 disables the limit. Has no effect with --enable-c-raft.'),

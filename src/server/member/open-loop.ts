@@ -1,6 +1,7 @@
 /** Builds the Raft core on a loaded state machine, then the loop that drives both, then the log's truncation. */
 
 import { hexId } from '../../base/bytes.ts'
+import { admitsSlots } from '../../consensus/raft/fast/options.ts'
 import { majoritySize } from '../../consensus/raft/quorum.ts'
 import { RawNode } from '../../consensus/raft/raw-node.ts'
 import type { RaftConfig } from '../../consensus/raft/ready.ts'
@@ -122,7 +123,9 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
     unappliedBytesMax: () => memoryBudget.repairLogBytesMax,
     groupsCommits: () =>
       regions === undefined &&
-      (config.fastPath === undefined || machine.confState.voters.length <= earlyCommitVotersMax),
+      (config.fastPath === undefined ||
+        !admitsSlots(config.fastPath) ||
+        machine.confState.voters.length <= earlyCommitVotersMax),
     nowMs: () => clock.monotonicMs(),
     logger,
     observe: options.observe,

@@ -1,8 +1,12 @@
 /** Server features that a chart upgrade enables and disables. */
 import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { test } from 'node:test'
+import { parse } from 'yaml'
 import { Client } from '../../../src/client/index.ts'
 import { eventually } from '../../support/eventually.ts'
+import { chartFolder } from '../../support/kubernetes/chart.ts'
 import { skipLong as skip } from '../../support/kubernetes/control-plane.ts'
 import { pluginEnvironment, startPlugin } from '../../support/kubernetes/kubectl-plugin.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
@@ -51,7 +55,9 @@ async function consoleStatus(): Promise<number> {
   return (await fetch(`http://${await release.endpoint()}/ui/`)).status
 }
 
-test('the fast path is enabled, survives scaling up and down, and is disabled', { skip }, async () => {
+test('the fast path is enabled, survives scaling, is limited to early commit as in the examples, and is disabled', {
+  skip,
+}, async () => {
   await release.install('controller.replicas=1,minReadySeconds=1,probes.startup.periodSeconds=2')
   await release.rolledOut()
   await writeAtEachMember()
@@ -62,6 +68,16 @@ test('the fast path is enabled, survives scaling up and down, and is disabled', 
     await release.plane.scale(members)
     await commitsFast(members)
   }
+  const example = parse(await readFile(join(chartFolder, 'examples/production.yaml'), 'utf8'))
+  await release.upgrade(...Object.entries(example.extraFlags).map(([flag, value]) => `extraFlags.${flag}=${value}`))
+  await commitsFast(3)
+  await release.plane.scale(5)
+  await release.rolledOut()
+  await eventually('the fast path is closed', async () => (await total('keelson_fast_open')) === 0 || undefined)
+  await writeAtEachMember()
+  assert.equal(await total('keelson_fast_votes_total{result="cast"}'), 0)
+  await release.plane.scale(3)
+  await commitsFast(3)
   await release.upgrade('extraFlags.enable-fast-path=false')
   await release.rolledOut()
   await writeAtEachMember()

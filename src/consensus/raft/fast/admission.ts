@@ -7,7 +7,7 @@ import { type MemberId, noMember } from '../entry.ts'
 import type { Leadership } from '../leadership.ts'
 import type { Message } from '../message.ts'
 import { isQuorum } from '../quorum.ts'
-import type { FastCounters, FastPathOptions, GateReason } from './options.ts'
+import { admitsSlots, type FastCounters, type FastPathOptions, type GateReason } from './options.ts'
 import { isFastQuorum } from './quorum.ts'
 
 /** Number of fast proposals per sample. The first sample after a pause has `trialProposals`. */
@@ -109,6 +109,7 @@ export class FastPathAdmission {
       voter === id || ticks - (this.#responses.get(voter)?.tick ?? 0) <= settings.electionTicks
     // An offer is sent instead of the message that would carry the commit index, so offers cost nothing under load.
     if (this.#core.fast.usesEarlyCommit()) return this.#hasNearMajority(isResponsive) ? 'near' : undefined
+    if (!admitsSlots(this.#options)) return 'noSlots'
     if (transferee !== noMember) return 'transfer'
     if (!isFastQuorum(config.voters, isResponsive)) return 'quorum'
     if (this.#hasNearMajority(isResponsive)) return 'near'

@@ -35,6 +35,11 @@ export function entryIdIfEligible({ maxEntryBytes, idOf }: FastPathOptions, data
   return data.length > 0 && data.length <= maxEntryBytes ? idOf(data) : undefined
 }
 
+/** False if no proposal is small enough for a slot, which leaves only early commit. A proposal's id alone exceeds one byte. */
+export function admitsSlots({ maxEntryBytes }: Pick<FastPathOptions, 'maxEntryBytes'>): boolean {
+  return maxEntryBytes > 1
+}
+
 /** The maximums limit a full window of entries to 16 MiB, because it must fit in one message after an election. */
 export const fastPathLimits = {
   window: { default: 64, max: 256 },
@@ -59,11 +64,13 @@ export function checkFastPathOptions(options: FastPathOptions): void {
  *
  * - `starting`: the leader's first entry is not committed yet.
  * - `members`: a member has the fast path disabled or, with slots, has not responded in this term.
+ * - `noSlots`: the group cannot use early commit, and the options admit no slots.
  * - `quorum`: too few voters are responding.
  * - `near`: a majority is close to the leader.
  * - `contention`: recent proposals were mostly not committed by votes.
  */
-export type GateReason = 'starting' | 'transfer' | 'confChange' | 'members' | 'quorum' | 'near' | 'load' | 'contention'
+export type GateReason =
+  'starting' | 'transfer' | 'confChange' | 'members' | 'noSlots' | 'quorum' | 'near' | 'load' | 'contention'
 
 /**
  * `leader`: the leader has closed the fast path, and its own status gives the reason. `cooling`: this member is backing
@@ -92,7 +99,17 @@ export function newFastCounters(): FastCounters {
     proposals: { fast: 0, classic: 0, lostSlot: 0, dropped: 0 },
     votes: { cast: 0, repeated: 0, occupied: 0, notReady: 0 },
     commits: 0,
-    closed: { starting: 0, transfer: 0, confChange: 0, members: 0, quorum: 0, near: 0, load: 0, contention: 0 },
+    closed: {
+      starting: 0,
+      transfer: 0,
+      confChange: 0,
+      members: 0,
+      noSlots: 0,
+      quorum: 0,
+      near: 0,
+      load: 0,
+      contention: 0,
+    },
     recovered: { decided: 0, voted: 0 },
     evidenceKept: 0,
   }

@@ -10,6 +10,7 @@ const reasons: Readonly<Record<Exclude<ClosedReason, 'off'>, string>> = {
   transfer: 'a leadership transfer is in progress',
   confChange: 'a membership change is in progress',
   members: 'a member has not responded to this leader yet',
+  noSlots: '--fast-path-max-entry-bytes=1 allows only early commit, which needs two or three voters',
   quorum: 'too few voters are responding',
   near: 'the round trip between members is too short to benefit (--fast-path-min-round-trip)',
   load: 'too many writes are pending',
