@@ -68,9 +68,11 @@ export class CleanStop {
   async record(disk: Files, appliedIndex: number, close: () => Promise<void>): Promise<string | undefined> {
     try {
       const filesBeforeClose = await inspectFiles(this.#directory, { checksums: false })
+      // RocksDB 9.10 replaces a deleted or truncated MANIFEST when it closes, which would hide when its tables were finished.
+      const manifestName = await readManifestName(this.#directory)
       await close()
       const files = await inspectFiles(this.#directory, { checksums: true })
-      const damage = await this.#findDamage(files, filesBeforeClose)
+      const damage = await this.#findDamage(manifestName, files, filesBeforeClose)
       if (damage !== undefined) return damage
       const fingerprints = Object.fromEntries([...files].map(([name, { fingerprint }]) => [name, fingerprint]))
       const record: StopRecord = { appliedIndex, files: fingerprints }
@@ -85,8 +87,12 @@ export class CleanStop {
    * Finds damage from the time when RocksDB was open, which RocksDB need not have noticed. The loss of its only live log is
    * found at the next start, because the applied index then differs from the record's.
    */
-  async #findDamage(files: DatabaseFiles, filesBeforeClose: DatabaseFiles): Promise<string | undefined> {
-    const manifestName = await readManifestName(this.#directory)
+  async #findDamage(
+    manifestName: string,
+    files: DatabaseFiles,
+    filesBeforeClose: DatabaseFiles,
+  ): Promise<string | undefined> {
+    if ((await readManifestName(this.#directory)) !== manifestName) return `${manifestName} is missing or was replaced`
     const manifest = files.get(manifestName)
     if (manifest === undefined) return `${manifestName} is missing`
     const edits = new Manifest(this.#directory, manifestName)

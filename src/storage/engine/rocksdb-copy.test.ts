@@ -113,7 +113,8 @@ const damages: readonly [string, (paths: Paths) => Promise<void>, RegExp][] = [
   ['an extra MANIFEST', (at) => copyFile(at.manifest, join(at.directory, 'MANIFEST-000999')), /999 is not part/],
   ['an extra log', (at) => copyFile(at.log, join(at.directory, '000999.log')), /000999\.log is damaged/],
   ['a corrupt log', ({ log }) => flipByte(log, 100), /\.log is damaged at offset 0/],
-  ['a corrupt MANIFEST', ({ manifest }) => flipByte(manifest, 20), /MANIFEST-\d+ is damaged at offset 0/],
+  // In a new database, RocksDB 9.10 first writes an empty edit of 7 bytes.
+  ['a corrupt MANIFEST', ({ manifest }) => flipByte(manifest, 20), /MANIFEST-\d+ is damaged at offset [07]$/],
   ['a MANIFEST with a torn end', ({ manifest }) => appendFile(manifest, 'torn'), /MANIFEST-\d+ is damaged/],
   ['an empty MANIFEST', ({ manifest }) => truncate(manifest, 0), /\.sst is not part/],
   ['a missing MANIFEST', ({ manifest }) => rm(manifest), /MANIFEST-\d+ is missing/],

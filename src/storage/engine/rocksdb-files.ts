@@ -39,11 +39,16 @@ export function isCopiedFileName(name: string): boolean {
 
 /**
  * Returns a MANIFEST under which the database ran after the one that CURRENT names. Only copying an older database over
- * a newer one leaves both. An interrupted open also leaves a later MANIFEST, but no log after it.
+ * a newer one leaves both. An interrupted open also leaves a later MANIFEST, but no OPTIONS file or log after it.
+ *
+ * RocksDB 6.17 numbers the first log of a run after its MANIFEST, and 9.10 just before it. Such a log proves no run.
  */
 export function findOverriddenManifest(names: readonly string[], current: string): string | undefined {
   if (!names.includes(current)) return undefined
-  const lastLog = names.reduce((last, name) => Math.max(last, parseLogNumber(name) ?? 0), 0)
-  const isOverridden = (number: number): boolean => number > parseManifestNumber(current) && number < lastLog
+  const manifests = names.filter(isManifestName).map(parseManifestNumber)
+  const logs = names.flatMap((name) => parseLogNumber(name) ?? []).filter((log) => !manifests.includes(log + 1))
+  const options = names.flatMap((name) => /^OPTIONS-(\d+)$/.exec(name)?.[1] ?? []).map(Number)
+  const lastOfRun = Math.max(0, ...logs, ...options)
+  const isOverridden = (number: number): boolean => number > parseManifestNumber(current) && number < lastOfRun
   return names.find((name) => isManifestName(name) && isOverridden(parseManifestNumber(name)))
 }

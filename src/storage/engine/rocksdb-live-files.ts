@@ -98,7 +98,7 @@ async function verifyManifest(directory: string, tables: ReadonlyMap<string, num
     await manifest.readNewEdits()
   }
   const lacksTable = [...tables.keys()].some((name) => Number.parseInt(name, 10) > manifest.tableNumberMax)
-  if (manifest.bytes < bytes || bytes === 0 || lacksTable)
+  if (manifest.bytes < bytes || !manifest.isUsable || lacksTable)
     throw new Error(`${manifest.name} is damaged at offset ${manifest.bytes}`)
 }
 

@@ -11,7 +11,7 @@ import { isManifestName, parseManifestNumber, tableName } from './rocksdb-files.
 import { logBlockBytes, readLog } from './rocksdb-log.ts'
 import { newerFormatError } from './storage-error.ts'
 
-/** The tags that RocksDB 6.17 writes for a database with one column family and without blob files. */
+/** The tags that RocksDB 6.17 and 9.10 write, apart from ignorable ones, for a database with one column family and without blob files. */
 const tags = {
   comparator: 1,
   logNumber: 2,
@@ -57,6 +57,8 @@ export class Manifest {
   tableNumberMax = 0
   /** The offset after the last edit that has been read. */
   bytes = 0
+  /** False until the edits of an open have been read. RocksDB rejects a MANIFEST that ends before that. */
+  isUsable = false
   #hasSequence = false
   /** The highest sequence number in any table file that was ever listed. */
   #tableSequenceMax = 0
@@ -101,7 +103,7 @@ export class Manifest {
     return this.firstLiveLog > parseManifestNumber(this.name)
   }
 
-  /** The sequence number at which the live logs begin. A flush's edit also counts later writes, but its table does not. */
+  /** The sequence number at which the live logs begin. In 6.17, a flush's edit also counts later writes, but its table does not. */
   get firstLiveSequence(): number {
     return 1 + (this.namesFirstLog ? this.#tableSequenceMax : this.flushedSequenceMax)
   }
@@ -138,6 +140,9 @@ export class Manifest {
           break
         }
         case tags.nextFileNumber:
+          edit.varint()
+          this.isUsable = true
+          break
         case tags.previousLogNumber:
         case tags.minLogNumberToKeep:
         case tags.maxColumnFamily:

@@ -38,7 +38,7 @@ export async function recoverDatabase(directory: string): Promise<StorageError |
   let badBlock: Error | undefined
   const fault = await findFaultError(async () => {
     const manifest = await readManifest(directory)
-    if (manifest.bytes === 0) throw new Error(`${manifest.name} is damaged at offset 0`)
+    if (!manifest.isUsable) throw new Error(`${manifest.name} is damaged at offset ${manifest.bytes}`)
     for (const [name, bytes] of manifest.tables) {
       await rejectNewerTable(directory, name)
       await checkTable(directory, name, bytes, { verifyBlocks: false })

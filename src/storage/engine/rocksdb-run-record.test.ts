@@ -13,6 +13,7 @@ import type { Engine } from './engine.ts'
 import { openRocksDb } from './rocksdb.ts'
 import { CleanStop } from './rocksdb-clean-stop.ts'
 import { readLog } from './rocksdb-log.ts'
+import { readManifest } from './rocksdb-manifest.ts'
 import { runRecordFileName } from './rocksdb-run-record.ts'
 import { batchOf } from './rows.fixture.ts'
 
@@ -70,6 +71,13 @@ async function dropLastRecord(path: string): Promise<void> {
   await truncate(path, defined(readLog(await readFile(path)).records.at(-1), 'the file has a record').offset)
 }
 
+/** RocksDB 9.10 follows the edit of a flush with one that changes no table. */
+async function dropLastFlush(directory: string): Promise<void> {
+  const { firstLiveLog } = await readManifest(directory)
+  while ((await readManifest(directory)).firstLiveLog === firstLiveLog)
+    await dropLastRecord(await find(directory, manifest))
+}
+
 async function zeroStart(path: string): Promise<void> {
   await using file = await open(path, 'r+')
   await file.write(Buffer.alloc(16), 0, 16, 0)
@@ -89,7 +97,7 @@ const changes: readonly (readonly [name: string, change: (directory: string) => 
     ['an older table is overwritten', async (at) => flipBit(await find(at, table, 0)), /sst has changed/],
     ['an older table is replaced', async (at) => replaceByCopy(await find(at, table, 0)), /sst has changed/],
     ['a table of the run is overwritten', async (at) => flipBit(await find(at, table)), /sst has changed/],
-    ['the MANIFEST loses its flush', async (at) => dropLastRecord(await find(at, manifest)), /log is damaged/],
+    ['the MANIFEST loses its flush', dropLastFlush, /log is damaged/],
     ['the MANIFEST ends in a torn edit', async (at) => appendFile(await find(at, manifest), 'torn'), /incomplete edit/],
     ['the MANIFEST is emptied', async (at) => truncate(await find(at, manifest), 0), /MANIFEST-\d+ has changed/],
     ['CURRENT is replaced', (at) => replaceByCopy(join(at, 'CURRENT')), /CURRENT has changed/],

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { pollUntil } from '../../../test/support/eventually.ts'
+import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { openRocksDb } from './rocksdb.ts'
 import { parseStats } from './rocksdb-stats.ts'
 
@@ -25,6 +28,21 @@ Stalls(count): 3 level0_slowdown, 2 level0_slowdown_with_compaction, 1 level0_nu
     compactions: 7,
     compactionSeconds: 3.5,
     stalls: 10,
+  })
+})
+
+test('stalls are parsed from the line of RocksDB 9.10', () => {
+  const reasons =
+    'cf-l0-file-count-limit-delays-with-ongoing-compaction: 2, l0-file-count-limit-delays: 3, memtable-limit-stops: 4'
+  assert.equal(parseStats(`Write Stall (count): ${reasons}, total-delays: 3, total-stops: 4\n`).stalls, 7)
+})
+
+test('a real RocksDB counts a stall', async (t) => {
+  await using engine = await openRocksDb(testDirectory(t), { writeBufferBytes: 64 << 10 })
+  const value = randomBytes(256 << 10)
+  await pollUntil('the writes outrun the flushes', async () => {
+    await Promise.all(Array.from({ length: 8 }, () => engine.write([{ key: randomBytes(8), value }])))
+    return (engine.stats?.().stalls ?? 0) > 0
   })
 })
 

@@ -15,6 +15,8 @@ const levelRow = /^\s*L(\d+)\s+(\d+)\/\d+\s+([\d.]+) ([KMGT]B)\s/gm
  * The size is followed by the score, seven GB columns, W-Amp, two rates, Comp(sec), CompMergeCPU(sec) and Comp(cnt).
  */
 const sumRow = /^\s*Sum\s+\d+\/\d+\s+[\d.]+ [KMGT]B(?:\s+[\d.]+){10}\s+([\d.]+)\s+[\d.]+\s+(\d+)\s/m
+/** The stalls of RocksDB 9.10. Those of 6.17 follow. */
+const stallTotals = /^Write Stall \(count\): .*total-delays: (\d+), total-stops: (\d+)/m
 const stallsLine = /^Stalls\(count\): (.*)$/m
 /** Entries in the stalls line that are totals or are already counted under another reason. */
 const notAReason = /_with_compaction$|^total count$|^interval/
@@ -29,7 +31,8 @@ export function parseStats(text: string): Table {
     bytes: Math.round(Number(size) * (unitBytes[unit] ?? 1)),
   }))
   const [, seconds = '0', count = '0'] = sumRow.exec(text) ?? []
-  let stalls = 0
+  const [, delays = 0, stops = 0] = stallTotals.exec(text) ?? []
+  let stalls = Number(delays) + Number(stops)
   for (const part of (stallsLine.exec(text)?.[1] ?? '').split(', ')) {
     const [, times = '0', reason = ''] = /^(\d+) (.*)$/.exec(part) ?? []
     if (!notAReason.test(reason)) stalls += Number(times)
