@@ -2,14 +2,12 @@
 #
 #   docker build -f deploy/Dockerfile -t keelson .
 #
-# Builds for the machine's own platform, or for the one named with --platform. linux/amd64 uses a prebuilt RocksDB. linux/arm64 uses
-# the result of deploy/rocksdb/cross-compile.mjs if the build context has it, as in a release. Otherwise RocksDB is compiled, which takes
-# about ten minutes. --build-arg COMPILE_ROCKSDB=1 compiles it in any case.
+# Builds for the machine's own platform, or for the one named with --platform. RocksDB is Debian's library.
 
 ARG NODE=24
 
 # The output is the same for every platform, so this stage never runs under emulation.
-FROM --platform=$BUILDPLATFORM node:${NODE}-bookworm AS build
+FROM --platform=$BUILDPLATFORM node:${NODE}-trixie AS build
 WORKDIR /opt/keelson
 COPY package.json package-lock.json .npmrc ./
 COPY deploy/rocksdb deploy/rocksdb
@@ -17,44 +15,40 @@ RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY tsconfig.json tsconfig.build.json ./
 COPY src src
 COPY scripts scripts
-RUN npm run build
+RUN npm run build \
+ && rm dist/native/*.node
 
-# A stage of its own, so that a change in src does not repeat the compilation.
-FROM node:${NODE}-bookworm AS rocksdb
+FROM node:${NODE}-trixie AS rocksdb
+RUN apt-get update \
+ && apt-get install --yes --no-install-recommends g++ librocksdb-dev
 WORKDIR /opt/keelson
-COPY package.json ./
 COPY deploy/rocksdb deploy/rocksdb
-ARG TARGETARCH
-ARG COMPILE_ROCKSDB=
-RUN mkdir -p dist/native \
- && if [ -n "$COMPILE_ROCKSDB" ] || ! { [ "$TARGETARCH" = amd64 ] || [ -e deploy/rocksdb/built/linux-"$TARGETARCH"-*-checksums.node ]; }; then \
-      node deploy/rocksdb/prepare.mjs --compile; \
-    fi \
- && rm -rf deploy/rocksdb/built
+COPY --from=build /opt/keelson/node_modules/rocksdb/binding.cc node_modules/rocksdb/
+COPY --from=build /opt/keelson/node_modules/napi-macros node_modules/napi-macros
+RUN node deploy/rocksdb/system-binding.mjs "system/linux-$(node -p process.arch).node"
 
-FROM node:${NODE}-bookworm AS packages
+FROM node:${NODE}-trixie AS packages
 WORKDIR /opt/keelson
 COPY package.json package-lock.json .npmrc ./
-COPY --from=rocksdb /opt/keelson/deploy deploy
+COPY deploy/rocksdb deploy/rocksdb
 RUN npm ci --omit=dev --ignore-scripts --no-audit --no-fund
 COPY --from=build /opt/keelson/dist dist
-COPY --from=rocksdb /opt/keelson/dist/native dist/native
-# Fails the build if RocksDB does not load on the target platform.
-RUN node deploy/rocksdb/prepare.mjs \
- && node dist/cli/keelson.js --version \
- && find dist/native -name '*.node' ! -name "*linux-$(node -p process.arch).node" -delete \
+COPY --from=rocksdb /opt/keelson/system dist/native/system
+RUN node dist/cli/keelson.js --version \
  && chmod -R a+rX,go-w .
 
-FROM node:${NODE}-bookworm-slim
+FROM node:${NODE}-trixie-slim
 ARG VERSION=0.8.0
 LABEL org.opencontainers.image.title="Keelson" \
       org.opencontainers.image.description="An etcd-v3-compatible key-value server" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.licenses="Apache-2.0"
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends tini \
+ && apt-get install --yes --no-install-recommends librocksdb9.10 tini \
  && rm -rf /var/lib/apt/lists/*
 COPY --from=packages /opt/keelson /opt/keelson
+# Fails the build if RocksDB does not load on the target platform.
+RUN node /opt/keelson/deploy/rocksdb/prepare.mjs
 COPY LICENSE NOTICE deploy/launch /opt/keelson/
 COPY deploy/etcdutl /usr/local/bin/
 # Each name in /opt/keelson/bin becomes a command that runs through deploy/launch.

@@ -37,6 +37,11 @@ const groups: Readonly<Record<string, Group>> = {
       etcd: ['test/conformance/etcd-cli.ts', 'build etcd, etcdctl and etcdutl (needs Go)'],
       'older-etcd': ['test/conformance/older-etcd-cli.ts', 'build etcd 3.5 and 3.6, for the replica tests (needs Go)'],
       helm: ['scripts/build-helm.ts', 'build Helm (needs Go)'],
+      'image-engine': [
+        'test/deploy/image-engine-cli.ts',
+        "build the image's RocksDB binding (needs Linux, g++ and conda)",
+        '--build',
+      ],
       kubernetes: ['test/k8s/main.ts', 'build a Kubernetes control plane (needs Linux, root and Go)', '--build'],
       'kubernetes-addons': [
         'test/k8s/addons-cli.ts',
@@ -66,6 +71,10 @@ const groups: Readonly<Record<string, Group>> = {
       node: ['test/run/on-node-releases.mjs', 'installation and data transfers on each supported Node.js release'],
       arm64: ['test/deploy/arm64-suite.ts', 'the package on arm64, under emulation (needs a cross compiler and QEMU)'],
       image: ['test/deploy/image-suite.ts', 'build and run the container image (needs root, buildah and debootstrap)'],
+      'image-engine': [
+        'test/deploy/image-engine-cli.ts',
+        "the engine's tests, or the given npm script, on the image's RocksDB",
+      ],
       containers: [
         'test/containers/containers-cli.ts',
         'the image on Docker and under a real kubelet (needs root and cgroup v1)',

@@ -34,15 +34,20 @@ export function enableChecksumsInBinary(object, libc) {
 
 export function enableChecksumsInSource(packageDirectory) {
   const path = join(packageDirectory, 'binding.cc')
-  writeFileSync(path, replaceOnce(readFileSync(path), 'verify_checksums = false', 'verify_checksums = true', 'utf8'))
+  writeFileSync(path, withChecksums(readFileSync(path)))
 }
 
-function replaceOnce(bytes, from, to, encoding) {
+/** Returns the edited bytes of `binding.cc`. */
+export function withChecksums(source) {
+  return replaceOnce(source, 'verify_checksums = false', 'verify_checksums = true')
+}
+
+export function replaceOnce(bytes, from, to, encoding = 'utf8') {
   const pattern = Buffer.from(from, encoding)
   const at = bytes.indexOf(pattern)
   if (at < 0 || at !== bytes.lastIndexOf(pattern)) {
     throw new Error(
-      `the rocksdb package does not contain "${from}" exactly once: update iterator-checksums.mjs for this version`,
+      `the rocksdb package does not contain "${from}" exactly once: update deploy/rocksdb for this version`,
     )
   }
   return Buffer.concat([bytes.subarray(0, at), Buffer.from(to, encoding), bytes.subarray(at + pattern.length)])

@@ -18,9 +18,11 @@ export const version = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8
 const buildName = `${version}-checksums`
 const platform = `${process.platform}-${process.env.npm_config_arch || process.arch}`
 const compiled = join(directory, `compiled-${platform}.node`)
+/** The result of `system-binding.mjs`. */
+const system = join(directory, `system/${platform}.node`)
 const prebuiltPlatforms = ['linux-x64', 'darwin-x64', 'darwin-arm64']
 
-/** Where `cross-compile.mjs` stores its result. The directory is part of the image's build context, unlike `dist`. */
+/** Where `cross-compile.mjs` stores its result. Unlike `dist`, the directory outlasts a clean build. */
 export const crossCompiled = join(root, `deploy/rocksdb/built/linux-arm64-${buildName}.node`)
 
 const licenses = [
@@ -61,7 +63,8 @@ function store(name, bytes) {
 
 /** True if this platform has neither a prebuilt module nor one compiled earlier. Members do not run on Windows. */
 export function needsCompiling() {
-  if (process.platform === 'win32' || prebuiltPlatforms.includes(platform) || existsSync(compiled)) return false
+  if (process.platform === 'win32' || prebuiltPlatforms.includes(platform) || [compiled, system].some(existsSync))
+    return false
   // A release also contains a module for arm64, which needs glibc.
   return !existsSync(join(directory, `${platform}.node`)) || existsSync('/etc/alpine-release')
 }

@@ -16,12 +16,10 @@ async function main() {
     if (problem !== undefined) throw new Error(problem)
     await compileModule()
   }
-  // The Dockerfile compiles RocksDB in a stage without the programs, so that a source change does not repeat the compilation.
   const loader = new URL('../../dist/storage/engine/rocksdb-loader.js', import.meta.url)
   if (!existsSync(loader)) return console.log('Keelson is not built here, so RocksDB was not loaded')
-  const { loadRocksDb } = await import(loader)
-  loadRocksDb()
-  console.log(`RocksDB loads under Node.js ${process.versions.node}`)
+  const { readRocksDbVersion } = await import(loader)
+  console.log(`RocksDB loads: version ${readRocksDbVersion()}, under Node.js ${process.versions.node}`)
 }
 
 try {

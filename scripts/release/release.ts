@@ -141,7 +141,7 @@ function installPackages({ source }: Build): void {
   run(source, 'npm', 'ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund')
 }
 
-/** The arm64 image and the npm package both take the module from the source directory. */
+/** The npm package takes the module from the source directory. */
 function crossCompileRocksDb({ source, tell }: Build): void {
   tell('cross-compiling RocksDB for arm64')
   run(source, process.execPath, 'deploy/rocksdb/cross-compile.mjs')

@@ -9,6 +9,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { type Buildah, createBaseImages, output } from '../support/base-images.ts'
 import { freePorts } from '../support/free-port.ts'
+import { imageEngineVersion } from '../support/image-engine.ts'
+import { projectRoot } from '../support/installation.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 
@@ -83,6 +85,22 @@ test('the image builds, and a member runs from it as a non-root user on a read-o
   assert.match(readFileSync(join(root, config.WorkingDir, 'default.etcd/member/state/CURRENT'), 'utf8'), /^MANIFEST/)
   assert.equal(
     exec('find', '/opt/keelson', '-path', '*/node_modules', '-prune', '-o', '-name', '*.node', '-print'),
-    `/opt/keelson/dist/native/linux-${process.arch}.node`,
+    `/opt/keelson/dist/native/system/linux-${process.arch}.node`,
+  )
+  assert.ok(first.lines.slice(0, 5).some((line) => line['rocksdb-version'] === imageEngineVersion))
+  const installed = exec('dpkg-query', '--show').replace(/[:\t].*/g, '')
+  assert.match(installed, /^librocksdb9\.10$/m)
+  assert.doesNotMatch(installed, /^(g\+\+|gcc|cpp|binutils|librocksdb-dev)(-\d+)?$/m)
+
+  // The other suites use another build of this RocksDB release.
+  const script = [
+    'mount --rbind /dev "$0/dev" && mount --bind /proc "$0/proc" && mount --bind "$1" "$0/mnt"',
+    'mount --bind "$0/opt/keelson/dist/native" "$0/mnt/dist/native"',
+    'exec unshare --root="$0" --wd=/mnt env -i PATH=/usr/local/bin:/usr/bin node --test --test-concurrency=2 "$2"',
+  ]
+  const engineTests = 'src/storage/engine/**/!(rocksdb-faults).test.ts'
+  assert.match(
+    output('unshare', '--mount', 'sh', '-ec', script.join('\n'), root, projectRoot, engineTests),
+    /pass [1-9]/,
   )
 })

@@ -55,6 +55,7 @@ function run(commandLine, { isCheck = false, files = [], option = rerun } = {}) 
 
 function install(selected) {
   const names = selected.flatMap((name) => [name, ...(stages[name].toolsOf ?? [])])
+  if (selected.some((name) => stages[name].usesImageEngine)) names.push('engine')
   const isOnPath = (program) => process.env.PATH.split(delimiter).some((folder) => existsSync(join(folder, program)))
   const programs = Object.assign({}, ...names.map((name) => stages[name].packages))
   const packages = Object.entries(programs).flatMap(([program, name]) => (isOnPath(program) ? [] : [name]))
@@ -87,10 +88,11 @@ function runScript(script) {
 }
 
 function check(names) {
-  const outcomes = names.flatMap((name) => stages[name].commands ?? []).map(runScript)
+  const engine = names.some((name) => stages[name].usesImageEngine) ? 'suite -- image-engine ' : ''
+  const outcomes = names.flatMap((name) => stages[name].commands ?? []).map((script) => runScript(engine + script))
   const withTests = names.filter((name) => stages[name].tests !== undefined).join()
-  if (withTests !== '')
-    outcomes.push(run(withTests === firstStage ? 'npm test' : `npm test -- --stage=${withTests}`, { isCheck: true }))
+  const tests = withTests === firstStage ? 'npm test' : `npm run ${engine}test -- --stage=${withTests}`
+  if (withTests !== '') outcomes.push(run(tests, { isCheck: true }))
   return outcomes.every(Boolean)
 }
 

@@ -2,6 +2,8 @@ export interface Stage {
   readonly summary: string
   /** Runs with `.ci/run nightly`, and not for every change. */
   readonly nightly?: true
+  /** Runs on the image's RocksDB, and needs the tools of the stage `engine`. Only a nightly stage has the work tree to itself. */
+  readonly usesImageEngine?: true
   /** The starts of the paths of the stage's test files. */
   readonly tests?: readonly string[]
   /** Arguments of `npm run`, one string for each command. They run before the test files. */

@@ -152,15 +152,23 @@ export const stages = {
     packages: { promtool: 'prometheus' },
   },
   kubernetes: { summary: 'the short form of the Kubernetes tests', tests: ['test/k8s/'], ...controlPlane },
+  engine: {
+    summary: "the storage engine's tests, on the image's RocksDB",
+    commands: ['suite -- image-engine'],
+    tools: ['image-engine'],
+    packages: { cc: 'build-essential', 'mkfs.ext4': 'e2fsprogs' },
+  },
   upgrade: {
     summary: 'the upgrade from the previous release, and the return to it',
     tests: ['test/e2e/upgrade/', 'test/sim/differential/'],
     tools: ['release', 'release 0.6.0', 'release 0.5.0', 'release 0.4.0', 'release 0.3.0', 'release 0.2.0'],
+    toolsOf: ['engine'],
   },
 
   variants: {
     summary: 'the full form of the files whose repeated variants the other stages skip',
     nightly: true,
+    usesImageEngine: true,
     commands: ['test -- --full'],
     toolsOf: ['e2e', 'conformance', 'console', 'upgrade'],
   },
@@ -199,6 +207,7 @@ export const stages = {
   long: {
     summary: 'chaos, power loss, fuzzing, ways to install, and the longest runs against etcd',
     nightly: true,
+    usesImageEngine: true,
     tests: [
       'test/bench/compare/run-situation.test.ts',
       'test/bench/go-client/',
@@ -228,6 +237,7 @@ export const stages = {
   damage: {
     summary: 'the long forms of the repair tests, and the damage sweep with new seeds',
     nightly: true,
+    usesImageEngine: true,
     tests: [
       'test/chaos/damage/sweep.test.ts',
       'test/e2e/recovery/damaged-state.test.ts',
@@ -247,6 +257,7 @@ export const stages = {
   'kubernetes-full': {
     summary: 'the full form of the Kubernetes tests',
     nightly: true,
+    usesImageEngine: true,
     commands: ['suite -- kubernetes'],
     ...controlPlane,
     tools: [...controlPlane.tools, 'kubernetes-addons', 'consumers argocd helm4 kubeadm moto', 'release'],
@@ -271,6 +282,7 @@ export const stages = {
   rehearsal: {
     summary: 'the production rehearsal, with an aged start and a new seed',
     nightly: true,
+    usesImageEngine: true,
     commands: ['chaos -- rehearsal --aged'],
     tools: ['release', 'kubernetes'],
   },

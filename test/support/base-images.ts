@@ -26,12 +26,12 @@ export function registryAccess(): { readonly registry: string; readonly extraCas
 }
 
 function debianArchive(): string {
-  const directory = cacheDirectory('debian-bookworm-archive')
+  const directory = cacheDirectory('debian-trixie-archive')
   const [root, archive] = [join(directory, 'root'), join(directory, 'debian.tar')]
   // debootstrap mounts /proc in the new root. In a mount namespace, an interrupted run leaves no mount behind.
   const install = (): boolean =>
     step('mkdir', ['-p', root]) &&
-    step('unshare', ['--mount', 'debootstrap', '--variant=minbase', 'bookworm', root]) &&
+    step('unshare', ['--mount', 'debootstrap', '--variant=minbase', 'trixie', root]) &&
     step('tar', ['-cf', archive, '-C', root, '--exclude=./var/cache/apt/*', '.']) &&
     step('rm', ['-r', '--one-file-system', root])
   if (!installOnce(directory, install)) throw new Error('debootstrap failed')
@@ -47,7 +47,7 @@ export function createBaseImages(buildah: Buildah): void {
 
   buildah('copy', container, dirname(fetchNode(mainRelease)), '/usr/local')
   buildah('run', container, 'useradd', '--uid=1000', '--user-group', 'node')
-  const name = `docker.io/library/node:${Number.parseInt(mainRelease.node, 10)}-bookworm`
+  const name = `docker.io/library/node:${Number.parseInt(mainRelease.node, 10)}-trixie`
   buildah('commit', '--quiet', container, `${name}-slim`)
 
   const { registry, extraCas } = registryAccess()

@@ -22,12 +22,13 @@ import { type ShutdownReason, ShutdownSignals } from './shutdown-signals.ts'
 import { stopOrKill } from './slow-stop.ts'
 import { clientListeners, start } from './start.ts'
 import { describeStart } from './start-status.ts'
-import { adviseOnLostData, logFailedStart, logStart, warnOfLowMemory } from './startup-log.ts'
+import { adviseOnLostData, logEngineVersion, logFailedStart, logStart, warnOfLowMemory } from './startup-log.ts'
 
 /** Runs the server until shutdown and returns the exit code. All errors have already been logged. */
 export async function runServer(config: Config, logger: Logger): Promise<number> {
   logStart(config, logger)
   if (!checkPlatform(process.platform, logger)) return 1
+  logEngineVersion(config, logger)
   const limits = memoryLimits(config.memoryLimitBytes)
   warnOfLowMemory(config, limits, logger)
   enableHardwareCrc(logger)

@@ -5,6 +5,7 @@ import { quoteShellWord } from '../../base/shell-word.ts'
 import { adviseOnPermissions } from '../../platform/io/permission-advice.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { errorText } from '../../platform/telemetry/log-format.ts'
+import { readRocksDbVersion } from '../../storage/engine/rocksdb-loader.ts'
 import type { Config } from '../config/config.ts'
 import { failedStartMessage } from '../config/config-error.ts'
 import { urlStrings } from '../config/urls.ts'
@@ -24,6 +25,16 @@ export function logStart({ log: { format }, effective }: Config, logger: Logger)
   const { name, 'data-dir': dataDir } = effective
   logger.info('starting an etcd server', { 'keelson-version': keelsonVersion, name, 'data-dir': dataDir })
   logger.debug('effective settings', all)
+}
+
+/** Reports a module that does not load only at debug level, because opening the state then fails with the remedy. */
+export function logEngineVersion({ storageEngine }: Config, logger: Logger): void {
+  if (storageEngine !== 'rocksdb') return
+  try {
+    logger.info('loaded the storage engine', { 'rocksdb-version': readRocksDbVersion() })
+  } catch (error) {
+    logger.debug('cannot load the storage engine', { error })
+  }
 }
 
 /** The member starts nevertheless, because with little data and load it may never use its budgets. */

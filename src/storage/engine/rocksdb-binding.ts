@@ -55,6 +55,8 @@ type Done = (error: Error | null) => void
 export type NextDone = (error: Error | null, reversedRows?: unknown[], last?: boolean) => void
 
 export interface RocksDbBinding {
+  /** Added by `deploy/rocksdb/system-binding.mjs`. It is only for display. */
+  readonly version?: string
   db_init(): DatabaseContext
   db_open(database: DatabaseContext, location: string, options: OpenOptions, done: Done): void
   db_close(database: DatabaseContext, done: Done): void

@@ -1,5 +1,5 @@
 /**
- * Loads the native module of the `rocksdb` package from `dist/native`, which `deploy/rocksdb/native-modules.mjs` fills.
+ * Loads the native module of the `rocksdb` package from `dist/native`, which the scripts in `deploy/rocksdb` fill.
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -24,7 +24,12 @@ export function loadRocksDb(): RocksDbBinding {
   return loaded
 }
 
-/** A module compiled on this machine takes precedence over a prebuilt one. */
+/** The version of the loaded library. The package's own module does not report one. @throws like `loadRocksDb` */
+export function readRocksDbVersion(): string {
+  return loadRocksDb().version ?? '6.17.3'
+}
+
+/** The image's module, which links the system's RocksDB, comes first. Then comes one that was compiled on this machine. */
 function findModule(): string {
   if (!existsSync(directory)) {
     throw new StorageError(
@@ -35,7 +40,7 @@ function findModule(): string {
   }
   // npm_config_arch overrides the architecture, as it does for node-gyp.
   const platform = `${process.platform}-${process.env['npm_config_arch'] || process.arch}`
-  const found = [`compiled-${platform}.node`, prebuiltName(platform)]
+  const found = [`system/${platform}.node`, `compiled-${platform}.node`, prebuiltName(platform)]
     .map((name) => join(directory, name))
     .find(existsSync)
   if (found === undefined) {

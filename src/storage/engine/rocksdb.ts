@@ -1,5 +1,6 @@
 /**
- * The on-disk storage engine: RocksDB 6.17 through the `rocksdb` package.
+ * The on-disk storage engine: RocksDB through the binding of the `rocksdb` package. The library is that package's 6.17, or in the image
+ * the system's 9.10. Both write the same format.
  *
  * This module adds what the package lacks. Rows carry their own checksum (`row-envelope.ts`), no call reaches a closed
  * database (`rocksdb-handle.ts`), writes stay in order, and errors include a remedy.

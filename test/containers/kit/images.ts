@@ -35,7 +35,10 @@ export class ImageStore {
   /** Creates the base images once. They contain the address of the npm registry, so each address has its own store. */
   constructor() {
     const access = createHash('sha256').update(JSON.stringify(registryAccess())).digest('hex').slice(0, 6)
-    const store = cacheDirectory(`image-store-${access}`, join(projectRoot, 'test/support/node-releases.mjs'))
+    const store = cacheDirectory(
+      `image-store-${access}`,
+      ...['node-releases.mjs', 'base-images.ts'].map((name) => join(projectRoot, 'test/support', name)),
+    )
     this.#buildah = buildahIn(store)
     installOnce(store, () => {
       mkdirSync(join(store, 'var-lib'), { recursive: true })
