@@ -116,10 +116,12 @@ Warnings:
 {{- $fit := include "keelson.flagValue" (dict "root" . "flag" "compact-to-fit") | default .Values.compactToFit }}
 {{- if not (or (regexMatch "[1-9]" $retention) (has $fit (list "always" "true"))) }}
 {{- $advice := "so it grows until writes fail at the quota. Unless a client such as kube-apiserver compacts it, add --set compactToFit=always" }}
-{{- if or (ne (toString $fit) "if-new") (.Values.follow).endpoints }}
+{{- if ne (toString $fit) "if-new" }}
 nothing compacts the history{{ if (.Values.follow).endpoints }} after the promotion{{ end }}, {{ $advice }}
+{{- else if (.Values.follow).endpoints }}
+unless the source is a Keelson that compacts under if-new, nothing compacts the history after the promotion, {{ $advice }}
 {{- else if or .Release.IsUpgrade (.Values.restore).from }}
-if the store was restored, imported or founded before release 0.7, nothing compacts the history, {{ $advice }}
+if the store was imported, founded before release 0.7, or restored from one in which if-new was not active, nothing compacts the history, {{ $advice }}
 {{- end }}
 {{- end }}
 {{- $quota := include "keelson.flagValue" (dict "root" . "flag" "quota-backend-bytes") }}
