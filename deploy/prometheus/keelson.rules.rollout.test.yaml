@@ -31,6 +31,24 @@ tests:
         exp_samples:
           - { labels: '{alertname="KeelsonQuorumAtRisk", severity="critical"}', value: 1 }
 
+  - name: in a cluster of any size, a member that stays away is reported after ten minutes, but not members that restart in turn
+    interval: 1m
+    input_series:
+      - { series: 'etcd_network_active_peers{job="keelson/away",instance="a",Local="1",Remote="5"}', values: 0x10 }
+      - { series: 'etcd_network_active_peers{job="keelson/away",instance="b",Local="2",Remote="5"}', values: 0x10 }
+      # The absent member may still be scraped, and misses all its peers.
+      - { series: 'etcd_network_active_peers{job="keelson/away",instance="e",Local="5",Remote="1"}', values: 0x10 }
+      - { series: 'etcd_network_active_peers{job="keelson/away",instance="b",Local="2",Remote="1"}', values: 1x10 }
+      - { series: 'etcd_network_active_peers{job="keelson/rollout",instance="a",Local="1",Remote="5"}', values: 0 0 0 1 1 1 1 1 1 1 1 }
+      - { series: 'etcd_network_active_peers{job="keelson/rollout",instance="a",Local="1",Remote="4"}', values: 1 1 1 0 0 0 1 1 1 1 1 }
+      - { series: 'etcd_network_active_peers{job="keelson/rollout",instance="a",Local="1",Remote="3"}', values: 1 1 1 1 1 1 0 0 0 1 1 }
+      - { series: 'etcd_network_active_peers{job="keelson/rollout",instance="a",Local="1",Remote="2"}', values: 1 1 1 1 1 1 1 1 1 0 0 }
+    promql_expr_test:
+      - expr: count by (alertname, job, Remote) (last_over_time(ALERTS{alertstate="firing"}[10m]))
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="KeelsonMemberAway", job="keelson/away", Remote="5"}', value: 1 }
+
   - name: a lost quorum is critical after two minutes
     interval: 15s
     input_series:

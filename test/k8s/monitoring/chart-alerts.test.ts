@@ -15,6 +15,7 @@ const release = new ChartRelease(skip, prometheusImages)
 const jobPrefix = 'keelson/default/'
 const members = `job="${jobPrefix}keelson"`
 const controllers = `job="${jobPrefix}keelson-controller"`
+const memberAway = 'keelson: KeelsonMemberAway'
 let prometheus: Prometheus
 
 const kubectl = (...words: string[]) => release.plane.kubectl(...words)
@@ -122,7 +123,7 @@ test('an unreachable standby controller raises no alert, and the loss of both ra
 
 test('an unreachable member puts the quorum at risk', { skip }, async () => {
   await release.plane.fault('cut', 'keelson-2')
-  await waitForAlerts('keelson: etcdMembersDown', 'keelson-controller: KeelsonQuorumAtRisk')
+  await waitForAlerts('keelson: etcdMembersDown', memberAway, 'keelson-controller: KeelsonQuorumAtRisk')
   await release.plane.fault('heal', 'keelson-2')
 })
 
@@ -131,7 +132,7 @@ test('the quorum is reported as lost when two pods or all pods are pending', { s
   const nodes = (await kubectl('get', 'nodes', '--output=name')).trim().split('\n')
   await kubectl('cordon', ...nodes)
   await kubectl('delete', 'pod', 'keelson-1', 'keelson-2', '--grace-period=1')
-  await waitForAlerts(...quorumLost, 'keelson: etcdMembersDown', 'keelson: etcdNoLeader')
+  await waitForAlerts(...quorumLost, 'keelson: etcdMembersDown', 'keelson: etcdNoLeader', memberAway, memberAway)
   await kubectl('delete', 'pod', 'keelson-0', '--grace-period=1')
   await waitForAlerts(...quorumLost)
   await kubectl('uncordon', ...nodes)

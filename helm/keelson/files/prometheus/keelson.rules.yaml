@@ -243,6 +243,15 @@ groups:
 
   - name: keelson
     rules:
+      # Each member has its own wait, so a long rollout does not raise this alert. etcdMembersDown counts members, and must wait longer.
+      - alert: KeelsonMemberAway
+        expr: max without (instance, pod, Local) (etcd_network_active_peers{job=~".*keelson.*"}) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A member has been away for ten minutes.
+          description: '{{ $labels.job }}: no other member is connected to member {{ $labels.Remote }}.'
+          runbook_url: docs/runbooks.md#member-down
       - alert: KeelsonAlarm
         expr: etcd_debugging_server_alarms{job=~".*keelson.*", alarm_type=~"NOSPACE|CORRUPT"} == 1
         labels: { severity: critical }
