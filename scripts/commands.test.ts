@@ -41,6 +41,7 @@ test('every tool that cannot be installed is reported, and the command fails', (
     'etcd',
     'older-etcd',
     'helm',
+    'image-engine',
     'kubernetes',
     'kubernetes-addons',
     'clients',

@@ -127,6 +127,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...['client', archive, backup, latest, lineage, follower, peer, 'state/auth', cluster, etcdDatabase],
     // The keys of JWTs are PEM files.
     tls,
+    // The first log lines name the version of RocksDB.
+    engine,
     ...[commandLine, io, podConventions, telemetry, processSetup],
   ],
   // The API server's certificate is verified by Go's rules.

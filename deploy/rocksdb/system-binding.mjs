@@ -24,6 +24,8 @@ const databaseOptions = {
   allow_fallocate: false,
   // Each change between the two engines would otherwise move the tables to other levels.
   level_compaction_dynamic_level_bytes: false,
+  // After a read has released a snapshot, 9.10 would rewrite each table of the last level once. 6.17 rewrites only those with deletions.
+  bottommost_file_compaction_delay: 'UINT32_MAX',
 }
 const tableOptions = { format_version: 4, checksum: 'rocksdb::kCRC32c', optimize_filters_for_memory: false }
 
@@ -38,6 +40,9 @@ const edits = [
   ),
   append('options_.paranoid_checks = false;', ...assign('options_', databaseOptions)),
   append('rocksdb::BlockBasedTableOptions tableOptions;', ...assign('tableOptions', tableOptions)),
+  // An iterator sees a fixed state in any case. With a snapshot, merges would keep the rows that are deleted during a long scan, and
+  // the delay above would then keep them for good.
+  { find: 'options_->snapshot = database->NewSnapshot();', put: '' },
   append('rocksdb::CompactRangeOptions options;', ...assign('options', { exclusive_manual_compaction: true })),
   append(
     'NAPI_INIT() {',

@@ -91,7 +91,8 @@ function check(names) {
   const engine = names.some((name) => stages[name].usesImageEngine) ? 'suite -- image-engine ' : ''
   const outcomes = names.flatMap((name) => stages[name].commands ?? []).map((script) => runScript(engine + script))
   const withTests = names.filter((name) => stages[name].tests !== undefined).join()
-  const tests = withTests === firstStage ? 'npm test' : `npm run ${engine}test -- --stage=${withTests}`
+  const test = engine === '' ? 'npm test' : `npm run --silent ${engine}test`
+  const tests = withTests === firstStage ? test : `${test} -- --stage=${withTests}`
   if (withTests !== '') outcomes.push(run(tests, { isCheck: true }))
   return outcomes.every(Boolean)
 }

@@ -156,7 +156,7 @@ export const stages = {
     summary: "the storage engine's tests, on the image's RocksDB",
     commands: ['suite -- image-engine'],
     tools: ['image-engine'],
-    packages: { cc: 'build-essential', 'mkfs.ext4': 'e2fsprogs' },
+    packages: { 'g++': 'build-essential', 'mkfs.ext4': 'e2fsprogs' },
   },
   upgrade: {
     summary: 'the upgrade from the previous release, and the return to it',

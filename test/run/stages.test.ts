@@ -42,6 +42,19 @@ test('the first stage runs before any tool is installed, and the last line adds 
   })
 })
 
+test("a nightly stage that touches storage runs its commands and its tests on the image's engine", (t) => {
+  const PATH = testDirectory(t)
+  for (const program of Object.keys(stages['engine']?.packages ?? {})) writeFileSync(join(PATH, program), '')
+  const { calls } = runStages(t, ['damage'], '', PATH)
+  const runs = calls.filter((call) => !call.includes('tools -- '))
+  assert.ok(calls.includes('run --silent tools -- image-engine'), calls.join('\n'))
+  assert.ok(
+    runs.every((call) => call.startsWith('run --silent suite -- image-engine ')),
+    runs.join('\n'),
+  )
+  assert.match(runs.at(-1) ?? '', /test -- --stage=damage$/)
+})
+
 test('a failure in the first stage stops the run', (t) => {
   assert.deepEqual(runStages(t, [], '[ "$3" != lint ]'), {
     status: 1,

@@ -97,13 +97,12 @@ test("the guide's move to the controller's CA never opens the peer port to the i
   const values = `${small},tls.peer.mode=certManager,tls.certManager.issuerRef.name=company`
   await manager.install(values)
   await release.rolledOut()
-  const isPinned = async () =>
-    /same.key/i.test(await plane.kubectl('get', 'statefulset/keelson', '-o', 'jsonpath={.spec}'))
   const assertClosed = async (): Promise<void> => {
     const ca = shop.ca + (await manager.read('keelson-peer-tls'))?.ca
     await assert.rejects(request(2380, '/members', { ...shop, ca }), /socket hang up|ECONNRESET|alert/)
   }
-  const steps = guideSections('kubernetes-security.md').get('Issuers that refuse a reused key') ?? []
+  const steps = guideSections('kubernetes-security.md').get('cert-manager') ?? []
+  assert.equal(steps.length, 3)
   const [toAuto = '', deleteSecret = '', endCheck = ''] = steps.flatMap((step) =>
     'command' in step ? step.command : [],
   )
@@ -134,7 +133,7 @@ test("the guide's move to the controller's CA never opens the peer port to the i
     await assertClosed()
     await run(endCheck)
   })
-  assert.equal(await isPinned(), false)
+  assert.doesNotMatch(await plane.kubectl('get', 'statefulset/keelson', '-o', 'jsonpath={.spec}'), /same.key/i)
   await assertClosed()
 })
 
