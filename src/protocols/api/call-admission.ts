@@ -194,7 +194,7 @@ class LeaderLossMonitor {
     this.#checksWithoutLeader = followsLeader(this.#backend) ? 0 : this.#checksWithoutLeader + 1
     if (this.#checksWithoutLeader >= maxChecksWithoutLeader) {
       for (const [stream, path] of this.#streams)
-        if (!followsLeader(this.#backend, path) && !this.#watchFailover.willMove(stream))
+        if (!followsLeader(this.#backend, path) && !this.#watchFailover.outlastsLeaderLoss(stream))
           stream.end(new RequestError('NoLeader'))
     }
     this.#timer = this.#streams.size === 0 ? undefined : this.#schedule()

@@ -246,3 +246,20 @@ test('a prolonged stall ends a watch that requires a leader, but only a partitio
     [true, true, false, false],
   )
 })
+
+for (const [outage, hasLeader, isEnded] of [
+  [{ ...stalled, stage: 'prolonged' }, true, false],
+  [{ ...stalled, stage: 'prolonged' }, false, false],
+  [{ ...stalled, stage: 'prolonged', hasServingPeer: false }, false, true],
+  [{ reason: 'CutOff', hasServingPeer: true, stage: 'lasting' }, false, true],
+] as const) {
+  const situation = `${JSON.stringify(outage)} ${hasLeader ? 'with' : 'without'} a leader`
+  test(`a Go watch that requires a leader and cannot move ${isEnded ? 'ends' : 'waits'} in ${situation}`, async () => {
+    const { timers, watch, setOutage, reportPeers } = await setUp()
+    const stream = watch({ ...go, ...withLeader })
+    reportPeers(100)
+    setOutage(outage, hasLeader)
+    timers.pass(120_000)
+    assert.equal(stream.ended, isEnded)
+  })
+}

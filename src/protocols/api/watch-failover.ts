@@ -46,8 +46,18 @@ export class WatchFailover {
     this.#scheduleRound()
   }
 
+  /**
+   * True if the stream must not get `NoLeader`, which would end its watches for good. Either it will move, or only this member's disk
+   * has stalled, and it waits as it would on etcd.
+   */
+  outlastsLeaderLoss(stream: Stream): boolean {
+    const { outage } = this.#backend
+    const waits = outage?.reason === 'DiskStalled' && outage.hasServingPeer && this.#streams.has(stream)
+    return waits || this.#willMove(stream)
+  }
+
   /** True if the stream moves to another member, provided that the outage lasts. */
-  willMove(stream: Stream): boolean {
+  #willMove(stream: Stream): boolean {
     const watchers = this.#streams.get(stream)
     return this.#backend.outage?.hasServingPeer === true && watchers?.canResume(this.#oldestRevision) === true
   }
@@ -75,7 +85,7 @@ export class WatchFailover {
 
   #tryMove(stream: Stream): void {
     const { outage } = this.#backend
-    if (outage !== undefined && this.willMove(stream) && this.#streams.get(stream)?.reportPositions())
+    if (outage !== undefined && this.#willMove(stream) && this.#streams.get(stream)?.reportPositions())
       stream.end(new RequestError(outage.reason))
   }
 
