@@ -33,6 +33,9 @@ for (const stop of ['kill', 'stop'] as const) {
     await using cluster = await startCluster({ members: 1, program: programs.image })
     const member = cluster.member(0)
     await fillStore(member)
+    // Only a start from an index checkpoint can do without counting the rows.
+    await member.stop()
+    await member.start()
     for (const [round, name] of order.slice(1, isFullForm ? undefined : 5).entries()) {
       await member.client.put(`round/${round}`, name)
       if (round % 3 === 1) await member.client.call(methods.defragment, {})

@@ -102,10 +102,9 @@ test("the guide's move to the controller's CA never opens the peer port to the i
     await assert.rejects(request(2380, '/members', { ...shop, ca }), /socket hang up|ECONNRESET|alert/)
   }
   const steps = guideSections('kubernetes-security.md').get('cert-manager') ?? []
-  assert.equal(steps.length, 3)
-  const [toAuto = '', deleteSecret = '', endCheck = ''] = steps.flatMap((step) =>
-    'command' in step ? step.command : [],
-  )
+  const commands = steps.flatMap((step) => ('command' in step ? step.command : []))
+  assert.equal(commands.length, 3)
+  const [toAuto = '', deleteSecret = '', endCheck = ''] = commands
   const run = async (command: string): Promise<void> => {
     const [program, ...words] = command.replace('-n keelson ', '').replace('helm/keelson', chartFolder).split(' ')
     await (program === 'helm' ? plane.helm(...words) : plane.kubectl(...words))
