@@ -141,7 +141,8 @@ function findBranch(current: Candidate, all: readonly Candidate[], point: Restor
 
 /**
  * A restore or a rollback that does not raise the revision reuses numbers, so a revision alone does not identify a history. A gap
- * changes nothing, because the operator may mean a revision in that gap. `chooseGenerations` judges the histories within a branch.
+ * changes nothing, because the operator may mean a revision in that gap. A copy agrees with its source up to the revision that it copied.
+ * `chooseGenerations` judges the histories within a branch.
  * @throws AmbiguousBackups if a history outside the `chosen` branch has the revision
  */
 function rejectRivals(chosen: Archive, candidates: readonly Candidate[], revision: number): void {
@@ -152,7 +153,12 @@ function rejectRivals(chosen: Archive, candidates: readonly Candidate[], revisio
     (each) => each.first.revision <= revision && reaching.some((later) => areOneHistory(each, later)),
   )
   const own = holders.filter(({ archive }) => archive === chosen)
-  if (holders.every((each) => own.includes(each) || own.some((other) => areOneHistory(each, other)))) return
+  const isCopyOf = ({ origin }: Candidate, source: Candidate): boolean =>
+    origin?.predecessors.some((each) => each.isSource && each.id === source.origin?.id && revision <= each.revision) ===
+    true
+  const agree = (one: Candidate, other: Candidate): boolean =>
+    one.archive === other.archive || areOneHistory(one, other) || isCopyOf(one, other) || isCopyOf(other, one)
+  if (holders.every((one) => own.length > 0 && holders.every((other) => agree(one, other)))) return
   const choices = holders.filter(
     (each) => each === holders.findLast((other) => other === each || areOneHistory(each, other)),
   )

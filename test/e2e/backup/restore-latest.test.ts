@@ -303,6 +303,7 @@ test('a revision that two histories have is refused with the choices, unless a c
   await using second = await install({ disk })
   await putAndArchive(second, 2)
   assert.equal(await chosenBranch(2), 'first')
+  assert.equal(await restoreRevision(archive, { revision: 3 }), 3, 'the revision that was copied is the same in both')
   assert.deepEqual(await readChoices(4), ['first', 'second'])
   assert.deepEqual(await readChoices(7), ['first'])
   const clusterId = (await readExtents(archive)).extents[0]?.first.clusterId
