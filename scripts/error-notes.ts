@@ -48,7 +48,7 @@ const space = {
   QuotaExceeded: ['No', 'The write would exceed the size or key limit of a prefix', runbook('Prefix quota nearly full')],
   QuotaRateExceeded: ['No', 'The prefix has used up its [write rate](../guides/quotas.md#write-rate)', 'Retry after a pause, or raise the rate'],
   RequestTooLarge: ['No', 'The request exceeds `--max-request-bytes`', raiseRequestLimit],
-  RangeTooLargeForMemory: ['No', "The range's keys do not fit the member's [memory](member.md#memory). The message continues if history holds the missing memory", 'Read in pages, delete in smaller ranges, or compact that history'],
+  RangeTooLargeForMemory: ['No', "The range's keys do not fit the member's [memory](member.md#memory). The message continues if history holds the missing memory", 'Read in pages, delete in smaller ranges, or compact that history. A limit does not help with a filter, or a sort by another field than the key: narrow the range instead'],
   ResponseTooLargeForMemory: ['Yes', 'The data grew after the write was checked', 'Do not repeat the write. Read the keys in pages'],
   EventsTooLargeForMemory: ['No', "One revision's events do not fit the member's memory", 'Watch with fragments, or without previous values'],
   CompactBeforeDeleting: ['No', 'The history of deleted keys would exceed the memory budget', runbook('Memory nearly full')],

@@ -90,7 +90,6 @@ test("the guide's move to the controller's CA never opens the peer port to the i
 }, async (t) => {
   const { manager } = setUp(t)
   const { plane } = release
-  t.after(() => plane.helm('uninstall', 'keelson'))
   const issuerRef = { name: 'company' }
   await manager.issue({ secretName: 'company', commonName: 'company', isCA: true, issuerRef })
   const shop = await manager.issue({ secretName: 'shop', commonName: 'keelson-peer', dnsNames: [host], issuerRef })
