@@ -111,7 +111,9 @@ for (const { version, helm, skip } of helms) {
     })
 
     test('the command completes a release from production.yaml, and keeps its peers and labels', async () => {
-      await terminal.run('helm -n keelson uninstall keelson && kubectl delete namespace keelson')
+      // Kubernetes delays the deletion of a namespace according to the grace period of the pods that it finds there.
+      await terminal.run('helm -n keelson uninstall keelson && kubectl -n keelson delete pods --all --grace-period=1')
+      await terminal.run('kubectl delete namespace keelson')
       await prometheus.until('no target is left', () => prometheus.targets(), {})
       const plain = await Prometheus.startPlain(release.plane, 'plain')
       const values = [
