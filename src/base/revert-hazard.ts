@@ -14,6 +14,8 @@ export interface EndangeredRevert {
   readonly largestBytes: number
   /** The store's revision. It is in the snapshot's name, so that the advice never overwrites an earlier snapshot. */
   readonly currentRevision: number
+  /** True behind a proxy with `--namespace`, where the same key names other data in a snapshot. */
+  readonly isNamespaced?: boolean
 }
 
 /**
@@ -21,10 +23,13 @@ export interface EndangeredRevert {
  * @param connectionFlags the flags with which `keelsonctl` reaches the cluster
  */
 export function describeRevertHazard(
-  { key, isPrefix, revision, dropsEndedLeases, largestBytes, currentRevision }: EndangeredRevert,
+  { key, isPrefix, revision, dropsEndedLeases, largestBytes, currentRevision, isNamespaced }: EndangeredRevert,
   cause: string,
   connectionFlags: readonly string[] = [],
 ): string {
+  const danger = `this revert's own writes could make --compact-to-fit remove revision ${revision}, which has the old values: ${cause}.`
+  if (isNamespaced)
+    return `${danger}\nNothing was written. Run this command now against a member instead of the proxy, with the proxy's --namespace before the key. It then prints how to revert from a snapshot.`
   const file = `revert-${currentRevision}.db`
   const selection =
     key === '' ? ['--all'] : [...(isPrefix ? [] : ['--exact']), ...(key.startsWith('-') ? ['--'] : []), key]
@@ -32,7 +37,7 @@ export function describeRevertHazard(
   if (largestBytes > plainBytesMax) source.push(`--max-request-bytes=${2 * largestBytes}`)
   const format = (...words: string[]): string => `  keelsonctl ${words.map(quoteShellWord).join(' ')}`
   return [
-    `this revert's own writes could make --compact-to-fit remove revision ${revision}, which has the old values: ${cause}.`,
+    danger,
     'Nothing was written. Save a snapshot now, which needs the root role, and revert from that:',
     format('snapshot', 'save', file, ...connectionFlags),
     format('revert', ...source, ...connectionFlags, ...(dropsEndedLeases ? ['--drop-ended-leases'] : []), ...selection),

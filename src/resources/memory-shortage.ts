@@ -3,7 +3,7 @@ import { RequestError } from '../base/errors.ts'
 /** A request lacks memory that a compaction would free. */
 export class HistoryHoldsMemory extends RequestError {
   constructor(historyBytes: number) {
-    const detail = `history holds ${Math.ceil(historyBytes / 2 ** 20)} MiB of that memory, so the whole request fits after a compaction`
+    const detail = `history holds ${Math.ceil(historyBytes / 2 ** 20)} MiB of that memory, so the whole request fits after a compaction, unless it reads a past revision`
     super('RangeTooLargeForMemory', { detail })
   }
 }

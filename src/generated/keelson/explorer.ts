@@ -3772,7 +3772,7 @@ export interface Revert {
   readonly earlierGrowth: EditGrowth | undefined
   /**
    * For the first Apply after a pause: the `growth` of the last batch's preview. If that is a hazard by now, Apply writes
-   * nothing, and sets `hazard`.
+   * nothing, and sets `hazard`. A Preview judges it instead of its own growth, which is how a replica asks its source.
    */
   readonly wholeGrowth: EditGrowth | undefined
 }
@@ -4032,6 +4032,7 @@ export interface EditGrowth {
   readonly keptMemoryBytes: number
   /** The room in the quota that the largest transaction needs. */
   readonly costBytesMax: number
+  readonly changedKeys: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -4042,6 +4043,7 @@ export interface EditGrowthInit {
   readonly memoryBytes?: number | undefined
   readonly keptMemoryBytes?: number | undefined
   readonly costBytesMax?: number | undefined
+  readonly changedKeys?: number | undefined
 }
 
 export const EditGrowth: Codec<EditGrowth, EditGrowthInit> = {
@@ -4094,6 +4096,9 @@ export function sizeEditGrowth(m: EditGrowthInit): number {
   if (m.costBytesMax !== undefined && m.costBytesMax !== 0) {
     bytes += 1 + sizeNumber(m.costBytesMax)
   }
+  if (m.changedKeys !== undefined && m.changedKeys !== 0) {
+    bytes += 1 + sizeNumber(m.changedKeys)
+  }
   return bytes
 }
 
@@ -4123,6 +4128,10 @@ export function writeEditGrowth(m: EditGrowthInit, buffer: Buffer, start: number
     buffer[at++] = 48
     at = writeNumber(buffer, at, m.costBytesMax)
   }
+  if (m.changedKeys !== undefined && m.changedKeys !== 0) {
+    buffer[at++] = 56
+    at = writeNumber(buffer, at, m.changedKeys)
+  }
   return at
 }
 
@@ -4133,6 +4142,7 @@ const fieldsOfEditGrowth: FieldNames = {
   4: 'memory_bytes',
   5: 'kept_memory_bytes',
   6: 'cost_bytes_max',
+  7: 'changed_keys',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -4143,6 +4153,7 @@ export function readEditGrowth(r: Reader, earlier?: EditGrowth): EditGrowth {
   let memoryBytes: number = 0
   let keptMemoryBytes: number = 0
   let costBytesMax: number = 0
+  let changedKeys: number = 0
   if (earlier !== undefined) {
     rowBytes = earlier.rowBytes
     currentBytes = earlier.currentBytes
@@ -4150,6 +4161,7 @@ export function readEditGrowth(r: Reader, earlier?: EditGrowth): EditGrowth {
     memoryBytes = earlier.memoryBytes
     keptMemoryBytes = earlier.keptMemoryBytes
     costBytesMax = earlier.costBytesMax
+    changedKeys = earlier.changedKeys
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -4172,11 +4184,14 @@ export function readEditGrowth(r: Reader, earlier?: EditGrowth): EditGrowth {
       case 48:
         costBytesMax = r.int64Number()
         break
+      case 56:
+        changedKeys = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.explorer.EditGrowth', fieldsOfEditGrowth)
     }
   }
-  return { rowBytes, currentBytes, keys, memoryBytes, keptMemoryBytes, costBytesMax }
+  return { rowBytes, currentBytes, keys, memoryBytes, keptMemoryBytes, costBytesMax, changedKeys }
 }
 
 export function createEditGrowth(init?: EditGrowthInit): EditGrowth {
@@ -4187,6 +4202,7 @@ export function createEditGrowth(init?: EditGrowthInit): EditGrowth {
     memoryBytes: init?.memoryBytes ?? 0,
     keptMemoryBytes: init?.keptMemoryBytes ?? 0,
     costBytesMax: init?.costBytesMax ?? 0,
+    changedKeys: init?.changedKeys ?? 0,
   }
 }
 
@@ -4198,6 +4214,7 @@ export function toJsonEditGrowth(m: EditGrowthInit, _lists?: ListsToJson): JsonO
   if (m.memoryBytes !== undefined && m.memoryBytes !== 0) json['memory_bytes'] = String(m.memoryBytes)
   if (m.keptMemoryBytes !== undefined && m.keptMemoryBytes !== 0) json['kept_memory_bytes'] = String(m.keptMemoryBytes)
   if (m.costBytesMax !== undefined && m.costBytesMax !== 0) json['cost_bytes_max'] = String(m.costBytesMax)
+  if (m.changedKeys !== undefined && m.changedKeys !== 0) json['changed_keys'] = String(m.changedKeys)
   return json
 }
 
@@ -4220,6 +4237,7 @@ export function fromJsonEditGrowth(json: unknown, depth = 0): EditGrowth {
       pick(from, 'cost_bytes_max', 'costBytesMax'),
       'keelson.explorer.EditGrowth.cost_bytes_max',
     ),
+    changedKeys: fromInt64Number(pick(from, 'changed_keys', 'changedKeys'), 'keelson.explorer.EditGrowth.changed_keys'),
   }
 }
 
@@ -5044,6 +5062,8 @@ export interface EditResponse {
    * that it reads. It gives the cause. The client must then apply no batch.
    */
   readonly hazard: string
+  /** Set by a proxy that has removed its namespace from the keys. A snapshot has them with the namespace. */
+  readonly isNamespaced: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -5055,6 +5075,7 @@ export interface EditResponseInit {
   readonly next?: string | undefined
   readonly growth?: EditGrowthInit | undefined
   readonly hazard?: string | undefined
+  readonly isNamespaced?: boolean | undefined
 }
 
 export const EditResponse: Codec<EditResponse, EditResponseInit> = {
@@ -5112,6 +5133,9 @@ export function sizeEditResponse(m: EditResponseInit): number {
   if (m.hazard !== undefined && m.hazard !== '') {
     bytes += 1 + sizeUtf8(m.hazard)
   }
+  if (m.isNamespaced !== undefined && m.isNamespaced) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -5150,6 +5174,10 @@ export function writeEditResponse(m: EditResponseInit, buffer: Buffer, start: nu
     buffer[at++] = 58
     at = writeUtf8(buffer, at, m.hazard)
   }
+  if (m.isNamespaced !== undefined && m.isNamespaced) {
+    buffer[at++] = 64
+    at = writeBool(buffer, at, m.isNamespaced)
+  }
   return at
 }
 
@@ -5161,6 +5189,7 @@ const fieldsOfEditResponse: FieldNames = {
   5: 'next',
   6: 'growth',
   7: 'hazard',
+  8: 'is_namespaced',
 }
 
 export function readEditResponse(r: Reader): EditResponse {
@@ -5171,6 +5200,7 @@ export function readEditResponse(r: Reader): EditResponse {
   let next: string = ''
   let growth: EditGrowth | undefined
   let hazard: string = ''
+  let isNamespaced: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -5205,11 +5235,14 @@ export function readEditResponse(r: Reader): EditResponse {
       case 58:
         hazard = r.utf8()
         break
+      case 64:
+        isNamespaced = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.explorer.EditResponse', fieldsOfEditResponse)
     }
   }
-  return { header, changes, unchanged, digest, next, growth, hazard }
+  return { header, changes, unchanged, digest, next, growth, hazard, isNamespaced }
 }
 
 export function createEditResponse(init?: EditResponseInit): EditResponse {
@@ -5221,6 +5254,7 @@ export function createEditResponse(init?: EditResponseInit): EditResponse {
     next: init?.next ?? '',
     growth: init?.growth === undefined ? undefined : createEditGrowth(init.growth),
     hazard: init?.hazard ?? '',
+    isNamespaced: init?.isNamespaced ?? false,
   }
 }
 
@@ -5234,6 +5268,7 @@ export function toJsonEditResponse(m: EditResponseInit, lists: ListsToJson = eag
   if (m.next !== undefined && m.next !== '') json['next'] = latin1ToBase64(m.next)
   if (m.growth !== undefined) json['growth'] = toJsonEditGrowth(m.growth, lists)
   if (m.hazard !== undefined && m.hazard !== '') json['hazard'] = m.hazard
+  if (m.isNamespaced !== undefined && m.isNamespaced) json['is_namespaced'] = m.isNamespaced
   return json
 }
 
@@ -5250,6 +5285,7 @@ export function fromJsonEditResponse(json: unknown, depth = 0): EditResponse {
     next: fromBase64Latin1(pick(from, 'next', 'next'), 'keelson.explorer.EditResponse.next'),
     growth: optional(pick(from, 'growth', 'growth'), (value) => fromJsonEditGrowth(value, depth + 1)),
     hazard: fromText(pick(from, 'hazard', 'hazard'), 'keelson.explorer.EditResponse.hazard'),
+    isNamespaced: fromBool(pick(from, 'is_namespaced', 'isNamespaced'), 'keelson.explorer.EditResponse.is_namespaced'),
   }
 }
 

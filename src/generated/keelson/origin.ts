@@ -58,8 +58,8 @@ export interface Origin {
    * drop this field and the next when they update the record.
    */
   readonly inheritsIfNew: boolean
-  /** The `--compact-to-fit` of the latest announcement that had one, or empty. */
-  readonly compactToFit: string
+  /** The settings that the current members last announced, sorted by member ID. */
+  readonly memberSettings: readonly MemberSettings[]
 }
 
 /** To be encoded: what is missing has its default. */
@@ -76,7 +76,7 @@ export interface OriginInit {
   readonly starts?: readonly MemberStartInit[] | undefined
   readonly isFoundedEmpty?: boolean | undefined
   readonly inheritsIfNew?: boolean | undefined
-  readonly compactToFit?: string | undefined
+  readonly memberSettings?: readonly MemberSettingsInit[] | undefined
 }
 
 export const Origin: Codec<Origin, OriginInit> = {
@@ -151,8 +151,10 @@ export function sizeOrigin(m: OriginInit): number {
   if (m.inheritsIfNew !== undefined && m.inheritsIfNew) {
     bytes += 1 + 1
   }
-  if (m.compactToFit !== undefined && m.compactToFit !== '') {
-    bytes += 1 + sizeUtf8(m.compactToFit)
+  if (m.memberSettings !== undefined) {
+    for (const item of m.memberSettings) {
+      bytes += 1 + keep(reserve(), sizeMemberSettings(item))
+    }
   }
   return bytes
 }
@@ -213,9 +215,12 @@ export function writeOrigin(m: OriginInit, buffer: Buffer, start: number): numbe
     buffer[at++] = 96
     at = writeBool(buffer, at, m.inheritsIfNew)
   }
-  if (m.compactToFit !== undefined && m.compactToFit !== '') {
-    buffer[at++] = 106
-    at = writeUtf8(buffer, at, m.compactToFit)
+  if (m.memberSettings !== undefined) {
+    for (const item of m.memberSettings) {
+      buffer[at++] = 114
+      at = writeKept(buffer, at)
+      at = writeMemberSettings(item, buffer, at)
+    }
   }
   return at
 }
@@ -233,7 +238,7 @@ const fieldsOfOrigin: FieldNames = {
   10: 'starts',
   11: 'is_founded_empty',
   12: 'inherits_if_new',
-  13: 'compact_to_fit',
+  14: 'member_settings',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -250,7 +255,7 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
   const starts: MemberStart[] = earlier === undefined ? [] : (earlier.starts as MemberStart[])
   let isFoundedEmpty: boolean = false
   let inheritsIfNew: boolean = false
-  let compactToFit: string = ''
+  const memberSettings: MemberSettings[] = earlier === undefined ? [] : (earlier.memberSettings as MemberSettings[])
   if (earlier !== undefined) {
     id = earlier.id
     kind = earlier.kind
@@ -262,7 +267,6 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
     index = earlier.index
     isFoundedEmpty = earlier.isFoundedEmpty
     inheritsIfNew = earlier.inheritsIfNew
-    compactToFit = earlier.compactToFit
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -309,9 +313,12 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
       case 96:
         inheritsIfNew = r.bool()
         break
-      case 106:
-        compactToFit = r.utf8()
+      case 114: {
+        const outer = r.enter()
+        memberSettings.push(readMemberSettings(r))
+        r.leave(outer)
         break
+      }
       default:
         r.skip(tag, 'keelson.origin.Origin', fieldsOfOrigin)
     }
@@ -329,7 +336,7 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
     starts,
     isFoundedEmpty,
     inheritsIfNew,
-    compactToFit,
+    memberSettings,
   }
 }
 
@@ -347,7 +354,7 @@ export function createOrigin(init?: OriginInit): Origin {
     starts: init?.starts?.map((item) => createMemberStart(item)) ?? [],
     isFoundedEmpty: init?.isFoundedEmpty ?? false,
     inheritsIfNew: init?.inheritsIfNew ?? false,
-    compactToFit: init?.compactToFit ?? '',
+    memberSettings: init?.memberSettings?.map((item) => createMemberSettings(item)) ?? [],
   }
 }
 
@@ -367,7 +374,8 @@ export function toJsonOrigin(m: OriginInit, lists: ListsToJson = eagerLists): Js
     json['starts'] = lists(m.starts, (item) => toJsonMemberStart(item, lists))
   if (m.isFoundedEmpty !== undefined && m.isFoundedEmpty) json['is_founded_empty'] = m.isFoundedEmpty
   if (m.inheritsIfNew !== undefined && m.inheritsIfNew) json['inherits_if_new'] = m.inheritsIfNew
-  if (m.compactToFit !== undefined && m.compactToFit !== '') json['compact_to_fit'] = m.compactToFit
+  if (m.memberSettings !== undefined && m.memberSettings.length > 0)
+    json['member_settings'] = lists(m.memberSettings, (item) => toJsonMemberSettings(item, lists))
   return json
 }
 
@@ -397,7 +405,180 @@ export function fromJsonOrigin(json: unknown, depth = 0): Origin {
       'keelson.origin.Origin.is_founded_empty',
     ),
     inheritsIfNew: fromBool(pick(from, 'inherits_if_new', 'inheritsIfNew'), 'keelson.origin.Origin.inherits_if_new'),
-    compactToFit: fromText(pick(from, 'compact_to_fit', 'compactToFit'), 'keelson.origin.Origin.compact_to_fit'),
+    memberSettings: fromList(
+      pick(from, 'member_settings', 'memberSettings'),
+      'keelson.origin.Origin.member_settings',
+      (item) => fromJsonMemberSettings(item, depth + 1),
+    ),
+  }
+}
+
+export interface MemberSettings {
+  /** In hex. */
+  readonly memberId: string
+  /** The log index of the announcement. */
+  readonly index: number
+  readonly compactToFit: string
+  readonly quotaBytes: number
+  readonly isLearner: boolean
+}
+
+/** To be encoded: what is missing has its default. */
+export interface MemberSettingsInit {
+  readonly memberId?: string | undefined
+  readonly index?: number | undefined
+  readonly compactToFit?: string | undefined
+  readonly quotaBytes?: number | undefined
+  readonly isLearner?: boolean | undefined
+}
+
+export const MemberSettings: Codec<MemberSettings, MemberSettingsInit> = {
+  typeName: 'keelson.origin.MemberSettings',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeMemberSettings(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeMemberSettings(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeMemberSettings(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeMemberSettings(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeMemberSettings(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readMemberSettings(new Reader(buffer, start, end))
+  },
+  create: createMemberSettings,
+  toJson: toJsonMemberSettings,
+  fromJson: (json) => fromJsonMemberSettings(json),
+}
+
+export function sizeMemberSettings(m: MemberSettingsInit): number {
+  let bytes = 0
+  if (m.memberId !== undefined && m.memberId !== '') {
+    bytes += 1 + sizeUtf8(m.memberId)
+  }
+  if (m.index !== undefined && m.index !== 0) {
+    bytes += 1 + sizeNumber(m.index)
+  }
+  if (m.compactToFit !== undefined && m.compactToFit !== '') {
+    bytes += 1 + sizeUtf8(m.compactToFit)
+  }
+  if (m.quotaBytes !== undefined && m.quotaBytes !== 0) {
+    bytes += 1 + sizeNumber(m.quotaBytes)
+  }
+  if (m.isLearner !== undefined && m.isLearner) {
+    bytes += 1 + 1
+  }
+  return bytes
+}
+
+export function writeMemberSettings(m: MemberSettingsInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.memberId !== undefined && m.memberId !== '') {
+    buffer[at++] = 10
+    at = writeUtf8(buffer, at, m.memberId)
+  }
+  if (m.index !== undefined && m.index !== 0) {
+    buffer[at++] = 16
+    at = writeNumber(buffer, at, m.index)
+  }
+  if (m.compactToFit !== undefined && m.compactToFit !== '') {
+    buffer[at++] = 26
+    at = writeUtf8(buffer, at, m.compactToFit)
+  }
+  if (m.quotaBytes !== undefined && m.quotaBytes !== 0) {
+    buffer[at++] = 32
+    at = writeNumber(buffer, at, m.quotaBytes)
+  }
+  if (m.isLearner !== undefined && m.isLearner) {
+    buffer[at++] = 40
+    at = writeBool(buffer, at, m.isLearner)
+  }
+  return at
+}
+
+const fieldsOfMemberSettings: FieldNames = {
+  1: 'member_id',
+  2: 'index',
+  3: 'compact_to_fit',
+  4: 'quota_bytes',
+  5: 'is_learner',
+}
+
+export function readMemberSettings(r: Reader): MemberSettings {
+  let memberId: string = ''
+  let index: number = 0
+  let compactToFit: string = ''
+  let quotaBytes: number = 0
+  let isLearner: boolean = false
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 10:
+        memberId = r.utf8()
+        break
+      case 16:
+        index = r.uint64Number()
+        break
+      case 26:
+        compactToFit = r.utf8()
+        break
+      case 32:
+        quotaBytes = r.int64Number()
+        break
+      case 40:
+        isLearner = r.bool()
+        break
+      default:
+        r.skip(tag, 'keelson.origin.MemberSettings', fieldsOfMemberSettings)
+    }
+  }
+  return { memberId, index, compactToFit, quotaBytes, isLearner }
+}
+
+export function createMemberSettings(init?: MemberSettingsInit): MemberSettings {
+  return {
+    memberId: init?.memberId ?? '',
+    index: init?.index ?? 0,
+    compactToFit: init?.compactToFit ?? '',
+    quotaBytes: init?.quotaBytes ?? 0,
+    isLearner: init?.isLearner ?? false,
+  }
+}
+
+export function toJsonMemberSettings(m: MemberSettingsInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.memberId !== undefined && m.memberId !== '') json['member_id'] = m.memberId
+  if (m.index !== undefined && m.index !== 0) json['index'] = String(m.index)
+  if (m.compactToFit !== undefined && m.compactToFit !== '') json['compact_to_fit'] = m.compactToFit
+  if (m.quotaBytes !== undefined && m.quotaBytes !== 0) json['quota_bytes'] = String(m.quotaBytes)
+  if (m.isLearner !== undefined && m.isLearner) json['is_learner'] = m.isLearner
+  return json
+}
+
+export function fromJsonMemberSettings(json: unknown, depth = 0): MemberSettings {
+  const from = fromObject(json, 'keelson.origin.MemberSettings', depth)
+
+  return {
+    memberId: fromText(pick(from, 'member_id', 'memberId'), 'keelson.origin.MemberSettings.member_id'),
+    index: fromUint64Number(pick(from, 'index', 'index'), 'keelson.origin.MemberSettings.index'),
+    compactToFit: fromText(
+      pick(from, 'compact_to_fit', 'compactToFit'),
+      'keelson.origin.MemberSettings.compact_to_fit',
+    ),
+    quotaBytes: fromInt64Number(pick(from, 'quota_bytes', 'quotaBytes'), 'keelson.origin.MemberSettings.quota_bytes'),
+    isLearner: fromBool(pick(from, 'is_learner', 'isLearner'), 'keelson.origin.MemberSettings.is_learner'),
   }
 }
 
@@ -686,6 +867,8 @@ export interface OriginAnnouncement {
   readonly timeMs: number
   /** The member's `--compact-to-fit`. Releases up to 0.7 leave it empty. */
   readonly compactToFit: string
+  /** The member's `--quota-backend-bytes`. */
+  readonly quotaBytes: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -695,6 +878,7 @@ export interface OriginAnnouncementInit {
   readonly nonce?: string | undefined
   readonly timeMs?: number | undefined
   readonly compactToFit?: string | undefined
+  readonly quotaBytes?: number | undefined
 }
 
 export const OriginAnnouncement: Codec<OriginAnnouncement, OriginAnnouncementInit> = {
@@ -744,6 +928,9 @@ export function sizeOriginAnnouncement(m: OriginAnnouncementInit): number {
   if (m.compactToFit !== undefined && m.compactToFit !== '') {
     bytes += 1 + sizeUtf8(m.compactToFit)
   }
+  if (m.quotaBytes !== undefined && m.quotaBytes !== 0) {
+    bytes += 1 + sizeNumber(m.quotaBytes)
+  }
   return bytes
 }
 
@@ -770,6 +957,10 @@ export function writeOriginAnnouncement(m: OriginAnnouncementInit, buffer: Buffe
     buffer[at++] = 42
     at = writeUtf8(buffer, at, m.compactToFit)
   }
+  if (m.quotaBytes !== undefined && m.quotaBytes !== 0) {
+    buffer[at++] = 48
+    at = writeNumber(buffer, at, m.quotaBytes)
+  }
   return at
 }
 
@@ -779,6 +970,7 @@ const fieldsOfOriginAnnouncement: FieldNames = {
   3: 'nonce',
   4: 'time_ms',
   5: 'compact_to_fit',
+  6: 'quota_bytes',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -788,12 +980,14 @@ export function readOriginAnnouncement(r: Reader, earlier?: OriginAnnouncement):
   let nonce: string = ''
   let timeMs: number = 0
   let compactToFit: string = ''
+  let quotaBytes: number = 0
   if (earlier !== undefined) {
     origin = earlier.origin
     appliedIndex = earlier.appliedIndex
     nonce = earlier.nonce
     timeMs = earlier.timeMs
     compactToFit = earlier.compactToFit
+    quotaBytes = earlier.quotaBytes
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -816,11 +1010,14 @@ export function readOriginAnnouncement(r: Reader, earlier?: OriginAnnouncement):
       case 42:
         compactToFit = r.utf8()
         break
+      case 48:
+        quotaBytes = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.origin.OriginAnnouncement', fieldsOfOriginAnnouncement)
     }
   }
-  return { origin, appliedIndex, nonce, timeMs, compactToFit }
+  return { origin, appliedIndex, nonce, timeMs, compactToFit, quotaBytes }
 }
 
 export function createOriginAnnouncement(init?: OriginAnnouncementInit): OriginAnnouncement {
@@ -830,6 +1027,7 @@ export function createOriginAnnouncement(init?: OriginAnnouncementInit): OriginA
     nonce: init?.nonce ?? '',
     timeMs: init?.timeMs ?? 0,
     compactToFit: init?.compactToFit ?? '',
+    quotaBytes: init?.quotaBytes ?? 0,
   }
 }
 
@@ -840,6 +1038,7 @@ export function toJsonOriginAnnouncement(m: OriginAnnouncementInit, lists: Lists
   if (m.nonce !== undefined && m.nonce !== '') json['nonce'] = m.nonce
   if (m.timeMs !== undefined && m.timeMs !== 0) json['time_ms'] = String(m.timeMs)
   if (m.compactToFit !== undefined && m.compactToFit !== '') json['compact_to_fit'] = m.compactToFit
+  if (m.quotaBytes !== undefined && m.quotaBytes !== 0) json['quota_bytes'] = String(m.quotaBytes)
   return json
 }
 
@@ -857,6 +1056,10 @@ export function fromJsonOriginAnnouncement(json: unknown, depth = 0): OriginAnno
     compactToFit: fromText(
       pick(from, 'compact_to_fit', 'compactToFit'),
       'keelson.origin.OriginAnnouncement.compact_to_fit',
+    ),
+    quotaBytes: fromInt64Number(
+      pick(from, 'quota_bytes', 'quotaBytes'),
+      'keelson.origin.OriginAnnouncement.quota_bytes',
     ),
   }
 }

@@ -23,7 +23,7 @@ export function replicaOptions(
   callbacks: Pick<ReplicaOptions, 'interruptStreams' | 'onFatal'>,
 ): Pick<HostOptions, 'openReplica' | 'backup'> {
   const { follow } = config
-  const hasAutoCompaction = config.autoCompaction.mode !== 'off' || config.compactToFit === 'always'
+  const hasAutoCompaction = config.autoCompaction.mode !== 'off'
   const logger = parentLogger.child('server/replica/replica.ts')
   const common = { clock: realClock, entropy: realEntropy, logger }
   const loadSourceSnapshot = async (endpoints: readonly string[]) => {

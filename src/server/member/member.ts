@@ -101,6 +101,7 @@ export class Member implements MemberPort {
   #publishing = false
   /** True if another member needs this member's records of the origin and the directories. */
   #owesRecords = false
+  #hasSourceIfNew = false
   #published: (() => void) | undefined
   /** Resolves once this member has published its name and URLs, and compared its history. It serves clients from then on. */
   readonly published: Promise<void>
@@ -477,6 +478,7 @@ export class Member implements MemberPort {
   }
 
   findRevertHazard(forecast: RevertForecast, pause: () => Promise<void>): Promise<string | undefined> {
+    if (this.replica !== undefined && !this.acceptsWrites) return this.replica.findRevertHazard(forecast)
     return this.background.fit.findRevertHazard(forecast, pause)
   }
 
@@ -537,6 +539,12 @@ export class Member implements MemberPort {
     if (!this.#publishing && (needsEpoch || this.#owesRecords)) this.#publish()
   }
 
+  /** Records in this replica's origin that `--compact-to-fit=if-new` is active in its source. */
+  announceSourceIfNew(): void {
+    this.#hasSourceIfNew = this.#owesRecords = true
+    this.#publishIfNeeded()
+  }
+
   onAnnounced({ needsReply }: { readonly needsReply: boolean }): void {
     this.#parts.peers.recheckDirectories?.()
     if (!needsReply) return
@@ -555,12 +563,14 @@ export class Member implements MemberPort {
       'publish-timeout': `${this.limits.requestTimeoutMs / 1000}s`,
     }
     this.#owesRecords = false
+    const { origin } = this.machine.membership
     const originAnnouncement = {
-      origin: this.machine.membership.origin,
+      origin: this.#hasSourceIfNew ? { ...origin, inheritsIfNew: true } : origin,
       appliedIndex: this.machine.appliedIndex,
       nonce: hexId(this.#parts.entropy.u64()),
       timeMs: Math.floor(this.#clock.wallMs()),
       compactToFit: this.#config.compactToFit,
+      quotaBytes: this.#config.quotaBackendBytes,
     }
     const memberAttributes = { name, clientUrls: [...advertiseClientUrls] }
     const directoryAnnouncement = { directoryId: this.ownDirectory.id, records: this.machine.membership.directories }

@@ -6,7 +6,7 @@
 import type { QuotaLimits } from '../../generated/keelson/quota.ts'
 import type { ReplicaLeaderRequest, ReplicaLeaderResponseInit, ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
-import type { Call, KeysPort, LeasesPort } from '../../protocols/api/member-port.ts'
+import type { Call, KeysPort, LeasesPort, RevertForecast } from '../../protocols/api/member-port.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
 import type { DataWrite } from './state/command-table.ts'
 
@@ -28,6 +28,8 @@ export interface ReplicaPort {
   write(request: DataWrite, origin: WriteOrigin): Promise<unknown>
   /** Rejects a change that copying the source's quotas would undo. Without `limits`, the change is a removal. */
   checkQuotaChange(prefix: string, limits: QuotaLimits | undefined): Promise<void>
+  /** Like `MemberPort.findRevertHazard`, by the source's settings and limits, because only the source compacts. */
+  findRevertHazard(forecast: RevertForecast): Promise<string | undefined>
   /** Resolves once reads see everything that the source had committed at the time of the call. */
   catchUpWithSource(): Promise<void>
   /**

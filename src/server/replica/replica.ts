@@ -19,7 +19,7 @@ import { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import type { KeysPort } from '../../protocols/api/member-port.ts'
+import type { KeysPort, RevertForecast } from '../../protocols/api/member-port.ts'
 import {
   acceptsWrites,
   hasRemote,
@@ -34,6 +34,8 @@ import type { DataWrite } from '../member/state/command-table.ts'
 import { explainRemoteError, ReplicaError } from './errors.ts'
 import { isFenced } from './follow/fence.ts'
 import { ProxiedKeys } from './follow/proxied-keys.ts'
+import { readFromSource } from './follow/source-calls.ts'
+import { findSourceHazard } from './follow/source-fit.ts'
 import { SourceLeases } from './follow/source-leases.ts'
 import { checkQuotaUpdate } from './follow/source-quotas.ts'
 import { SourceReads } from './follow/source-reads.ts'
@@ -127,6 +129,11 @@ export class Replica implements ReplicaPort {
 
   checkQuotaChange(prefix: string, limits: QuotaLimits | undefined): Promise<void> {
     return checkQuotaUpdate(this.#local, () => this.#getRemote(), { prefix, limits })
+  }
+
+  findRevertHazard(forecast: RevertForecast): Promise<string | undefined> {
+    const remote = (): RemoteCluster => this.#getRemote()
+    return readFromSource(this.#local, remote, (source) => findSourceHazard(remote().network, source, forecast))
   }
 
   catchUpWithSource(): Promise<void> {

@@ -25,7 +25,7 @@ import type { Engine, WriteOp } from '../../storage/engine/engine.ts'
 import { idKey, keyWithoutPrefix, parseIdKey, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
 import { checkAdd, checkPromote, checkRemove, checkUpdate, type Members } from './conf-changes.ts'
 import { computeClusterId, memberId } from './ids.ts'
-import { adoptedOrigin } from './origin.ts'
+import { adoptedOrigin, trackMembers } from './origin.ts'
 import { decodeLevel, defaultLevel, ProtocolLevel, stripLevel } from './protocol-level.ts'
 import { standaloneState } from './replica-state.ts'
 import { lowestClusterVersion } from './versions.ts'
@@ -124,12 +124,12 @@ export class Membership implements Members {
 
   /** An origin without an ID begins a new history, which no earlier directory record binds. */
   setOrigin(origin: Origin, directories = origin.id === '' ? [] : this.#directories): void {
-    this.#origin = origin
+    this.#origin = trackMembers(origin, this.members())
     this.#directories = directories.filter(({ memberId }) => this.#members.has(memberId))
     const id = Buffer.allocUnsafe(clusterIdBytes)
     id.writeBigUInt64BE(this.#clusterId)
     const records = DirectoryRecords.encode({ records: this.#directories })
-    const value = origin === adoptedOrigin ? id : Buffer.concat([id, Origin.encode(origin), records])
+    const value = origin === adoptedOrigin ? id : Buffer.concat([id, Origin.encode(this.#origin), records])
     this.#ops.push({ key: clusterIdKey, value })
   }
 
@@ -209,6 +209,7 @@ export class Membership implements Members {
     this.#counts.add('removedMembers', 1)
     this.#ops.push({ key: idKey('members', id), value: undefined })
     this.#ops.push({ key: idKey('removedMembers', id), value: Buffer.alloc(0) })
+    this.#updateMemberSettings()
     return { ok: this.members() }
   }
 
@@ -234,6 +235,7 @@ export class Membership implements Members {
     const failed = checkPromote(this, id)
     if (failed !== undefined) return { failed }
     this.#change(id, { isLearner: false })
+    this.#updateMemberSettings()
     return { ok: this.members() }
   }
 
@@ -358,6 +360,10 @@ export class Membership implements Members {
     else if (name === 'downgrade') this.#downgradeTarget = value.toString()
     else if (name === 'replica') this.#replica = ReplicaState.decode(value)
     else assert(false, 'the cluster setting is known to this version', name)
+  }
+
+  #updateMemberSettings(): void {
+    if (this.#origin.memberSettings.length > 0) this.setOrigin(this.#origin)
   }
 
   #onChange(): void {

@@ -11,6 +11,8 @@ import {
   mergeOrigin,
   promoteOrigin,
   startsMax,
+  trackMembers,
+  wasIfNewActive,
 } from './origin.ts'
 
 test('members agree on the first ID and on all starts after any series of upgrades, returns and promotions', () => {
@@ -28,6 +30,7 @@ test('members agree on the first ID and on all starts after any series of upgrad
         nonce: `n${index}`,
         timeMs: index,
         compactToFit: random.pick(['never', 'if-new']),
+        ...{ memberId: `${members.indexOf(member)}`, quotaBytes: index },
       }
       const responding = upgraded().filter((each) => hasMissedUpdate(each.origin, announcement))
       for (const each of upgraded()) each.origin = mergeOrigin(each.origin, announcement, index, 'c')
@@ -48,10 +51,17 @@ test('members agree on the first ID and on all starts after any series of upgrad
   }
 })
 
-function announce(own: Origin, origin: Origin, index: number, isUnwritten = false, compactToFit = 'if-new'): Origin {
+function announce(
+  own: Origin,
+  origin: Origin,
+  index: number,
+  isUnwritten = false,
+  compactToFit = 'if-new',
+  memberId = 'a',
+): Origin {
   return mergeOrigin(
     own,
-    { origin, appliedIndex: index - 1, nonce: `n${index}`, timeMs: index, compactToFit },
+    { origin, appliedIndex: index - 1, nonce: `n${index}`, timeMs: index, compactToFit, memberId, quotaBytes: 0 },
     index,
     'c',
     isUnwritten,
@@ -69,7 +79,14 @@ test('a founding without data is recorded, and reaches a member that joins or th
     assert.equal(countsAsNew(announce(founded, other, 9)), true)
     assert.equal(countsAsNew(announce(other, founded, 9)), true)
   }
-  const missed = { origin: withoutFounding(founded), appliedIndex: 3, nonce: 'n', timeMs: 0, compactToFit: '' }
+  const missed = {
+    origin: withoutFounding(founded),
+    appliedIndex: 3,
+    nonce: 'n',
+    timeMs: 0,
+    compactToFit: '',
+    quotaBytes: 0,
+  }
   assert.equal(hasMissedUpdate(founded, missed), true)
   assert.equal(hasMissedUpdate(founded, { ...missed, origin: founded }), false)
 })
@@ -101,14 +118,14 @@ const derive = (kind: (typeof kinds)[number], origin: Origin): Origin =>
 const recover = (kind: (typeof kinds)[number], origin: Origin): Origin =>
   announce(derive(kind, origin), derive(kind, origin), 3)
 /** What release 0.7 makes of a record. */
-const withoutInheritance = (origin: Origin): Origin => ({ ...origin, inheritsIfNew: false, compactToFit: '' })
+const withoutInheritance = (origin: Origin): Origin => ({ ...origin, inheritsIfNew: false, memberSettings: [] })
 
 test('if-new stays active through any series of recoveries, but only if it was active', () => {
   const foundWith = (setting: string): Origin => announce(emptyOrigin, emptyOrigin, 3, true, setting)
   const active = foundWith('if-new')
   const sources: readonly [Origin, boolean][] = [
     [active, true],
-    [withoutInheritance(active), true],
+    [announce(active, active, 4, false, 'never', 'b'), true],
     [announce(active, withoutInheritance(active), 4, false, ''), true],
     [announce(foundWith('never'), active, 4), true],
     [foundWith('never'), false],
@@ -133,7 +150,7 @@ test('a member that ran release 0.7 learns of the inheritance, but a store that 
   const active = announce(emptyOrigin, emptyOrigin, 3, true)
   const restored = recover('restored', active)
   const returned = withoutInheritance(restored)
-  const missed = { origin: returned, appliedIndex: 3, nonce: 'n', timeMs: 0, compactToFit: '' }
+  const missed = { origin: returned, appliedIndex: 3, nonce: 'n', timeMs: 0, compactToFit: '', quotaBytes: 0 }
   assert.equal(hasMissedUpdate(restored, missed), true)
   assert.equal(hasMissedUpdate(restored, { ...missed, origin: restored }), false)
   assert.deepEqual(announce(returned, restored, 9), announce(restored, returned, 9))
@@ -143,4 +160,35 @@ test('a member that ran release 0.7 learns of the inheritance, but a store that 
   const late = derive('restored', active)
   assert.equal(countsAsNew(announce(late, withoutInheritance(late), 3)), false)
   assert.equal(countsAsNew(announce(returned, late, 9)), false)
+})
+
+test('without a recorded setting, a restore assumes if-new, a force uses its own flag, and a replica assumes nothing', () => {
+  const origin = withoutInheritance(announce(emptyOrigin, emptyOrigin, 3, true))
+  const force = (compactToFit: string): Origin =>
+    deriveOrigin('forced', { origin, fallbackId: undefined, revision: 1, compactToFit })
+  const derived = [derive('restored', origin), force('if-new'), force('never'), derive('replica', origin)]
+  assert.deepEqual(
+    derived.map(({ inheritsIfNew }) => inheritsIfNew),
+    [true, true, false, false],
+  )
+})
+
+test('only the settings of the current voters decide whether if-new was active', () => {
+  const founded = announce(emptyOrigin, emptyOrigin, 3, true, 'never', 'a')
+  const origin = announce(founded, founded, 4, false, 'if-new', 'b')
+  const isActive = (voters: bigint[], learners: bigint[] = []): boolean =>
+    wasIfNewActive(
+      trackMembers(
+        origin,
+        [...voters, ...learners].map((id) => ({ id, isLearner: learners.includes(id) })),
+      ),
+    )
+  assert.deepEqual([isActive([0xan, 0xbn]), isActive([0xan], [0xbn]), isActive([0xan])], [true, false, false])
+})
+
+test('a member that ran release 0.7 is told the settings of the others', () => {
+  const origin = announce(emptyOrigin, emptyOrigin, 3, true)
+  const announcement = { origin, appliedIndex: 3, nonce: 'n', timeMs: 0, compactToFit: 'never', quotaBytes: 0 }
+  assert.equal(hasMissedUpdate(origin, announcement), false)
+  assert.equal(hasMissedUpdate(origin, { ...announcement, origin: withoutInheritance(origin) }), true)
 })

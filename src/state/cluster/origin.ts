@@ -11,10 +11,17 @@
  *  1. The result of no command depends on the record.
  *  2. Only a bootstrap or a forced new cluster removes an ID.
  *  3. Only the entry that assigns the ID can establish `isFoundedEmpty` or `inheritsIfNew`. Later entries pass them on under
- *     the same ID.
+ *     the same ID. The exception is a replica, whose leader announces `inheritsIfNew` once its source has confirmed it.
  */
 import { assert } from '../../base/assert.ts'
-import { type MemberStart, Origin, type OriginAnnouncement, type Predecessor } from '../../generated/keelson/origin.ts'
+import { hexId } from '../../base/bytes.ts'
+import {
+  type MemberSettings,
+  type MemberStart,
+  Origin,
+  type OriginAnnouncement,
+  type Predecessor,
+} from '../../generated/keelson/origin.ts'
 
 export type OriginKind = 'empty' | 'restored' | 'forced' | 'replica' | 'promoted' | 'adopted'
 
@@ -39,6 +46,8 @@ export interface Provenance {
   readonly revision: number
   /** Further histories whose place the new one takes. */
   readonly predecessors?: readonly HistoryEnd[]
+  /** The `--compact-to-fit` with which the data is known to run, in case its origin records none. */
+  readonly compactToFit?: string
 }
 
 export function isKind(origin: Origin | undefined, kind: OriginKind): boolean {
@@ -54,12 +63,29 @@ export function countsAsNew(origin: Origin): boolean {
   return origin.id !== '' && ifNewMarks.some((mark) => origin[mark])
 }
 
+/** The recorded `--compact-to-fit` of each voter. A learner never leads, so it never compacts. Release 0.7 records none. */
+export function listVoterSettings({ memberSettings }: Origin): string[] {
+  return memberSettings.filter(({ isLearner }) => !isLearner).map(({ compactToFit }) => compactToFit)
+}
+
 /**
- * True if `--compact-to-fit=if-new` was active in the store. Release 0.7 does not record its setting, so a store that it
- * founded empty counts as active. An interrupted forced new cluster derives from a record that has no ID yet.
+ * True if `--compact-to-fit=if-new` was active on a voter of the store. An interrupted forced new cluster derives from a record
+ * that has no ID yet.
+ * @param assumedSetting counts if no setting is recorded
  */
-export function wasIfNewActive(origin: Origin = adoptedOrigin): boolean {
-  return (origin.inheritsIfNew || countsAsNew(origin)) && ['', 'if-new'].includes(origin.compactToFit)
+export function wasIfNewActive(origin: Origin = adoptedOrigin, assumedSetting = 'if-new'): boolean {
+  if (origin.id === '') return origin.inheritsIfNew
+  const recorded = listVoterSettings(origin)
+  return countsAsNew(origin) && (recorded.length > 0 ? recorded : [assumedSetting]).includes('if-new')
+}
+
+/** Drops the settings of removed members, and updates the roles of the others. */
+export function trackMembers(origin: Origin, members: readonly { id: bigint; isLearner: boolean }[]): Origin {
+  if (origin.memberSettings.length === 0) return origin
+  const memberSettings = origin.memberSettings.flatMap((settings) =>
+    members.filter(({ id }) => hexId(id) === settings.memberId).map(({ isLearner }) => ({ ...settings, isLearner })),
+  )
+  return { ...origin, memberSettings }
 }
 
 /** Returns the record only if the log has assigned its ID. */
@@ -73,8 +99,10 @@ export function deriveOrigin(kind: 'restored' | 'forced' | 'replica', from: Prov
   const id = origin.id || from.fallbackId
   const parent = id === undefined ? [] : [{ id, revision, timeMs: 0, start: '', isSource: true }]
   const others = predecessors.map((each) => ({ start: '', ...each, isSource: false }))
+  // A replica need not assume a setting, because it can ask its source later.
+  const inheritsIfNew = wasIfNewActive(origin, kind === 'replica' ? 'never' : from.compactToFit)
   return Origin.create({
-    ...{ kind, source, sourceRevision: revision, version: 1, inheritsIfNew: wasIfNewActive(origin) },
+    ...{ kind, source, sourceRevision: revision, version: 1, inheritsIfNew },
     predecessors: mergePredecessors([...parent, ...others, ...inheritPredecessors(origin)]),
   })
 }
@@ -114,12 +142,13 @@ function mergePredecessors(all: readonly Predecessor[]): Predecessor[] {
  */
 export function mergeOrigin(
   own: Origin,
-  announcement: OriginAnnouncement,
+  announcement: OriginAnnouncement & { readonly memberId: string },
   index: number,
   clusterId: string,
   isUnwritten = false,
 ): Origin {
-  const { origin: announced = adoptedOrigin, nonce, timeMs } = announcement
+  const { origin: announced = adoptedOrigin, nonce, timeMs, memberId, compactToFit, quotaBytes } = announcement
+  const settings = compactToFit === '' ? [] : [{ memberId, index, compactToFit, quotaBytes, isLearner: false }]
   const assign = (origin: Origin): Origin => ifAssigned(origin) ?? { ...origin, id: nonce, timeMs, index, clusterId }
   const [ours, theirs] = [assign(own), assign(announced)]
   const { id, index: assignedAt } = ours.index < theirs.index ? ours : theirs
@@ -135,14 +164,24 @@ export function mergeOrigin(
     ...{ ...later, id, index: assignedAt, starts },
     isFoundedEmpty: isKind(later, 'empty') && isFoundedEmpty,
     inheritsIfNew: establishes('inheritsIfNew') || isKnown('inheritsIfNew'),
-    compactToFit: announcement.compactToFit || own.compactToFit,
+    memberSettings: keepLatestSettings([...own.memberSettings, ...announced.memberSettings, ...settings]),
   }
 }
 
+function keepLatestSettings(all: readonly MemberSettings[]): MemberSettings[] {
+  const byMember = new Map(all.toSorted((a, b) => a.index - b.index).map((each) => [each.memberId, each]))
+  return [...byMember.values()].sort((a, b) => (a.memberId < b.memberId ? -1 : 1))
+}
+
 /** True if the announcing member has missed an update while it ran an earlier release, and needs to hear `own`. */
-export function hasMissedUpdate(own: Origin, { origin = adoptedOrigin, appliedIndex }: OriginAnnouncement): boolean {
+export function hasMissedUpdate(own: Origin, announcement: OriginAnnouncement): boolean {
+  const { origin = adoptedOrigin, appliedIndex, compactToFit } = announcement
   if (origin.id !== '' && origin.version < own.version) return true
   if (own.id !== '' && origin.id === own.id && ifNewMarks.some((mark) => own[mark] && !origin[mark])) return true
+  const isMissed = ({ index }: MemberSettings): boolean =>
+    index <= appliedIndex && !origin.memberSettings.some((each) => each.index === index)
+  // Release 0.7, which announces no setting, would drop them again.
+  if (compactToFit !== '' && own.memberSettings.some(isMissed)) return true
   return own.starts.some((start) => start.index <= appliedIndex && lacksStart(origin, start))
 }
 

@@ -69,6 +69,7 @@ and --to-revision defaults to the snapshot's revision.`,
       ...{ key, isPrefix: value.prefix, revision, dropsEndedLeases: value.dropEndedLeases },
       largestBytes: preview.changes.reduce((most, each) => Math.max(most, each.key.length + each.afterBytes), 0),
       currentRevision: preview.header?.revision ?? 0,
+      isNamespaced: batches.some((batch) => batch.preview.isNamespaced),
     }
     const refusal = hazard && describeRevertHazard(endangered, hazard, session.connectionFlags())
     if (flags['dry-run']) {

@@ -11,7 +11,7 @@ import { checkBootstrapConfig } from '../../server/config/check-bootstrap.ts'
 import { parseInitialCluster } from '../../server/config/initial-cluster.ts'
 import { parseUrls } from '../../server/config/urls.ts'
 import { etcdDatabasePath, walDirectory } from '../../server/member/data-files.ts'
-import { wasIfNewActive } from '../../state/cluster/origin.ts'
+import { adoptedOrigin, listVoterSettings, wasIfNewActive } from '../../state/cluster/origin.ts'
 import type { EtcdDatabase } from '../../state/etcd-database/database.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
@@ -127,14 +127,19 @@ ${storeHelp}`,
   },
 })
 
-/** Returns a note if the snapshot has history, and its cluster removed history to fit. */
+/** Returns a note if the snapshot has history, and its cluster may have removed history to fit. */
 async function describeHistory(database: EtcdDatabase): Promise<string | undefined> {
   const [first, last] = [Math.max(1, database.compactRevision), await database.revision()]
-  const origin = await database.origin()
-  if (first >= last || !(wasIfNewActive(origin) || origin?.compactToFit === 'always')) return undefined
-  const removing = wasIfNewActive(origin) ? 'if-new stays active in it, and' : 'always'
+  const origin = (await database.origin()) ?? adoptedOrigin
+  const settings = listVoterSettings(origin)
+  if (first >= last || !(wasIfNewActive(origin) || settings.includes('always'))) return undefined
+  const ifNew =
+    settings.length > 0
+      ? '--compact-to-fit=if-new stays active in it, and'
+      : 'The snapshot does not record whether its cluster compacted to fit. --compact-to-fit=if-new applies to the store, and'
+  const removing = wasIfNewActive(origin) ? ifNew : '--compact-to-fit=always'
   return (
-    `Note: the restored store has the revisions ${first} to ${last}. --compact-to-fit=${removing} removes the oldest when ` +
+    `Note: the restored store has the revisions ${first} to ${last}. ${removing} removes the oldest when ` +
     'space runs short. To preserve them, start every member with --compact-to-fit=never, or keep the snapshot'
   )
 }

@@ -23,6 +23,7 @@ export function explorerRewrites(namespace: string): [string, Rewrite][] {
       ...response,
       changes: response.changes.map(stripKey),
       next: strip(response.next),
+      isNamespaced: true,
     }),
   }
   return [

@@ -5,7 +5,11 @@ import { Client } from '../../../src/client/index.ts'
 import { ExplorerService } from '../../../src/generated/keelson/explorer.ts'
 import { methods } from '../../support/client.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
+import { releaseMissing, startEtcdCluster } from '../../support/etcd-cluster.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
+import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { enableCRaft } from '../../support/regions.ts'
+import { startReplica } from '../../support/replica.ts'
 import { countOriginals, deleteApp, followAdvice, valueBytes, writeApp } from '../../support/revert-stories.ts'
 import { countFitCompactions, rewrite } from '../../support/rewrite-load.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
@@ -23,7 +27,7 @@ function revert({ endpoint }: ClusterMember, revision: number, ...more: string[]
 }
 
 async function assertRefused(member: ClusterMember, revision: number, cause: RegExp, ...more: string[]) {
-  const before = (await member.status()).header?.revision
+  const before = (await member.client.call(methods.range, { key: 'any' })).header?.revision
   const { status, stderr } = await revert(member, revision, ...more)
   assert.equal(status, 1, stderr)
   assert.match(stderr, cause)
@@ -104,6 +108,77 @@ test('the quota of another member counts, also for a user without root, unless t
   assert.match(refused.stderr, /quota of member m3.*root role.* --user=app\n/s)
   await cluster.member(2).stop()
   assert.match((await revert(member, revision, '--user=app:a')).stdout, /45 changed/)
+})
+
+test("a replica checks a revert by its source's setting and limits, and not by its own", async () => {
+  await using source = await startOne('--compact-to-fit=always')
+  await using replica = await startReplica(source.endpoints, { args: [...args, '--compact-to-fit=never'] })
+  const { client } = source.member(0)
+  await assertReverts(replica.member(0), await deleteApp(client, 10), 10)
+  await assertRefused(replica.member(0), await deleteApp(client, 45), /replica's source, .*quota of member m1/)
+})
+
+for (const kind of ['Keelson', 'etcd'])
+  test(`a replica of ${kind} that keeps its history is not refused`, {
+    skip: fullFormOnly || releaseMissing('3.7'),
+  }, async () => {
+    await using source =
+      kind === 'etcd' ? await startEtcdCluster({ members: 1 }) : await startOne('--compact-to-fit=never')
+    await using replica = await startReplica(source.endpoints, { args: [...args, quota, '--compact-to-fit=always'] })
+    await assertReverts(replica.member(0), await deleteApp(replica.member(0).client, 45), 45)
+  })
+
+for (const setting of ['never', 'if-new'])
+  test(`with ${setting}, a frozen member counts with the settings that it announced`, full, async () => {
+    await using cluster = await startCluster({
+      args: [...args, '--election-timeout=5000', `--compact-to-fit=${setting}`],
+      prepare: ({ members }) => {
+        for (const member of members.slice(2)) member.args = [...member.args, quota]
+      },
+    })
+    const [member, frozen] = [cluster.member(0), cluster.member(2)]
+    // A member that restarts is not the leader afterwards.
+    await frozen.stop()
+    await frozen.start()
+    const whileFrozen = async (revision: number) => {
+      await cluster.assertConsistent()
+      frozen.pause()
+      return revert(member, revision).finally(() => frozen.resume())
+    }
+    assert.match((await whileFrozen(await deleteApp(member.client, 10))).stdout, /10 changed/)
+    if (setting !== 'never')
+      assert.match((await whileFrozen(await deleteApp(member.client, 45))).stderr, /quota of member m3/)
+  })
+
+test('a proxy passes the refusal on, and with a namespace it advises no snapshot of other keys', full, async () => {
+  await using cluster = await startOne()
+  const revision = await deleteApp(cluster.member(0).client, 45)
+  await using proxy = await KeelsonProcess.startProxy('grpc-proxy', [
+    `--endpoints=${cluster.member(0).endpoint}`,
+    '--namespace=/app',
+  ])
+  const { status, stderr } = await runKeelsonctl([
+    'revert',
+    '/',
+    `--to-revision=${revision}`,
+    `--endpoints=${proxy.endpoint}`,
+  ])
+  assert.equal(status, 1)
+  assert.match(stderr, /quota of member m1.*against a member instead of the proxy/s)
+  assert.doesNotMatch(stderr, /--from-snapshot/)
+})
+
+test('the quota of a member in another region counts', full, async () => {
+  await using cluster = await startCluster({
+    members: 6,
+    args,
+    prepare: ({ members }) => {
+      enableCRaft([members.slice(0, 2), members.slice(2, 4), members.slice(4)])
+      for (const member of members.slice(5)) member.args = [...member.args, quota]
+    },
+  })
+  const revision = await deleteApp(cluster.member(1).client, 45)
+  await assertRefused(cluster.member(1), revision, /quota of member m6/)
 })
 
 test('the memory budget counts', full, async () => {

@@ -257,6 +257,27 @@ test('if-new stays active through a forced new cluster and a restore, which says
   await rewrite(clientsOf(restored), smallLoad, 100)
 })
 
+test('a member without the flag does not turn if-new off for a restore, until it is the only one', full, async (t) => {
+  const directory = testDirectory(t)
+  await using cluster = await startCluster({ members: 1, args: flags(MiB) })
+  const founder = cluster.member(0)
+  const joiner = await cluster.newMember([`--join=${founder.peerUrl}`, '--compact-to-fit=never'])
+  await (await joiner.start()).waitForLine(({ msg }) => msg === 'promoted to a voter')
+  await rewrite([joiner.client], smallLoad, 10)
+  const readNote = async (name: string): Promise<string> => {
+    await joiner.client.put('key', 'value')
+    await keelsonctl('snapshot', 'save', join(directory, `${name}.db`), `--endpoints=${joiner.endpoint}`)
+    return keelsonctl('snapshot', 'restore', join(directory, `${name}.db`), `--data-dir=${join(directory, name)}`)
+  }
+  assert.match(await readNote('both'), /if-new stays active/)
+  const id = (await founder.status()).header?.memberId ?? assert.fail()
+  await eventually('the founder is removed', () =>
+    keelsonctl('member', 'remove', id.toString(16), `--endpoints=${joiner.endpoint}`),
+  )
+  await eventually('the joiner leads', () => joiner.client.put('key', 'value'))
+  assert.doesNotMatch(await readNote('one'), /compact-to-fit/)
+})
+
 test('a joining member agrees on the founding, and if-new stays active through an archive', full, async (t) => {
   const [location, snapshot] = [testDirectory(t), join(testDirectory(t), 'snapshot.db')]
   await using cluster = await startCluster({ members: 1, args: flags(MiB) })

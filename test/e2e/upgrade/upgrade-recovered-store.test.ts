@@ -1,11 +1,13 @@
 /** `--compact-to-fit=if-new` and `revert` next to release 0.7, which neither passes the setting on nor checks a revert. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { Client } from '../../../src/client/index.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
+import { replicaCalls, startReplica } from '../../support/replica.ts'
 import { countOriginals, deleteApp, followAdvice, valueBytes } from '../../support/revert-stories.ts'
 import { rewrite } from '../../support/rewrite-load.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
@@ -83,3 +85,49 @@ test('a revert is checked against a member of release 0.7, whichever member it i
   await followAdvice(stderr, testDirectory(t))
   assert.equal(await countOriginals(old.client), 45)
 })
+
+for (const [where, program] of [
+  ['this release', undefined],
+  ['release 0.7', release],
+] as const)
+  test(`a revert at a replica of ${where} is checked against a source of release 0.7`, full, async () => {
+    await using source = await startCluster({ members: 1, args: [...args, quota], program: release })
+    await using replica = await startReplica(source.endpoints, { args: [...args, '--compact-to-fit=never'], program })
+    const member = replica.member(0)
+    assert.match((await revert(member, await deleteApp(member.client, 10))).stdout, /10 changed/)
+    const { stderr } = await revert(member, await deleteApp(member.client, 45))
+    assert.match(stderr, /replica's source, .*quota of member m1, and release 0.7/)
+  })
+
+for (const [where, program] of [
+  ['this release', undefined],
+  ['release 0.7', release],
+] as const)
+  for (const setting of ['if-new', 'never'])
+    test(`an upgraded replica learns that its source runs ${where} with ${setting}`, full, async () => {
+      await using source = await startCluster({ members: 1, args: [...args, `--compact-to-fit=${setting}`], program })
+      await using replica = await startReplica(source.endpoints, { args, program: release })
+      const member = replica.member(0)
+      await restart(member, undefined)
+      await using client = new Client({ endpoints: replica.endpoints })
+      const { warnings } = await replicaCalls(client).promote({ ignoreClients: true })
+      assert.equal(warnings.join().includes('grow without limit'), setting === 'never')
+      assert.equal(await isActive(member), setting === 'if-new')
+    })
+
+test(
+  'a store that release 0.7 ran with never is not said to stay active, and a force goes by the flag',
+  full,
+  async (t) => {
+    await using cluster = await startCluster({ members: 1, args: ['--compact-to-fit=never'], program: release })
+    const member = cluster.member(0)
+    await deleteApp(member.client, 2)
+    const options = { cwd: testDirectory(t) }
+    await runKeelsonctl(['snapshot', 'save', 'old.db', `--endpoints=${member.endpoint}`], options)
+    const { stderr } = await runKeelsonctl(['snapshot', 'restore', 'old.db'], options)
+    assert.match(stderr, /does not record whether.*if-new applies.*--compact-to-fit=never/)
+    await restart(member, undefined, '--force-new-cluster')
+    await restart(member, undefined, '--compact-to-fit=if-new')
+    assert.equal(await isActive(member), false)
+  },
+)

@@ -30,7 +30,7 @@ export function start(disk: Disk, entry: number, timeMs: number): Disk {
     appliedIndex: disk.log.length,
     nonce: `a${entry}`,
     timeMs,
-    compactToFit: '',
+    ...{ memberId: '', compactToFit: '', quotaBytes: 0 },
   }
   return { ...disk, log, record: mergeOrigin(disk.record, announcement, log.length, identify(disk).clusterId) }
 }

@@ -141,7 +141,7 @@ export class Explorer {
     const response = this.#editResponse(plan, reader.revision)
     if (request.edit?.case !== 'revert') return response
     const revert = request.edit.value
-    const growth = await measureGrowth(reader, revert, plan)
+    const growth = revert.wholeGrowth ?? (await measureGrowth(reader, revert, plan))
     if (plan.next !== '' || growth.rowBytes === 0) return { ...response, growth }
     return {
       ...response,

@@ -26,6 +26,7 @@ export async function measureGrowth(reader: KeyspaceReader, revert: Revert, plan
     sum.rowBytes += old === notFound ? key.length + tombstoneBytes : restoredBytes + revisionGrowthBytes
     sum.currentBytes += restoredBytes - (index.isLive(slot) ? index.rowBytesOf(slot, newestRecord) : 0)
     sum.keys += Number(action === ChangeAction.CREATE) - Number(action === ChangeAction.DELETE)
+    sum.changedKeys++
     sum.memoryBytes += memoryBytes
     sum.keptMemoryBytes += keptMemoryBytes
   }

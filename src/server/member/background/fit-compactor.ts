@@ -20,7 +20,7 @@ import { type Call, type CommandRequest, type RevertForecast, toPromise } from '
 import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { countsAsNew } from '../../../state/cluster/origin.ts'
-import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
+import { acceptsWrites, standaloneState } from '../../../state/cluster/replica-state.ts'
 import { type CompactToFit, requestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { quotaCost, rulesOf } from '../state/command-table.ts'
@@ -112,13 +112,17 @@ export class FitCompactor {
     return compactsToFit(this.#parts.config.compactToFit, this.#parts.machine.membership)
   }
 
-  /** Serves the peer call `fitSettings`. A replica cannot read its source's limits, and assumes that they are its own. */
+  /** Like `isEnabled`, but on a replica for the time after its promotion. */
+  get isEnabledAsPrimary(): boolean {
+    const { config, machine } = this.#parts
+    return compactsToFit(config.compactToFit, { origin: machine.membership.origin, replica: standaloneState })
+  }
+
+  /** Serves the peer call `fitSettings`. */
   get settings(): FitSettings {
-    const { config, machine, memory } = this.#parts
-    const { origin, replica } = machine.membership
+    const { config, memory } = this.#parts
     const { limits, valueCacheBytes } = memory.budget
-    const isEnabled = acceptsWrites(replica) ? this.isEnabled : origin.inheritsIfNew || config.compactToFit === 'always'
-    return { isEnabled, quotaBytes: config.quotaBackendBytes, ...limits, valueCacheBytes }
+    return { isEnabled: this.isEnabled, quotaBytes: config.quotaBackendBytes, ...limits, valueCacheBytes }
   }
 
   findRevertHazard(forecast: RevertForecast, pause: () => Promise<void>): Promise<string | undefined> {

@@ -7,8 +7,9 @@
  */
 import { hexId } from '../../../base/bytes.ts'
 import type { EditGrowth } from '../../../generated/keelson/explorer.ts'
+import type { Origin } from '../../../generated/keelson/origin.ts'
 import type { RevertForecast } from '../../../protocols/api/member-port.ts'
-import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
+import { countsAsNew } from '../../../state/cluster/origin.ts'
 import { type Kept, measureKept } from '../../../state/mvcc/history-survey.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { type FitSettings, readFitSettings } from './fit-calls.ts'
@@ -42,10 +43,17 @@ export async function findRevertHazard(
   // A single transaction needs the revision no longer once it is applied. Only its wait for room on this member is a danger.
   const others = isOneTransaction ? [] : machine.membership.members().filter(({ id }) => id !== memberId)
   const responses = await Promise.all(
-    others.map(async ({ id }) => ({ id, settings: await readFitSettings(peers, id) })),
+    others.map(async ({ id }) => {
+      const settings = await readFitSettings(peers, id)
+      const recorded =
+        settings === 'unresponsive' ? findRecordedSettings(machine.membership.origin, id, own) : undefined
+      return { id, settings: recorded ?? settings }
+    }),
   )
+  const members = [{ id: memberId, settings: own }, ...responses]
+  if (!members.some(({ settings }) => typeof settings === 'object' && settings.isEnabled)) return undefined
   let kept: Kept | undefined
-  for (const { id, settings } of [{ id: memberId, settings: own }, ...responses]) {
+  for (const { id, settings } of members) {
     if (settings === 'down') continue
     if (settings === 'unresponsive') return `${nameOf(id)} does not respond, so its limits are unknown`
     if (!settings.isEnabled) continue
@@ -57,10 +65,21 @@ export async function findRevertHazard(
     kept ??= await runPass(measureKept(machine.store.state.index, revision), pause)
     const limit = findAtAnyStage(kept)
     if (limit === undefined) continue
-    const owner = acceptsWrites(machine.membership.replica) ? nameOf(id) : "this replica's source"
-    return `the old and the restored values together come too close to the ${limitNames[limit]} of ${owner}`
+    return `the old and the restored values together come too close to the ${limitNames[limit]} of ${nameOf(id)}`
   }
   return undefined
+}
+
+/** What a member announced at its start. Its memory limits can change later, so they are taken to be those of this member. */
+function findRecordedSettings(origin: Origin, id: bigint, own: FitSettings): FitSettings | undefined {
+  const recorded = origin.memberSettings.find(({ memberId }) => memberId === hexId(id))
+  if (recorded === undefined) return undefined
+  const { compactToFit, quotaBytes } = recorded
+  return {
+    ...own,
+    quotaBytes,
+    isEnabled: compactToFit === 'always' || (compactToFit === 'if-new' && countsAsNew(origin)),
+  }
 }
 
 async function runPass(steps: Generator<void, Kept>, pause: () => Promise<void>): Promise<Kept> {
@@ -116,9 +135,10 @@ function findLimit(
 }
 
 function scaleGrowth(growth: EditGrowth, share: number): EditGrowth {
-  const { rowBytes, currentBytes, keys, memoryBytes, keptMemoryBytes, costBytesMax } = growth
+  const { rowBytes, currentBytes, keys, memoryBytes, keptMemoryBytes } = growth
   return {
-    ...{ rowBytes: share * rowBytes, currentBytes: share * currentBytes, keys: share * keys, costBytesMax },
+    ...growth,
+    ...{ rowBytes: share * rowBytes, currentBytes: share * currentBytes, keys: share * keys },
     ...{ memoryBytes: share * memoryBytes, keptMemoryBytes: share * keptMemoryBytes },
   }
 }

@@ -99,7 +99,7 @@ async function forceNewCluster(
     entries.map((entry) => (entry.index > commit && isRemovalOf(memberId, entry) ? toEmptyEntry(entry) : entry)),
   )
   const confState = { ...emptyConfState, voters: [memberId] }
-  machine.membership.setOrigin(deriveForcedOrigin(machine, mode))
+  machine.membership.setOrigin(deriveForcedOrigin(machine, mode, config.compactToFit))
   const removed = machine.removeOtherMembers(memberId, confState, config.advertisePeerUrls)
   await machine.drain()
   await machine.sync()
@@ -120,13 +120,18 @@ async function forceNewCluster(
 }
 
 /** Only the controller's recovery is known to replace the old cluster. The flag can also start a copy of a data directory. */
-function deriveForcedOrigin({ membership, store: { revision } }: StateMachine, mode: ForceNewClusterMode): Origin {
+function deriveForcedOrigin(
+  { membership, store: { revision } }: StateMachine,
+  mode: ForceNewClusterMode,
+  compactToFit: string,
+): Origin {
   const { origin } = membership
   const id = origin.id || hexId(membership.clusterId)
   const stopped = { id, revision: revision + defaultRevisionBump - 1, timeMs: unbounded }
   return deriveOrigin('forced', {
     origin,
     fallbackId: id,
+    compactToFit,
     revision,
     predecessors: mode === 'skipRevisions' ? [stopped] : [],
   })

@@ -50,7 +50,13 @@ export function applyAnnouncements(
   membership.setOrigin(
     announcement === undefined
       ? origin
-      : mergeOrigin(origin, announcement, index, hexId(clusterId), store.revision === 1),
+      : mergeOrigin(
+          origin,
+          { ...announcement, memberId: hexId(publication.memberId) },
+          index,
+          hexId(clusterId),
+          store.revision === 1,
+        ),
     mergeDirectories(directories, publication, index),
   )
   if (announcement === undefined) return

@@ -26,6 +26,7 @@ import { catchUpMs, pauseLagMs, waitForCopy } from '../progress.ts'
 import { Copier } from './copier.ts'
 import { describeAlarm, describeOtherAlarms, liftAbortedFences, nextFenceId } from './fence.ts'
 import { hasClients, SourceClientCounter } from './source-clients.ts'
+import { inheritIfNew } from './source-fit.ts'
 
 /** How long a command waits for a connection to the source. */
 const connectMs = 5_000
@@ -52,7 +53,7 @@ export class Following {
   async run(signal: AbortSignal): Promise<void> {
     await this.#context.local.linearize()
     try {
-      await this.#follower.run(signal)
+      await Promise.all([this.#follower.run(signal), inheritIfNew(this.#context, signal)])
     } catch (error) {
       signal.throwIfAborted()
       if (!(error instanceof HistoryMismatch)) throw error

@@ -22,7 +22,7 @@ export async function collectPromotionWarnings(
       `the replica had diverged at revision ${local.revision} (${stopReason}). It copied nothing after that, not even the writes that it forwarded to the source`,
     )
   }
-  if (!hasAutoCompaction) {
+  if (!hasAutoCompaction && !local.member.background.fit.isEnabledAsPrimary) {
     warnings.push(
       'automatic compaction is off, and the source no longer compacts for this cluster, so the store will grow without limit: set --auto-compaction-retention, unless a client such as the Kubernetes API server compacts',
     )

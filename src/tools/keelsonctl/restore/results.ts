@@ -58,6 +58,14 @@ export type ReachedPoint = ShapeOf<typeof reachedPoint>
 export const targetKinds = ['archive', 'snapshots'] as const
 export type TargetKind = (typeof targetKinds)[number]
 
+const memberSettings = object({
+  memberId: string,
+  index: count,
+  compactToFit: string,
+  quotaBytes: number,
+  isLearner: boolean,
+})
+
 const origin = object({
   ...{ id: string, kind: string, timeMs: number, clusterId: string, source: string, sourceRevision: count },
   ...{ version: count, index: count, starts: list(object({ index: count, nonce: string })) },
@@ -66,7 +74,7 @@ const origin = object({
   isFoundedEmpty: (value: unknown, path: string): boolean => optional(boolean)(value, path) ?? false,
   // Releases up to 0.7 leave them out.
   inheritsIfNew: (value: unknown, path: string): boolean => optional(boolean)(value, path) ?? false,
-  compactToFit: (value: unknown, path: string): string => optional(string)(value, path) ?? '',
+  memberSettings: (value: unknown, path: string) => optional(list(memberSettings))(value, path) ?? [],
 })
 
 /** The origin of the running cluster, and the readable backups in one target. */
