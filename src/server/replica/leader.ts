@@ -37,7 +37,7 @@ import { checkNewTarget, compactionHoldMs, detachRemoteChange, Feeder, restoreAd
 import { runWhileDiverged } from './follow/diverged.ts'
 import { guardFence, requireNoFence } from './follow/fence.ts'
 import { Following } from './follow/following.ts'
-import { collectPromotionWarnings } from './follow/promotion-warnings.ts'
+import { checkCompactionAfterPromotion, collectPromotionWarnings } from './follow/promotion-warnings.ts'
 import { promoteWithoutSource } from './follow/source-lost.ts'
 import type { LeaderContext } from './leader-context.ts'
 import type { LocalCluster } from './local-cluster.ts'
@@ -205,12 +205,13 @@ export class ReplicaLeader implements Disposable {
       throw wrongPhase('promote', local.state, "if the source's data is right, rebuild it from empty data directories")
     using scope = new AbortScope(this.#term.signal)
     // The warnings are collected alongside, so that they do not delay the promotion.
-    const collecting = collectPromotionWarnings(local, hasAutoCompaction, scope.signal)
+    const collecting = collectPromotionWarnings(local, scope.signal)
     let results: ReplicaStatusInit = {}
     if (request.sourceLost) await promoteWithoutSource(context, this.#term.signal)
     else results = await following.promote(request, this.#pauses, this.#term.signal)
     const allowance = await this.#enableAllowance()
-    const warnings = [...context.progress.warnings, ...allowance, ...(await collecting)]
+    const compaction = checkCompactionAfterPromotion(local, hasAutoCompaction)
+    const warnings = [...context.progress.warnings, ...allowance, ...(await collecting), ...compaction]
     for (const warning of warnings) logger.warn('check this cluster after its promotion', { warning })
     return { ...results, warnings }
   }

@@ -149,7 +149,7 @@ test('a standby of a wiped source keeps its users, is promoted with warnings, an
   assert.ok(copiedTimeMs > 0 && copiedTimeMs <= lostMs && sourceUnfenced)
   assert.match(
     warnings.join('\n'),
-    /diverged at revision 2.*\n.*compaction is off.*\n.*--max-request-bytes.*\n.*150 puts/,
+    /diverged at revision 2.*\n.*--max-request-bytes.*\n.*150 puts.*\n.*compaction is off/,
   )
   assert.deepEqual(await atReplica.auth.users(), ['alice'])
   await assert.rejects(calls.forget(), /--force/)

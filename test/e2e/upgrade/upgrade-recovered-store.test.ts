@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
+import { methods } from '../../support/client.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
@@ -110,7 +111,16 @@ for (const [where, program] of [
       const member = replica.member(0)
       await restart(member, undefined)
       await using client = new Client({ endpoints: replica.endpoints })
-      const { warnings } = await replicaCalls(client).promote({ ignoreClients: true })
+      // Without its source, a promotion depends on what the replica has learned while it followed.
+      const sourceLost = program === undefined && setting === 'if-new'
+      if (sourceLost) {
+        await eventually('the replica has the mark', async () => {
+          const { origin } = await member.client.call(methods.status, { withOrigin: true })
+          return origin?.inheritsIfNew || undefined
+        })
+        await source.member(0).kill()
+      }
+      const { warnings } = await replicaCalls(client).promote({ ignoreClients: true, sourceLost })
       assert.equal(warnings.join().includes('grow without limit'), setting === 'never')
       assert.equal(await isActive(member), setting === 'if-new')
     })

@@ -20,7 +20,7 @@ import { type Call, type CommandRequest, type RevertForecast, toPromise } from '
 import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { countsAsNew } from '../../../state/cluster/origin.ts'
-import { acceptsWrites, standaloneState } from '../../../state/cluster/replica-state.ts'
+import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import { type CompactToFit, requestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { quotaCost, rulesOf } from '../state/command-table.ts'
@@ -110,12 +110,6 @@ export class FitCompactor {
 
   get isEnabled(): boolean {
     return compactsToFit(this.#parts.config.compactToFit, this.#parts.machine.membership)
-  }
-
-  /** Like `isEnabled`, but on a replica for the time after its promotion. */
-  get isEnabledAsPrimary(): boolean {
-    const { config, machine } = this.#parts
-    return compactsToFit(config.compactToFit, { origin: machine.membership.origin, replica: standaloneState })
   }
 
   /** Serves the peer call `fitSettings`. */

@@ -81,6 +81,7 @@ export class Following {
     await requirePrimary(source)
     await this.#checkSource(source)
     this.#checkOwnCluster()
+    await inheritIfNew(this.#context, signal)
     if (!ignoreClients) await this.#requireNoClients(signal)
     const hashes = await this.verify(signal)
     if (hashes.hash !== hashes.remoteHash) throw new ReplicaError(describeHashMismatch(hashes))

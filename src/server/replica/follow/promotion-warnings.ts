@@ -10,11 +10,7 @@ import type { LocalCluster } from '../local-cluster.ts'
 const rowsPerSlice = 2_000
 
 /** Call it as the promotion starts. It reads the whole store, and never rejects. */
-export async function collectPromotionWarnings(
-  local: LocalCluster,
-  hasAutoCompaction: boolean,
-  signal: AbortSignal,
-): Promise<string[]> {
+export async function collectPromotionWarnings(local: LocalCluster, signal: AbortSignal): Promise<string[]> {
   const { phase, stopReason } = local.state
   const warnings: string[] = []
   if (phase === ReplicaPhase.DIVERGED) {
@@ -22,16 +18,19 @@ export async function collectPromotionWarnings(
       `the replica had diverged at revision ${local.revision} (${stopReason}). It copied nothing after that, not even the writes that it forwarded to the source`,
     )
   }
-  if (!hasAutoCompaction && !local.member.background.fit.isEnabledAsPrimary) {
-    warnings.push(
-      'automatic compaction is off, and the source no longer compacts for this cluster, so the store will grow without limit: set --auto-compaction-retention, unless a client such as the Kubernetes API server compacts',
-    )
-  }
   try {
     return [...warnings, ...(await checkRequestLimits(local, signal))]
   } catch (error) {
     return [...warnings, `cannot compare the request limits with the source's writes: ${errorMessage(error)}`]
   }
+}
+
+/** Call it after the promotion, which can activate `--compact-to-fit`. */
+export function checkCompactionAfterPromotion(local: LocalCluster, hasAutoCompaction: boolean): string[] {
+  if (hasAutoCompaction || local.member.background.fit.isEnabled) return []
+  return [
+    'automatic compaction is off, and the source no longer compacts for this cluster, so the store will grow without limit: set --auto-compaction-retention, unless a client such as the Kubernetes API server compacts',
+  ]
 }
 
 /** The source does not report its limits, but the puts of one revision came from one request. */
