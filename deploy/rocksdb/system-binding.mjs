@@ -41,9 +41,22 @@ const edits = [
   append('options_.paranoid_checks = false;', ...assign('options_', databaseOptions)),
   append('rocksdb::BlockBasedTableOptions tableOptions;', ...assign('tableOptions', tableOptions)),
   // An iterator sees a fixed state in any case. With a snapshot, merges would keep the rows that are deleted during a long scan, and
-  // the delay above would then keep them for good.
+  // the delay above would then keep them until the next compaction of their range.
   { find: 'options_->snapshot = database->NewSnapshot();', put: '' },
   append('rocksdb::CompactRangeOptions options;', ...assign('options', { exclusive_manual_compaction: true })),
+  // Rewrites the tables that 6.17 would rewrite by itself: those that still have deletions after a compaction of their range.
+  {
+    find: 'db_->CompactRange(options, start, end);',
+    put: `if (!db_->CompactRange(options, start, end).ok()) return;
+      std::vector<rocksdb::LiveFileMetaData> tables;
+      db_->GetLiveFilesMetaData(&tables);
+      options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+      for (const auto& table : tables) {
+        const rocksdb::Slice first(table.smallestkey), last(table.largestkey);
+        if (table.level == 0 || table.num_deletions <= 1 || first.compare(*end) > 0 || last.compare(*start) < 0) continue;
+        if (!db_->CompactRange(options, &first, &last).ok()) return;
+      }`,
+  },
   append(
     'NAPI_INIT() {',
     'napi_value version;',

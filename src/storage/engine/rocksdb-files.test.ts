@@ -1,30 +1,35 @@
 import assert from 'node:assert/strict'
-import { cp, readdir, readFile } from 'node:fs/promises'
+import { cp, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { openRocksDb } from './rocksdb.ts'
 import { findOverriddenManifest } from './rocksdb-files.ts'
+import { readManifestName } from './rocksdb-manifest.ts'
+import { recoverDatabase } from './rocksdb-recovery.ts'
 
 test('an older copy over a database is found, even if that database has not flushed since it was opened', async (t) => {
   const [directory, copy] = [testDirectory(t), testDirectory(t)]
   const open = async () => (await openRocksDb(directory)).close()
-  const readCurrent = async () => (await readFile(join(directory, 'CURRENT'), 'utf8')).trim()
   await open()
   await cp(directory, copy, { recursive: true })
   await open()
-  const newer = await readCurrent()
+  const newer = await readManifestName(directory)
   assert.equal(findOverriddenManifest(await readdir(directory), newer), undefined)
   await cp(copy, directory, { recursive: true })
-  assert.equal(findOverriddenManifest(await readdir(directory), await readCurrent()), newer)
+  // The evidence must outlast the preparation of an open.
+  await recoverDatabase(directory)
+  assert.equal(findOverriddenManifest(await readdir(directory), await readManifestName(directory)), newer)
 })
 
-for (const [engine, leftovers] of [
-  ['6.17', '000013.sst MANIFEST-000014 000017.sst MANIFEST-000018'],
-  ['9.10', '000014.sst 000015.log MANIFEST-000016 000019.sst 000020.log MANIFEST-000021'],
-] as const) {
-  test(`two interrupted opens of RocksDB ${engine} are not taken for another database`, () => {
-    const names = `MANIFEST-000005 OPTIONS-000007 000010.log ${leftovers}`.split(' ')
-    assert.equal(findOverriddenManifest(names, 'MANIFEST-000005'), undefined)
-  })
-}
+test('two interrupted opens are not taken for another database', async (t) => {
+  const directory = testDirectory(t)
+  await (await openRocksDb(directory)).close()
+  const current = await readManifestName(directory)
+  for (const name of ['000020.log', 'MANIFEST-000021']) await writeFile(join(directory, name), '')
+  assert.equal(findOverriddenManifest(await readdir(directory), current), undefined)
+  await recoverDatabase(directory)
+  await writeFile(join(directory, '000023.log'), '')
+  assert.equal(findOverriddenManifest(await readdir(directory), current), undefined)
+  await (await openRocksDb(directory)).close()
+})

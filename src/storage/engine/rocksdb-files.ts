@@ -37,18 +37,20 @@ export function isCopiedFileName(name: string): boolean {
   return ['CURRENT', checkpointFileName].includes(name) || isManifestName(name) || /^\d{6,15}\.(?:sst|log)$/.test(name)
 }
 
+/** Returns the MANIFESTs that were begun after the one that CURRENT names. */
+export function findLaterManifests(names: readonly string[], current: string): string[] {
+  return names.filter((name) => isManifestName(name) && parseManifestNumber(name) > parseManifestNumber(current))
+}
+
 /**
  * Returns a MANIFEST under which the database ran after the one that CURRENT names. Only copying an older database over
  * a newer one leaves both. An interrupted open also leaves a later MANIFEST, but no OPTIONS file or log after it.
  *
- * RocksDB 6.17 numbers the first log of a run after its MANIFEST, and 9.10 just before it. Such a log proves no run.
+ * A log alone would not do, because RocksDB 9.10 numbers the first log of a run before its MANIFEST.
  */
 export function findOverriddenManifest(names: readonly string[], current: string): string | undefined {
   if (!names.includes(current)) return undefined
-  const manifests = names.filter(isManifestName).map(parseManifestNumber)
-  const logs = names.flatMap((name) => parseLogNumber(name) ?? []).filter((log) => !manifests.includes(log + 1))
-  const options = names.flatMap((name) => /^OPTIONS-(\d+)$/.exec(name)?.[1] ?? []).map(Number)
-  const lastOfRun = Math.max(0, ...logs, ...options)
-  const isOverridden = (number: number): boolean => number > parseManifestNumber(current) && number < lastOfRun
-  return names.find((name) => isManifestName(name) && isOverridden(parseManifestNumber(name)))
+  const numberOfRun = (name: string): number => parseLogNumber(name) ?? Number(/^OPTIONS-(\d+)$/.exec(name)?.[1] ?? 0)
+  const lastOfRun = names.reduce((last, name) => Math.max(last, numberOfRun(name)), 0)
+  return findLaterManifests(names, current).find((name) => parseManifestNumber(name) < lastOfRun)
 }

@@ -13,8 +13,9 @@ import { join } from 'node:path'
 import type { Files } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { damageError, findFaultError } from './damage.ts'
+import { findLaterManifests, findOverriddenManifest } from './rocksdb-files.ts'
 import { findHole, type LogHole, truncateAtHole } from './rocksdb-log.ts'
-import { readManifest } from './rocksdb-manifest.ts'
+import { readManifest, readManifestName } from './rocksdb-manifest.ts'
 import { findNewerFormat } from './rocksdb-table.ts'
 import { checkTable, sizeOf } from './rocksdb-verify.ts'
 import { newerFormatError, type StorageError } from './storage-error.ts'
@@ -49,9 +50,21 @@ export async function recoverDatabase(directory: string): Promise<StorageError |
   })
   if (fault !== undefined) throw damageError(directory, fault.message, fault)
   if (hole !== undefined) await truncateAtHole(hole)
+  await removeUnusedManifests(directory)
   if ((verifyBlocks && badBlock === undefined) || starts === 0) await forgetUncleanStarts(realFiles, directory)
   await appendFile(path, '.', { mode: 0o600 })
   return badBlock && damageError(directory, badBlock.message, badBlock)
+}
+
+/**
+ * Removes the MANIFEST of an interrupted open, as the next successful one would. RocksDB 9.10 creates a log early in each open.
+ * After a second interruption, that log would make the MANIFEST look like another database's, to this release and to earlier ones.
+ */
+async function removeUnusedManifests(directory: string): Promise<void> {
+  const [names, current] = [await realFiles.list(directory), await readManifestName(directory)]
+  const unused = findOverriddenManifest(names, current) === undefined ? findLaterManifests(names, current) : []
+  for (const name of unused) await realFiles.unlink(join(directory, name))
+  if (unused.length > 0) await realFiles.syncDirectory(directory)
 }
 
 /** RocksDB opens most tables only when it first reads them, and the running member would then take this for damage. */

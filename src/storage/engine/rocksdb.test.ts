@@ -147,3 +147,17 @@ test('rocksdb: a very large write yields to the event loop and stays ordered bef
   assert.equal(turnsBeforeLast, 1)
   assert.equal((await engine.get(last))?.toString(), '2')
 })
+
+test('rocksdb: a compaction also drops deletions that have reached the last level without a merge', async (t) => {
+  await using engine = await openRocksDb(testDirectory(t))
+  const keys = Array.from({ length: 20_000 }, () => randomBytes(16))
+  await engine.write(keys.map((key) => ({ key, value: key })))
+  await engine.write(keys.map((key) => ({ key, value: undefined })))
+  await engine.compact()
+  // RocksDB 6.17 waits for a later write and read.
+  await engine.sync()
+  await eventually('the tables are empty', async () => {
+    await engine.get(Buffer.from('k'))
+    return engine.sizes().totalBytes < 20_000 || undefined
+  })
+})
