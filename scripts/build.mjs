@@ -77,6 +77,8 @@ if (!process.argv.includes('--if-changed') || !existsSync(stamp) || readFileSync
   const isHere = tools.every((name) => existsSync(join(root, 'node_modules', name)))
   const from = isHere ? root : copyWithCompiler()
   const options = ['-p', 'tsconfig.build.json', ...(isHere ? [] : ['--noCheck'])]
+  // A build that fails may still have written some files, which a return to the earlier sources must replace.
+  rmSync(stamp, { force: true })
   run('building', from, process.execPath, [join(from, compiler), ...options])
   dropOrphans()
   bundlePage(from)
