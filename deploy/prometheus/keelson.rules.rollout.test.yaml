@@ -16,7 +16,7 @@ tests:
     promql_expr_test:
       - { expr: 'count_over_time(ALERTS{alertstate="firing"}[12m])', eval_time: 12m, exp_samples: [] }
 
-  - name: a voter that stays away is critical after ten minutes, even if the active controller changes
+  - name: a voter that stays away is critical after ten minutes, even if no controller is active for a minute
     interval: 15s
     input_series:
       - { series: 'keelson_controller_quorum_margin{job="keelson-controller",instance="x"}', values: 0x40 }
@@ -24,7 +24,7 @@ tests:
       - { series: 'keelson_controller_lease_held{job="keelson-controller",instance="x"}', values: 1x19 0x20 }
       - { series: 'keelson_controller_quorum_margin{job="keelson-controller",instance="y"}', values: -1x19 0x20 }
       - { series: 'keelson_controller_voters{job="keelson-controller",instance="y"}', values: 0x19 3x20 }
-      - { series: 'keelson_controller_lease_held{job="keelson-controller",instance="y"}', values: 0x19 1x20 }
+      - { series: 'keelson_controller_lease_held{job="keelson-controller",instance="y"}', values: 0x23 1x16 }
     promql_expr_test:
       - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
         eval_time: 10m
@@ -48,6 +48,32 @@ tests:
         eval_time: 10m
         exp_samples:
           - { labels: '{alertname="KeelsonMemberAway", job="keelson/away", Remote="5"}', value: 1 }
+
+  - name: a member that keeps crashing is reported despite its returns, but two slow rollouts in a row are not
+    interval: 30s
+    input_series:
+      - { series: 'etcd_network_active_peers{job="keelson/loop",instance="a",Local="1",Remote="3"}', values: &loop 1x0 0x9 1x0 0x9 1x0 0x9 1x0 0x9 1x0 0x9 1x0 0x9 1x0 0x9 1x0 0x9 1x0 0x9 1x0 0x9 1x0 0x9 1x0 0x9 }
+      - { series: 'keelson_controller_quorum_margin{job="keelson/loop-controller",instance="x"}', values: *loop }
+      - { series: 'keelson_controller_voters{job="keelson/loop-controller",instance="x"}', values: 3x150 }
+      - { series: 'keelson_controller_lease_held{job="keelson/loop-controller",instance="x"}', values: 1x150 }
+      - { series: 'etcd_network_active_peers{job="keelson/killed",instance="a",Local="1",Remote="3"}', values: &killed 1x5 0x9 1x5 0x9 1x5 0x9 1x5 0x9 1x5 0x9 1x5 0x9 1x5 0x9 1x5 0x9 1x5 0x9 }
+      - { series: 'keelson_controller_quorum_margin{job="keelson/killed-controller",instance="x"}', values: *killed }
+      - { series: 'keelson_controller_voters{job="keelson/killed-controller",instance="x"}', values: 3x150 }
+      - { series: 'keelson_controller_lease_held{job="keelson/killed-controller",instance="x"}', values: 1x150 }
+      - { series: 'keelson_controller_quorum_margin{job="keelson/twice-controller",instance="x"}', values: 1x1 0x13 1x1 0x13 1x120 }
+      - { series: 'keelson_controller_voters{job="keelson/twice-controller",instance="x"}', values: 3x150 }
+      - { series: 'keelson_controller_lease_held{job="keelson/twice-controller",instance="x"}', values: 1x150 }
+    promql_expr_test:
+      - expr: count by (alertname, job) (last_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="KeelsonMemberAway", job="keelson/loop"}', value: 1 }
+          - { labels: '{alertname="KeelsonMemberAway", job="keelson/killed"}', value: 1 }
+      - expr: count by (job) (ALERTS{alertname="KeelsonQuorumAtRisk", alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - { labels: '{job="keelson/loop-controller"}', value: 1 }
+          - { labels: '{job="keelson/killed-controller"}', value: 1 }
 
   - name: a lost quorum is critical after two minutes
     interval: 15s

@@ -244,12 +244,14 @@ groups:
   - name: keelson
     rules:
       # Each member has its own wait, so a long rollout does not raise this alert. etcdMembersDown counts members, and must wait longer.
+      # The minutes need not be consecutive, because a member in a crash loop returns briefly.
       - alert: KeelsonMemberAway
-        expr: max without (instance, pod, Local) (etcd_network_active_peers{job=~".*keelson.*"}) == 0
-        for: 10m
+        expr: >-
+          max without (instance, pod, Local) (etcd_network_active_peers{job=~".*keelson.*"}) == 0
+          and count_over_time((max without (instance, pod, Local) (etcd_network_active_peers{job=~".*keelson.*"}) == 0)[20m:30s]) > 20
         labels: { severity: warning }
         annotations:
-          summary: A member has been away for ten minutes.
+          summary: A member has been away for ten of the last twenty minutes.
           description: '{{ $labels.job }}: no other member is connected to member {{ $labels.Remote }}.'
           runbook_url: docs/runbooks.md#member-down
       - alert: KeelsonAlarm
@@ -444,11 +446,16 @@ groups:
   - name: keelson-controller
     rules:
       # The margin of three or four voters is 0 for a whole rolling upgrade, because Prometheus misses the few seconds between two pods.
-      # The wait allows two minutes for each pod. Without `instance`, a change of the active controller does not restart the wait.
+      # The wait allows two minutes for each pod. The last value bridges a change of the active controller. A member in a crash loop would
+      # restart the wait at each return, so brief returns stop counting once the margin has been 0 for half of the last hour.
       - alert: KeelsonQuorumAtRisk
         expr: >-
-          min without (instance, pod) (keelson_controller_quorum_margin{job=~".*keelson.*"} < 1
-          and keelson_controller_voters{job=~".*keelson.*"} > 2 and keelson_controller_lease_held{job=~".*keelson.*"} == 1)
+          last_over_time(min without (instance, pod) (keelson_controller_quorum_margin{job=~".*keelson.*"}
+          and keelson_controller_voters{job=~".*keelson.*"} > 2 and keelson_controller_lease_held{job=~".*keelson.*"} == 1)[2m:15s]) < 1
+          or (min_over_time(min without (instance, pod) (keelson_controller_quorum_margin{job=~".*keelson.*"}
+          and keelson_controller_voters{job=~".*keelson.*"} > 2 and keelson_controller_lease_held{job=~".*keelson.*"} == 1)[4m:30s]) < 1
+          and count_over_time((min without (instance, pod) (keelson_controller_quorum_margin{job=~".*keelson.*"}
+          and keelson_controller_voters{job=~".*keelson.*"} > 2 and keelson_controller_lease_held{job=~".*keelson.*"} == 1) < 1)[1h:30s]) > 60)
         for: 10m
         labels: { severity: critical }
         annotations:
