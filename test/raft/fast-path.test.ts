@@ -107,12 +107,12 @@ test('a vote is sent only after its slot is written', () => {
 for (const [what, limit] of Object.entries({
   'beyond the window': { window: 1 },
   'beyond the limit in flight': { maxInflight: 1 },
-  'that is too large': { maxEntryBytes: 1 },
+  'that is too large': { maxEntryBytes: 2 },
   'without an id': { idOf: (data: Buffer) => (data.length === 1 ? 'v' : undefined) },
 })) {
   test(`a proposal ${what} takes the classic path`, () => {
     const group = new FastGroup(3, { fastPath: { ...fastOptions, ...limit } })
-    assertAllApplied(group.propose(2n, 'v').propose(2n, 'ww').deliver(), ['v', 'ww'])
+    assertAllApplied(group.propose(2n, 'v').propose(2n, 'www').deliver(), ['v', 'www'])
     assert.deepEqual(group.status(2n).counters.proposals, { fast: 1, classic: 1, lostSlot: 0, dropped: 0 })
   })
 }
