@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { defined } from '../../../src/base/assert.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { type Flags, kubeload, large, startSteadyLoad } from '../../support/load-generators.ts'
-import { anonymousBytes, residentBytes, type Subject } from '../subjects.ts'
+import { anonymousBytes, cpuSeconds, residentBytes, type Subject } from '../subjects.ts'
 import { startCounting } from './member-cost.ts'
 import { type Figures, MiB, prepareCluster, type Run, scaled, startCluster } from './run.ts'
 import { startTlsCluster, writeCertificates } from './tls-cluster.ts'
@@ -46,11 +46,19 @@ export async function leases(run: Run, members: number): Promise<Figures> {
 export async function objects(run: Run, size: number): Promise<Figures> {
   const { endpoint, pids } = await startCluster(run, 1)
   const flags = { endpoints: endpoint, objects: scaled(run, 1e9 / size), size }
-  const create = await large('fill', flags, run.signal)
-  const firstList = await large('list', flags, run.signal)
-  const secondList = await large('list', flags, run.signal)
-  const get = await large('get', { ...flags, requests: scaled(run, 40_000) }, run.signal)
-  const update = await large('update', { ...flags, requests: scaled(run, 20_000) }, run.signal)
+  const cpuTimes: Record<string, number> = {}
+  async function withCpuTime<Result>(name: string, step: () => Promise<Result>): Promise<Result> {
+    const before = cpuSeconds(pids)
+    const result = await step()
+    cpuTimes[`CPU time of ${name}, ms`] = 1000 * (cpuSeconds(pids) - before)
+    return result
+  }
+  const requests = (count: number) => ({ ...flags, requests: scaled(run, count) })
+  const create = await withCpuTime('the creates', () => large('fill', flags, run.signal))
+  const firstList = await withCpuTime('the first list', () => large('list', flags, run.signal))
+  const secondList = await withCpuTime('the second list', () => large('list', flags, run.signal))
+  const get = await withCpuTime('the gets', () => large('get', requests(40_000), run.signal))
+  const update = await withCpuTime('the updates', () => large('update', requests(20_000), run.signal))
   return {
     'creates/s': create.perSecond,
     'first list, objects/s': firstList.perSecond,
@@ -60,6 +68,8 @@ export async function objects(run: Run, size: number): Promise<Figures> {
     'create p99, ms': create.p99Ms,
     'get p99, ms': get.p99Ms,
     'update p99, ms': update.p99Ms,
+    ...cpuTimes,
+    'CPU time of all steps, ms': Object.values(cpuTimes).reduce((sum, ms) => sum + ms),
     'anonymous memory after the run, MiB': anonymousBytes(pids) / MiB,
   }
 }
