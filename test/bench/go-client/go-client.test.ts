@@ -18,7 +18,7 @@ const groups = [
       'fill, objects/s',
       'leader: fsyncs per 100',
       'second list, objects/s',
-      'CPU time of the first list, ms',
+      'CPU time of all steps, ms',
       'V8 heap in use after the fill, MiB',
       'restart after kill -9, s',
       'whole run: peak anonymous memory, MiB',
