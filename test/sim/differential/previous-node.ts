@@ -64,6 +64,11 @@ export function createPreviousNode(Core: PreviousCore, config: RaftConfig, disk:
       core.step(afterApplies.shift() ?? assert.fail(`entries up to ${entries.at(-1)?.index} were not delivered`))
     },
     forgetLeader: (): void => void core.forgetLeader(),
+    // That core has no counter for this reason, which the simulation's settings never give.
+    fastStatus: () => {
+      const { counters, ...status } = core.fastStatus()
+      return { ...status, counters: { ...counters, closed: { ...counters.closed, noSlots: 0 } } }
+    },
   }
   return (name: string, args: unknown[]): unknown =>
     (Reflect.get(adapted, name) ?? Reflect.get(core, name)).apply(core, args)
