@@ -24,6 +24,8 @@ const databaseOptions = {
   allow_fallocate: false,
   // Each change between the two engines would otherwise move the tables to other levels.
   level_compaction_dynamic_level_bytes: false,
+  // The blocks decide when a write buffer counts as full, and so the size of each table. 9.10 would cap them at 1 MiB.
+  arena_block_size: 'writeBufferSize / 8',
   // After a read has released a snapshot, 9.10 would rewrite each table of the last level once. 6.17 rewrites only those with deletions.
   bottommost_file_compaction_delay: 'UINT32_MAX',
 }
