@@ -135,7 +135,7 @@ test('a learner serves snapshot streams but not watch streams', () => {
   assert.equal(reasonOf(admission.stream(snapshot, new FakeStream())), undefined)
 })
 
-test('a stream that requires a leader is closed after three consecutive election timeouts without one', () => {
+test('a stream that requires a leader is closed after four consecutive election timeouts without one', () => {
   let leader = true
   const { admission, timers } = gate({ hasLeader: () => leader })
   const asking = new FakeStream({ hasleader: 'true' })
@@ -144,11 +144,11 @@ test('a stream that requires a leader is closed after three consecutive election
   assert.equal(admission.stream(watch, other), undefined)
   timers.pass(1_500)
   leader = false
-  timers.pass(2_000)
+  timers.pass(3_000)
   leader = true
   timers.pass(1_000)
   leader = false
-  timers.pass(2_499)
+  timers.pass(3_499)
   assert.equal(asking.ended, false)
   timers.pass(1)
   assert.equal(asking.failure?.message, 'etcdserver: no leader')

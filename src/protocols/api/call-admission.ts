@@ -20,8 +20,11 @@ import { OutageAdmission } from './outage-admission.ts'
 import type { CallContext, CallInterceptor, Observer, Rejection, ResponseStream, Timer, Timers } from './service.ts'
 import { WatchFailover } from './watch-failover.ts'
 
-/** Streams that require a leader close after this many consecutive checks, one per election timeout, find no leader. */
-const maxChecksWithoutLeader = 3
+/**
+ * Streams that require a leader close after this many consecutive checks, one per election timeout, find no leader. etcd makes three.
+ * With three here, the comparison of clients loses watches that etcd keeps when all peer links are cut for four timeouts.
+ */
+const maxChecksWithoutLeader = 4
 
 type OpenStream = ResponseStream<never>
 

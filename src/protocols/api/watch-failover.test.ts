@@ -208,7 +208,7 @@ test('without a leader, a watch that cannot move gets the error that it has aske
   put('x', 'x')
   reportPeers(3)
   setOutage({ reason: 'CutOff', hasServingPeer: true, stage: 'brief' }, false)
-  timers.pass(3_000)
+  timers.pass(4_000)
   assert.equal(stream.failure?.message, errorTable.NoLeader.text)
 })
 
@@ -216,7 +216,7 @@ test('without a leader, a watch that is about to move is spared the error that w
   const { timers, watch, setOutage } = await setUp()
   const [moving, other] = [watch({ ...go, ...withLeader }), watch(withLeader)]
   setOutage({ reason: 'CutOff', hasServingPeer: true, stage: 'brief' }, false)
-  timers.pass(3_000)
+  timers.pass(4_000)
   assert.deepEqual([moving.ended, other.failure?.message], [false, errorTable.NoLeader.text])
   setOutage({ reason: 'CutOff', hasServingPeer: false, stage: 'brief' }, false)
   timers.pass(1_000)
@@ -235,7 +235,7 @@ test('a prolonged stall ends a watch that requires a leader, but only a partitio
   assert.equal(admission.stream(ElectionService.methods.observe, observer), undefined)
   const streams = [watch(withLeader), renewals, otherRenewals, observer]
   setOutage({ ...stalled, stage: 'prolonged' })
-  timers.pass(3_000)
+  timers.pass(4_000)
   assert.deepEqual(
     streams.map(({ ended }) => ended),
     [true, false, false, false],

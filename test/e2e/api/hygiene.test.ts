@@ -80,7 +80,7 @@ test('client API versions are counted, and an invalid version string is rejected
   assert.match(page, /^etcd_server_client_requests_total\{client_api_version="unknown",type="unary"\} 1$/m)
 })
 
-test('calls that require a leader fail without one, immediately or after three election timeouts', async () => {
+test('calls that require a leader fail without one, immediately or after four election timeouts', async () => {
   await using cluster = await startCluster()
   const { client } = cluster.member(0)
   const metadata = new grpc.Metadata()
