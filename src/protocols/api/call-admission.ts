@@ -22,7 +22,7 @@ import { WatchFailover } from './watch-failover.ts'
 
 /**
  * Streams that require a leader close after this many consecutive checks, one per election timeout, find no leader. etcd makes three.
- * With three here, the comparison of clients loses watches that etcd keeps when all peer links are cut for four timeouts.
+ * With three here, a cut of all peer links for four timeouts ends watches that etcd usually keeps.
  */
 const maxChecksWithoutLeader = 4
 
