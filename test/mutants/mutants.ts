@@ -46,7 +46,7 @@ export const mutants: readonly Mutant[] = [
     'a deletion in a damaged block is trusted': ['yield isVerified ?', 'yield true ?'],
   }),
   ...mutate(
-    'state/mvcc/event-plan.ts',
+    'state/mvcc/watch/event-plan.ts',
     {
       'the pin is one revision late': ['kv.modRevision - 1', 'kv.modRevision'],
       'watchers with and without prev_kv share chunks': chunkIdWithout('hasPrevious'),
@@ -351,36 +351,36 @@ export const mutants: readonly Mutant[] = [
     'the checked position lags': ['checkedBytes = receivedBytes', ''],
   }),
   ...mutate(
-    'state/mvcc/client-reads.ts',
+    'state/mvcc/read/client-reads.ts',
     {
       'the keys of the first step are never kept': ['mayKeepKeys && ', 'false && '],
       'keys are kept while memory is short': ['mayKeepKeys && ', ''],
     },
     'src/protocols/api/transfer.test.ts',
   ),
-  ...mutate('state/mvcc/prefix-table.ts', {
+  ...mutate('state/mvcc/quota/prefix-table.ts', {
     'a removed prefix stays cached': [
       'entry.parent)\n    this.#lastKey = this.#lastMatch = undefined',
       'entry.parent)',
     ],
   }),
-  ...mutate('state/mvcc/revision-pins.ts', {
+  ...mutate('state/mvcc/types/revision-pins.ts', {
     'a pin at the compact revision blocks': ['pinned < revision', 'pinned <= revision'],
     'a late pin is not notified': ['queueMicrotask(() => this.#notify(revision + 1))', 'void 0'],
   }),
-  ...mutate('state/mvcc/unsynced-watchers.ts', {
+  ...mutate('state/mvcc/watch/unsynced-watchers.ts', {
     'a slice keeps its pin': ['unpin()', ''],
     'a watcher at the compact revision is canceled': [
       'watcher.next >= this.#state.compactRevision',
       'watcher.next > this.#state.compactRevision',
     ],
   }),
-  ...mutate('state/mvcc/usage-tracker.ts', {
+  ...mutate('state/mvcc/quota/usage-tracker.ts', {
     'the key at the cursor is counted twice': ['key >= counter.cursor', 'key > counter.cursor'],
     'the used allowance is not stored': ['this.onAllowanceChange?.(counter)', ''],
     'the allowance is charged below its protocol level': ['!this.hasAllowance || ', ''],
   }),
-  ...mutate('state/mvcc/watch-rounds.ts', {
+  ...mutate('state/mvcc/watch/watch-rounds.ts', {
     'the position lags after a merged message': [
       'watcher.next = last.lastRevision + 1',
       'watcher.next = first.lastRevision + 1',

@@ -37,8 +37,8 @@ export const sickMemberMutants: readonly Mutant[] = [
     'sick member: a watch moves without a report of the peers': ['?? Number.POSITIVE_INFINITY', '?? 1'],
     'sick member: the watch of any client ends': ['!isGoClient(stream)', 'false'],
   }),
-  ...mutate('state/mvcc/watcher.ts', { 'sick member: the last progress skips unsent events': [': this.next - 1', ': publishedRevision'] }, 'src/protocols/api/watch-failover.test.ts'),
-  ...mutate('state/mvcc/watch-stream.ts', {
+  ...mutate('state/mvcc/watch/watcher.ts', { 'sick member: the last progress skips unsent events': [': this.next - 1', ': publishedRevision'] }, 'src/protocols/api/watch-failover.test.ts'),
+  ...mutate('state/mvcc/watch/watch-stream.ts', {
     'sick member: a plain watch gets a progress notification': ["!watcher.progressNotify || watcher.status", 'watcher.status'],
     'sick member: a watch moves although the peers have compacted': ['Math.max(oldestRevision, host.compactRevision)', 'host.compactRevision'],
     'sick member: a moved watch gets an event from before its creation': ['known === 0 && host.mayHaveChanged(watcher)', 'false'],

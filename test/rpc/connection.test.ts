@@ -28,7 +28,7 @@ import { HpackEncoder } from '../../src/protocols/rpc/http2/hpack-encoder.ts'
 import { Stream } from '../../src/protocols/rpc/http2/stream.ts'
 import { memberItself } from '../../src/resources/clients.ts'
 import { workCost } from '../../src/resources/work-scheduler.ts'
-import type { RangeResult } from '../../src/state/mvcc/requests.ts'
+import type { RangeResult } from '../../src/state/mvcc/types/requests.ts'
 import { fakeMemberPort } from '../support/fakes/api.ts'
 import {
   callFields,

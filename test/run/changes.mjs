@@ -55,6 +55,11 @@ export const rows = [
   { paths: below('src/protocols/api', 'lock-queue', 'queue-'), everything: true, full: ['test/sim/cluster/sick/'] },
   { paths: ['src/server/member/history/'], tests: ['test/sim/cluster/rollback/sweep.test.ts'] },
   { paths: ['src/consensus/raft/', 'src/server/regions/'], tests: ['test/sim/regions/availability.test.ts'] },
+  // The tests of a layer also cover the layers below it.
+  { paths: ['src/storage/engine/'], full: ['src/storage/engine/'] },
+  { paths: ['src/state/mvcc/'], full: ['src/state/mvcc/'] },
+  { paths: ['src/protocols/api/'], everything: true, full: ['src/protocols/api/'] },
+  { paths: ['src/kubernetes/controller/'], full: ['src/kubernetes/controller/'] },
 
   // Features of the server
   {

@@ -92,8 +92,8 @@ test('a changed test runs whatever its stage, in its full form, and a deleted te
 })
 
 test('a changed source runs the tests of its own directory, and those that its row names, in their full form', () => {
-  assert.ok(selectTests(['src/state/mvcc/range.ts']).fullForm.includes('test/sim/cluster/simulation.test.ts'))
-  assert.ok(selectTests(['src/state/mvcc/range.ts']).fullForm.includes('src/state/mvcc/store.test.ts'))
+  assert.ok(selectTests(['src/state/mvcc/read/range.ts']).fullForm.includes('test/sim/cluster/simulation.test.ts'))
+  assert.ok(selectTests(['src/state/mvcc/read/range.ts']).fullForm.includes('src/state/mvcc/store.test.ts'))
 })
 
 test('a changed helper selects its tests in their full form, also through another helper', () => {

@@ -19,7 +19,7 @@ import { defaultStoreFlags, type SnapshotStore } from '../../src/operations/back
 import { silentLogger } from '../../src/platform/telemetry/log.ts'
 import { readBucket } from '../../src/state/etcd-database/database.ts'
 import { openSnapshotDatabase } from '../../src/state/etcd-database/open-snapshot.ts'
-import { hashStoredRows } from '../../src/state/mvcc/hash-kv.ts'
+import { hashStoredRows } from '../../src/state/mvcc/hash/hash-kv.ts'
 import { SnapshotFile } from '../../src/storage/etcd-files/snapshot-file.ts'
 import { eventually } from './eventually.ts'
 import { temporaryDirectory } from './temporary-directory.ts'

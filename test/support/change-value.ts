@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { realFiles } from '../../src/platform/io/real-files.ts'
-import { decodeRow, encodeRow } from '../../src/state/mvcc/row.ts'
+import { decodeRow, encodeRow } from '../../src/state/mvcc/types/row.ts'
 import { spaceRange } from '../../src/storage/engine/keyspace.ts'
 import { openEngine } from '../../src/storage/engine/open.ts'
 

@@ -2656,7 +2656,7 @@ export function fromJsonSourceChanges(json: unknown, depth = 0): SourceChanges {
 
 /**
  * The log command that copies one revision whose events would not fit into a log entry. It refers to the keys and values of the
- * previous revision. See src/state/mvcc/large-revision.ts.
+ * previous revision. See src/state/mvcc/write/large-revision.ts.
  */
 export interface LargeRevision {
   readonly revision: number

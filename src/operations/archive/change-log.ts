@@ -1,6 +1,6 @@
 /** Reads the archived changes to keys, across generations. */
 import { inRange, type KeyRange } from '../../base/bytes.ts'
-import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
+import { eventKeyValue } from '../../state/mvcc/write/copy-events.ts'
 import { type Archive, ArchiveDamaged, segmentName } from './archive.ts'
 import { type ChainLink, type GenerationExtent, listExtents, readChain, readHeader } from './chain.ts'
 import type { RestorePoint } from './choose-generation.ts'

@@ -1,6 +1,6 @@
 /** Finds the generations that can restore a time or a revision. */
 import { formatTime } from '../../base/human-time.ts'
-import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
+import { eventKeyValue } from '../../state/mvcc/write/copy-events.ts'
 import type { Archive } from './archive.ts'
 import { type Extents, type GenerationExtent, listExtents, readChain } from './chain.ts'
 import { Inventory } from './inventory.ts'

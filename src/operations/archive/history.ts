@@ -1,9 +1,9 @@
 /** Reads the key history of a replay or a snapshot as rows of etcd's `key` bucket. */
 import { inRange, type KeyRange } from '../../base/bytes.ts'
 import type { EtcdDatabase } from '../../state/etcd-database/database.ts'
-import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
-import type { KeyValue } from '../../state/mvcc/key-value.ts'
-import { decodeRow, RowReader } from '../../state/mvcc/row.ts'
+import type { KeyValue } from '../../state/mvcc/types/key-value.ts'
+import { decodeRow, RowReader } from '../../state/mvcc/types/row.ts'
+import { eventKeyValue } from '../../state/mvcc/write/copy-events.ts'
 import { parseRevisionKey, type RevisionKey, spaceKey } from '../../storage/engine/keyspace.ts'
 import type { Replay } from './replay.ts'
 import { encodeEventRow, isDelete } from './rows.ts'

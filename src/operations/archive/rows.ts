@@ -1,8 +1,8 @@
 /** Converts watch events to the rows of etcd's `key` bucket. */
 import { createHash } from 'node:crypto'
 import { type Event, EventType } from '../../generated/mvccpb/kv.ts'
-import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
-import { encodeRow, encodeTombstone } from '../../state/mvcc/row.ts'
+import { encodeRow, encodeTombstone } from '../../state/mvcc/types/row.ts'
+import { eventKeyValue } from '../../state/mvcc/write/copy-events.ts'
 
 export function isDelete(event: Event): boolean {
   return event.type === EventType.DELETE

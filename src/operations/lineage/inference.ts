@@ -6,7 +6,7 @@ import { hexId } from '../../base/bytes.ts'
 import type { Origin, Predecessor } from '../../generated/keelson/origin.ts'
 import { computeClusterId } from '../../state/cluster/ids.ts'
 import { type HistoryEnd, isKind } from '../../state/cluster/origin.ts'
-import { defaultRevisionBump } from '../../state/mvcc/revision-bump.ts'
+import { defaultRevisionBump } from '../../state/mvcc/types/revision-bump.ts'
 import type { Backup, Standing, Writer } from './records.ts'
 
 /** The name of a snapshot has whole seconds. */

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { FakeCall, fakeMemberPort } from '../../../test/support/fakes/api.ts'
 import { fakeRowPlan } from '../../../test/support/fakes/row-plan.ts'
 import { RangeResponse } from '../../generated/etcdserverpb/kv.ts'
-import { placeholderKv } from '../../state/mvcc/key-value.ts'
+import { placeholderKv } from '../../state/mvcc/types/key-value.ts'
 import { DeferredResponse } from './chunked-range.ts'
 import { ClientRead } from './client-read.ts'
 

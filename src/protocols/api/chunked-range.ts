@@ -6,9 +6,9 @@
  */
 import { assert, throwToProcess } from '../../base/assert.ts'
 import { noBytes } from '../../generated/runtime/codec.ts'
-import type { KeyRow } from '../../state/mvcc/requests.ts'
-import { keyRowBytes, writeKeyRow } from '../../state/mvcc/row.ts'
-import type { RowPlan } from '../../state/mvcc/row-plan.ts'
+import type { KeyRow } from '../../state/mvcc/types/requests.ts'
+import { keyRowBytes, writeKeyRow } from '../../state/mvcc/types/row.ts'
+import type { RowPlan } from '../../state/mvcc/types/row-plan.ts'
 import type { ClientRead } from './client-read.ts'
 import {
   type KvResponse,

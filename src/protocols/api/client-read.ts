@@ -5,7 +5,7 @@ import { type MemoryUse, type Reservation, smallBytes } from '../../resources/me
 import { rangeTooLargeError } from '../../resources/memory-shortage.ts'
 import { MemoryTally } from '../../resources/memory-tally.ts'
 import type { Resources } from '../../resources/resources.ts'
-import type { ReadControl } from '../../state/mvcc/requests.ts'
+import type { ReadControl } from '../../state/mvcc/types/requests.ts'
 import { fieldBytes } from './response-layout.ts'
 import type { ResponseStream, UnaryCall } from './service.ts'
 

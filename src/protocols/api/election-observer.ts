@@ -6,8 +6,8 @@
  */
 import { prefixEnd } from '../../base/bytes.ts'
 import type { LeaderResponseInit } from '../../generated/v3electionpb/v3election.ts'
-import type { Event, KeyValue } from '../../state/mvcc/key-value.ts'
-import type { WatchStream } from '../../state/mvcc/watch-stream.ts'
+import type { Event, KeyValue } from '../../state/mvcc/types/key-value.ts'
+import type { WatchStream } from '../../state/mvcc/watch/watch-stream.ts'
 import { toConcurrencyError } from './concurrency-error.ts'
 import { header } from './header.ts'
 import { keepIdentity } from './inner-call.ts'

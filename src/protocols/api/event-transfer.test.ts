@@ -10,7 +10,7 @@ import {
   WatchResponse,
   type WatchResponseInit,
 } from '../../generated/etcdserverpb/watch.ts'
-import { WatchHub } from '../../state/mvcc/watch-hub.ts'
+import { WatchHub } from '../../state/mvcc/watch/watch-hub.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
 import { type PartWriter, stallTimeoutsMs, type TransferStatus } from './service.ts'
 import { watchHandlers } from './watch.ts'

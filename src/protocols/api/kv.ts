@@ -24,7 +24,7 @@ import type {
   RangeResult,
   TxnResult,
   WriteResult,
-} from '../../state/mvcc/requests.ts'
+} from '../../state/mvcc/types/requests.ts'
 import { putCost, txnPutCost } from '../../state/quota/backend-cost.ts'
 import { ClientRead } from './client-read.ts'
 import { header } from './header.ts'

@@ -28,7 +28,7 @@ import {
 } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseGrantRequest, type LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import type { KeyValueInit } from '../../generated/mvccpb/kv.ts'
-import type { WatchStream } from '../../state/mvcc/watch-stream.ts'
+import type { WatchStream } from '../../state/mvcc/watch/watch-stream.ts'
 import { conditionalTxn, type KeyCondition } from './conditional-txn.ts'
 import { callHandler, keepIdentity } from './inner-call.ts'
 import type { MemberPort } from './member-port.ts'

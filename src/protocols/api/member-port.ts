@@ -25,8 +25,8 @@ import type {
   ReadControl,
   TxnRequest,
   TxnResult,
-} from '../../state/mvcc/requests.ts'
-import type { WatchSink, WatchStream } from '../../state/mvcc/watch-stream.ts'
+} from '../../state/mvcc/types/requests.ts'
+import type { WatchSink, WatchStream } from '../../state/mvcc/watch/watch-stream.ts'
 import type { QuotaChange } from '../../state/quota/quotas.ts'
 
 /** A command as stored in the log, with one case for each kind of change. */

@@ -1,5 +1,5 @@
 import { type Reason, RequestError } from '../../base/errors.ts'
-import { toUnavailableError } from '../../state/mvcc/store-closed.ts'
+import { toUnavailableError } from '../../state/mvcc/types/store-closed.ts'
 import type { Call } from './member-port.ts'
 import type { Timers } from './service.ts'
 

@@ -12,9 +12,9 @@ import {
 } from '../../generated/etcdserverpb/kv.ts'
 import { KeyValue } from '../../generated/mvccpb/kv.ts'
 import { type Codec, eagerLists } from '../../generated/runtime/codec.ts'
-import { placeholderKv } from '../../state/mvcc/key-value.ts'
-import type { ListSize } from '../../state/mvcc/row-plan.ts'
-import { varintSize, writeVarint } from '../../state/mvcc/varint.ts'
+import { placeholderKv } from '../../state/mvcc/types/key-value.ts'
+import type { ListSize } from '../../state/mvcc/types/row-plan.ts'
+import { varintSize, writeVarint } from '../../state/mvcc/types/varint.ts'
 
 export type KvResponse = NonNullable<ResponseOpInit['response']>
 

@@ -11,7 +11,7 @@ import { errorStack } from '../../base/error-message.ts'
 import { Code, RequestError } from '../../base/errors.ts'
 import type { MethodDefinition, RequestOf, ResponseInitOf, ServiceDefinition } from '../../generated/runtime/service.ts'
 import { traceIds } from '../../platform/telemetry/trace-ids.ts'
-import { toUnavailableError } from '../../state/mvcc/store-closed.ts'
+import { toUnavailableError } from '../../state/mvcc/types/store-closed.ts'
 import type { ClientSocket } from './call-record.ts'
 import type { Call } from './member-port.ts'
 

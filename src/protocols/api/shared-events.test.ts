@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import { Event as Codec, EventType } from '../../generated/mvccpb/kv.ts'
-import type { Event } from '../../state/mvcc/key-value.ts'
+import type { Event } from '../../state/mvcc/types/key-value.ts'
 import { encodeEventList, toSharedEvents } from './shared-events.ts'
 
 function eventOf(key: string): Event {

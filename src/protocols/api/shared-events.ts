@@ -8,7 +8,7 @@
  */
 import { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import { Event as Codec, type EventInit, EventType } from '../../generated/mvccpb/kv.ts'
-import type { Event } from '../../state/mvcc/key-value.ts'
+import type { Event } from '../../state/mvcc/types/key-value.ts'
 
 /** An event of this size is a buffer of its own, which is shared even by watchers whose lists differ. */
 const ownBufferBytes = 32 * 1024

@@ -14,7 +14,7 @@ import { assertCount, assertQueue } from '../../base/bookkeeping.ts'
 import { RequestError } from '../../base/errors.ts'
 import { smallBytes } from '../../resources/memory-pool.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
-import type { RowBatch, RowPlan } from '../../state/mvcc/row-plan.ts'
+import type { RowBatch, RowPlan } from '../../state/mvcc/types/row-plan.ts'
 import { type ClientRead, reservedChunkBytes, responseChunkBytes } from './client-read.ts'
 import { type Blocked, stallTimeoutsMs, type Timer, type Timers, type TransferStatus } from './service.ts'
 

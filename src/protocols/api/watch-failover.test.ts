@@ -11,7 +11,7 @@ import {
   WatchService,
 } from '../../generated/etcdserverpb/watch.ts'
 import { ElectionService } from '../../generated/v3electionpb/v3election.ts'
-import { WatchHub } from '../../state/mvcc/watch-hub.ts'
+import { WatchHub } from '../../state/mvcc/watch/watch-hub.ts'
 import { CallAdmission } from './call-admission.ts'
 import type { Outage } from './member-port.ts'
 import { watchHandlers } from './watch.ts'

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { FakeStream, FakeTimers, fakeMemberPort } from '../../../test/support/fakes/api.ts'
 import { RequestError } from '../../base/errors.ts'
 import { WatchRequest, type WatchResponseInit } from '../../generated/etcdserverpb/watch.ts'
-import type { WatchMessage, WatchSink } from '../../state/mvcc/watch-stream.ts'
+import type { WatchMessage, WatchSink } from '../../state/mvcc/watch/watch-stream.ts'
 import { watchHandlers } from './watch.ts'
 
 const blank: WatchMessage = {

@@ -6,7 +6,7 @@ import {
   type TxnRequest,
   type TxnResponseInit,
 } from '../../generated/etcdserverpb/kv.ts'
-import { maxKeysToCollect } from '../../state/mvcc/range.ts'
+import { maxKeysToCollect } from '../../state/mvcc/read/range.ts'
 
 const { txn, deleteRange } = KvService.methods
 

@@ -6,7 +6,7 @@ import { HistoryMismatch } from '../../operations/follower/errors.ts'
 import { checkCompaction, checkHash } from '../../operations/follower/hash-check.ts'
 import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import { isOlderAuth, type RemoteMember } from '../../operations/follower/remote-member.ts'
-import type { KeyValue } from '../../state/mvcc/key-value.ts'
+import type { KeyValue } from '../../state/mvcc/types/key-value.ts'
 import { ReplicaError } from './errors.ts'
 import type { LocalCluster } from './local-cluster.ts'
 

@@ -1,8 +1,8 @@
 /** Copies the rows that a source can read into an empty engine, and works out which ones are missing. */
 import { emptyConfState } from '../../consensus/raft/conf-state.ts'
 import { encodeConfState } from '../../state/cluster/conf-state-record.ts'
-import { isJournalKey } from '../../state/mvcc/checkpoint-journal.ts'
-import { finishedCompactionKey, scheduledCompactionKey } from '../../state/mvcc/row-log.ts'
+import { isJournalKey } from '../../state/mvcc/checkpoint/checkpoint-journal.ts'
+import { finishedCompactionKey, scheduledCompactionKey } from '../../state/mvcc/state/row-log.ts'
 import { type Applied, appliedKey, decodeApplied, encodeApplied, RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, Row } from '../../storage/engine/engine.ts'
 import { countedSpaces, keyspace, parseRevisionKey, spaceOf } from '../../storage/engine/keyspace.ts'

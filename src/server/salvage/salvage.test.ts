@@ -8,7 +8,7 @@ import { put, withRunningMember } from '../../../test/support/starts/member-on-d
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { openSnapshotCopy } from '../../state/etcd-database/open-snapshot.ts'
-import { RowReader } from '../../state/mvcc/row.ts'
+import { RowReader } from '../../state/mvcc/types/row.ts'
 import { spaceRange } from '../../storage/engine/keyspace.ts'
 import { salvageDirectory } from './salvage.ts'
 

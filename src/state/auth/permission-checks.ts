@@ -6,7 +6,7 @@
  * the rest is a predicate on the request. Without authentication, and for root, the request is not read at all.
  */
 import type { Reason } from '../../base/errors.ts'
-import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../mvcc/requests.ts'
+import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../mvcc/types/requests.ts'
 import type { AuthStore, Caller } from './auth-store.ts'
 import { Grants } from './grants.ts'
 

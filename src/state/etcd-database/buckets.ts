@@ -21,7 +21,7 @@ import { Membership } from '../cluster/membership.ts'
 import { ifAssigned } from '../cluster/origin.ts'
 import { isWaitingForTarget } from '../cluster/replica-status.ts'
 import { Leases } from '../lease/leases.ts'
-import { finishedCompactionKey, scheduledCompactionKey } from '../mvcc/row-log.ts'
+import { finishedCompactionKey, scheduledCompactionKey } from '../mvcc/state/row-log.ts'
 import { encodeOriginRow, originBucket } from './origin-bucket.ts'
 import { handleEachKind } from './state-kinds.ts'
 

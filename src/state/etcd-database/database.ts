@@ -17,7 +17,7 @@ import { type Configuration, parseConfState } from '../../storage/etcd-files/con
 import { Alarms } from '../cluster/alarms.ts'
 import type { Provenance } from '../cluster/origin.ts'
 import { leaseRow } from '../lease/leases.ts'
-import { finishedCompactionKey, scheduledCompactionKey } from '../mvcc/row-log.ts'
+import { finishedCompactionKey, scheduledCompactionKey } from '../mvcc/state/row-log.ts'
 import { authKeys, metaKeys, sharedBuckets } from './buckets.ts'
 import { findOrigin, originBucket } from './origin-bucket.ts'
 import type { SpaceOfKind, StateKind } from './state-kinds.ts'

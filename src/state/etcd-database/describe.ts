@@ -1,7 +1,7 @@
 /** The summary that `etcdutl snapshot status` prints for a database. */
 import { crc32c } from '../../base/crc32c.ts'
 import { LargeSet } from '../../base/large-set.ts'
-import { RowReader } from '../mvcc/row.ts'
+import { RowReader } from '../mvcc/types/row.ts'
 import type { EtcdDatabase } from './database.ts'
 
 export interface DatabaseSummary {

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { putOf, TestStore, yieldToLoop } from '../../../test/support/fixtures/store.ts'
-import { changesPerYield } from './change.ts'
-import type { Outcome } from './requests.ts'
 import type { Store } from './store.ts'
-import { Client, hubOf, settle, watchOf } from './watch.fixture.ts'
+import { changesPerYield } from './types/change.ts'
+import type { Outcome } from './types/requests.ts'
+import { Client, hubOf, settle, watchOf } from './watch/watch.fixture.ts'
 
 const keys = 2 * changesPerYield + 100
 const keyAt = (i: number): string => `key ${100_000 + i}`

@@ -3,7 +3,7 @@
 import { defined } from '../../base/assert.ts'
 import { inRange, keyRange } from '../../base/bytes.ts'
 import type { Reason } from '../../base/errors.ts'
-import { emptyValue, type KeyValue } from './key-value.ts'
+import { emptyValue, type KeyValue } from './types/key-value.ts'
 import type {
   Compare,
   DeleteRangeRequest,
@@ -14,7 +14,7 @@ import type {
   RequestOp,
   TxnRequest,
   TxnResult,
-} from './requests.ts'
+} from './types/requests.ts'
 
 type State = ReadonlyMap<string, KeyValue>
 

@@ -6,10 +6,11 @@ import { isFullForm } from '../../../test/support/full-form.ts'
 import { crc32c } from '../../base/crc32c.ts'
 import { RequestError } from '../../base/errors.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
-import { hashPlannedRows } from './hash-kv.ts'
-import type { KeyValue } from './key-value.ts'
+import { hashPlannedRows } from './hash/hash-kv.ts'
 import { Model } from './model.fixture.ts'
 import { deleteRequest, putRequest, rangeRequest, txnRequest } from './requests.fixture.ts'
+import type { Store } from './store.ts'
+import type { KeyValue } from './types/key-value.ts'
 import {
   mapOutcome,
   type Outcome,
@@ -18,10 +19,9 @@ import {
   type RangeResult,
   type RequestOp,
   type WriteResult,
-} from './requests.ts'
-import { decodeKeyRow, encodeRow, encodeTombstone } from './row.ts'
-import { defaultStepSizes, type StepSizes } from './steps.ts'
-import type { Store } from './store.ts'
+} from './types/requests.ts'
+import { decodeKeyRow, encodeRow, encodeTombstone } from './types/row.ts'
+import { defaultStepSizes, type StepSizes } from './types/steps.ts'
 
 const command = fc.oneof(
   { weight: 6, arbitrary: putRequest.map((request) => ({ kind: 'put' as const, request })) },

@@ -9,9 +9,9 @@ import { assert, defined } from '../../base/assert.ts'
 import { type Quota, QuotaLimits, QuotaRow } from '../../generated/keelson/quota.ts'
 import type { Engine, WriteOp } from '../../storage/engine/engine.ts'
 import { keyWithoutPrefix, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
-import { mapOutcome, type Outcome } from '../mvcc/requests.ts'
+import type { UsageCounter } from '../mvcc/quota/usage-tracker.ts'
 import type { Store } from '../mvcc/store.ts'
-import type { UsageCounter } from '../mvcc/usage-tracker.ts'
+import { mapOutcome, type Outcome } from '../mvcc/types/requests.ts'
 import { quotasMax } from './quota-check.ts'
 
 export interface QuotaChange {

@@ -22,7 +22,7 @@ ${storeHelp}`,
   async run({ session, args, flags }) {
     session.rejectFormats('fields', 'protobuf')
     const path = singleArgument(args, 'snapshot hashkv requires exactly one argument')
-    const { hashStoredRows } = await import('../../state/mvcc/hash-kv.ts')
+    const { hashStoredRows } = await import('../../state/mvcc/hash/hash-kv.ts')
     const { hash, hashRevision, compactRevision } = await withSnapshotFile(path, flags, session, async (file) => {
       const { openSnapshotDatabase } = await import('../../state/etcd-database/open-snapshot.ts')
       await file.verify()

@@ -5,7 +5,7 @@
 import { defined } from '../../../src/base/assert.ts'
 import { listPredecessors } from '../../../src/operations/lineage/lineage.ts'
 import { deriveOrigin, emptyOrigin, type HistoryEnd, unbounded } from '../../../src/state/cluster/origin.ts'
-import { defaultRevisionBump } from '../../../src/state/mvcc/revision-bump.ts'
+import { defaultRevisionBump } from '../../../src/state/mvcc/types/revision-bump.ts'
 import { type Disk, identify, putNewKey, raise, type Snapshot, start, takeSnapshot } from './cluster.ts'
 
 const actions = ['backup', 'foreign backup', 'recreation', 'failover', 'drill', 'restore in place'] as const

@@ -16,7 +16,7 @@ import {
   promoteOrigin,
   unbounded,
 } from '../../../src/state/cluster/origin.ts'
-import { defaultRevisionBump as bump } from '../../../src/state/mvcc/revision-bump.ts'
+import { defaultRevisionBump as bump } from '../../../src/state/mvcc/types/revision-bump.ts'
 import { Random } from '../../support/random.ts'
 import {
   continues,

@@ -41,13 +41,13 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   ],
   'watch-without-catch-up': [
     patch(
-      'state/mvcc/watch-hub.ts',
+      'state/mvcc/watch/watch-hub.ts',
       'if (watcher.next > this.#store.revision) {',
       'if (BROKEN || watcher.next > this.#store.revision) {',
     ),
   ],
   'watch-with-wrong-previous-state': [
-    patch('state/mvcc/change.ts', 'prevKv: this.previous', 'prevKv: BROKEN ? this.kv : this.previous'),
+    patch('state/mvcc/types/change.ts', 'prevKv: this.previous', 'prevKv: BROKEN ? this.kv : this.previous'),
   ],
   // A new leader counts lease time from the start of its process.
   'lease-clock-reset-by-new-leader': [
@@ -160,7 +160,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   ],
   'progress-before-events': [
     patch(
-      'state/mvcc/watch-stream.ts',
+      'state/mvcc/watch/watch-stream.ts',
       'if (!watcher.canReportProgress(revision)) return',
       'if (!BROKEN && !watcher.canReportProgress(revision)) return',
     ),
@@ -169,14 +169,14 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'watch-without-previous-state': [patch('protocols/api/watch.ts', '          prevKv,', 'prevKv: prevKv && !BROKEN,')],
   'sort-always-ascends': [
     patch(
-      'state/mvcc/range.ts',
+      'state/mvcc/read/range.ts',
       'return sortOrder === SortOrder.Descend',
       'return !BROKEN && sortOrder === SortOrder.Descend',
     ),
   ],
   'long-answer-changes-revision': [
     patch(
-      'state/mvcc/range.ts',
+      'state/mvcc/read/range.ts',
       'this.#request, this.current, false)',
       'this.#request, BROKEN ? this.#state.revision : this.current, false)',
     ),

@@ -8,7 +8,7 @@
 
 import { type WatchResponse, WatchService } from '../../../src/generated/etcdserverpb/watch.ts'
 import { acceptsWrites } from '../../../src/state/cluster/replica-state.ts'
-import { defaultRevisionBump } from '../../../src/state/mvcc/revision-bump.ts'
+import { defaultRevisionBump } from '../../../src/state/mvcc/types/revision-bump.ts'
 import { allKeys, CallFailed, Client, catchCallFailed, kv, lease } from '../cluster/clients/client.ts'
 import { checkSuccessor } from '../cluster/clients/leases.ts'
 import type { World } from '../cluster/world.ts'

@@ -33,7 +33,9 @@ export const mutants: Readonly<Record<string, Mutant>> = {
     violates: /a replica holds one history/,
   },
   'pin-never-released': {
-    patches: [patch('state/mvcc/revision-pins.ts', 'else this.#pins.delete(', 'else if (!BROKEN) this.#pins.delete(')],
+    patches: [
+      patch('state/mvcc/types/revision-pins.ts', 'else this.#pins.delete(', 'else if (!BROKEN) this.#pins.delete('),
+    ],
     scenario: 'promote',
     violates: /queues drain/,
   },

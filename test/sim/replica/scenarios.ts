@@ -2,7 +2,7 @@
 import { AlarmAction, AlarmType } from '../../../src/generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhase, ReplicaPhaseName, ReplicaService } from '../../../src/generated/keelson/replica.ts'
 import { isSameReplica } from '../../../src/server/replica/follow/fence.ts'
-import { defaultRevisionBump } from '../../../src/state/mvcc/revision-bump.ts'
+import { defaultRevisionBump } from '../../../src/state/mvcc/types/revision-bump.ts'
 import { within } from '../cluster/checks/recovery.ts'
 import { Client, kv, maintenance } from '../cluster/clients/client.ts'
 import type { World } from '../cluster/world.ts'

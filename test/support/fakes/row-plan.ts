@@ -1,9 +1,9 @@
 import { defined } from '../../../src/base/assert.ts'
 import { RangeResponse } from '../../../src/generated/etcdserverpb/kv.ts'
-import type { KeyValue } from '../../../src/state/mvcc/key-value.ts'
-import type { KeyRow } from '../../../src/state/mvcc/requests.ts'
-import { RevisionPins } from '../../../src/state/mvcc/revision-pins.ts'
-import { RowPlan } from '../../../src/state/mvcc/row-plan.ts'
+import type { KeyValue } from '../../../src/state/mvcc/types/key-value.ts'
+import type { KeyRow } from '../../../src/state/mvcc/types/requests.ts'
+import { RevisionPins } from '../../../src/state/mvcc/types/revision-pins.ts'
+import { RowPlan } from '../../../src/state/mvcc/types/row-plan.ts'
 
 /** A plan of one list, with the given batches. `onRead` gets a batch's position, and may throw. */
 export function fakeRowPlan(

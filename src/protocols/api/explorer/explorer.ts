@@ -10,7 +10,7 @@ import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader
 import { findLocks } from '../../../state/mvcc/explore/locks.ts'
 import { measurePrefixUsage, type UsageOrder } from '../../../state/mvcc/explore/prefix-usage.ts'
 import { listLevel } from '../../../state/mvcc/explore/tree.ts'
-import type { TxnResult } from '../../../state/mvcc/requests.ts'
+import type { TxnResult } from '../../../state/mvcc/types/requests.ts'
 import { header } from '../header.ts'
 import { checkTxnQuota } from '../kv.ts'
 import type { Call, MemberPort } from '../member-port.ts'

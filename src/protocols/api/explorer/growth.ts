@@ -1,8 +1,8 @@
 /** Measures what the transactions of a revert add to the store. */
 import { ChangeAction, EditGrowth, type Revert } from '../../../generated/keelson/explorer.ts'
 import { type KeyspaceReader, sliceKeys } from '../../../state/mvcc/explore/keyspace-reader.ts'
-import { measureNextRecord } from '../../../state/mvcc/history-survey.ts'
-import { newestRecord, notFound } from '../../../state/mvcc/key-index.ts'
+import { newestRecord, notFound } from '../../../state/mvcc/index/key-index.ts'
+import { measureNextRecord } from '../../../state/mvcc/read/history-survey.ts'
 import { txnPutCost } from '../../../state/quota/backend-cost.ts'
 import type { EditPlan } from './plan.ts'
 

@@ -7,7 +7,7 @@ import { Code } from '../../../base/errors.ts'
 import { Compare, CompareTarget, RequestOp, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { ChangeAction, type KeyChangeInit } from '../../../generated/keelson/explorer.ts'
 import { excerpt } from '../../../state/mvcc/explore/keyspace-reader.ts'
-import { emptyValue, type KeyValue } from '../../../state/mvcc/key-value.ts'
+import { emptyValue, type KeyValue } from '../../../state/mvcc/types/key-value.ts'
 import { failure } from '../service.ts'
 
 export type Content = Pick<KeyValue, 'value' | 'lease'>

@@ -2,8 +2,14 @@ import { RequestError } from '../../../base/errors.ts'
 import type { Call, KeysPort } from '../../../protocols/api/member-port.ts'
 import type { Resources } from '../../../resources/resources.ts'
 import { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
-import type { RangeRequest, RangeResult, ReadControl, TxnRequest, TxnResult } from '../../../state/mvcc/requests.ts'
-import type { WatchSink, WatchStream } from '../../../state/mvcc/watch-stream.ts'
+import type {
+  RangeRequest,
+  RangeResult,
+  ReadControl,
+  TxnRequest,
+  TxnResult,
+} from '../../../state/mvcc/types/requests.ts'
+import type { WatchSink, WatchStream } from '../../../state/mvcc/watch/watch-stream.ts'
 import type { FitCompactor } from '../background/fit-compactor.ts'
 import type { MemoryGuard } from '../background/memory-guard.ts'
 import type { MemberParts } from '../member-parts.ts'

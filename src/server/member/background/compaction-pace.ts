@@ -3,7 +3,7 @@
  * set, it also pauses after every `--compaction-batch-limit` rows.
  */
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
-import type { CompactionPace } from '../../../state/mvcc/compaction.ts'
+import type { CompactionPace } from '../../../state/mvcc/write/compaction.ts'
 import type { MemberObserver } from '../observer.ts'
 
 interface PaceOptions {

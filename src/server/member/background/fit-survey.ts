@@ -1,5 +1,5 @@
 /** Measures a member's history for `planFit`. */
-import { type Freed, nothingFreed, type RevisionSpan, surveyHistory } from '../../../state/mvcc/history-survey.ts'
+import { type Freed, nothingFreed, type RevisionSpan, surveyHistory } from '../../../state/mvcc/read/history-survey.ts'
 import type { MemberParts } from '../member-parts.ts'
 import {
   type FitFacts,

@@ -6,7 +6,7 @@
  *  2. A read at a revision has the same result for as long as that revision is readable.
  *  3. A key has existed since its create revision, and has not changed since its mod revision.
  */
-import type { KeySample, SampledRow, SampledRows } from '../../../state/mvcc/key-sample.ts'
+import type { KeySample, SampledRow, SampledRows } from '../../../state/mvcc/hash/key-sample.ts'
 
 export interface EvidenceRequest extends KeySample {
   /** The responder reads at the nearest revision that it can, and adds the keys of its own rows around this one. */

@@ -1,7 +1,7 @@
 /** Compares all revisions with a majority, one page at a time. */
 import { hexId } from '../../../base/bytes.ts'
-import { firstPage } from '../../../state/mvcc/hash-page.ts'
-import type { RowRef } from '../../../state/mvcc/requests.ts'
+import { firstPage } from '../../../state/mvcc/hash/hash-page.ts'
+import type { RowRef } from '../../../state/mvcc/types/requests.ts'
 import type { Divergence } from '../condition/transitions.ts'
 import type { Comparison } from './comparison.ts'
 

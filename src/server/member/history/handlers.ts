@@ -1,6 +1,6 @@
 import { RequestError } from '../../../base/errors.ts'
 import type { CallHandlers, CallName } from '../../../consensus/peer/calls.ts'
-import { toUnavailableError } from '../../../state/mvcc/store-closed.ts'
+import { toUnavailableError } from '../../../state/mvcc/types/store-closed.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { HistoryCheck } from './history-check.ts'
 

@@ -1,6 +1,6 @@
 import { RequestError } from '../../../base/errors.ts'
 import type { ResponseOf } from '../../../consensus/peer/calls.ts'
-import { hashPage, type PageHash, type PageRequest } from '../../../state/mvcc/hash-page.ts'
+import { hashPage, type PageHash, type PageRequest } from '../../../state/mvcc/hash/hash-page.ts'
 import {
   hashSample,
   type KeySample,
@@ -8,7 +8,7 @@ import {
   readSample,
   sampleKeys,
   sampleUnflushedKeys,
-} from '../../../state/mvcc/key-sample.ts'
+} from '../../../state/mvcc/hash/key-sample.ts'
 import { hasLostRows } from '../../../storage/engine/damage.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import { readCounters } from './counters.ts'

@@ -1,5 +1,5 @@
 import type { CommandRequest, CommandResults } from '../../../protocols/api/member-port.ts'
-import type { DeleteRangeResult, OpResult, PutResult, TxnResult } from '../../../state/mvcc/requests.ts'
+import type { DeleteRangeResult, OpResult, PutResult, TxnResult } from '../../../state/mvcc/types/requests.ts'
 
 /**
  * Returns the revision that an applied command created, or undefined if it changed no key. The result of such a command

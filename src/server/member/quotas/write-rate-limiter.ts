@@ -14,8 +14,8 @@
 
 import { assertCount } from '../../../base/bookkeeping.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
-import type { PutRequest, RequestOp } from '../../../state/mvcc/requests.ts'
-import type { UsageCounter, UsageTracker } from '../../../state/mvcc/usage-tracker.ts'
+import type { UsageCounter, UsageTracker } from '../../../state/mvcc/quota/usage-tracker.ts'
+import type { PutRequest, RequestOp } from '../../../state/mvcc/types/requests.ts'
 
 /** A full bucket holds the bytes of this many seconds. */
 const burstSeconds = 1

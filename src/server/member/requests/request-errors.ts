@@ -1,5 +1,5 @@
 import { RequestError } from '../../../base/errors.ts'
-import { toUnavailableError } from '../../../state/mvcc/store-closed.ts'
+import { toUnavailableError } from '../../../state/mvcc/types/store-closed.ts'
 
 /** Rethrows any error that is not an expected failure of a request. */
 export function toRequestError(error: unknown): RequestError {

@@ -25,8 +25,8 @@ import {
   unknownTtlSeconds,
 } from '../../../state/cluster/replica-state.ts'
 import type { Leases } from '../../../state/lease/leases.ts'
-import { mapOutcome, type Outcome } from '../../../state/mvcc/requests.ts'
 import type { Store } from '../../../state/mvcc/store.ts'
+import { mapOutcome, type Outcome } from '../../../state/mvcc/types/requests.ts'
 import { isDataWrite, rulesOf } from './command-table.ts'
 import type { ApplyEvent } from './events.ts'
 

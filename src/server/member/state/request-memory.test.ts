@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { KeyIndex } from '../../../state/mvcc/key-index.ts'
-import { plainRange } from '../../../state/mvcc/range.ts'
-import { SortOrder, SortTarget } from '../../../state/mvcc/requests.ts'
+import { KeyIndex } from '../../../state/mvcc/index/key-index.ts'
+import { plainRange } from '../../../state/mvcc/read/range.ts'
+import { SortOrder, SortTarget } from '../../../state/mvcc/types/requests.ts'
 import { createKeyCounter, rangeHeapBytes } from './request-memory.ts'
 
 test('a range at a past revision is charged for its own deleted keys only', () => {

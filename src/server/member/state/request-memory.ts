@@ -6,10 +6,10 @@
  * In each estimate, `keyBytes` is the most heap that copying one key out of the index takes.
  */
 import { keyRange } from '../../../base/bytes.ts'
-import type { KeyIndex } from '../../../state/mvcc/key-index.ts'
-import { deletedKeyHeapBytes } from '../../../state/mvcc/key-slots.ts'
-import { maxKeysToCollect } from '../../../state/mvcc/range.ts'
-import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from '../../../state/mvcc/requests.ts'
+import type { KeyIndex } from '../../../state/mvcc/index/key-index.ts'
+import { deletedKeyHeapBytes } from '../../../state/mvcc/index/key-slots.ts'
+import { maxKeysToCollect } from '../../../state/mvcc/read/range.ts'
+import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from '../../../state/mvcc/types/requests.ts'
 
 const foundKeyHeapBytes = 120
 const foundValueHeapBytes = 120

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import { FakeTracer } from '../../../../test/support/fakes/spans.ts'
 import { Command, type CommandInit } from '../../../generated/keelson/raft.ts'
-import type { RangeRequest } from '../../../state/mvcc/requests.ts'
+import type { RangeRequest } from '../../../state/mvcc/types/requests.ts'
 import type { TraceKeys } from '../tracing/request-attributes.ts'
 import { RequestSpans } from './request-spans.ts'
 

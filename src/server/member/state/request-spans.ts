@@ -4,7 +4,7 @@ import { toError } from '../../../base/error-message.ts'
 import type { RequestError } from '../../../base/errors.ts'
 import type { Attributes, Span } from '../../../platform/telemetry/tracing.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
-import type { RangeRequest, TxnRequest } from '../../../state/mvcc/requests.ts'
+import type { RangeRequest, TxnRequest } from '../../../state/mvcc/types/requests.ts'
 import type { Finish } from '../loop/proposals.ts'
 import {
   type KeyFormatter,

@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto'
 import { hexId } from '../../../base/bytes.ts'
 import type { CompactionRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type { Attributes } from '../../../platform/telemetry/tracing.ts'
-import type { PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../../state/mvcc/requests.ts'
+import type { PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../../state/mvcc/types/requests.ts'
 
 /** The values of `--trace-keys`. */
 export type TraceKeys = 'off' | 'hash' | 'plain'

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type RequestOp, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { checkTxn } from '../../../protocols/api/kv-check.ts'
-import type { Event } from '../../../state/mvcc/key-value.ts'
+import type { Event } from '../../../state/mvcc/types/key-value.ts'
 import { buildRevisionTxn } from './revision-txn.ts'
 
 const event = (type: Event['type'], key: string): Event => ({

@@ -8,7 +8,7 @@ import {
   type TxnRequestInit,
 } from '../../../generated/etcdserverpb/kv.ts'
 import { HistoryMismatch } from '../../../operations/follower/errors.ts'
-import type { Event } from '../../../state/mvcc/key-value.ts'
+import type { Event } from '../../../state/mvcc/types/key-value.ts'
 
 /** etcd's default `--max-txn-ops`. For a nested transaction, the operations of its ancestors count too. */
 const txnOpsMax = 128

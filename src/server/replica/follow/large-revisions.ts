@@ -1,6 +1,6 @@
 /**
  * Copies the revisions whose events do not fit into one log entry. The entry holds a description of the revision
- * instead (`state/mvcc/large-revision.ts`).
+ * instead (`state/mvcc/write/large-revision.ts`).
  *
  * Such a revision needs a protocol level, and the memory to receive and apply it. An operator can provide
  * both, so the copy waits for them and does not diverge.

@@ -2,7 +2,7 @@
 import { errorMessage } from '../../../base/error-message.ts'
 import { formatByteSize } from '../../../base/format-size.ts'
 import { ReplicaPhase } from '../../../generated/keelson/replica.ts'
-import { decodeRow } from '../../../state/mvcc/row.ts'
+import { decodeRow } from '../../../state/mvcc/types/row.ts'
 import { parseRevisionKey, revisionRange } from '../../../storage/engine/keyspace.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 

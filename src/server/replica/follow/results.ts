@@ -6,7 +6,13 @@ import type {
   ResponseOp,
   TxnResponse,
 } from '../../../generated/etcdserverpb/kv.ts'
-import type { DeleteRangeResult, OpResult, PutResult, RangeResult, TxnResult } from '../../../state/mvcc/requests.ts'
+import type {
+  DeleteRangeResult,
+  OpResult,
+  PutResult,
+  RangeResult,
+  TxnResult,
+} from '../../../state/mvcc/types/requests.ts'
 
 export function revisionOf({ header }: Pick<PutResponse, 'header'>): number {
   return header?.revision ?? 0

@@ -1,5 +1,5 @@
 /** Packs keys and values into a reusable buffer, which avoids allocating an object per key. */
-import { RowReader } from '../row.ts'
+import { RowReader } from '../types/row.ts'
 
 const fullBytes = 256 * 1024
 const fullKeys = 2048

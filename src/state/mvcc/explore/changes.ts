@@ -1,5 +1,5 @@
 /** Lists the most recent revisions that changed a key under a prefix. It reads only the key index. */
-import { notFound } from '../key-index.ts'
+import { notFound } from '../index/key-index.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan } from './keyspace-reader.ts'
 
 export interface ChangesQuery {

@@ -1,6 +1,6 @@
 /** Lists the uncompacted revisions of one key, newest first. A deletion has version 0. */
-import { notFound } from '../key-index.ts'
-import { emptyValue, type KeyValue } from '../key-value.ts'
+import { notFound } from '../index/key-index.ts'
+import { emptyValue, type KeyValue } from '../types/key-value.ts'
 import { type KeyspaceReader, listBytesMax } from './keyspace-reader.ts'
 
 export interface HistoryQuery {

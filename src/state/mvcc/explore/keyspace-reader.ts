@@ -10,12 +10,12 @@
 import { keyRange, openEnd, prefixEnd } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
-import { type KeyIndex, notFound } from '../key-index.ts'
-import type { KeySpan } from '../key-tree.ts'
-import type { KeyValue } from '../key-value.ts'
-import { decodeRow } from '../row.ts'
-import { pageSlots } from '../slot-page.ts'
-import type { StoreState } from '../state.ts'
+import { type KeyIndex, notFound } from '../index/key-index.ts'
+import type { KeySpan } from '../index/key-tree.ts'
+import { pageSlots } from '../index/slot-page.ts'
+import type { StoreState } from '../state/state.ts'
+import type { KeyValue } from '../types/key-value.ts'
+import { decodeRow } from '../types/row.ts'
 
 /** About 0.1 ms of work. A put needs several event loop iterations and waits for one slice in each. */
 export const sliceKeys = 256

@@ -1,5 +1,5 @@
 /** Computes bytes, keys and writes per prefix from the key index alone, without reading any value. */
-import { notFound } from '../key-index.ts'
+import { notFound } from '../index/key-index.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan, sliceKeys } from './keyspace-reader.ts'
 import { type SampledWrite, WriteSample } from './write-sample.ts'
 

@@ -5,9 +5,9 @@
  */
 import type { Row } from '../../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange } from '../../../storage/engine/keyspace.ts'
-import { newestRecord, notFound } from '../key-index.ts'
-import { emptyValue, type KeyValue } from '../key-value.ts'
-import { decodeRow } from '../row.ts'
+import { newestRecord, notFound } from '../index/key-index.ts'
+import { emptyValue, type KeyValue } from '../types/key-value.ts'
+import { decodeRow } from '../types/row.ts'
 import { KeyValueBatch } from './batch.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan, sliceKeys } from './keyspace-reader.ts'
 import { RevisionSet } from './revision-set.ts'

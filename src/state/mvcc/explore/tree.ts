@@ -2,8 +2,8 @@
  * Lists one level of the key space, split at `/`. A directory is counted using the index and then skipped, so its size
  * hardly affects the cost.
  */
-import { newestRecord, notFound } from '../key-index.ts'
-import type { KeySpan } from '../key-tree.ts'
+import { newestRecord, notFound } from '../index/key-index.ts'
+import type { KeySpan } from '../index/key-tree.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan } from './keyspace-reader.ts'
 
 export interface TreeQuery {

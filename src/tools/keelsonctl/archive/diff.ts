@@ -6,7 +6,7 @@ import type { RestorePoint } from '../../../operations/archive/choose-generation
 import type { Replay } from '../../../operations/archive/replay.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { text } from '../../../platform/command-line/flags.ts'
-import type { KeyValue } from '../../../state/mvcc/key-value.ts'
+import type { KeyValue } from '../../../state/mvcc/types/key-value.ts'
 import { command } from '../shared/command.ts'
 import { formatKeyOrValue, parseKeyArgument } from '../shared/explorer.ts'
 import {

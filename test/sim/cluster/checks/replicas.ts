@@ -4,7 +4,7 @@
  */
 
 import { crc32c } from '../../../../src/base/crc32c.ts'
-import type { UsageTracker } from '../../../../src/state/mvcc/usage-tracker.ts'
+import type { UsageTracker } from '../../../../src/state/mvcc/quota/usage-tracker.ts'
 import type { Quotas } from '../../../../src/state/quota/quotas.ts'
 import type { Machine } from '../machine.ts'
 import type { RunLog } from '../run-log.ts'

@@ -1,0 +1,214 @@
+/**
+ * Reads past changes from the store's rows for watchers that are behind. Changes are read in slices of a few hundred
+ * KiB, each of which can be encoded and sent in under a millisecond.
+ */
+import { defined } from '../../../base/assert.ts'
+import { parseRevisionKey, revisionRange } from '../../../storage/engine/keyspace.ts'
+import { type KeyIndex, notFound } from '../index/key-index.ts'
+import { offHeapKeyBytesMax } from '../index/key-store.ts'
+import { LoadedRows, type StoreState } from '../state/state.ts'
+import { Change, changeBytes, changesPerYield, isLarge, messageBytesMax, messageChangesMax } from '../types/change.ts'
+import { emptyValue, type KeyValue, keyValueBytes } from '../types/key-value.ts'
+import type { RowRef } from '../types/requests.ts'
+import { decodeRow } from '../types/row.ts'
+
+/** The most previous values that are loaded in one read. */
+const loadRows = 32
+
+/** All changes in a range of revisions. A revision is never split, however many rows it has. */
+export class ChangeSlice {
+  readonly from: number
+  readonly upTo: number
+  /** In revision order. */
+  readonly changes: readonly Change[]
+
+  constructor(from: number, upTo: number, changes: readonly Change[]) {
+    this.from = from
+    this.upTo = upTo
+    this.changes = changes
+  }
+
+  /** The size of the rows and of the previous values loaded so far. */
+  get bytes(): number {
+    return this.changes.reduce((sum, change) => sum + changeBytes(change), 0)
+  }
+
+  has(revision: number): boolean {
+    return this.from <= revision && revision <= this.upTo
+  }
+
+  /** Splits the slice into the changes up to and including `upTo`, and the newer ones. */
+  splitAfter(upTo: number): [ChangeSlice, ChangeSlice] {
+    const at = this.changes.findIndex(({ kv }) => kv.modRevision > upTo)
+    const end = at < 0 ? this.changes.length : at
+    return [
+      new ChangeSlice(this.from, upTo, this.changes.slice(0, end)),
+      new ChangeSlice(upTo + 1, this.upTo, this.changes.slice(end)),
+    ]
+  }
+}
+
+/**
+ * Reads a slice starting at revision `from`, which must not exceed the current revision. The caller must pin it against
+ * compaction.
+ */
+export async function readChanges(state: StoreState, from: number): Promise<ChangeSlice> {
+  const read = new ChangeList(state.index)
+  let next = from
+  // Also read rows that are flushed during the scan, so that a message is not cut short at a flush boundary.
+  while (next <= state.log.flushedRevision) {
+    const upTo = await readFromEngine(state, next, read)
+    if (read.isFull) return new ChangeSlice(from, upTo, read.changes)
+    next = upTo + 1
+  }
+  return new ChangeSlice(from, readFromMemory(state, next, read), read.changes)
+}
+
+/** Adds unflushed changes starting at revision `from`. Returns the last revision covered. */
+function readFromMemory(state: StoreState, from: number, read: ChangeList): number {
+  let upTo = state.revision
+  state.log.unflushed.visitFrom(from, (main, row, tombstone) => {
+    if (main > state.revision) return false // belongs to an apply still in progress
+    const last = read.changes.at(-1)
+    if (read.add(main, last?.kv.modRevision === main ? last.sub + 1 : 0, row, tombstone)) return true
+    upTo = main - 1
+    return false
+  })
+  return upTo
+}
+
+/** Like `readFromMemory`, for the rows currently in the storage engine. */
+async function readFromEngine(state: StoreState, from: number, read: ChangeList): Promise<number> {
+  const flushed = state.log.flushedRevision
+  for await (const rows of state.engine.scan({
+    ...revisionRange(from, flushed + 1),
+    chunkEntries: messageChangesMax,
+  })) {
+    for (const { key, value } of rows) {
+      const { main, sub, tombstone } = parseRevisionKey(key)
+      if (!read.add(main, sub, value, tombstone)) return main - 1
+    }
+  }
+  return flushed
+}
+
+class ChangeList {
+  readonly changes: Change[] = []
+  readonly #index: KeyIndex
+  #bytes = 0
+
+  constructor(index: KeyIndex) {
+    this.#index = index
+  }
+
+  get isFull(): boolean {
+    return this.changes.length >= messageChangesMax || this.#bytes >= messageBytesMax
+  }
+
+  /** Returns false if revision `main` belongs in the next slice. */
+  add(main: number, sub: number, row: Buffer, tombstone: boolean): boolean {
+    if (this.isFull && main !== this.changes.at(-1)?.kv.modRevision) return false
+    const change = decodeChange(this.#index, { main, sub }, row, tombstone)
+    this.changes.push(change)
+    this.#bytes += changeBytes(change)
+    return true
+  }
+}
+
+export function decodeChange(index: KeyIndex, { main, sub }: RowRef, row: Buffer, tombstone: boolean): Change {
+  const kv = withSharedKey(index, decodeRow(row))
+  if (!tombstone) return new Change(sub, false, kv, undefined, kv.createRevision !== kv.modRevision)
+  const deleted = { key: kv.key, createRevision: 0, modRevision: main, version: 0, value: emptyValue, lease: 0n }
+  return new Change(sub, true, deleted, undefined, true)
+}
+
+/** The index keeps a long key on the heap. Copies of all the keys of a large delete could exhaust that heap. */
+function withSharedKey(index: KeyIndex, kv: KeyValue): KeyValue {
+  const slot = kv.key.length > offHeapKeyBytesMax ? index.find(kv.key) : -1
+  return slot < 0 ? kv : { ...kv, key: index.slots.keyOf(slot) }
+}
+
+/**
+ * Loads each change's previous key-value, as of the preceding revision. Compacted ones stay undefined. Small changes
+ * can have large previous values, so loading stops at a revision boundary once the size limit is reached. Within a
+ * revision, it stops once the list is large, and the remaining changes of that revision keep `previousOnDisk`.
+ * @param changes changes from one slice, in order
+ * @returns the last revision covered, or undefined if all changes are covered
+ */
+export async function loadPrevious(state: StoreState, changes: readonly Change[]): Promise<number | undefined> {
+  /**
+   * The latest key-value seen for each key in `changes`. It is usually the previous value of that key's next change.
+   */
+  const seen = new Map<string, KeyValue>()
+  let bytes = 0
+  let waiting: { readonly change: Change; readonly ref: RowRef }[] = []
+  let waitingBytes = 0
+  const loadWaiting = async (): Promise<void> => {
+    const loaded = new LoadedRows()
+    const refs = waiting.map(({ ref }) => ref)
+    await state.load(refs, loaded)
+    for (const { change, ref } of waiting) {
+      const row = defined(loaded.get(ref.main, ref.sub), 'a requested row has been loaded', ref)
+      bytes += setPrevious(change, decodeRow(row))
+    }
+    waiting = []
+    waitingBytes = 0
+  }
+  for (const [i, change] of changes.entries()) {
+    if (i % changesPerYield === changesPerYield - 1) await state.waitForTurn()
+    const { modRevision, key } = change.kv
+    const isNewRevision = modRevision !== changes[i - 1]?.kv.modRevision
+    if (isNewRevision && (waiting.length >= loadRows || waitingBytes >= messageBytesMax)) await loadWaiting()
+    if (isNewRevision && bytes >= messageBytesMax) {
+      await loadWaiting()
+      return modRevision - 1
+    }
+    if (!isNewRevision && isLarge(i, bytes + waitingBytes)) {
+      await loadWaiting()
+      return modRevision
+    }
+    const isReadable = change.previousOnDisk && modRevision > state.compactRevision
+    const ref = isReadable ? findPreviousRow(state.index, change) : undefined
+    const before = seen.get(key)
+    seen.set(key, change.kv)
+    if (ref === undefined) {
+      change.previousOnDisk = false
+      if (change.previous !== undefined) bytes += keyValueBytes(change.previous)
+    } else if (before?.modRevision === ref.main) bytes += setPrevious(change, before)
+    else {
+      const row = state.rowInMemory(ref.main, ref.sub, noRows)
+      if (row !== undefined) bytes += setPrevious(change, decodeRow(row))
+      else {
+        waiting.push({ change, ref })
+        waitingBytes += ref.bytes
+      }
+    }
+  }
+  await loadWaiting()
+  return undefined
+}
+
+const noRows = new LoadedRows()
+
+function setPrevious(change: Change, previous: KeyValue): number {
+  change.previous = previous
+  change.previousOnDisk = false
+  return keyValueBytes(previous)
+}
+
+/** The revision before the change must be pinned. `bytes` includes the row's revision key. */
+export function findPreviousRow(
+  index: KeyIndex,
+  { deleted, kv }: Change,
+): (RowRef & { readonly bytes: number }) | undefined {
+  const before = kv.modRevision - 1
+  if (!deleted && kv.createRevision === kv.modRevision) return undefined
+  const slot = index.find(kv.key)
+  const record = slot < 0 ? notFound : index.visibleRecordAt(slot, before)
+  if (record === notFound) return undefined
+  return {
+    main: index.mainRevisionOf(slot, record),
+    sub: index.subRevisionOf(slot, record),
+    bytes: index.rowBytesOf(slot, record),
+  }
+}

@@ -1,0 +1,198 @@
+/** Plans the events of a large watch message, so that a stream holds only their positions. Watchers of the same events share the work. */
+import { defined } from '../../../base/assert.ts'
+import { RequestError } from '../../../base/errors.ts'
+import { revisionKey, revisionKeyBytes } from '../../../storage/engine/keyspace.ts'
+import { LoadedRows, type StoreState } from '../state/state.ts'
+import type { Change } from '../types/change.ts'
+import type { Event } from '../types/key-value.ts'
+import type { RowRef } from '../types/requests.ts'
+import { type ListSize, type RowBatch, RowPlan } from '../types/row-plan.ts'
+import { decodeChange, findPreviousRow } from './change-reader.ts'
+import type { Watcher } from './watcher.ts'
+
+const batchEventsMax = 512
+const noRows = new LoadedRows()
+
+export interface EventRows {
+  readonly change: Change
+  readonly previousRow: Buffer | undefined
+}
+
+/** The receiver's sizes, which must be the same for all streams of a hub. */
+export interface EventSizes {
+  /** Only a batch of one event may be larger. */
+  readonly batchBytesMax: number
+  /** An upper bound for the other fields of a response, which count towards the size of a fragment. */
+  readonly headBytesMax: number
+  eventBytes(change: Change, previousRowBytes: number | undefined): number
+}
+
+export interface EventSelection {
+  readonly watcher: Watcher
+  /** The watcher's share of `changes`. A plan keeps neither list. */
+  readonly events: readonly Event[]
+  readonly changes: readonly Change[]
+}
+
+interface Layout {
+  readonly lists: readonly ListSize[]
+  readonly batches: readonly EventBatch[]
+}
+
+export class EventPlanner {
+  readonly #state: StoreState
+  readonly #fragmentBytes: number
+  readonly #onFailure: (error: Error) => void
+  readonly #wholeLayouts = new WeakMap<readonly Event[], Promise<Layout>>()
+  readonly #fragmentLayouts = new WeakMap<readonly Event[], Promise<Layout>>()
+  readonly #closeListeners = new Set<() => void>()
+  #isClosed = false
+
+  constructor(state: StoreState, fragmentBytes: number, onFailure: (error: Error) => void) {
+    this.#state = state
+    this.#fragmentBytes = fragmentBytes
+    this.#onFailure = onFailure
+  }
+
+  /**
+   * Returns one list for the message, or one for each of its fragments.
+   * The revision before the first event must have been pinned ever since the changes were made or read.
+   * @param onStoreClosed called if the plan's rows can no longer be read
+   */
+  async plan(selection: EventSelection, sizes: EventSizes, onStoreClosed: () => void): Promise<RowPlan<EventRows>> {
+    const { watcher, events } = selection
+    const revision = (events[0] as Event).kv.modRevision - 1
+    const unpin = this.#state.pins.pin(revision)
+    this.#closeListeners.add(onStoreClosed)
+    try {
+      const layouts = watcher.fragment ? this.#fragmentLayouts : this.#wholeLayouts
+      const layout = layouts.get(events) ?? this.#layOut(selection, sizes)
+      layouts.set(events, layout)
+      const { lists, batches } = await layout
+      let next = 0
+      return new RowPlan(this.#state.pins, revision, {
+        lists,
+        memoryBytes: lists.reduce((sum, { encodedBytes }) => sum + encodedBytes, 0),
+        source: this,
+        nextBatch: () => defined(batches[next++], 'a plan has another batch'),
+        onClose: () => this.#closeListeners.delete(onStoreClosed),
+      })
+    } finally {
+      unpin()
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const listener of this.#closeListeners) listener()
+  }
+
+  async #layOut({ watcher, events, changes }: EventSelection, sizes: EventSizes): Promise<Layout> {
+    const { index, compactRevision, waitForTurn } = this.#state
+    const firstRevision = (events[0] as Event).kv.modRevision
+    let list = { count: 0, encodedBytes: 0 }
+    const lists = [list]
+    const batches: EventBatch[] = []
+    for (let i = 0; i < changes.length; i++) {
+      if (i % (2 * batchEventsMax) === 0) await waitForTurn()
+      const change = changes[i] as Change
+      if (change.kv.modRevision < firstRevision || !watcher.wants(change)) continue
+      const isKept = change.previous !== undefined || (change.previousOnDisk && change.kv.modRevision > compactRevision)
+      const previous = watcher.prevKv && isKept ? findPreviousRow(index, change) : undefined
+      const bytes = sizes.eventBytes(change, previous && previous.bytes - revisionKeyBytes)
+      if (watcher.fragment && list.count > 0 && sizes.headBytesMax + list.encodedBytes + bytes >= this.#fragmentBytes) {
+        list = { count: 0, encodedBytes: 0 }
+        lists.push(list)
+      }
+      let batch = list.count === 0 ? undefined : batches.at(-1)
+      if (batch === undefined || batch.encodedBytes + bytes > sizes.batchBytesMax || batch.count === batchEventsMax) {
+        batch = new EventBatch(this.#read)
+        batches.push(batch)
+      }
+      batch.add(change, previous !== undefined, bytes)
+      list.encodedBytes += bytes
+      list.count++
+    }
+    return { lists, batches }
+  }
+
+  readonly #read: ReadRuns = (runs) =>
+    readEvents(this.#state, runs).catch((error: unknown) => {
+      if (!this.#isClosed && !(error instanceof RequestError)) this.#onFailure(error as Error)
+      throw error
+    })
+}
+
+/** Consecutive rows of one revision, starting at `sub`. */
+interface RowRun extends RowRef {
+  count: number
+  readonly deleted: boolean
+  readonly hasPrevious: boolean
+}
+
+type ReadRuns = (runs: readonly RowRun[]) => Promise<readonly EventRows[]>
+
+class EventBatch implements RowBatch<EventRows> {
+  encodedBytes = 0
+  count = 0
+  readonly #runs: RowRun[] = []
+  readonly #read: ReadRuns
+
+  constructor(read: ReadRuns) {
+    this.#read = read
+  }
+
+  get memoryBytes(): number {
+    return this.encodedBytes
+  }
+
+  get id(): string {
+    return JSON.stringify(this.#runs)
+  }
+
+  add({ kv, sub, deleted }: Change, hasPrevious: boolean, bytes: number): void {
+    const run = this.#runs.at(-1)
+    const isNext = run !== undefined && run.main === kv.modRevision && run.sub + run.count === sub
+    if (isNext && run.deleted === deleted && run.hasPrevious === hasPrevious) run.count++
+    else this.#runs.push({ main: kv.modRevision, sub, count: 1, deleted, hasPrevious })
+    this.encodedBytes += bytes
+    this.count++
+  }
+
+  read(): Promise<readonly EventRows[]> {
+    return this.#read(this.#runs)
+  }
+}
+
+/** @throws RequestError Compacted if a compaction at an event's own revision was already deleting its row */
+async function readEvents(state: StoreState, runs: readonly RowRun[]): Promise<readonly EventRows[]> {
+  const refs = runs.flatMap((run) => Array.from({ length: run.count }, (_, i) => ({ ...run, sub: run.sub + i })))
+  const rows = await readRows(state, refs)
+  const changes = refs.map((ref, i) => decodeChange(state.index, ref, rows[i] as Buffer, ref.deleted))
+  const previousRefs = changes
+    .filter((_, i) => refs[i]?.hasPrevious)
+    .map((change) => defined(findPreviousRow(state.index, change), 'a pinned revision keeps its keys'))
+  const previousRows = (await readRows(state, previousRefs)).values()
+  return changes.map((change, i) => ({
+    change,
+    previousRow: refs[i]?.hasPrevious ? previousRows.next().value : undefined,
+  }))
+}
+
+async function readRows(
+  state: StoreState,
+  refs: readonly (RowRef & { readonly deleted?: boolean })[],
+): Promise<readonly Buffer[]> {
+  const inMemory = refs.map(({ main, sub }) => state.rowInMemory(main, sub, noRows))
+  const keys = refs
+    .filter((_, i) => inMemory[i] === undefined)
+    .map(({ main, sub, deleted }) => revisionKey(main, sub, deleted))
+  const fromEngine = keys.length === 0 ? [] : await state.engine.getMany(keys)
+  let next = 0
+  return refs.map((ref, i) => {
+    const row = inMemory[i] ?? fromEngine[next++]
+    if (row !== undefined) return row
+    const isEventRow = ref.deleted !== undefined
+    throw isEventRow && ref.main <= state.compactRevision ? new RequestError('Compacted') : state.reportLostRow(ref)
+  })
+}
