@@ -56,7 +56,7 @@ export const mutants: readonly Mutant[] = [
       'a run mixes new and old keys': [' && run.hasPrevious === hasPrevious', ''],
       'every watcher gets previous values': ['watcher.prevKv && isKept', 'isKept'],
     },
-    'src/protocols/api/event-transfer.test.ts',
+    'src/protocols/api/responses/event-transfer.test.ts',
   ),
   ...mutate('operations/retention/retention.ts', {
     'a deletion follows a partial comparison': ['mayDelete ? undefined : countedRows', 'countedRows'],
@@ -182,15 +182,15 @@ export const mutants: readonly Mutant[] = [
   ...mutate('protocols/activity/traffic-window.ts', {
     'the newest bucket fades instead of the oldest': ['((this.#bucket + 1) % buckets)]', 'this.#bucket]'],
   }),
-  ...mutate('protocols/api/chunked-range.ts', {
+  ...mutate('protocols/api/responses/chunked-range.ts', {
     'a chunk is sent twice': ['this.#prepared = undefined\n    return chunk', 'return chunk'],
     'closing keeps the memory': ['this.#read.release()', ''],
   }),
-  ...mutate('protocols/api/client-read.ts', {
+  ...mutate('protocols/api/responses/client-read.ts', {
     'a replaced reservation is not released': ['this.release()\n    this.#reservation', 'this.#reservation'],
     'a canceled read is not woken': ['this.#call.onCancel(cancel)', 'void 0'],
   }),
-  ...mutate('protocols/api/transfer.ts', {
+  ...mutate('protocols/api/responses/transfer.ts', {
     'returned values still count as remaining': ['this.#remainingBytes -= batch.memoryBytes', ''],
     'a finished range keeps its pin': ['this.#plan.close()', 'void 0'],
     'a read in flight loses its pin': ['this.#unreadBatches === 0 && ', ''],
@@ -202,7 +202,7 @@ export const mutants: readonly Mutant[] = [
     'a list gets a full share': ['listWeight = 2', 'listWeight = 1'],
     'JSON gets large chunks': ['!this.#isJson && ', ''],
   }),
-  ...mutate('protocols/api/shared-events.ts', {
+  ...mutate('protocols/api/responses/shared-events.ts', {
     'small events are encoded twice': ['\n    small = []', ''],
   }),
   ...mutate('protocols/rpc/bridged-body.ts', {
@@ -356,7 +356,7 @@ export const mutants: readonly Mutant[] = [
       'the keys of the first step are never kept': ['mayKeepKeys && ', 'false && '],
       'keys are kept while memory is short': ['mayKeepKeys && ', ''],
     },
-    'src/protocols/api/transfer.test.ts',
+    'src/protocols/api/responses/transfer.test.ts',
   ),
   ...mutate('state/mvcc/quota/prefix-table.ts', {
     'a removed prefix stays cached': [

@@ -6,7 +6,7 @@ const availability = 'server/member/availability'
 // biome-ignore format: one row per fault
 export const sickMemberMutants: readonly Mutant[] = [
   ...mutate('server/member/loop/proposer.ts', { 'sick member: a write that awaits its resend is retryable': ['!mayTakeEffect(each)', 'true'] }, 'src/server/member/loop/resend.test.ts'),
-  ...mutate('protocols/api/outage.ts', { 'sick member: a step of a call is retryable': ['call.isInner || ', ''] }),
+  ...mutate('protocols/api/calls/outage.ts', { 'sick member: a step of a call is retryable': ['call.isInner || ', ''] }),
   ...mutate('server/app/client-dismissal.ts', {
     'sick member: local readers lose their connections': ['selects: isStranded', 'selects: () => true'],
     'sick member: a slow member closes idle connections': ['isUrgent: false', 'isUrgent: true'],
@@ -32,17 +32,17 @@ export const sickMemberMutants: readonly Mutant[] = [
     'sick member: a sick peer counts as ready': [' && !isSick', ''],
     'sick member: a response of a client port stays evidence': ['this.#clientPortStates.delete(id)', 'void id'],
   }),
-  ...mutate('protocols/api/watch-failover.ts', {
+  ...mutate('protocols/api/calls/watch-failover.ts', {
     'sick member: a watch ends without its progress': [' && this.#streams.get(stream)?.reportPositions()', ''],
     'sick member: a watch moves without a report of the peers': ['?? Number.POSITIVE_INFINITY', '?? 1'],
     'sick member: the watch of any client ends': ['!isGoClient(stream)', 'false'],
   }),
-  ...mutate('state/mvcc/watch/watcher.ts', { 'sick member: the last progress skips unsent events': [': this.next - 1', ': publishedRevision'] }, 'src/protocols/api/watch-failover.test.ts'),
+  ...mutate('state/mvcc/watch/watcher.ts', { 'sick member: the last progress skips unsent events': [': this.next - 1', ': publishedRevision'] }, 'src/protocols/api/calls/watch-failover.test.ts'),
   ...mutate('state/mvcc/watch/watch-stream.ts', {
     'sick member: a plain watch gets a progress notification': ["!watcher.progressNotify || watcher.status", 'watcher.status'],
     'sick member: a watch moves although the peers have compacted': ['Math.max(oldestRevision, host.compactRevision)', 'host.compactRevision'],
     'sick member: a moved watch gets an event from before its creation': ['known === 0 && host.mayHaveChanged(watcher)', 'false'],
-  }, 'src/protocols/api/watch-failover.test.ts'),
-  ...mutate('protocols/api/queue-cleanup.ts', { 'sick member: a key is deleted late although a member may not claim it': ['isSafe === true', 'true'] }),
+  }, 'src/protocols/api/calls/watch-failover.test.ts'),
+  ...mutate('protocols/api/locks/queue-cleanup.ts', { 'sick member: a key is deleted late although a member may not claim it': ['isSafe === true', 'true'] }),
   ...mutate(`${availability}/readiness-budget.ts`, { 'sick member: a slow member is never ready': ['this.#unreadyMs >= unreadyMsMax', 'false'] }, `src/${availability}/detector.test.ts`),
 ]

@@ -8,13 +8,13 @@ import test, { type TestContext } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { KvService, PutRequest, type PutResponseInit } from '../../src/generated/etcdserverpb/kv.ts'
 import { WatchService } from '../../src/generated/etcdserverpb/watch.ts'
-import { kvHandlers } from '../../src/protocols/api/kv.ts'
 import {
   type CallInterceptor,
   type HostedService,
   hostService,
   type UnaryCall,
-} from '../../src/protocols/api/service.ts'
+} from '../../src/protocols/api/calls/service.ts'
+import { kvHandlers } from '../../src/protocols/api/services/kv.ts'
 import { allowanceMicros, floodCostMicros, refillMicrosPerMs } from '../../src/protocols/rpc/http2/flood-limiter.ts'
 import { ErrorCode, Flag, FrameType, preface, Setting, uint31Max } from '../../src/protocols/rpc/http2/frames.ts'
 import { fakeMemberPort } from '../support/fakes/api.ts'

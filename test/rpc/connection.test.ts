@@ -11,7 +11,6 @@ import {
   type RangeResponseInit,
 } from '../../src/generated/etcdserverpb/kv.ts'
 import { type WatchResponseInit, WatchService } from '../../src/generated/etcdserverpb/watch.ts'
-import { kvHandlers } from '../../src/protocols/api/kv.ts'
 import {
   type BidiStream,
   type CallInterceptor,
@@ -19,7 +18,8 @@ import {
   hostService,
   type ResponseStream,
   type UnaryCall,
-} from '../../src/protocols/api/service.ts'
+} from '../../src/protocols/api/calls/service.ts'
+import { kvHandlers } from '../../src/protocols/api/services/kv.ts'
 import { ErrorCode, Flag, FrameType, Setting, uint31Max } from '../../src/protocols/rpc/http2/frames.ts'
 import type { HeaderField } from '../../src/protocols/rpc/http2/header-field.ts'
 import { HeaderReader } from '../../src/protocols/rpc/http2/header-reader.ts'

@@ -11,7 +11,7 @@ import {
   type HostedService,
   hostService,
   type ResponseStream,
-} from '../../src/protocols/api/service.ts'
+} from '../../src/protocols/api/calls/service.ts'
 
 /**
  * The relevant fields of all `grpc.testing` messages. One type suffices, because fields with the same meaning have the

@@ -6,7 +6,7 @@ import { setImmediate } from 'node:timers/promises'
 import { KvService, PutRequest, PutResponse } from '../../src/generated/etcdserverpb/kv.ts'
 import { WatchService } from '../../src/generated/etcdserverpb/watch.ts'
 import { LockService } from '../../src/generated/v3lockpb/v3lock.ts'
-import { type BidiStream, hostService, type UnaryCall } from '../../src/protocols/api/service.ts'
+import { type BidiStream, hostService, type UnaryCall } from '../../src/protocols/api/calls/service.ts'
 import { ErrorCode, Flag, FrameType, readUint31, Setting } from '../../src/protocols/rpc/http2/frames.ts'
 import { frame, limits, RawConnection, resetsOf, uint32 } from '../support/rpc/raw-connection.ts'
 

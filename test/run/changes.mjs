@@ -49,10 +49,14 @@ export const rows = [
     tests: below('test/sim/cluster', 'recovery/sweep.test.ts', 'repair/mutants.test.ts', 'repair/sweep.test.ts'),
   },
   {
-    paths: ['src/server/member/availability/', ...below('src/protocols/api', 'outage', 'watch-failover')],
+    paths: ['src/server/member/availability/', ...below('src/protocols/api/calls', 'outage', 'watch-failover')],
     tests: ['test/bench/sick-member/clients/brief-fault', 'test/sim/cluster/sick/', 'test/e2e/replication/sick-member'],
   },
-  { paths: below('src/protocols/api', 'lock-queue', 'queue-'), everything: true, full: ['test/sim/cluster/sick/'] },
+  {
+    paths: below('src/protocols/api/locks', 'lock-queue', 'queue-'),
+    everything: true,
+    full: ['test/sim/cluster/sick/'],
+  },
   { paths: ['src/server/member/history/'], tests: ['test/sim/cluster/rollback/sweep.test.ts'] },
   { paths: ['src/consensus/raft/', 'src/server/regions/'], tests: ['test/sim/regions/availability.test.ts'] },
   // The tests of a layer also cover the layers below it.

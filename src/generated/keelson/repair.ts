@@ -143,7 +143,7 @@ export interface ConditionResponse {
   readonly neverHadLeader: boolean
   /** The ID of the member's origin, if its history began with an empty bootstrap. */
   readonly emptyOriginId: string
-  /** A repeated Lock or Campaign call writes its key again. See src/protocols/api/queue-cleanup.ts. */
+  /** A repeated Lock or Campaign call writes its key again. See src/protocols/api/locks/queue-cleanup.ts. */
   readonly claimsQueueKeys: boolean
   /** The lowest revision at which a watch can start. Release 0.7 sends 0. */
   readonly oldestRevision: number

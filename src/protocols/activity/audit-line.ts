@@ -10,7 +10,7 @@ import { PermissionType } from '../../generated/authpb/auth.ts'
 import { AlarmAction, AlarmType, DowngradeAction } from '../../generated/etcdserverpb/maintenance.ts'
 import type { QuotaLimits } from '../../generated/keelson/quota.ts'
 import { describeClient } from '../../resources/clients.ts'
-import type { CallOutcome, CallRecord } from '../api/call-record.ts'
+import type { CallOutcome, CallRecord } from '../api/calls/call-record.ts'
 import { formatKeyAccess, quoteText } from './json-text.ts'
 import { keysOf } from './request-keys.ts'
 

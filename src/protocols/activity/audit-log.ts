@@ -13,7 +13,7 @@ import type { LineOutput } from '../../platform/telemetry/line-output.ts'
 import { LineQueue } from '../../platform/telemetry/line-queue.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Client } from '../../resources/clients.ts'
-import type { CallRecord } from '../api/call-record.ts'
+import type { CallRecord } from '../api/calls/call-record.ts'
 import {
   type AuditedOutcome,
   formatCaller,

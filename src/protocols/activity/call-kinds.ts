@@ -3,8 +3,8 @@ import { Code, errorTable } from '../../base/errors.ts'
 import { type CallKind, rpcTable } from '../../base/rpc-table.ts'
 import { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
 import { KvService, type RangeRequest } from '../../generated/etcdserverpb/kv.ts'
-import type { CallRecord } from '../api/call-record.ts'
-import { isReadVariant } from '../api/read-variant.ts'
+import type { CallRecord } from '../api/calls/call-record.ts'
+import { isReadVariant } from '../api/calls/read-variant.ts'
 
 /**
  * An HTTP route that is not an RPC is `admin`, which every audit level records.

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
-import type { CallRecord } from '../api/call-record.ts'
+import type { CallRecord } from '../api/calls/call-record.ts'
 import { ClientTable, trackedClientsMax } from './client-table.ts'
 import { KeySample } from './key-sample.ts'
 

@@ -8,7 +8,7 @@ import { ClientInfo, type Traffic } from '../../generated/keelson/clients.ts'
 import { type Client, type ClientDetails, describeClient, userOf } from '../../resources/clients.ts'
 import type { MemoryPool } from '../../resources/memory-pool.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
-import type { CallRecord, ClientSocket } from '../api/call-record.ts'
+import type { CallRecord, ClientSocket } from '../api/calls/call-record.ts'
 import { TrafficWindow, type WindowTime } from './traffic-window.ts'
 
 export const trackedClientsMax = 512

@@ -11,7 +11,7 @@ import {
   ClientListResponse,
 } from '../../generated/keelson/clients.ts'
 import type { RecentAuthors } from '../../resources/recent-authors.ts'
-import type { ClientSocket } from '../api/call-record.ts'
+import type { ClientSocket } from '../api/calls/call-record.ts'
 import type { ClientTable } from './client-table.ts'
 
 export class MemberClients {

@@ -15,7 +15,7 @@ import { MemberListRequest } from '../../generated/etcdserverpb/cluster.ts'
 import type { HealthCheckResponseInit } from '../../generated/grpc/health/v1/health.ts'
 import { storeClosedBefore } from '../../state/mvcc/types/store-closed.ts'
 import { damageError } from '../../storage/engine/damage.ts'
-import { failure, toFailure } from './service.ts'
+import { failure, toFailure } from './calls/service.ts'
 import { createServices } from './services.ts'
 
 const header = { clusterId: 12n, memberId: 10n, revision: 7, raftTerm: 3 }

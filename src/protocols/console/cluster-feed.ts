@@ -20,7 +20,7 @@ import { describeClients } from '../../operations/doctor/replica.ts'
 import { rankMembers } from '../../operations/doctor/sick.ts'
 import { MetricsText } from '../../operations/metrics/metrics-text.ts'
 import { getLag, getPhaseName, getRemoteRole, isRemoteReachable } from '../../state/cluster/replica-status.ts'
-import type { MemberInfo } from '../api/member-port.ts'
+import type { MemberInfo } from '../api/calls/member-port.ts'
 import { type MemberCalls, type MemberPorts, olderReleaseText, type Report, readLinks } from './member-calls.ts'
 import type {
   ClusterMember,

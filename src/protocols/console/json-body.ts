@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { Code } from '../../base/errors.ts'
-import { failure } from '../api/service.ts'
+import { failure } from '../api/calls/service.ts'
 import { readRawBody } from '../http/raw-body.ts'
 
 const bodyBytesMax = 64 * 1024

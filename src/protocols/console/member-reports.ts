@@ -1,7 +1,7 @@
 /** Collects the reports that the console polls, for a `keelsonctl doctor` that cannot reach every member. */
 import { StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { MemberReportInit } from '../../generated/keelson/diagnostics.ts'
-import type { MemberInfo } from '../api/member-port.ts'
+import type { MemberInfo } from '../api/calls/member-port.ts'
 import { type MemberCalls, type Report, readLinks } from './member-calls.ts'
 
 export async function reportMember(calls: MemberCalls, member: MemberInfo): Promise<MemberReportInit> {

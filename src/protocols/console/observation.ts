@@ -2,7 +2,7 @@
 import { hexId } from '../../base/bytes.ts'
 import type { PeerStats } from '../../consensus/peer/peer-stats.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
-import type { Alarm } from '../api/member-port.ts'
+import type { Alarm } from '../api/calls/member-port.ts'
 
 type PeerCounters = Pick<
   PeerStats,

@@ -2,8 +2,8 @@
 
 import { Code } from '../../base/errors.ts'
 import { rpcTable } from '../../base/rpc-table.ts'
-import { isReadVariant } from '../api/read-variant.ts'
-import { type CallInterceptor, type Failure, failure, type HostedService, hostMethod } from '../api/service.ts'
+import { isReadVariant } from '../api/calls/read-variant.ts'
+import { type CallInterceptor, type Failure, failure, type HostedService, hostMethod } from '../api/calls/service.ts'
 
 export const readOnlyError: Failure = failure(
   Code.PermissionDenied,

@@ -6,7 +6,7 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isEncrypted } from '../../platform/io/underlying-connection.ts'
-import type { Identity } from '../api/member-port.ts'
+import type { Identity } from '../api/calls/member-port.ts'
 import { pageTokenHeader } from './messages.ts'
 
 export interface UserSession {

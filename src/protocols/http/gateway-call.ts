@@ -5,7 +5,7 @@
 
 import { Code } from '../../base/errors.ts'
 import { formatRemoteAddress } from '../../platform/io/underlying-connection.ts'
-import { parseTimeout } from '../api/grpc-timeout.ts'
+import { parseTimeout } from '../api/calls/grpc-timeout.ts'
 import {
   type BidiStream,
   type CallContext,
@@ -16,7 +16,7 @@ import {
   type Timers,
   toFailure,
   type UnaryCall,
-} from '../api/service.ts'
+} from '../api/calls/service.ts'
 import type { GatewayTransport } from './gateway-transport.ts'
 import { plainHeaders } from './http-call-context.ts'
 import type { JsonText } from './json-text.ts'

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { findBacklog, type ResponseBacklog } from '../../platform/io/response-backlog.ts'
 import { getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
-import type { Log } from '../api/service.ts'
+import type { Log } from '../api/calls/service.ts'
 import type { JsonText } from './json-text.ts'
 import { FragmentJoiner, TextQueue } from './text-queue.ts'
 

@@ -8,9 +8,16 @@ import { BrokenInvariant, unreachable } from '../../base/assert.ts'
 import { Code } from '../../base/errors.ts'
 import { eagerLists, JsonError, lazyLists } from '../../generated/runtime/codec.ts'
 import { parseJson } from '../../generated/runtime/json.ts'
-import { parseTimeout } from '../api/grpc-timeout.ts'
-import { type Recording, recordedServices } from '../api/recorded.ts'
-import { failure, type HostedMethod, type HostedService, type Log, type Observer, type Timers } from '../api/service.ts'
+import { parseTimeout } from '../api/calls/grpc-timeout.ts'
+import { type Recording, recordedServices } from '../api/calls/recorded.ts'
+import {
+  failure,
+  type HostedMethod,
+  type HostedService,
+  type Log,
+  type Observer,
+  type Timers,
+} from '../api/calls/service.ts'
 import {
   deadlineExceeded,
   type GatewayCallOptions,

@@ -9,7 +9,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { errorTable, RequestError } from '../../base/errors.ts'
 import { AlarmType, AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
-import type { Probe } from '../api/probe.ts'
+import type { Probe } from '../api/calls/probe.ts'
 import { sendNotFound, sendText } from './reply.ts'
 
 /** The member state that the checks inspect, and listeners for their results. */

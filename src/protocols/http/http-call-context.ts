@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { formatRemoteAddress, getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
-import type { CallContext } from '../api/service.ts'
+import type { CallContext } from '../api/calls/service.ts'
 
 /** HTTP headers that are metadata without the `Grpc-Metadata-` prefix too. */
 export const plainHeaders: ReadonlySet<string> = new Set(['user-agent', 'traceparent', 'tracestate'])

@@ -4,7 +4,7 @@
  */
 
 import { type JsonObject, type JsonValue, LazyList } from '../../generated/runtime/codec.ts'
-import type { ChunkedResponse } from '../api/service.ts'
+import type { ChunkedResponse } from '../api/calls/service.ts'
 
 /**
  * Short JSON is a string, and long JSON is an iterator that produces fragments on demand. If the iterator yields a

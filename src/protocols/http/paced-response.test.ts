@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeTimers } from '../../../test/support/fakes/api.ts'
-import type { Blocked } from '../api/service.ts'
+import type { Blocked } from '../api/calls/service.ts'
 import { paceResponse } from './paced-response.ts'
 
 test('a response is aborted only if its client stops reading while it blocks other work', async () => {

@@ -1,6 +1,6 @@
 /** Applies to a chunked gateway response what the native gRPC host does for its own: a limit on stalls. */
-import type { ChunkedResponse, Timer, Timers } from '../api/service.ts'
-import { limitStall } from '../api/transfer.ts'
+import type { ChunkedResponse, Timer, Timers } from '../api/calls/service.ts'
+import { limitStall } from '../api/responses/transfer.ts'
 
 /** @param abort closes the connection, because the client stopped reading while the response blocks other work */
 export function paceResponse<T>(

@@ -19,7 +19,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Session } from 'node:inspector'
 import { pipeline } from 'node:stream/promises'
 import { getHeapSnapshot } from 'node:v8'
-import type { Timers } from '../api/service.ts'
+import type { Timers } from '../api/calls/service.ts'
 import { sendNotFound, sendText } from './reply.ts'
 
 export const profilesPath = '/debug/pprof/'

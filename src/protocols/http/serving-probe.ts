@@ -6,7 +6,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { hexId } from '../../base/bytes.ts'
-import type { MemberPort } from '../api/member-port.ts'
+import type { MemberPort } from '../api/calls/member-port.ts'
 import { sendJson, sendNotFound } from './reply.ts'
 
 /** The plain HTTP key API treats no path under `/debug` as a key. */

@@ -13,7 +13,7 @@ import { FakeTimers, noopObserver, silentLog } from '../../../test/support/fakes
 import { leaf, pairOf } from '../../../test/support/issue-certificate.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { WatchService } from '../../generated/etcdserverpb/watch.ts'
-import { type HostedService, hostService } from '../api/service.ts'
+import { type HostedService, hostService } from '../api/calls/service.ts'
 import { ClientPort, type ClientPortOptions } from './client-port.ts'
 import { GrpcHost } from './grpc-host.ts'
 

@@ -20,7 +20,7 @@ import { createServer as createHttpServer } from '../../platform/io/node-http.ts
 import { getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
 import { installTlsChecks } from '../../platform/tls/accept.ts'
 import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
-import type { Log } from '../api/service.ts'
+import type { Log } from '../api/calls/service.ts'
 import type { Dismissal } from './dismissal.ts'
 import { Http1Connection } from './http1-connection.ts'
 

@@ -7,7 +7,7 @@
  * next check. An idle but live client responds, at a cost of 17 bytes per minute.
  */
 import type { Http2Server, Http2Session } from 'node:http2'
-import type { Timer, Timers } from '../api/service.ts'
+import type { Timer, Timers } from '../api/calls/service.ts'
 
 export const livenessIntervalMs = 60_000
 

@@ -21,7 +21,7 @@ import {
   type Timers,
   toFailure,
   type UnaryCall,
-} from '../api/service.ts'
+} from '../api/calls/service.ts'
 import { getHttp2Session } from './grpc-js-hooks.ts'
 
 export interface CallPorts {

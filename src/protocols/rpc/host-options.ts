@@ -1,7 +1,7 @@
 /** Options shared by all gRPC host implementations. */
 import type { Resources } from '../../resources/resources.ts'
-import type { CallRecorder } from '../api/call-record.ts'
-import type { HostedService, Log, Observer, Timers } from '../api/service.ts'
+import type { CallRecorder } from '../api/calls/call-record.ts'
+import type { HostedService, Log, Observer, Timers } from '../api/calls/service.ts'
 import type { FieldsListener } from './http2/header-reader.ts'
 
 /** A gRPC message may exceed `maxRequestBytes` by this much, to allow for overhead. */

@@ -14,8 +14,7 @@ import type { WatchRequest, WatchResponseInit } from '../../generated/etcdserver
 import { WatchService } from '../../generated/etcdserverpb/watch.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
 import { hardMaxRequestBytes } from '../../resources/request-size.ts'
-import type { CallRecorder } from '../api/call-record.ts'
-import { kvHandlers } from '../api/kv.ts'
+import type { CallRecorder } from '../api/calls/call-record.ts'
 import {
   type BidiStream,
   type CallContext,
@@ -25,7 +24,8 @@ import {
   type Observer,
   type Timers,
   type UnaryCall,
-} from '../api/service.ts'
+} from '../api/calls/service.ts'
+import { kvHandlers } from '../api/services/kv.ts'
 import type { ConnectionHost } from './client-port.ts'
 import type { GrpcHostOptions } from './host-options.ts'
 

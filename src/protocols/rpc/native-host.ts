@@ -10,7 +10,7 @@ import { formatRemoteAddress, isEncrypted } from '../../platform/io/underlying-c
 import { getVerifiedCommonName } from '../../platform/tls/accept.ts'
 import { clientsTickMs } from '../../resources/clients.ts'
 import { Resources } from '../../resources/resources.ts'
-import type { Timer } from '../api/service.ts'
+import type { Timer } from '../api/calls/service.ts'
 import { type Dismissal, postponesGoAway } from './dismissal.ts'
 import { openCall } from './grpc/calls.ts'
 import { Deadlines } from './grpc/deadlines.ts'

@@ -1,7 +1,7 @@
 /** Implements a connection's transport on a socket. */
 import type { Duplex } from 'node:stream'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
-import type { Log, Timer, Timers } from '../api/service.ts'
+import type { Log, Timer, Timers } from '../api/calls/service.ts'
 import type { Connection } from './http2/connection.ts'
 import type { Transport } from './http2/ports.ts'
 import { unsentBytesMax as bodyBytesMax } from './http2/sender.ts'

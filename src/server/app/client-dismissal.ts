@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../platform/io/clock.ts'
-import { isWorthLeaving } from '../../protocols/api/outage.ts'
+import { isWorthLeaving } from '../../protocols/api/calls/outage.ts'
 import type { Dismissal } from '../../protocols/rpc/dismissal.ts'
 import type { MemberCondition } from '../member/condition/member-condition.ts'
 

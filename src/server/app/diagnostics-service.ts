@@ -1,8 +1,8 @@
 /** The `keelson.diagnostics.Diagnostics` service. */
 import type { DiagnosticsService, MemberReportInit } from '../../generated/keelson/diagnostics.ts'
-import { whenAuthorized } from '../../protocols/api/authorization.ts'
-import { header } from '../../protocols/api/header.ts'
-import { type Handlers, replyWhenResolved } from '../../protocols/api/service.ts'
+import { whenAuthorized } from '../../protocols/api/calls/authorization.ts'
+import { header } from '../../protocols/api/calls/header.ts'
+import { type Handlers, replyWhenResolved } from '../../protocols/api/calls/service.ts'
 import type { Host } from '../member/host.ts'
 
 export function diagnosticsHandlers(

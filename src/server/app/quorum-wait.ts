@@ -9,7 +9,7 @@ import { connect } from 'node:net'
 import { isPeerUrl, parsePeerUrl } from '../../consensus/peer/peer-url.ts'
 import { sleep } from '../../platform/io/clock.ts'
 import { lookup } from '../../platform/io/dns/lookup.ts'
-import type { MemberInfo } from '../../protocols/api/member-port.ts'
+import type { MemberInfo } from '../../protocols/api/calls/member-port.ts'
 import type { Host, HostOptions } from '../member/host.ts'
 
 /** Long enough for an election, so that an ordinary restart never opens the ports early. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
-import { responseChunkBytes } from '../../protocols/api/client-read.ts'
+import { responseChunkBytes } from '../../protocols/api/responses/client-read.ts'
 import { chooseProfile } from './runtime-profile.ts'
 
 /** Returns the factor by which V8 lets the heap grow after a full collection. */

@@ -1,7 +1,7 @@
 /** The `keelson.scrub.Scrubber` service. */
 import type { ScrubberService } from '../../generated/keelson/scrub.ts'
-import { whenAuthorized } from '../../protocols/api/authorization.ts'
-import type { Handlers } from '../../protocols/api/service.ts'
+import { whenAuthorized } from '../../protocols/api/calls/authorization.ts'
+import type { Handlers } from '../../protocols/api/calls/service.ts'
 import type { Host } from '../member/host.ts'
 
 const statusWaitMs = 1_000

@@ -13,7 +13,7 @@ import type {
   LifecycleStatusResponseInit,
   SlotPhase,
 } from '../../generated/keelson/lifecycle.ts'
-import { AlarmType } from '../../protocols/api/member-port.ts'
+import { AlarmType } from '../../protocols/api/calls/member-port.ts'
 import { ifAssigned } from '../../state/cluster/origin.ts'
 import type { Member } from '../member/member.ts'
 

@@ -14,7 +14,7 @@ import type {
   MemberPort,
   ReadScope,
   RevertForecast,
-} from '../../protocols/api/member-port.ts'
+} from '../../protocols/api/calls/member-port.ts'
 import { Resources } from '../../resources/resources.ts'
 import { BulkJobs } from './bulk/bulk-jobs.ts'
 import { startThread } from './bulk/start-thread.ts'

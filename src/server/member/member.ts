@@ -14,7 +14,7 @@ import type {
   MemberPort,
   ReadScope,
   RevertForecast,
-} from '../../protocols/api/member-port.ts'
+} from '../../protocols/api/calls/member-port.ts'
 import type { Resources } from '../../resources/resources.ts'
 import { acceptsWrites } from '../../state/cluster/replica-state.ts'
 import { isStateDamage } from '../../storage/engine/damage.ts'

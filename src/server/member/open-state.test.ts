@@ -9,7 +9,7 @@ import { fullFormOnly } from '../../../test/support/full-form.ts'
 import { startHosts, type TestHost, until } from '../../../test/support/host-cluster.ts'
 import { keysOf } from '../../../test/support/starts/member-on-disk.ts'
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../generated/etcdserverpb/kv.ts'
-import { toPromise } from '../../protocols/api/member-port.ts'
+import { toPromise } from '../../protocols/api/calls/member-port.ts'
 import { checkpointFileName } from '../../storage/engine/checkpoint-file.ts'
 import { idKey, revisionKey } from '../../storage/engine/keyspace.ts'
 

@@ -6,7 +6,7 @@
 import type { QuotaLimits } from '../../generated/keelson/quota.ts'
 import type { ReplicaLeaderRequest, ReplicaLeaderResponseInit, ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
-import type { Call, KeysPort, LeasesPort, RevertForecast } from '../../protocols/api/member-port.ts'
+import type { Call, KeysPort, LeasesPort, RevertForecast } from '../../protocols/api/calls/member-port.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
 import type { DataWrite } from './state/command-table.ts'
 

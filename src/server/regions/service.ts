@@ -4,9 +4,9 @@
  */
 
 import type { Region, RegionsResponseInit, RegionsService } from '../../generated/keelson/region_admin.ts'
-import { whenAuthorized } from '../../protocols/api/authorization.ts'
-import type { MemberPort } from '../../protocols/api/member-port.ts'
-import type { Handlers, UnaryCall } from '../../protocols/api/service.ts'
+import { whenAuthorized } from '../../protocols/api/calls/authorization.ts'
+import type { MemberPort } from '../../protocols/api/calls/member-port.ts'
+import type { Handlers, UnaryCall } from '../../protocols/api/calls/service.ts'
 import type { RegionChanges } from './changes.ts'
 import type { RegionMember } from './region-member.ts'
 

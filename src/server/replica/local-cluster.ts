@@ -12,7 +12,7 @@ import {
 import { Waiters, type WaitOptions } from '../../operations/follower/waiters.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
-import { type CommandRequest, toPromise } from '../../protocols/api/member-port.ts'
+import { type CommandRequest, toPromise } from '../../protocols/api/calls/member-port.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
 import type { RangeResult } from '../../state/mvcc/types/requests.ts'
 import { decodeRow } from '../../state/mvcc/types/row.ts'

@@ -19,7 +19,7 @@ import { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import type { KeysPort, RevertForecast } from '../../protocols/api/member-port.ts'
+import type { KeysPort, RevertForecast } from '../../protocols/api/calls/member-port.ts'
 import {
   acceptsWrites,
   hasRemote,

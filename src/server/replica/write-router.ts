@@ -23,7 +23,7 @@ import {
 import { NotSent } from '../../operations/follower/errors.ts'
 import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { RemoteMember } from '../../operations/follower/remote-member.ts'
-import type { CommandResults } from '../../protocols/api/member-port.ts'
+import type { CommandResults } from '../../protocols/api/calls/member-port.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
 import { acceptsWrites, hasSource, isCopying, isPaused } from '../../state/cluster/replica-state.ts'
 import { isWaitingForTarget } from '../../state/cluster/replica-status.ts'

@@ -6,7 +6,7 @@ import type { FlagSpecs, FlagValues } from '../../platform/command-line/flags.ts
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import type { Timers } from '../../protocols/api/service.ts'
+import type { Timers } from '../../protocols/api/calls/service.ts'
 
 export interface ProxyCommandDefinition<F extends FlagSpecs> {
   readonly summary: string

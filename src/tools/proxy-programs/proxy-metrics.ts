@@ -6,7 +6,7 @@ import { GrpcMethodCells, streamType } from '../../platform/telemetry/grpc-metri
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { proxyMetricTable } from '../../platform/telemetry/metric-table.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
-import type { Observer } from '../../protocols/api/service.ts'
+import type { Observer } from '../../protocols/api/calls/service.ts'
 import type { ReloadStatus } from '../../server/tls-policy/client-tls.ts'
 import type { WatchedRanges } from '../proxy/watch/watched-ranges.ts'
 

@@ -7,14 +7,14 @@ import type { CallOptions } from '../../client/options.ts'
 import { recoveryOf } from '../../client/retry.ts'
 import type { Transport } from '../../client/transport.ts'
 import type { MethodDefinition, RequestOf, ResponseOf, ServiceDefinition } from '../../generated/runtime/service.ts'
-import { retries } from '../../protocols/api/outage.ts'
+import { retries } from '../../protocols/api/calls/outage.ts'
 import {
   type CallContext,
   failure,
   type Handlers,
   type ResponseStream,
   type UnaryCall,
-} from '../../protocols/api/service.ts'
+} from '../../protocols/api/calls/service.ts'
 
 /** A member's default request timeout, for which the call would have waited there. */
 const patienceMs = 7_000

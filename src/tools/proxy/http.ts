@@ -3,7 +3,7 @@
  * proxy itself.
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
-import type { Log } from '../../protocols/api/service.ts'
+import type { Log } from '../../protocols/api/calls/service.ts'
 import { type ProfileHandler, profilesPath } from '../../protocols/http/profiles.ts'
 import { sendMethodNotAllowed, sendNotFound, sendText } from '../../protocols/http/reply.ts'
 

@@ -15,7 +15,7 @@ import {
   type LeaseKeepAliveResponseInit,
   LeaseService,
 } from '../../generated/etcdserverpb/lease.ts'
-import type { BidiStream, Handlers } from '../../protocols/api/service.ts'
+import type { BidiStream, Handlers } from '../../protocols/api/calls/service.ts'
 import { createForwardingHandlers, type Rewrites, toClientError } from './forward.ts'
 
 /** Maximum pending renewals per client. At this limit the client's stream is paused. */

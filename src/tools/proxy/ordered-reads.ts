@@ -4,7 +4,7 @@
  */
 
 import type { KvService, RangeResponseInit } from '../../generated/etcdserverpb/kv.ts'
-import type { Handlers, UnaryCall } from '../../protocols/api/service.ts'
+import type { Handlers, UnaryCall } from '../../protocols/api/calls/service.ts'
 
 export function withOrderedReads(handlers: Handlers<typeof KvService>): Handlers<typeof KvService> {
   let highestRevision = 0

@@ -1,6 +1,6 @@
 import type { Client } from '../../client/client.ts'
 import { realClock, sleep, whenAborted } from '../../platform/io/clock.ts'
-import type { Log } from '../../protocols/api/service.ts'
+import type { Log } from '../../protocols/api/calls/service.ts'
 
 export interface ProxyRegistryOptions {
   readonly client: Client

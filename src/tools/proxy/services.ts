@@ -16,7 +16,6 @@ import { QuotasService } from '../../generated/keelson/quota.ts'
 import type { ServiceDefinition } from '../../generated/runtime/service.ts'
 import { ElectionService } from '../../generated/v3electionpb/v3election.ts'
 import { LockService } from '../../generated/v3lockpb/v3lock.ts'
-import { legacyReflectionService, reflectionHandlers } from '../../protocols/api/reflection.ts'
 import {
   type CallInterceptor,
   type Handlers,
@@ -24,7 +23,8 @@ import {
   hostService,
   type Observer,
   type Timers,
-} from '../../protocols/api/service.ts'
+} from '../../protocols/api/calls/service.ts'
+import { legacyReflectionService, reflectionHandlers } from '../../protocols/api/services/reflection.ts'
 import { createForwardingHandlers, rewriteEntry } from './forward.ts'
 import { leaseHandlers } from './keep-alive-proxy.ts'
 import { Namespace } from './namespace.ts'

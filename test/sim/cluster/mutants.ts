@@ -125,7 +125,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   ],
   'lock-without-waiting': [
     patch(
-      'protocols/api/lock-queue.ts',
+      'protocols/api/locks/lock-queue.ts',
       'const olderKey = older.kv?.key',
       'const olderKey = BROKEN ? undefined : older.kv?.key',
     ),
@@ -165,8 +165,12 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
       'if (!BROKEN && !watcher.canReportProgress(revision)) return',
     ),
   ],
-  'cancel-ignored': [patch('protocols/api/watch.ts', 'this.#watches.cancel(', 'if (!BROKEN) this.#watches.cancel(')],
-  'watch-without-previous-state': [patch('protocols/api/watch.ts', '          prevKv,', 'prevKv: prevKv && !BROKEN,')],
+  'cancel-ignored': [
+    patch('protocols/api/services/watch.ts', 'this.#watches.cancel(', 'if (!BROKEN) this.#watches.cancel('),
+  ],
+  'watch-without-previous-state': [
+    patch('protocols/api/services/watch.ts', '          prevKv,', 'prevKv: prevKv && !BROKEN,'),
+  ],
   'sort-always-ascends': [
     patch(
       'state/mvcc/read/range.ts',

@@ -11,7 +11,7 @@ import type {
   LeasesPort,
   MaintenancePort,
   MemberPort,
-} from '../../../src/protocols/api/member-port.ts'
+} from '../../../src/protocols/api/calls/member-port.ts'
 import {
   type BidiStream,
   type Log,
@@ -21,7 +21,7 @@ import {
   type Timers,
   toFailure,
   type UnaryCall,
-} from '../../../src/protocols/api/service.ts'
+} from '../../../src/protocols/api/calls/service.ts'
 import { Resources } from '../../../src/resources/resources.ts'
 import { withDeadline } from '../deadline.ts'
 

@@ -1,6 +1,6 @@
 /** The native host with real timers and a no-op observer. */
 
-import type { HostedService, Timers } from '../../../src/protocols/api/service.ts'
+import type { HostedService, Timers } from '../../../src/protocols/api/calls/service.ts'
 import type { GrpcHostOptions } from '../../../src/protocols/rpc/host-options.ts'
 import { NativeHost } from '../../../src/protocols/rpc/native-host.ts'
 import { noopObserver, silentLog } from '../fakes/api.ts'

@@ -3,7 +3,7 @@
  * synchronously, inside the call that sends.
  */
 
-import type { HostedService } from '../../../src/protocols/api/service.ts'
+import type { HostedService } from '../../../src/protocols/api/calls/service.ts'
 import { openCall } from '../../../src/protocols/rpc/grpc/calls.ts'
 import { Deadlines } from '../../../src/protocols/rpc/grpc/deadlines.ts'
 import { RejectedStream } from '../../../src/protocols/rpc/grpc/rejected-stream.ts'

@@ -4,7 +4,7 @@
  */
 import { PutRequest, RangeRequest } from '../../../src/generated/etcdserverpb/kv.ts'
 import type { Files } from '../../../src/platform/io/files.ts'
-import type { Call } from '../../../src/protocols/api/member-port.ts'
+import type { Call } from '../../../src/protocols/api/calls/member-port.ts'
 import type { Host } from '../../../src/server/member/host.ts'
 import { withDeadline } from '../deadline.ts'
 import { type HostInTest, openHost } from '../host.ts'

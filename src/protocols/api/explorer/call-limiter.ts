@@ -3,7 +3,7 @@
  * work. All such users together may use three quarters, so an administrator can always investigate.
  */
 import { Code } from '../../../base/errors.ts'
-import { failure } from '../service.ts'
+import { failure } from '../calls/service.ts'
 
 /** The number of calls in progress, keyed by their row in the member's `limits` table. `surveys` is all calls except Search. */
 export type ExplorerCallCounts = Record<'surveys' | 'searches', number>

@@ -5,7 +5,7 @@ import type { EditRequest, Import, Move, Revert } from '../../../generated/keels
 import { type KeyspaceReader, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { notFound } from '../../../state/mvcc/index/key-index.ts'
 import type { KeySpan } from '../../../state/mvcc/index/key-tree.ts'
-import { type Failure, failure } from '../service.ts'
+import { type Failure, failure } from '../calls/service.ts'
 import type { EditPlan } from './plan.ts'
 
 /** The number of values read concurrently between pauses. */

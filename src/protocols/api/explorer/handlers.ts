@@ -1,8 +1,8 @@
 /** The Explorer service's handlers, which limit concurrent calls. The implementation is loaded on first use. */
 import { throwToProcess } from '../../../base/assert.ts'
 import type { ExplorerService } from '../../../generated/keelson/explorer.ts'
-import type { Call } from '../member-port.ts'
-import type { Handlers, UnaryHandler } from '../service.ts'
+import type { Call } from '../calls/member-port.ts'
+import type { Handlers, UnaryHandler } from '../calls/service.ts'
 import { type ExplorerCallCounts, ExplorerCallLimiter } from './call-limiter.ts'
 import type { Explorer, ExplorerPorts } from './explorer.ts'
 

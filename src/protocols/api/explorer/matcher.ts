@@ -5,7 +5,7 @@
 import { Code } from '../../../base/errors.ts'
 import { type SearchRequest, SearchTarget } from '../../../generated/keelson/explorer.ts'
 import type { KeyValueBatch } from '../../../state/mvcc/explore/batch.ts'
-import { failure, type Timers } from '../service.ts'
+import { failure, type Timers } from '../calls/service.ts'
 import {
   compilesQuickly,
   type MatchResult,

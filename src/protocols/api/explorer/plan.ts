@@ -8,7 +8,7 @@ import { Compare, CompareTarget, RequestOp, TxnRequest } from '../../../generate
 import { ChangeAction, type KeyChangeInit } from '../../../generated/keelson/explorer.ts'
 import { excerpt } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { emptyValue, type KeyValue } from '../../../state/mvcc/types/key-value.ts'
-import { failure } from '../service.ts'
+import { failure } from '../calls/service.ts'
 
 export type Content = Pick<KeyValue, 'value' | 'lease'>
 

@@ -5,7 +5,7 @@ import { putOf, TestStore } from '../../../../test/support/fixtures/store.ts'
 import { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import { SearchRequest, type SearchResponseInit } from '../../../generated/keelson/explorer.ts'
 import { KeyspaceReader, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
-import type { Timer } from '../service.ts'
+import type { Timer } from '../calls/service.ts'
 import { search } from './search.ts'
 
 /** Short timers fire immediately, and work takes no time. */

@@ -13,7 +13,7 @@ import {
 import { KeyValueBatch } from '../../../state/mvcc/explore/batch.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { scan } from '../../../state/mvcc/explore/scan.ts'
-import { failure, type ResponseStream, type Timers } from '../service.ts'
+import { failure, type ResponseStream, type Timers } from '../calls/service.ts'
 import type { MatchResult } from './match-runner.ts'
 import { Matcher } from './matcher.ts'
 

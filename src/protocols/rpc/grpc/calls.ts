@@ -3,7 +3,7 @@
 import { assert } from '../../../base/assert.ts'
 import { assertCount } from '../../../base/bookkeeping.ts'
 import { Code } from '../../../base/errors.ts'
-import type { CallRecord } from '../../api/call-record.ts'
+import type { CallRecord } from '../../api/calls/call-record.ts'
 import {
   type BidiStream,
   type Blocked,
@@ -12,7 +12,7 @@ import {
   type ResponseStream,
   type TransferStatus,
   toFailure,
-} from '../../api/service.ts'
+} from '../../api/calls/service.ts'
 import type { Connection } from '../http2/connection.ts'
 import { ErrorCode } from '../http2/frames.ts'
 import type { RequestHead } from '../http2/request-head.ts'

@@ -5,7 +5,7 @@
  */
 
 import { assertCount } from '../../../base/bookkeeping.ts'
-import type { Timer, Timers } from '../../api/service.ts'
+import type { Timer, Timers } from '../../api/calls/service.ts'
 
 /** An entry in the wheel. The wheel owns the link fields. */
 export interface DeadlineEntry {

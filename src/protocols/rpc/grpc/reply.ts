@@ -9,7 +9,7 @@
 
 import { Code } from '../../../base/errors.ts'
 import { MessageTooLong, messageBytesMax } from '../../../generated/runtime/codec.ts'
-import { type Failure, failure } from '../../api/service.ts'
+import { type Failure, failure } from '../../api/calls/service.ts'
 import { Flag, FrameType, frameHeaderBytes, writeUint32 } from '../http2/frames.ts'
 import type { Stream } from '../http2/stream.ts'
 import { prefixBytes } from './message-reader.ts'

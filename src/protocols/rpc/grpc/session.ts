@@ -2,8 +2,8 @@
 
 import { type Client, memberItself } from '../../../resources/clients.ts'
 import type { Resources } from '../../../resources/resources.ts'
-import type { CallRecorder, ClientSocket } from '../../api/call-record.ts'
-import type { Log, Observer, Timers } from '../../api/service.ts'
+import type { CallRecorder, ClientSocket } from '../../api/calls/call-record.ts'
+import type { Log, Observer, Timers } from '../../api/calls/service.ts'
 import type { HpackEncoder } from '../http2/hpack-encoder.ts'
 import { ChunkSlots } from './chunk-slots.ts'
 import type { Deadlines } from './deadlines.ts'

@@ -2,9 +2,9 @@
 
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { Code } from '../../../base/errors.ts'
-import type { CallOutcome, CallRecord } from '../../api/call-record.ts'
-import type { Blocked } from '../../api/service.ts'
-import { type ChunkedResponse, encodeNextChunk, toFailure, type UnaryCall } from '../../api/service.ts'
+import type { CallOutcome, CallRecord } from '../../api/calls/call-record.ts'
+import type { Blocked } from '../../api/calls/service.ts'
+import { type ChunkedResponse, encodeNextChunk, toFailure, type UnaryCall } from '../../api/calls/service.ts'
 import { ErrorCode } from '../http2/frames.ts'
 import { narrowWindowBytes } from '../http2/stream-windows.ts'
 import { GrpcStream } from './grpc-stream.ts'

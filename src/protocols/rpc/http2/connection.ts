@@ -5,7 +5,7 @@
  * Output is buffered during a burst, which is a run of synchronous work, and `flush` then writes it all at once.
  */
 
-import { stallTimeoutsMs } from '../../api/service.ts'
+import { stallTimeoutsMs } from '../../api/calls/service.ts'
 import { PingPolicy } from '../ping-policy.ts'
 import { Backlog } from './backlog.ts'
 import { FloodLimiter, floodCostMicros } from './flood-limiter.ts'

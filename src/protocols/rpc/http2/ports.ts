@@ -1,6 +1,6 @@
 /** The dependencies and limits of a connection. */
 
-import type { Blocked } from '../../api/service.ts'
+import type { Blocked } from '../../api/calls/service.ts'
 import type { Connection } from './connection.ts'
 import type { FieldsListener } from './header-reader.ts'
 import type { RequestHead } from './request-head.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { stallTimeoutsMs } from '../../api/service.ts'
+import { stallTimeoutsMs } from '../../api/calls/service.ts'
 import { StallMonitor } from './stall-monitor.ts'
 import type { Stream } from './stream.ts'
 

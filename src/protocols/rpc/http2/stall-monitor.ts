@@ -10,7 +10,7 @@
  * it with a PING. The acknowledgement follows every window update that the client had sent. The probe proves nothing
  * about an upload, whose data may still be queued in the client behind other streams.
  */
-import { type Blocked, stallTimeoutsMs } from '../../api/service.ts'
+import { type Blocked, stallTimeoutsMs } from '../../api/calls/service.ts'
 import type { Stream } from './stream.ts'
 
 /** A byte count, and when it was first seen. */

@@ -3,7 +3,7 @@
  * only one object.
  */
 
-import type { Blocked } from '../../api/service.ts'
+import type { Blocked } from '../../api/calls/service.ts'
 import type { Connection } from './connection.ts'
 import { ErrorCode } from './frames.ts'
 import type { SentField } from './hpack-encoder.ts'

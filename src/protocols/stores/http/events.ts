@@ -15,9 +15,9 @@ import {
   WatchService,
 } from '../../../generated/etcdserverpb/watch.ts'
 import { type EventInit, EventType } from '../../../generated/mvccpb/kv.ts'
-import { recheckIdentity } from '../../api/authorization.ts'
-import type { Identity } from '../../api/member-port.ts'
-import { type BidiStream, type RequestListener, type Timer, toFailure } from '../../api/service.ts'
+import { recheckIdentity } from '../../api/calls/authorization.ts'
+import type { Identity } from '../../api/calls/member-port.ts'
+import { type BidiStream, type RequestListener, type Timer, toFailure } from '../../api/calls/service.ts'
 import { HttpCallContext } from '../../http/http-call-context.ts'
 import type { TextQueue } from '../../http/text-queue.ts'
 import { HttpError, httpErrorJson, quoteValue } from './http-error.ts'

@@ -4,7 +4,7 @@
  * password change, so the cache checks for such changes itself.
  */
 import { createHash } from 'node:crypto'
-import type { Identity, MemberPort } from '../../api/member-port.ts'
+import type { Identity, MemberPort } from '../../api/calls/member-port.ts'
 
 type Authenticate = (user: string, password: string) => Promise<string | undefined>
 

@@ -6,7 +6,7 @@ import test, { type TestContext } from 'node:test'
 import { FakeTimers, fakeMemberPort, noopObserver, silentLog } from '../../../../test/support/fakes/api.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { ClusterService } from '../../../generated/etcdserverpb/cluster.ts'
-import type { HostedMethod } from '../../api/service.ts'
+import type { HostedMethod } from '../../api/calls/service.ts'
 import { createPlainApi } from './plain-api.ts'
 
 /** Starts a member whose cluster rejects the given number of membership changes before it accepts one. */

@@ -4,7 +4,7 @@
  */
 import { BrokenInvariant, throwToProcess } from '../../../base/assert.ts'
 import { RequestError } from '../../../base/errors.ts'
-import { recordedServices } from '../../api/recorded.ts'
+import { recordedServices } from '../../api/calls/recorded.ts'
 import type { PlainApi } from '../../http/handler.ts'
 import type { Dialect, DialectOptions, Route } from './dialect.ts'
 import { HttpError, quoteValue, sendHttpError } from './http-error.ts'

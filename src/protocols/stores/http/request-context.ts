@@ -7,9 +7,9 @@ import { Code, RequestError } from '../../../base/errors.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import type { MethodDefinition, RequestInitOf, ResponseInitOf } from '../../../generated/runtime/service.ts'
 import { findBacklog, type ResponseBacklog } from '../../../platform/io/response-backlog.ts'
-import { authorizeCurrentAdmin } from '../../api/authorization.ts'
-import type { MemberPort } from '../../api/member-port.ts'
-import { type Recording, recordDenial } from '../../api/recorded.ts'
+import { authorizeCurrentAdmin } from '../../api/calls/authorization.ts'
+import type { MemberPort } from '../../api/calls/member-port.ts'
+import { type Recording, recordDenial } from '../../api/calls/recorded.ts'
 import {
   type Failure,
   type HostedMethod,
@@ -20,7 +20,7 @@ import {
   type Timers,
   toFailure,
   type UnaryCall,
-} from '../../api/service.ts'
+} from '../../api/calls/service.ts'
 import { httpStatus } from '../../http/gateway-call.ts'
 import { HttpCallContext } from '../../http/http-call-context.ts'
 import { HttpError } from './http-error.ts'

@@ -1,6 +1,6 @@
 /** VaultDB's `GET /status`: the cluster as this member knows it. It also works on a learner and without a quorum. */
 import { hexId } from '../../../base/bytes.ts'
-import { statusResponse } from '../../api/maintenance.ts'
+import { statusResponse } from '../../api/services/maintenance.ts'
 import { HttpCallContext } from '../../http/http-call-context.ts'
 import { sendJson } from '../../http/reply.ts'
 import type { DialectRequest } from './dialect.ts'

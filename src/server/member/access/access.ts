@@ -26,7 +26,7 @@ import {
   type Identity,
   type RequiredPermission,
   toPromise,
-} from '../../../protocols/api/member-port.ts'
+} from '../../../protocols/api/calls/member-port.ts'
 import { type CallOrigin, type Clients, readToken } from '../../../resources/clients.ts'
 import { type AuthStore, type Caller, rootName } from '../../../state/auth/auth-store.ts'
 import type { Range } from '../../../state/auth/grants.ts'

@@ -1,5 +1,5 @@
 /** etcd's log lines for changes to users and roles. Each member logs them when it applies the change. */
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 
 export interface LogLine {
   readonly msg: string

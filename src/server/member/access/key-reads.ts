@@ -1,5 +1,5 @@
 import { RequestError } from '../../../base/errors.ts'
-import type { Call, KeysPort } from '../../../protocols/api/member-port.ts'
+import type { Call, KeysPort } from '../../../protocols/api/calls/member-port.ts'
 import type { Resources } from '../../../resources/resources.ts'
 import { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import type {

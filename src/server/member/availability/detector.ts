@@ -14,7 +14,7 @@
  * Time advances by ticks, so that a paused process blames neither its disk nor its peers.
  */
 import { backOffMs } from '../../../base/back-off.ts'
-import type { OutageStage } from '../../../protocols/api/member-port.ts'
+import type { OutageStage } from '../../../protocols/api/calls/member-port.ts'
 import type { Availability } from '../condition/transitions.ts'
 
 /** In election timeouts. */

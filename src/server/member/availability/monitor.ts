@@ -1,6 +1,6 @@
 /** Connects `AvailabilityDetector` to the Raft loop and the peers, and reports its results to the member's condition. */
-import type { ServingStatus } from '../../../protocols/api/member-port.ts'
-import { findWaitingError } from '../../../protocols/api/outage.ts'
+import type { ServingStatus } from '../../../protocols/api/calls/member-port.ts'
+import { findWaitingError } from '../../../protocols/api/calls/outage.ts'
 import type { Availability } from '../condition/transitions.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { type Assessment, AvailabilityDetector, type Observation, type PeerState } from './detector.ts'

@@ -6,7 +6,7 @@ import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { RequestError } from '../../../base/errors.ts'
 import type { ConditionResponse } from '../../../generated/keelson/repair.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
-import type { ServingStatus } from '../../../protocols/api/member-port.ts'
+import type { ServingStatus } from '../../../protocols/api/calls/member-port.ts'
 import { PeerSurvey } from './peer-survey.ts'
 
 type Outcome<T> = T | Error | 'hangs'

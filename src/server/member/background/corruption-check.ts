@@ -21,7 +21,7 @@ import { RequestError } from '../../../base/errors.ts'
 import type { HashKVResponse } from '../../../generated/etcdserverpb/maintenance.ts'
 import { type Clock, sleep, type Timer } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import type { HashKv } from '../../../protocols/api/member-port.ts'
+import type { HashKv } from '../../../protocols/api/calls/member-port.ts'
 import { Vote } from '../history/vote.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 

@@ -16,7 +16,12 @@
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
-import { type Call, type CommandRequest, type RevertForecast, toPromise } from '../../../protocols/api/member-port.ts'
+import {
+  type Call,
+  type CommandRequest,
+  type RevertForecast,
+  toPromise,
+} from '../../../protocols/api/calls/member-port.ts'
 import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { countsAsNew } from '../../../state/cluster/origin.ts'

@@ -8,7 +8,7 @@
 import { hexId } from '../../../base/bytes.ts'
 import type { EditGrowth } from '../../../generated/keelson/explorer.ts'
 import type { Origin } from '../../../generated/keelson/origin.ts'
-import type { RevertForecast } from '../../../protocols/api/member-port.ts'
+import type { RevertForecast } from '../../../protocols/api/calls/member-port.ts'
 import { countsAsNew } from '../../../state/cluster/origin.ts'
 import { type Kept, measureKept } from '../../../state/mvcc/read/history-survey.ts'
 import type { MemberParts } from '../member-parts.ts'

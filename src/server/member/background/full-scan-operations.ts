@@ -4,7 +4,7 @@
  */
 import { RequestError } from '../../../base/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
-import type { HashKv, MaintenancePort } from '../../../protocols/api/member-port.ts'
+import type { HashKv, MaintenancePort } from '../../../protocols/api/calls/member-port.ts'
 import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'
 import type { HashOffload } from '../../../state/mvcc/hash/hash-kv.ts'
 import type { BulkJobs } from '../bulk/bulk-jobs.ts'

@@ -1,5 +1,5 @@
 import { RequestError } from '../../../base/errors.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { MemoryPool } from '../../../resources/memory-pool.ts'
 import { rangeTooLargeError } from '../../../resources/memory-shortage.ts'
 import { deletedKeyHeapBytes } from '../../../state/mvcc/index/key-slots.ts'

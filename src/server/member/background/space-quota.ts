@@ -21,7 +21,7 @@ import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import { AlarmType, type CommandRequest } from '../../../protocols/api/member-port.ts'
+import { AlarmType, type CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { Alarms } from '../../../state/cluster/alarms.ts'
 
 interface SpaceUsage {

@@ -7,7 +7,7 @@
  */
 import { assert } from '../../../base/assert.ts'
 import { backOffMs } from '../../../base/back-off.ts'
-import type { OutageStage } from '../../../protocols/api/member-port.ts'
+import type { OutageStage } from '../../../protocols/api/calls/member-port.ts'
 import type { KeySample } from '../../../state/mvcc/hash/key-sample.ts'
 import { isReadError } from '../../../storage/engine/damage.ts'
 import { UnexplainedFailure } from '../../../storage/engine/storage-error.ts'

@@ -6,7 +6,7 @@ import { assertExits } from '../../../../test/support/late-mounts.ts'
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { realClock } from '../../../platform/io/clock.ts'
-import { toPromise } from '../../../protocols/api/member-port.ts'
+import { toPromise } from '../../../protocols/api/calls/member-port.ts'
 
 const waits = 'does not vote until a majority'
 

@@ -5,7 +5,7 @@
 
 import { assertCount } from '../../../base/bookkeeping.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
-import type { LeasesPort, LeaseTimeToLive } from '../../../protocols/api/member-port.ts'
+import type { LeasesPort, LeaseTimeToLive } from '../../../protocols/api/calls/member-port.ts'
 import { limits } from '../limits.ts'
 import type { Leadership } from '../members/leadership.ts'
 import { ForwardedRenewals, handleRenewalBatch, renewSeparatelyTtl } from './forwarded-renewals.ts'

@@ -1,4 +1,4 @@
-import type { Call, LeasesPort, LeaseTimeToLive } from '../../../protocols/api/member-port.ts'
+import type { Call, LeasesPort, LeaseTimeToLive } from '../../../protocols/api/calls/member-port.ts'
 import type { Access } from '../access/access.ts'
 import type { Finish } from '../loop/proposals.ts'
 import { writtenRevision } from '../loop/written-revision.ts'

@@ -1,7 +1,7 @@
 /**
  * Traces a write's log entry on each member, under the request's span.
  *
- *   put                                        the request, see `protocols/api/traced.ts`
+ *   put                                        the request, see `protocols/api/calls/traced.ts`
  *     raft.propose                             until it is committed
  *       raft.batch                             on the leader: the entries appended together, until they are applied
  *         wal.append > wal.fsync

@@ -30,7 +30,7 @@ import type { RequestError } from '../../../base/errors.ts'
 import { Slab } from '../../../base/slab.ts'
 import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
-import type { Call, CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import {
   buildCommandPrefix,
   hasProposalId,

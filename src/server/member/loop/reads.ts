@@ -10,7 +10,7 @@ import { RequestError } from '../../../base/errors.ts'
 import { quorumCheckSuffix } from '../../../consensus/raft/read-index.ts'
 import type { ReadState } from '../../../consensus/raft/ready.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
-import type { Call } from '../../../protocols/api/member-port.ts'
+import type { Call } from '../../../protocols/api/calls/member-port.ts'
 
 type Finish = (error: RequestError | undefined, result: undefined) => void
 

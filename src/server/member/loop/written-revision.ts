@@ -1,4 +1,4 @@
-import type { CommandRequest, CommandResults } from '../../../protocols/api/member-port.ts'
+import type { CommandRequest, CommandResults } from '../../../protocols/api/calls/member-port.ts'
 import type { DeleteRangeResult, OpResult, PutResult, TxnResult } from '../../../state/mvcc/types/requests.ts'
 
 /**

@@ -11,7 +11,7 @@ import {
   type MemberPort,
   type QuotasPort,
   toPromise,
-} from '../../../protocols/api/member-port.ts'
+} from '../../../protocols/api/calls/member-port.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import { checkQuota } from '../../../state/quota/quota-check.ts'
 import type { QuotaChange } from '../../../state/quota/quotas.ts'

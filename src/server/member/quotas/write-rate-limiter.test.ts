@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { putOf, TestStore } from '../../../../test/support/fixtures/store.ts'
 import { PutRequest, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import { WriteRateLimiter } from './write-rate-limiter.ts'
 
 const rate = 1000

@@ -8,7 +8,7 @@ import {
   type CommandResults,
   type Done,
   toPromise,
-} from '../../../protocols/api/member-port.ts'
+} from '../../../protocols/api/calls/member-port.ts'
 import type { Resources } from '../../../resources/resources.ts'
 import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import type { Access } from '../access/access.ts'

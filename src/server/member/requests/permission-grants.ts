@@ -16,7 +16,7 @@
  */
 import { RequestError } from '../../../base/errors.ts'
 import { type Permission, PermissionType } from '../../../generated/authpb/auth.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 
 /**
  * Runs steps 2 and 3.

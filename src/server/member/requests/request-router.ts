@@ -1,5 +1,5 @@
 import type { Span } from '../../../platform/telemetry/tracing.ts'
-import type { Call, CommandRequest, Done, ReadScope } from '../../../protocols/api/member-port.ts'
+import type { Call, CommandRequest, Done, ReadScope } from '../../../protocols/api/calls/member-port.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
 import { acceptsWrites, isCopying, isSendingToTarget } from '../../../state/cluster/replica-state.ts'
 import type { MemberCondition } from '../condition/member-condition.ts'

@@ -3,7 +3,7 @@
 import { hexId } from '../../../base/bytes.ts'
 import { sendCall } from '../../../consensus/peer/calls.ts'
 import type { PeerClient } from '../../../consensus/peer/peer-client.ts'
-import type { MemberInfo } from '../../../protocols/api/member-port.ts'
+import type { MemberInfo } from '../../../protocols/api/calls/member-port.ts'
 
 /** etcd's timeout for each peer. */
 export const peerRequestTimeoutMs = 10_000

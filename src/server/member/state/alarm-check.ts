@@ -3,7 +3,7 @@
  * precedence, and both are checked before the caller's permissions.
  */
 import type { Reason } from '../../../base/errors.ts'
-import { AlarmType, type CommandRequest } from '../../../protocols/api/member-port.ts'
+import { AlarmType, type CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { Alarms } from '../../../state/cluster/alarms.ts'
 import { isDataWrite, quotaCost } from './command-table.ts'
 

@@ -7,7 +7,7 @@
  */
 import type { Reason } from '../../../base/errors.ts'
 import type { Attributes } from '../../../platform/telemetry/tracing.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
 import {
   checkDeletePermission,

@@ -4,7 +4,7 @@ import { openStateMachine } from '../../../../test/support/fixtures/state-machin
 import { putOf, yieldToLoop } from '../../../../test/support/fixtures/store.ts'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { Command } from '../../../generated/keelson/raft.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
 import { DiskStallDetector } from '../loop/disk-stall-detector.ts'
 import { bootstrapEngine } from '../start/bootstrap.ts'

@@ -13,7 +13,7 @@ import {
   type SourceChanges,
 } from '../../../generated/keelson/replica.ts'
 import type { Event } from '../../../generated/mvccpb/kv.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { AuthStore } from '../../../state/auth/auth-store.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { promoteOrigin, unbounded } from '../../../state/cluster/origin.ts'

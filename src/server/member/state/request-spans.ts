@@ -3,7 +3,7 @@ import { hexId } from '../../../base/bytes.ts'
 import { toError } from '../../../base/error-message.ts'
 import type { RequestError } from '../../../base/errors.ts'
 import type { Attributes, Span } from '../../../platform/telemetry/tracing.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { RangeRequest, TxnRequest } from '../../../state/mvcc/types/requests.ts'
 import type { Finish } from '../loop/proposals.ts'
 import {

@@ -4,7 +4,7 @@ import { openStateMachine, waitingContext } from '../../../../test/support/fixtu
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import { encodeVersion } from '../../../state/cluster/protocol-level.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
 import { bootstrapEngine } from '../start/bootstrap.ts'

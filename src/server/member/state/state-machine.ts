@@ -21,7 +21,7 @@ import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { QuotaSetRequest } from '../../../generated/keelson/quota.ts'
 import { type Command, MemberChange } from '../../../generated/keelson/raft.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { AuthStore, Caller } from '../../../state/auth/auth-store.ts'
 import type { AlarmType as AlarmKind, Alarms } from '../../../state/cluster/alarms.ts'
 import {

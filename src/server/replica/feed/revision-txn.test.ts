@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type RequestOp, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
-import { checkTxn } from '../../../protocols/api/kv-check.ts'
+import { checkTxn } from '../../../protocols/api/services/kv-check.ts'
 import type { Event } from '../../../state/mvcc/types/key-value.ts'
 import { buildRevisionTxn } from './revision-txn.ts'
 

@@ -11,7 +11,7 @@ import { estimateRevertHazard, type ObservedMember } from '../../../operations/d
 import type { Network } from '../../../operations/follower/connection.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { MetricsText } from '../../../operations/metrics/metrics-text.ts'
-import type { RevertForecast } from '../../../protocols/api/member-port.ts'
+import type { RevertForecast } from '../../../protocols/api/calls/member-port.ts'
 import { countsAsNew, listVoterSettings, wasIfNewActive } from '../../../state/cluster/origin.ts'
 import type { LeaderContext } from '../leader-context.ts'
 

@@ -9,7 +9,7 @@
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { formatHostPort } from '../../../base/address.ts'
 import { toDualStack } from '../../../platform/io/dual-stack.ts'
-import type { Log, Timer, Timers } from '../../../protocols/api/service.ts'
+import type { Log, Timer, Timers } from '../../../protocols/api/calls/service.ts'
 import { orderTargets, type Target } from './targets.ts'
 
 export interface TcpGatewayOptions {

@@ -17,7 +17,7 @@ import type { Header } from '../../../client/header.ts'
 import type { Transport } from '../../../client/transport.ts'
 import { Watch } from '../../../client/watch.ts'
 import { Event, type EventInit } from '../../../generated/mvccpb/kv.ts'
-import type { Timer, Timers } from '../../../protocols/api/service.ts'
+import type { Timer, Timers } from '../../../protocols/api/calls/service.ts'
 
 /** What watchers must have in common to share a watch. Keys include the namespace. */
 export interface WatchedRange {

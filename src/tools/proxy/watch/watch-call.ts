@@ -19,7 +19,7 @@ import {
   type WatchService,
 } from '../../../generated/etcdserverpb/watch.ts'
 import { EventType } from '../../../generated/mvccpb/kv.ts'
-import { type BidiStream, failure, type Handlers } from '../../../protocols/api/service.ts'
+import { type BidiStream, failure, type Handlers } from '../../../protocols/api/calls/service.ts'
 import { inheritCallOptions, toClientError } from '../forward.ts'
 import type { Namespace } from '../namespace.ts'
 import type { EventBatch, SharedWatch, WatchedRange, Watcher } from './shared-watch.ts'

@@ -12,7 +12,7 @@ import {
   runOrFail,
   toFailure,
   type UnaryCall,
-} from '../../../../src/protocols/api/service.ts'
+} from '../../../../src/protocols/api/calls/service.ts'
 import { checkAdmission } from '../checks/queues.ts'
 import { isBug, type MemberProcess } from '../member-process.ts'
 import { Inbox } from '../platform/scheduler.ts'

@@ -13,9 +13,9 @@ import { type Patch, patchedSources, root } from '../../../support/patch.ts'
  * index checkpoints and reach tasks that normally run every five minutes.
  */
 const smallSizes = {
-  'protocols/api/client-read.ts': { responseChunkBytes: 500, inlineResponseBytesMax: 1_000 },
+  'protocols/api/responses/client-read.ts': { responseChunkBytes: 500, inlineResponseBytesMax: 1_000 },
   'resources/memory-pool.ts': { tinyBytes: 300, smallBytes: 600, lightClientBytes: 1_200 },
-  'protocols/api/watch.ts': { resumeBytes: 1_000 },
+  'protocols/api/services/watch.ts': { resumeBytes: 1_000 },
   'resources/work-scheduler.ts': { KiB: 16 },
   'state/lease/expiry.ts': { checkpointLeftMs: 500, shortenedMinMs: 200 },
   'state/mvcc/types/change.ts': {

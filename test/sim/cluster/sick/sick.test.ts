@@ -8,31 +8,31 @@ import { formatRunLog } from '../runner/report.ts'
 import { Simulator } from '../runner/simulator.ts'
 import { faults, layouts, rules, type Scenario, type StoryName, sicknesses, storyFaults } from './scenarios.ts'
 
-const outage = 'protocols/api/outage.ts'
+const outage = 'protocols/api/calls/outage.ts'
 const availability = 'server/member/availability/detector.ts'
 const always = (file: string, find: string): Patch => patch(file, find, `(BROKEN || ${find})`)
 
 // biome-ignore format: one row per mutant
 const mutants: Record<string, readonly [Patch, Scenario['fault'], rule: string]> = {
   'proposed-write-is-retryable': [patch('server/member/loop/proposer.ts', "'TimeoutDueToLeaderFail' : 'Timeout'", "'TimeoutDueToLeaderFail' : BROKEN ? 'Overloaded' : 'Timeout'"), 'hung disk', rules.atMostOnce],
-  'watch-ends-without-evidence': [patch('protocols/api/watch-failover.ts', 'this.#timer = undefined', "this.#timer = undefined; if (BROKEN && this.#backend.outage) for (const each of this.#streams.keys()) each.end(new RequestError('CutOff'))"), 'all links cut', rules.watchStays],
+  'watch-ends-without-evidence': [patch('protocols/api/calls/watch-failover.ts', 'this.#timer = undefined', "this.#timer = undefined; if (BROKEN && this.#backend.outage) for (const each of this.#streams.keys()) each.end(new RequestError('CutOff'))"), 'all links cut', rules.watchStays],
   'local-read-is-sent-away': [patch(outage, 'serializable === true', '(!BROKEN && serializable === true)'), 'all links cut', rules.noFailure],
   'every-client-is-sent-away': [patch(outage, 'if (!retries(call)) return false', 'if (!retries(call)) return BROKEN'), 'all links cut', rules.noFailure],
-  'retries-are-not-spread': [always('protocols/api/outage-admission.ts', 'outage.hasServingPeer && this.#isFailoverOver'), 'all links cut', rules.noFailure],
+  'retries-are-not-spread': [always('protocols/api/calls/outage-admission.ts', 'outage.hasServingPeer && this.#isFailoverOver'), 'all links cut', rules.noFailure],
   'nobody-is-sent-away': [patch(outage, 'return !requiresLeader(call)', 'return BROKEN ? false : !requiresLeader(call)'), 'only sends', rules.noFailure],
   'peers-report-no-compaction': [patch('server/member/availability/peer-survey.ts', 'oldestRevision || undefined', '(!BROKEN && oldestRevision) || undefined'), 'hung disk', rules.watchResumes],
   'member-returns-at-once': [patch(availability, '(isRecovering ?', '(!BROKEN && isRecovering ?'), 'hung disk', rules.returnsSlowly],
 }
 
 const never = (file: string, find: string): Patch => patch(file, find, `(!BROKEN && ${find})`)
-const queue = 'protocols/api/lock-queue.ts'
+const queue = 'protocols/api/locks/lock-queue.ts'
 
 // biome-ignore format: one row per mutant
 const storyMutants: Record<string, readonly [Patch, StoryName]> = {
   'stalled-member-forwards-writes': [patch('server/member/loop/proposer.ts', '0n || this.#loop.state.isBlockedByDisk', '0n || (!BROKEN && this.#loop.state.isBlockedByDisk)'), 'a write that times out after the detection has no effect'],
-  'returning-watch-is-rejected': [always('protocols/api/watch-failover.ts', 'startRevision === 0'), 'quiet watches outlive compactions before and during a long fault'],
-  'compacted-watch-moves': [patch('protocols/api/watch-failover.ts', 'this.#backend.oldestPeerRevision ??', '(BROKEN ? 1 : this.#backend.oldestPeerRevision) ??'), 'watches stay if the other members compact as the fault begins'],
-  'comparison-is-local': [never('protocols/api/txn-route.ts', 'compare.length > 0'), 'a comparison does not confirm a lock that another client has got'],
+  'returning-watch-is-rejected': [always('protocols/api/calls/watch-failover.ts', 'startRevision === 0'), 'quiet watches outlive compactions before and during a long fault'],
+  'compacted-watch-moves': [patch('protocols/api/calls/watch-failover.ts', 'this.#backend.oldestPeerRevision ??', '(BROKEN ? 1 : this.#backend.oldestPeerRevision) ??'), 'watches stay if the other members compact as the fault begins'],
+  'comparison-is-local': [never('protocols/api/calls/txn-route.ts', 'compare.length > 0'), 'a comparison does not confirm a lock that another client has got'],
   'waiter-fails-after-a-timeout': [always(queue, 'call.canceled || !hasUncertainOutcome(error)'), 'a call that joins the queue as the fault begins gets the lock'],
   'late-key-stays': [never(queue, 'joined.isNew'), 'a call that is canceled while it joins the queue leaves no key'],
   'key-is-not-claimed': [always(queue, 'this.#holders.has(modRevision)'), 'a waiter that gives up and calls another member keeps the lock that it gets there'],

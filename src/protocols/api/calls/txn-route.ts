@@ -1,0 +1,38 @@
+/** Decides how a member serves a transaction. */
+import type { RequestOp, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
+
+/** The ways to serve a request. Each also satisfies the requests that a lower one can serve. */
+export const TxnRoute = {
+  /** From this member's state as it is. */
+  Local: 0,
+  /** From this member's state, once that has caught up with the leader's. */
+  Linearized: 1,
+  /** Through the Raft log. */
+  Replicated: 2,
+} as const
+export type TxnRoute = (typeof TxnRoute)[keyof typeof TxnRoute]
+
+/** Returns the highest route that an operation of either branch needs. The compares see the same state as the operations. */
+export function routeTxn(request: TxnRequest): TxnRoute {
+  if (onlyCompares(request)) return TxnRoute.Linearized
+  return raiseRoute(raiseRoute(TxnRoute.Local, request.success), request.failure)
+}
+
+/**
+ * Such a transaction is a read that has not asked for possibly outdated data, for example the check that a lock is still
+ * held. etcd serves it from local state, which is a bug.
+ */
+export function onlyCompares({ compare, success, failure }: TxnRequest): boolean {
+  return compare.length > 0 && success.length === 0 && failure.length === 0
+}
+
+function raiseRoute(from: TxnRoute, ops: readonly RequestOp[]): TxnRoute {
+  if (from === TxnRoute.Replicated) return from
+  let route = from
+  for (const { request } of ops) {
+    // A nested transaction is replicated even if it only reads.
+    if (request?.case !== 'requestRange') return TxnRoute.Replicated
+    if (!request.value.serializable) route = TxnRoute.Linearized
+  }
+  return route
+}

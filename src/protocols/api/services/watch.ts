@@ -1,0 +1,356 @@
+/**
+ * The Watch service. Each RPC gets one stream of the watch hub, which decides what each watcher receives and when. This
+ * module converts the hub's messages to responses and applies backpressure, so a slow client does not delay other
+ * clients.
+ */
+
+import { assert } from '../../../base/assert.ts'
+import { codeNames, RequestError } from '../../../base/errors.ts'
+import type { WatchRequest, WatchResponseInit, WatchService } from '../../../generated/etcdserverpb/watch.ts'
+import { FilterType, WatchResponse } from '../../../generated/etcdserverpb/watch.ts'
+import type { Client } from '../../../resources/clients.ts'
+import type { Reservation } from '../../../resources/memory-pool.ts'
+import type { Event } from '../../../state/mvcc/types/key-value.ts'
+import type { RowPlan } from '../../../state/mvcc/types/row-plan.ts'
+import type { EventRows } from '../../../state/mvcc/watch/event-plan.ts'
+import type { WatchMessage, WatchStream } from '../../../state/mvcc/watch/watch-stream.ts'
+import type { WatchRequest as HubRequest } from '../../../state/mvcc/watch/watcher.ts'
+import { header } from '../calls/header.ts'
+import type { MemberPort } from '../calls/member-port.ts'
+import type { BidiStream, Handlers, Observer, Timer, Timers } from '../calls/service.ts'
+import { StreamAccess } from '../calls/stream-access.ts'
+import type { WatchFailover } from '../calls/watch-failover.ts'
+import { EventTransfer, eventSizes } from '../responses/event-transfer.ts'
+import { encodeEventList, eventValueBytes, toSharedEvents } from '../responses/shared-events.ts'
+
+/** The fraction of the interval over which the progress notifications of different streams are spread. */
+const progressJitter = 0.1
+
+/** Longer event lists are sent by reference instead of being copied into each message. */
+const copiedBytesMax = 4096
+const eventOverheadBytes = 64
+/** Events are sent while the connection has room for a message of this size. */
+const resumeBytes = 256 * 1024
+
+/** How soon a stream without events ends after its user is removed. */
+const accessCheckMs = 10_000
+
+/** An empty key means the lowest possible key. */
+const firstKey = '\0'
+
+type WatchObserver = Pick<Observer, 'onWatchSent'>
+
+export function watchHandlers(
+  backend: MemberPort,
+  timers: Timers,
+  observer: WatchObserver = {},
+  failover?: WatchFailover,
+): Handlers<typeof WatchService> {
+  return {
+    watch(stream) {
+      new WatchCall(backend, timers, stream, observer, failover).start()
+    },
+  }
+}
+
+class WatchCall {
+  readonly #backend: MemberPort
+  readonly #timers: Timers
+  readonly #stream: BidiStream<WatchRequest, WatchResponseInit>
+  readonly #watches: WatchStream
+  readonly #observer: WatchObserver
+  readonly #failover: WatchFailover | undefined
+  readonly #openedMs: number
+  readonly #client: Client
+  /** Set while events are held back because responses have used up their memory. */
+  #memoryWait: Pick<Reservation, 'release'> | undefined
+  readonly #access: StreamAccess
+  #accessTimer: Timer | undefined
+  #progressTimer: Timer | undefined
+  /** The stream does not read requests while `#full` or `#authorizing` is true. */
+  #full = false
+  #authorizing = false
+  /** Created for the first large message. */
+  #transfer: EventTransfer | undefined
+  /** Set while a large message is being sent: the responses without events that must follow it. */
+  #followers: WatchMessage[] | undefined
+  /**
+   * True while the progress timer is sending, so that metrics can tell periodic progress messages from requested ones.
+   */
+  #ticking = false
+
+  constructor(
+    backend: MemberPort,
+    timers: Timers,
+    stream: BidiStream<WatchRequest, WatchResponseInit>,
+    observer: WatchObserver,
+    failover: WatchFailover | undefined,
+  ) {
+    this.#failover = failover
+    this.#observer = observer
+    this.#backend = backend
+    this.#timers = timers
+    this.#stream = stream
+    this.#access = new StreamAccess(backend, stream)
+    this.#openedMs = timers.nowMs()
+    this.#client = backend.resources.clients.identify(stream)
+    this.#watches = backend.keys.openWatch({
+      client: this.#client,
+      send: (message) => this.#send(message),
+      largeMessages: { sizes: eventSizes, send: (head, plan) => this.#sendLarge(head, plan) },
+      fail: (error) => stream.end(error),
+      mustWait: () => this.#mustWaitForMemory(),
+    })
+  }
+
+  start(): void {
+    this.#stream.onEnd(() => {
+      this.#progressTimer?.cancel()
+      this.#accessTimer?.cancel()
+      this.#memoryWait?.release()
+      this.#transfer?.onStreamChanged()
+      this.#watches.close()
+    })
+    this.#stream.onDrain(() => {
+      if (this.#followers === undefined) this.#onDrained()
+      else this.#transfer?.onStreamChanged()
+    })
+    this.#failover?.track(this.#stream, {
+      canResume: (oldestRevision) => this.#watches.canResume?.(oldestRevision) === true,
+      reportPositions: () => this.#reportPositions(),
+    })
+    this.#stream.listen({
+      onMessage: (request) => this.#onRequest(request),
+      // Watchers continue until the client cancels the RPC.
+      onHalfClose: () => undefined,
+    })
+  }
+
+  /** Returns false during a large message, which a notification cannot overtake. */
+  #reportPositions(): boolean {
+    if (this.#followers !== undefined) return false
+    this.#watches.reportPositions?.()
+    return true
+  }
+
+  /** An empty request is ignored. */
+  #onRequest({ requestUnion: request }: WatchRequest): void {
+    switch (request?.case) {
+      case 'createRequest': {
+        const { key, rangeEnd, startRevision, watchId, prevKv, fragment, progressNotify, filters } = request.value
+        this.#failover?.onCreate(this.#stream, startRevision)
+        if (this.#stream.ended) return
+        if (progressNotify) this.#startProgressTimer()
+        this.#create({
+          key: key === '' ? firstKey : key,
+          rangeEnd,
+          startRevision,
+          watchId,
+          prevKv,
+          fragment,
+          progressNotify,
+          noPut: filters.includes(FilterType.NOPUT),
+          noDelete: filters.includes(FilterType.NODELETE),
+        })
+        return
+      }
+      case 'cancelRequest':
+        this.#watches.cancel(request.value.watchId)
+        return
+      case 'progressRequest':
+        this.#watches.requestProgress()
+        return
+      case undefined:
+        return
+    }
+  }
+
+  /** As in etcd, an invalid start revision is rejected before authorization. */
+  #create(request: HubRequest): void {
+    const { key, rangeEnd, startRevision } = request
+    const rejection = startRevision < 0 ? undefined : this.#authorize(key, rangeEnd)
+    if (rejection === undefined) this.#createAuthorized(request)
+    else if (rejection instanceof RequestError) this.#rejectCreate(rejection)
+    else this.#createLater(request, rejection)
+  }
+
+  #createAuthorized(request: HubRequest): void {
+    if (request.startRevision >= 0) this.#access.onAuthorized()
+    if (this.#access.hasUser && this.#accessTimer === undefined) this.#checkAccessLater()
+    this.#watches.create(request)
+  }
+
+  #checkAccessLater(): void {
+    this.#accessTimer = this.#timers.after(accessCheckMs, () => {
+      if (this.#access.check()) this.#checkAccessLater()
+    })
+  }
+
+  #authorize(key: string, rangeEnd: string): ReturnType<MemberPort['auth']['authorize']> {
+    const { installing } = this.#backend
+    if (installing !== undefined) return installing.then(() => this.#authorize(key, rangeEnd))
+    const authorization = this.#backend.auth.authorize(this.#stream, { read: key, rangeEnd })
+    if (!(authorization instanceof Promise)) return authorization
+    // If a snapshot install starts in the meantime, authorization fails with `Stopped`. Clients do not retry a watch
+    // that is canceled with that reason, so authorize again after the install.
+    return authorization.then((rejection) =>
+      this.#backend.installing === undefined ? rejection : this.#authorize(key, rangeEnd),
+    )
+  }
+
+  /**
+   * Creates the watch once the member has caught up enough to verify the token. Later requests on the stream wait too.
+   */
+  #createLater(request: HubRequest, authorization: Promise<RequestError | undefined>): void {
+    this.#authorizing = true
+    this.#stream.pause()
+    authorization
+      .then((rejection) => {
+        if (this.#stream.ended) return
+        if (rejection === undefined) this.#createAuthorized(request)
+        else this.#rejectCreate(rejection)
+        this.#authorizing = false
+        if (!this.#full) this.#stream.resume()
+      })
+      .catch((error: unknown) => this.#stream.end(error))
+  }
+
+  /** Rejects a create request, formatting the reason as Go formats a gRPC status error. */
+  #rejectCreate({ code, message }: RequestError): void {
+    this.#send({
+      watchId: -1,
+      revision: this.#backend.revision,
+      created: true,
+      canceled: true,
+      compactRevision: 0,
+      cancelReason: `rpc error: code = ${codeNames[code]} desc = ${message}`,
+      fragment: false,
+      events: [],
+    })
+  }
+
+  /**
+   * Returns false to make the hub hold back events. Reading requests is paused too, because each can produce a
+   * response, and a client that never reads could otherwise exhaust memory.
+   */
+  #send(message: WatchMessage): boolean {
+    if (!this.#access.check()) return false
+    if (this.#followers !== undefined) this.#followers.push(message)
+    else if (this.#write(message)) return true
+    this.#onFull()
+    return false
+  }
+
+  #sendLarge(head: WatchMessage, plan: Promise<RowPlan<EventRows>>): void {
+    assert(this.#followers === undefined, 'a full stream gets no events')
+    // If the check fails, the stream ends before the transfer has read any event.
+    this.#access.check()
+    this.#transfer ??= new EventTransfer({
+      stream: this.#stream,
+      resources: this.#backend.resources,
+      timers: this.#timers,
+      observer: this.#observer,
+    })
+    const followers: WatchMessage[] = []
+    this.#followers = followers
+    this.#onFull()
+    this.#transfer
+      .run(this.#response(head), plan)
+      .then(() => {
+        this.#followers = undefined
+        let hasRoom = true
+        for (const message of followers) hasRoom = this.#write(message)
+        if (hasRoom) this.#onDrained()
+      })
+      .catch((error: unknown) => this.#stream.end(error))
+  }
+
+  /**
+   * The size of the next message is not known yet. A light connection may therefore take the pool beyond its limit, but
+   * only until the pool is overdrawn, because thousands of them could stall together.
+   */
+  #mustWaitForMemory(): boolean {
+    const { memory } = this.#backend.resources
+    if (memory.isPlentiful() || memory.hasRoom(this.#client, resumeBytes)) return false
+    if (memory.isLight(this.#client) && !memory.isOverdrawn) return false
+    this.#memoryWait ??= memory.whenRoom(this.#client, resumeBytes, () => {
+      this.#memoryWait = undefined
+      if (!this.#full) this.#watches.drained()
+    })
+    return true
+  }
+
+  #onFull(): void {
+    if (this.#full) return
+    this.#full = true
+    this.#stream.pause()
+  }
+
+  #onDrained(): void {
+    const wasFull = this.#full
+    this.#full = false
+    // The hub goes first, because it ignores the progress requests of a full stream.
+    this.#watches.drained()
+    if (wasFull && !this.#authorizing) this.#stream.resume()
+  }
+
+  #write(message: WatchMessage): boolean {
+    const startMs = this.#timers.nowMs()
+    const hasRoom = this.#encodeAndWrite(message)
+    const seconds = (this.#timers.nowMs() - startMs) / 1000
+    this.#observer.onWatchSent?.(this.#kindOf(message), seconds, message.events.length)
+    return hasRoom
+  }
+
+  #encodeAndWrite(message: WatchMessage): boolean {
+    const { events } = message
+    if (events.length > 0) this.#backend.resources.clients.noteActive(this.#client)
+    if (this.#stream.writeEncoded === undefined || isShort(events)) return this.#stream.write(this.#response(message))
+    const head = WatchResponse.encode(this.#response({ ...message, events: [] }))
+    return this.#stream.writeEncoded([head, ...encodeEventList(events)])
+  }
+
+  #kindOf({ created, canceled, events }: WatchMessage): 'events' | 'control' | 'progress' {
+    if (events.length > 0) return 'events'
+    return created || canceled || !this.#ticking ? 'control' : 'progress'
+  }
+
+  #response(message: WatchMessage): WatchResponseInit {
+    return {
+      header: header(this.#backend, message.revision),
+      watchId: message.watchId,
+      created: message.created,
+      canceled: message.canceled,
+      compactRevision: message.compactRevision,
+      cancelReason: message.cancelReason,
+      fragment: message.fragment,
+      events: toSharedEvents(message.events),
+    }
+  }
+
+  /**
+   * As in etcd, intervals are counted from the opening of the stream, so a new watch may get its first notification
+   * early but never late.
+   */
+  #startProgressTimer(): void {
+    if (this.#progressTimer !== undefined) return
+    const intervalMs = this.#backend.limits.watchProgressNotifyMs * (1 + progressJitter * this.#timers.random())
+    const tickAfter = (ms: number): Timer =>
+      this.#timers.after(ms, () => {
+        this.#progressTimer = tickAfter(intervalMs)
+        this.#ticking = true
+        this.#watches.tickProgress()
+        this.#ticking = false
+      })
+    this.#progressTimer = tickAfter(intervalMs - ((this.#timers.nowMs() - this.#openedMs) % intervalMs))
+  }
+}
+
+function isShort(events: readonly Event[]): boolean {
+  let bytes = 0
+  for (const event of events) {
+    bytes += eventOverheadBytes + eventValueBytes(event)
+    if (bytes > copiedBytesMax) return false
+  }
+  return true
+}
