@@ -132,7 +132,7 @@ metadata:
     app.kubernetes.io/version: "0.8.0"
 automountServiceAccountToken: false
 ---
-# Exactly the calls in src/kubernetes/controller/kube-calls.ts. `create` cannot be restricted by resource name.
+# Exactly the calls in src/kubernetes/controller/api/kube-calls.ts. `create` cannot be restricted by resource name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

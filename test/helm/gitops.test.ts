@@ -4,8 +4,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { parse } from 'yaml'
-import { firstAuthorityName } from '../../src/kubernetes/controller/certificate-keeper.ts'
-import { findMissingProtection } from '../../src/kubernetes/controller/claim-protection.ts'
+import { findMissingProtection } from '../../src/kubernetes/controller/api/claim-protection.ts'
+import { firstAuthorityName } from '../../src/kubernetes/controller/keepers/certificate-keeper.ts'
 import * as chart from '../support/kubernetes/chart.ts'
 
 const skip = chart.noHelm

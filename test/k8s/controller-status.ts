@@ -1,6 +1,6 @@
 /** Waits for the controller's events and conditions. */
 import assert from 'node:assert/strict'
-import { parseStatus } from '../../src/kubernetes/controller/membership-map.ts'
+import { parseStatus } from '../../src/kubernetes/controller/model/membership-map.ts'
 import { eventually } from '../support/eventually.ts'
 import { at } from '../support/kubernetes/chart.ts'
 import type { ControlPlane } from '../support/kubernetes/control-plane.ts'

@@ -93,9 +93,9 @@ export const mutants: readonly Mutant[] = [
     'src/server/member/log-cleanup.test.ts',
   ),
   ...mutate(
-    'kubernetes/controller/rolling-update.ts',
+    'kubernetes/controller/plan/rolling-update.ts',
     { 'a damaged pod restarts while another voter is down': [' && alsoMissing.length === 0', ''] },
-    'src/kubernetes/controller/damage.test.ts',
+    'src/kubernetes/controller/plan/damage.test.ts',
   ),
   ...mutate('platform/tls/watched-files.ts', {
     'a lack of descriptors hides a renewal': ['if (isResourceShortage(error)) return this.#value', ''],
@@ -107,9 +107,9 @@ export const mutants: readonly Mutant[] = [
     'another history is deleted': [' || (await holdsOtherHistory(this.#files, this.#member))', ''],
   }),
   ...mutate(
-    'kubernetes/controller/plan.ts',
+    'kubernetes/controller/plan/plan.ts',
     { 'a kept volume is reclaimed': ['claim.isKept || ', ''] },
-    'src/kubernetes/controller/kept-volumes.test.ts',
+    'src/kubernetes/controller/plan/kept-volumes.test.ts',
   ),
   ...mutate('client/key-events.ts', {
     'the position lags after a lost watch': ['revision = header.revision + 1', 'revision = header.revision'],

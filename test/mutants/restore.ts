@@ -3,7 +3,7 @@ import { type Mutant, mutate } from './mutate.ts'
 
 // biome-ignore format: one row per fault
 export const restoreMutants: readonly Mutant[] = [
-  ...mutate('kubernetes/controller/restore.ts', {
+  ...mutate('kubernetes/controller/plan/restore.ts', {
     'the list of replaced IDs shrinks': ['[...observed.replacedIds, ...ids]', 'ids'],
     'a volume keeps its permit when another gets one': ['...(from === undefined ? [] : [from])', ''],
     'a volume bootstraps before the record names it': ['if (volumeId !== record.volumeId)', 'if (false)'],

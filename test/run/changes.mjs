@@ -157,28 +157,34 @@ export const rows = [
   { paths: [...controller('access/'), ...templates('_access', 'access/')], kubernetes: ['security/'] },
   {
     paths: [
-      ...controller('backup-', 'bootstrap', 'restore'),
+      ...controller('keepers/backup-', 'plan/bootstrap', 'plan/restore'),
       ...templates('_backup', 'backup/'),
       'src/server/managed/',
     ],
     kubernetes: ['backup/'],
   },
   {
-    paths: [...controller('act', 'damage', 'plan', 'quorum-', 'recover'), 'src/server/managed/'],
+    paths: [
+      ...controller('act', 'model/actions', 'plan/damage', 'plan/plan', 'plan/quorum-', 'plan/recover'),
+      'src/server/managed/',
+    ],
     kubernetes: ['membership/', 'recovery/'],
   },
   {
     paths: [
-      ...controller('peer-schemes', 'recreate-set', 'rolling-update', 'volume'),
+      ...controller('api/recreate-set', 'plan/peer-schemes', 'plan/rolling-update', 'plan/volume'),
       ...templates('_check-upgrade', '_live', '_volumes', 'tls/', 'statefulset'),
     ],
     kubernetes: ['upgrade/'],
   },
   {
-    paths: [...controller('claim-protection', 'count-source', 'health', 'replica-count'), 'deploy/argocd/'],
+    paths: [
+      ...controller('api/claim-protection', 'api/count-source', 'plan/replica-count', 'report/health'),
+      'deploy/argocd/',
+    ],
     kubernetes: ['packaging/argo-cd', 'packaging/chart-gitops'],
   },
-  { paths: [...controller('authority-'), ...templates('tls/')], kubernetes: ['security/cert-manager'] },
+  { paths: [...controller('keepers/authority-'), ...templates('tls/')], kubernetes: ['security/cert-manager'] },
   { paths: templates('_bitnami', 'parent/'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: templates('_flags'), kubernetes: ['packaging/chart-features', 'replica/chart-', 'replication/'] },
   { paths: [...templates('monitoring/'), 'deploy/prometheus/kubernetes.'], kubernetes: ['monitoring/'] },

@@ -7,7 +7,7 @@
  */
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import type { KubeClient } from '../controller/kube-client.ts'
+import type { KubeClient } from '../controller/api/kube-client.ts'
 
 /** An unavailable API server must not delay an ordinary shutdown for long. */
 const checkTimeoutMs = 2_000

@@ -4,7 +4,7 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import { type ClientPems, watchClientFiles } from '../../platform/tls/client-files.ts'
 import { dialTlsOptions } from '../../platform/tls/connect.ts'
 import type { ControllerConfig } from '../../server/config/controller-config.ts'
-import type { CertificateKeeper } from '../controller/certificate-keeper.ts'
+import type { CertificateKeeper } from '../controller/keepers/certificate-keeper.ts'
 
 /**
  * Each new connection uses the current certificates: those that this controller issues, or else the certificate files,

@@ -16,14 +16,14 @@ import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { startTracing } from '../../platform/telemetry/tracing.ts'
 import type { ControllerConfig } from '../../server/config/controller-config.ts'
 import { AccessKeeper } from '../controller/access/access-keeper.ts'
-import { AuthorityKeeper } from '../controller/authority-keeper.ts'
-import { BackupMonitor } from '../controller/backup-monitor.ts'
-import { CertificateKeeper } from '../controller/certificate-keeper.ts'
+import { KubeClient } from '../controller/api/kube-client.ts'
 import { Controller } from '../controller/controller.ts'
 import { HttpService } from '../controller/http-service.ts'
-import type { KubeSet } from '../controller/kube.ts'
-import { KubeClient } from '../controller/kube-client.ts'
-import { LifecycleSecretKeeper } from '../controller/lifecycle-secret-keeper.ts'
+import { AuthorityKeeper } from '../controller/keepers/authority-keeper.ts'
+import { BackupMonitor } from '../controller/keepers/backup-monitor.ts'
+import { CertificateKeeper } from '../controller/keepers/certificate-keeper.ts'
+import { LifecycleSecretKeeper } from '../controller/keepers/lifecycle-secret-keeper.ts'
+import type { KubeSet } from '../controller/model/kube.ts'
 import { outliveDeletedMembers } from './namespace-deletion.ts'
 import { peerTls } from './peer-tls.ts'
 
@@ -83,7 +83,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
     identity,
     clock: realClock,
     entropy: realEntropy,
-    logger: logger.child('kubernetes/controller/kube-client.ts'),
+    logger: logger.child('kubernetes/controller/api/kube-client.ts'),
     onChange: () => controller.trigger(),
     onError: ({ verb, resource }, code) => metrics.kubeApiErrors.with(verb, resource, String(code)).inc(),
   })
@@ -94,7 +94,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
       kube,
       clock: realClock,
       entropy: realEntropy,
-      logger: logger.child('kubernetes/controller/certificate-keeper.ts'),
+      logger: logger.child('kubernetes/controller/keepers/certificate-keeper.ts'),
       statefulSet,
     })
   const lifecycleSecret: LifecycleSecretKeeper | undefined = config.createLifecycleSecret
@@ -102,7 +102,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
         kube,
         clock: realClock,
         entropy: realEntropy,
-        logger: logger.child('kubernetes/controller/lifecycle-secret-keeper.ts'),
+        logger: logger.child('kubernetes/controller/keepers/lifecycle-secret-keeper.ts'),
         statefulSet,
       })
     : undefined
@@ -125,7 +125,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
     authorities: new AuthorityKeeper({
       kube,
       clock: realClock,
-      logger: logger.child('kubernetes/controller/authority-keeper.ts'),
+      logger: logger.child('kubernetes/controller/keepers/authority-keeper.ts'),
       statefulSet,
     }),
     certificates,
@@ -164,7 +164,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
   const monitoring = new BackupMonitor({
     kube,
     clock: realClock,
-    logger: logger.child('kubernetes/controller/backup-monitor.ts'),
+    logger: logger.child('kubernetes/controller/keepers/backup-monitor.ts'),
     isLeading: () => controller.leading,
     onCount: (count) => {
       metrics.backupsNotContinued.value = count

@@ -7,11 +7,11 @@ import { BrokenInvariant, defined, unreachable } from '../../base/assert.ts'
 import { type Reason, RequestError } from '../../base/errors.ts'
 import type { Lifecycle } from '../../consensus/peer/lifecycle-client.ts'
 import { MemberChangeKind as Kind, type LifecycleChangeRequestInit } from '../../generated/keelson/lifecycle.ts'
-import type { Step } from './actions.ts'
-import type { Kube } from './kube.ts'
-import { getSavedSet, metadataKeys, withBootstrapRecord, withRestore, withSavedSet } from './membership-map.ts'
+import type { Step } from './model/actions.ts'
+import type { Kube } from './model/kube.ts'
+import { getSavedSet, metadataKeys, withBootstrapRecord, withRestore, withSavedSet } from './model/membership-map.ts'
+import type { ObservedSet } from './model/observed.ts'
 import { type Observation, toObservedSet } from './observe.ts'
-import type { ObservedSet } from './observed.ts'
 
 /**
  * - `stale`: the state has changed since the plan was made, so observe again.

@@ -1,7 +1,7 @@
 /** Determines why a pod is terminating from the current StatefulSet, because a pod cannot see why it was deleted. */
-import type { KubePod, KubeSet } from './kube.ts'
-import { isDesiredOrdinal, type ObservedSet, type Policy } from './observed.ts'
-import { type CountedSet, isCountAssumed } from './replica-count.ts'
+import type { KubePod, KubeSet } from './model/kube.ts'
+import { isDesiredOrdinal, type ObservedSet, type Policy } from './model/observed.ts'
+import { type CountedSet, isCountAssumed } from './plan/replica-count.ts'
 
 export type Intent = 'uninstall' | 'hibernate' | 'restart' | 'decommission'
 

@@ -10,15 +10,15 @@ import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import { parsePodName, podFromPeerUrl } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { rejectionKey, type Step } from './actions.ts'
-import type { Kube, KubeClaim, KubePod, KubeSet, MembershipConfigMap, VolumeSpec } from './kube.ts'
+import { rejectionKey, type Step } from './model/actions.ts'
+import type { Kube, KubeClaim, KubePod, KubeSet, MembershipConfigMap, VolumeSpec } from './model/kube.ts'
 import {
   getSavedSet,
   metadataKeys,
   readBootstrapRecord,
   readReplacedIds,
   readRestoreRequest,
-} from './membership-map.ts'
+} from './model/membership-map.ts'
 import {
   desiredOrdinals,
   isDesiredOrdinal,
@@ -31,7 +31,7 @@ import {
   type ObservedStatus,
   type Phase,
   type Policy,
-} from './observed.ts'
+} from './model/observed.ts'
 
 export interface ObserverOptions {
   readonly kube: Kube

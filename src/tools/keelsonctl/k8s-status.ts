@@ -1,6 +1,6 @@
 import type { V1Lease } from '@kubernetes/client-node'
 import { ApiError } from '../../kubernetes/api/api-error.ts'
-import type { MembershipStatus } from '../../kubernetes/controller/membership-map.ts'
+import type { MembershipStatus } from '../../kubernetes/controller/model/membership-map.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { describeFlags } from '../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
@@ -81,7 +81,7 @@ async function fetchStatuses(
   // Imported lazily, because most commands do not need the Kubernetes client.
   const { CoordinationV1Api, CoreV1Api } = await import('@kubernetes/client-node')
   const { membershipLabels, membershipSuffix, leaseSuffix, parseStatus } = await import(
-    '../../kubernetes/controller/membership-map.ts'
+    '../../kubernetes/controller/model/membership-map.ts'
   )
   const { readBackupHealth } = await import('./restore/read-health.ts')
   const labelSelector = Object.entries(membershipLabels)

@@ -189,7 +189,7 @@ spec:
       storage: 20Gi
 ---
 # Source: keelson/templates/controller/rbac.yaml
-# Exactly the calls in src/kubernetes/controller/kube-calls.ts. `create` cannot be restricted by resource name.
+# Exactly the calls in src/kubernetes/controller/api/kube-calls.ts. `create` cannot be restricted by resource name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,5 +1,5 @@
 /** Lists the permissions that a Role grants and that the controller needs, one per line, for comparison. */
-import { type KubeCall, kubeCalls } from '../../../src/kubernetes/controller/kube-calls.ts'
+import { type KubeCall, kubeCalls } from '../../../src/kubernetes/controller/api/kube-calls.ts'
 
 export interface Rule {
   readonly apiGroups: readonly string[]

@@ -12,8 +12,7 @@ import {
   type VoterActivity,
 } from '../../../src/consensus/raft/quorum-guard.ts'
 import { LifecycleMembersResponse, SlotPhase } from '../../../src/generated/keelson/lifecycle.ts'
-import type { Step } from '../../../src/kubernetes/controller/actions.ts'
-import { permitToken } from '../../../src/kubernetes/controller/bootstrap.ts'
+import type { Step } from '../../../src/kubernetes/controller/model/actions.ts'
 import {
   type BootstrapRecord,
   isDesiredOrdinal,
@@ -24,8 +23,9 @@ import {
   type ObservedStatus,
   type Policy,
   type RestoreRequest,
-} from '../../../src/kubernetes/controller/observed.ts'
-import { plan } from '../../../src/kubernetes/controller/plan.ts'
+} from '../../../src/kubernetes/controller/model/observed.ts'
+import { permitToken } from '../../../src/kubernetes/controller/plan/bootstrap.ts'
+import { plan } from '../../../src/kubernetes/controller/plan/plan.ts'
 import { decideAdmission, type Outcome } from '../../../src/server/managed/volume-plan.ts'
 import { claimOf, defaultPolicy } from '../fixtures/controller.ts'
 import { PodVolume } from './pod-volume.ts'

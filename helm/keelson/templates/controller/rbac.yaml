@@ -37,7 +37,7 @@ automountServiceAccountToken: false
 {{- $readOnly = compact $readOnly | uniq }}
 {{- range $secrets }}{{ $readOnly = without $readOnly . }}{{ end }}
 ---
-# Exactly the calls in src/kubernetes/controller/kube-calls.ts. `create` cannot be restricted by resource name.
+# Exactly the calls in src/kubernetes/controller/api/kube-calls.ts. `create` cannot be restricted by resource name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -16,9 +16,9 @@ import { type Change, describeChange, describeObject } from '../../../operations
 import { rootName } from '../../../operations/access/declaration.ts'
 import { type AccessCommand, needsPasswordOf } from '../../../operations/access/state.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import type { Condition, Notice } from '../actions.ts'
-import type { Kube, KubeDeclarations, KubeSecrets, KubeSet } from '../kube.ts'
-import { metadataKeys } from '../membership-map.ts'
+import type { Condition, Notice } from '../model/actions.ts'
+import type { Kube, KubeDeclarations, KubeSecrets, KubeSet } from '../model/kube.ts'
+import { metadataKeys } from '../model/membership-map.ts'
 import { Logins, type LoginsOptions } from './logins.ts'
 import { isHeld, listHashes, type ObservedAccess, type PassPlan, planPass } from './plan-pass.ts'
 import {

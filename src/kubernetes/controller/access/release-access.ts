@@ -4,8 +4,8 @@ import { errorMessage } from '../../../base/error-message.ts'
 import { parseShaped, shape } from '../../../base/shape.ts'
 import { type Declaration, isEmpty } from '../../../operations/access/declaration.ts'
 import { parseDeclaration } from '../../../operations/access/parse.ts'
-import type { KubeDeclarations, KubeSet } from '../kube.ts'
-import { metadataKeys } from '../membership-map.ts'
+import type { KubeDeclarations, KubeSet } from '../model/kube.ts'
+import { metadataKeys } from '../model/membership-map.ts'
 
 export interface ReleaseAccess {
   readonly declaration: Declaration

@@ -11,9 +11,9 @@ import type { Entropy } from '../../../platform/io/entropy.ts'
 import { issueKeyPair, type KeyPair } from '../../../platform/io/x509.ts'
 import { trimSecret } from '../../../platform/kubernetes/member-pod.ts'
 import { certificatesIn } from '../../../platform/tls/pem.ts'
-import { readKeyPair, validity } from '../certificate-keeper.ts'
-import type { KubeSecret, KubeSecrets } from '../kube.ts'
-import { findUsableCertificate, isRenewalDue } from '../renewal.ts'
+import { readKeyPair, validity } from '../keepers/certificate-keeper.ts'
+import { findUsableCertificate, isRenewalDue } from '../keepers/renewal.ts'
+import type { KubeSecret, KubeSecrets } from '../model/kube.ts'
 import type { Connection, UserSecret } from './release-access.ts'
 
 export interface UserSecretsOptions {

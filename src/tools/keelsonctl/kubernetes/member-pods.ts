@@ -1,6 +1,6 @@
 /** Reads a release from its pods alone, because the permission to forward a port does not include reading StatefulSets. */
 import type { V1Pod, V1SecretVolumeSource } from '@kubernetes/client-node'
-import { metadataKeys } from '../../../kubernetes/controller/membership-map.ts'
+import { metadataKeys } from '../../../kubernetes/controller/model/membership-map.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { memberPod } from '../../../platform/kubernetes/member-pod.ts'
 import { parsePodName } from '../../../platform/kubernetes/stateful-set-pod.ts'

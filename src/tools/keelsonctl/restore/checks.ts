@@ -1,6 +1,6 @@
 /** What `restore` checks and reports before it changes anything. */
 import { formatByteSize } from '../../../base/format-size.ts'
-import type { BootstrapRecord } from '../../../kubernetes/controller/observed.ts'
+import type { BootstrapRecord } from '../../../kubernetes/controller/model/observed.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { replacedIdsVariable } from '../../../platform/kubernetes/replaced-ids.ts'
 import { defaultRevisionBump } from '../../../state/mvcc/types/revision-bump.ts'

@@ -4,8 +4,8 @@
  * A confirmed command takes effect at most once. For example, a script runs `restore a.db --confirm=3f9a01c7`, loses its connection,
  * and runs it again. A second restore would discard what clients have written since the first.
  */
-import type { NoticeReason } from '../../../kubernetes/controller/actions.ts'
-import type { RestoreRequest } from '../../../kubernetes/controller/observed.ts'
+import type { NoticeReason } from '../../../kubernetes/controller/model/actions.ts'
+import type { RestoreRequest } from '../../../kubernetes/controller/model/observed.ts'
 import type { ControllerState } from './request.ts'
 
 export interface LatestRestore {

@@ -2,7 +2,7 @@
 import { BatchV1Api, type V1Pod } from '@kubernetes/client-node'
 import { errorMessage } from '../../../base/error-message.ts'
 import { parseShaped } from '../../../base/shape.ts'
-import { metadataKeys } from '../../../kubernetes/controller/membership-map.ts'
+import { metadataKeys } from '../../../kubernetes/controller/model/membership-map.ts'
 import {
   archiverForecast,
   archiverForecastPath,

@@ -12,8 +12,8 @@ import {
   readReplacedIds,
   readRestoreRequest,
   restoreRequestKey,
-} from '../../../kubernetes/controller/membership-map.ts'
-import type { BootstrapRecord, RestoreRequest } from '../../../kubernetes/controller/observed.ts'
+} from '../../../kubernetes/controller/model/membership-map.ts'
+import type { BootstrapRecord, RestoreRequest } from '../../../kubernetes/controller/model/observed.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { realClock, sleep } from '../../../platform/io/clock.ts'
 import { isTransient, statusCodeOf } from '../kubernetes/namespace.ts'

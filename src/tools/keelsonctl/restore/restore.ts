@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { assert } from '../../../base/assert.ts'
 import { formatTime } from '../../../base/human-time.ts'
-import type { BootstrapRecord, RestoreRequest } from '../../../kubernetes/controller/observed.ts'
+import type { BootstrapRecord, RestoreRequest } from '../../../kubernetes/controller/model/observed.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { showProgress } from '../../../platform/command-line/progress.ts'
 import { checkMembers, chooseRevision, chooseVolume, confirmationCode, describeRestore } from './checks.ts'

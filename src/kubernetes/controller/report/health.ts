@@ -1,0 +1,78 @@
+/**
+ * Sums up the conditions in one verdict, for `kubectl wait` and the health check in `deploy/argocd`.
+ *
+ * Both read the StatefulSet's annotation `keelson/health`, whose value is `STATE/GENERATION/DIGEST`, followed by `: REASON` unless the
+ * state is `Healthy`. The generation and the chart's digest name the settings that were judged. Without them, a reader would take the
+ * verdict from before an upgrade for the verdict on it.
+ */
+import type { Condition, ConditionType, Plan } from '../model/actions.ts'
+import type { KubeSet } from '../model/kube.ts'
+import { metadataKeys } from '../model/membership-map.ts'
+import type { ObservedState } from '../model/observed.ts'
+
+/** Argo CD's names. `Degraded` needs an operator, and `Progressing` is expected to pass. */
+type HealthState = 'Healthy' | 'Progressing' | 'Degraded' | 'Suspended'
+
+interface Rule {
+  readonly state: HealthState
+  readonly type: ConditionType
+  readonly status: Condition['status']
+  readonly reason?: RegExp
+}
+
+/** The first rule that matches a condition decides. */
+const rules: readonly Rule[] = [
+  { state: 'Suspended', type: 'Paused', status: 'True' },
+  { state: 'Healthy', type: 'Hibernated', status: 'True' },
+  { state: 'Degraded', type: 'SplitBrain', status: 'True' },
+  { state: 'Degraded', type: 'Available', status: 'False', reason: /^(WakeBlocked|DataLost|QuorumLost)$/ },
+  { state: 'Degraded', type: 'Degraded', status: 'True', reason: /^(PodFailing|PodMissing|PeerTlsMismatch)$/ },
+  { state: 'Degraded', type: 'Restoring', status: 'True', reason: /^RestoreFailed$/ },
+  { state: 'Degraded', type: 'VolumesSynced', status: 'False', reason: /^Blocked$/ },
+  { state: 'Degraded', type: 'AccessSynced', status: 'False' },
+  { state: 'Degraded', type: 'CertificatesSynced', status: 'False' },
+  { state: 'Progressing', type: 'Available', status: 'False' },
+  { state: 'Progressing', type: 'Degraded', status: 'True' },
+  { state: 'Progressing', type: 'MembershipSynced', status: 'False' },
+  { state: 'Progressing', type: 'Progressing', status: 'True' },
+  { state: 'Progressing', type: 'VolumesSynced', status: 'False' },
+  { state: 'Progressing', type: 'AccessSynced', status: 'Unknown', reason: /^(NoLeader|Pending)$/ },
+]
+
+/** Returns the condition `Settled`, whose reason is the state. `conditions` are all the others. */
+export function settledCondition(observed: ObservedState, plan: Pick<Plan, 'pods' | 'conditions'>): Condition {
+  const [state, message] = judge(observed, plan)
+  return { type: 'Settled', status: state === 'Healthy' ? 'True' : 'False', reason: state, message }
+}
+
+function judge(
+  { set, policy }: ObservedState,
+  { pods, conditions }: Pick<Plan, 'pods' | 'conditions'>,
+): [state: HealthState, message: string] {
+  for (const { state, type, status, reason: pattern } of rules) {
+    const found = conditions.find((each) => each.type === type && each.status === status)
+    if (found === undefined || pattern?.test(found.reason) === false) continue
+    const detail = found.message === '' ? '' : `: ${found.message}`
+    return [state, state === 'Healthy' ? '' : `${type} is ${status} (${found.reason})${detail}`]
+  }
+  // With OnDelete and no managed updates, or with a partition, outdated pods stay until the user replaces them.
+  const isUpdated = set?.updatesPods === true || policy.managedUpdates
+  for (const { ordinal, wanted, seen } of pods) {
+    const { pod } = seen
+    if (!wanted) continue
+    if (pod?.ready !== true || pod.terminating) return ['Progressing', `pod ${ordinal} is not ready`]
+    if (isUpdated && pod.revision !== set?.updateRevision) return ['Progressing', `pod ${ordinal} is not updated yet`]
+  }
+  return ['Healthy', '']
+}
+
+/** Returns the value of the annotation, or undefined if the conditions lack `Settled`. */
+export function formatHealth(
+  { generation = 0, annotations }: KubeSet,
+  conditions: readonly Condition[],
+): string | undefined {
+  const settled = conditions.find(({ type }) => type === 'Settled')
+  if (settled === undefined) return undefined
+  const verdict = `${settled.reason}/${generation}/${annotations[metadataKeys.settingsDigest] ?? ''}`
+  return settled.message === '' ? verdict : `${verdict}: ${settled.message}`
+}
