@@ -1,5 +1,5 @@
 /**
- * Fills `dist/native`, from which `src/storage/engine/rocksdb-loader.ts` loads RocksDB.
+ * Fills `dist/native`, from which `src/storage/engine/rocksdb/loader.ts` loads RocksDB.
  *
  * Keelson's package contains the binaries of the `rocksdb` package instead of depending on it at run time, because a package cannot
  * stop its user's npm from running the install script of a dependency. See "Packaging RocksDB" in docs/internals/decisions.md.

@@ -16,7 +16,7 @@ async function main() {
     if (problem !== undefined) throw new Error(problem)
     await compileModule()
   }
-  const loader = new URL('../../dist/storage/engine/rocksdb-loader.js', import.meta.url)
+  const loader = new URL('../../dist/storage/engine/rocksdb/loader.js', import.meta.url)
   if (!existsSync(loader)) return console.log('Keelson is not built here, so RocksDB was not loaded')
   const { readRocksDbVersion } = await import(loader)
   console.log(`RocksDB loads: version ${readRocksDbVersion()}, under Node.js ${process.versions.node}`)

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { hashStoredRows, type KvHash } from '../../src/state/mvcc/hash/hash-kv.ts'
-import { openRocksDb } from '../../src/storage/engine/rocksdb.ts'
+import { openRocksDb } from '../../src/storage/engine/rocksdb/rocksdb.ts'
 import { methods } from '../support/client.ts'
 import { type ClusterMember, startCluster } from '../support/cluster.ts'
 import {

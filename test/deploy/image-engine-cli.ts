@@ -3,7 +3,7 @@
  * image's RocksDB. Run nothing else in the work tree meanwhile. `--build` only builds that engine.
  */
 import { spawnSync } from 'node:child_process'
-import { readRocksDbVersion } from '../../src/storage/engine/rocksdb-loader.ts'
+import { readRocksDbVersion } from '../../src/storage/engine/rocksdb/loader.ts'
 import { addImageEngine, buildImageEngine, imageEngineVersion, removeImageEngine } from '../support/image-engine.ts'
 
 const engineTests = ['src/storage/engine', 'src/server/salvage', 'src/server/member/start/restore-procedures.test.ts']

@@ -37,7 +37,7 @@ async function installOnArm64(t: TestContext) {
         project,
       ]),
     load: () =>
-      node(['-e', "import('./dist/storage/engine/rocksdb-loader.js').then((loader) => loader.loadRocksDb())"]),
+      node(['-e', "import('./dist/storage/engine/rocksdb/loader.js').then((loader) => loader.loadRocksDb())"]),
     async compiler(script: string): Promise<string> {
       await writeFile(join(root, 'cxx'), `#!/bin/sh\n[ "$1" = --version ] && exit\n${script}`, { mode: 0o755 })
       return join(root, 'cxx')

@@ -73,15 +73,17 @@ export const mutants: readonly Mutant[] = [
     'a requested marker is not flushed': ["{ flush = 'now' }", "{ flush = 'none' }"],
     'a flush fills the disk': ['await memtables?.hasRoomToFlush()', 'true'],
   }),
-  ...mutate('storage/engine/rocksdb-memtables.ts', {
+  ...mutate('storage/engine/rocksdb/memtables.ts', {
     'a running flush counts as finished': [" - handle.property('num-entries-imm-mem-tables')", ''],
   }),
   ...mutate(
-    'storage/engine/rocksdb.ts',
+    'storage/engine/rocksdb/rocksdb.ts',
     { 'a copy lacks the writes of a lost log': ['this.liveFiles.lacksLog()', 'false'] },
-    'src/storage/engine/rocksdb-memtables.test.ts',
+    'src/storage/engine/rocksdb/memtables.test.ts',
   ),
-  ...mutate('storage/engine/rocksdb-log.ts', { 'a lost log before a flush is no hole': ['lacksFirstLog || ', ''] }),
+  ...mutate('storage/engine/rocksdb/files/log.ts', {
+    'a lost log before a flush is no hole': ['lacksFirstLog || ', ''],
+  }),
   ...mutate(
     'server/member/transfer/incoming-state.ts',
     { 'a new state is not flushed': ['await engine.memtables?.flush()', ''] },

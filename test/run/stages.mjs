@@ -11,7 +11,11 @@ export const stages = {
     summary: 'lint, types and `npm test`',
     commands: ['lint'],
     // In addition to every file that no other stage names.
-    tests: ['test/e2e/packaging/npm-start.test.ts'],
+    tests: [
+      'src/storage/engine/rocksdb/read-batcher.test.ts',
+      'src/storage/engine/rocksdb/rocksdb.test.ts',
+      'test/e2e/packaging/npm-start.test.ts',
+    ],
   },
   integration: {
     summary: 'slower tests that need only Node.js: whole members, sockets, RocksDB and models',
@@ -86,7 +90,7 @@ export const stages = {
       'src/state/mvcc/watch/watch-rounds.test.ts',
       'src/storage/engine/checkpoint-file.test.ts',
       'src/storage/engine/damage.test.ts',
-      'src/storage/engine/rocksdb-',
+      'src/storage/engine/rocksdb/',
       'src/storage/etcd-files/bolt/bolt.test.ts',
       'src/storage/wal/crash.test.ts',
       'src/storage/wal/damage.test.ts',
@@ -107,7 +111,7 @@ export const stages = {
       'src/operations/archive/encryption.test.ts',
       'src/operations/backup/age-file.test.ts',
       'src/platform/io/systemd-notify.test.ts',
-      'src/storage/engine/rocksdb-faults.test.ts',
+      'src/storage/engine/rocksdb/faults.test.ts',
       'src/tools/keelsonctl/completion.test.ts',
       'test/bench/',
       'test/chaos/damage/',

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { startHosts, type TestHost } from '../../../test/support/host-cluster.ts'
 import { cleanUpLogs } from '../../../test/support/log-cleanup.ts'
 import { readApplied } from '../../storage/engine/applied.ts'
-import { openRocksDb } from '../../storage/engine/rocksdb.ts'
+import { openRocksDb } from '../../storage/engine/rocksdb/rocksdb.ts'
 
 async function readIndexWithoutLogs(member: TestHost, state: string): Promise<number> {
   await cleanUpLogs(member.path(state))

@@ -10,7 +10,7 @@ import { KeyIndex, newestRecord } from '../../state/mvcc/index/key-index.ts'
 import { CheckpointFile } from '../../storage/engine/checkpoint-file.ts'
 import { findFault } from '../../storage/engine/damage.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
-import { FieldReader } from '../../storage/engine/rocksdb-coding.ts'
+import { FieldReader } from '../../storage/engine/rocksdb/files/coding.ts'
 import type { StateMachine } from '../member/state/state-machine.ts'
 import type { CopiedState } from './copy-rows.ts'
 

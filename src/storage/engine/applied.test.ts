@@ -14,7 +14,7 @@ import {
   verifyRowCounts,
 } from './applied.ts'
 import { countedSpaces, idKey, revisionKey, spaceKey } from './keyspace.ts'
-import { openMemory } from './memory.ts'
+import { openMemory } from './memory/memory.ts'
 
 const counts = new RowCounter()
 counts.add('revisions', 2 ** 40)

@@ -8,9 +8,9 @@ import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { DamageLatch, damageError, findFault, isReadError, isStateDamage, readError } from './damage.ts'
 import type { Engine } from './engine.ts'
 import { allKeys, revisionKey } from './keyspace.ts'
-import { openRocksDb } from './rocksdb.ts'
-import { translateOpenError } from './rocksdb-errors.ts'
-import { maskedCrc } from './rocksdb-log.ts'
+import { translateOpenError } from './rocksdb/errors.ts'
+import { maskedCrc } from './rocksdb/files/log.ts'
+import { openRocksDb } from './rocksdb/rocksdb.ts'
 import { batchOf, verifiedIndex } from './rows.fixture.ts'
 
 const namesTable = { failure: 'Damaged', message: /\d+\.sst/ }

@@ -2,10 +2,10 @@
 import type { Files } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import type { Engine } from './engine.ts'
-import { openMemory } from './memory.ts'
-import { dumpName } from './memory-dump.ts'
-import type { RocksDbTuning } from './rocksdb.ts'
-import { findDatabaseFile } from './rocksdb-files.ts'
+import { dumpName } from './memory/dump.ts'
+import { openMemory } from './memory/memory.ts'
+import { findDatabaseFile } from './rocksdb/files/directory.ts'
+import type { RocksDbTuning } from './rocksdb/rocksdb.ts'
 
 export type EngineKind = 'rocksdb' | 'memory'
 
@@ -25,7 +25,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   const { kind, directory, files = realFiles, memoryBytes, rocksdb } = options
   if (kind === 'memory') return openMemory(directory, files)
   // Import lazily, so that the memory engine works even where the native module cannot be loaded.
-  const { openRocksDb } = await import('./rocksdb.ts')
+  const { openRocksDb } = await import('./rocksdb/rocksdb.ts')
   return openRocksDb(directory, { ...rocksdb, memoryBytes })
 }
 

@@ -6,7 +6,7 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import { type Applied, appliedKey, decodeApplied, RowCounter, readApplied } from './applied.ts'
 import { collect, del, put } from './engine.contract.ts'
 import type { Engine, EngineWrite, WriteOp } from './engine.ts'
-import { openMemory } from './memory.ts'
+import { openMemory } from './memory/memory.ts'
 import { WriteBehind, type WriteBehindOptions } from './write-behind.ts'
 
 const appliedAt = (index: number): Applied => ({

@@ -5,7 +5,7 @@
 import type { Message, MessageType } from '../../../src/consensus/raft/message.ts'
 import { hasProposalId } from '../../../src/server/member/loop/command-prefix.ts'
 import { checkpointFileName } from '../../../src/storage/engine/checkpoint-file.ts'
-import { dumpName } from '../../../src/storage/engine/memory-dump.ts'
+import { dumpName } from '../../../src/storage/engine/memory/dump.ts'
 import type { Random } from '../../support/random.ts'
 import type { Stop } from '../../support/simulated/disk.ts'
 import { forceNewCluster } from './clients/disaster.ts'

@@ -1,5 +1,5 @@
 /** The ways in which the simulation damages one member's state. The Raft log stays intact. */
-import { dumpName } from '../../../src/storage/engine/memory-dump.ts'
+import { dumpName } from '../../../src/storage/engine/memory/dump.ts'
 import type { Random } from '../../support/random.ts'
 import type { Machine } from './machine.ts'
 import { type BadBlock, badTableName, encodeBadBlock } from './platform/bad-block.ts'

@@ -11,7 +11,7 @@ import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { Command, type CommandInit } from '../../../generated/keelson/raft.ts'
 import { createLogger, silentLogger } from '../../../platform/telemetry/log.ts'
-import { openMemory } from '../../../storage/engine/memory.ts'
+import { openMemory } from '../../../storage/engine/memory/memory.ts'
 import { BoltReader } from '../../../storage/etcd-files/bolt/reader.ts'
 import { FullScanOperations } from './full-scan-operations.ts'
 

@@ -7,7 +7,7 @@
 import { on } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { noteBufferGarbage } from '../../../base/buffer-garbage.ts'
-import { loadRocksDb } from '../../../storage/engine/rocksdb-loader.ts'
+import { loadRocksDb } from '../../../storage/engine/rocksdb/loader.ts'
 import type { BulkJob, RunningJob } from './jobs.ts'
 
 /** `more` acknowledges a chunk of output. */

@@ -6,7 +6,7 @@ import { setYoungCollector } from '../../../base/buffer-garbage.ts'
 import { exitThread } from '../../../platform/io/exit-thread.ts'
 import { enableHardwareCrc } from '../../../platform/io/hardware-crc.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
-import { openRocksDbCopy } from '../../../storage/engine/rocksdb.ts'
+import { openRocksDbCopy } from '../../../storage/engine/rocksdb/rocksdb.ts'
 import { type BulkJob, runJob } from './jobs.ts'
 import type { FromThread, ToThread } from './start-thread.ts'
 

@@ -6,7 +6,7 @@ import { deviceReader } from '../../../platform/io/device-reader.ts'
 import { exitThread } from '../../../platform/io/exit-thread.ts'
 import { enableHardwareCrc } from '../../../platform/io/hardware-crc.ts'
 import { findFaultError, isReadError } from '../../../storage/engine/damage.ts'
-import { verifyTable } from '../../../storage/engine/rocksdb-table.ts'
+import { verifyTable } from '../../../storage/engine/rocksdb/files/table.ts'
 import { verifySegment } from '../../../storage/wal/verify-segment.ts'
 import type { ScrubJob, VerifiedFile } from './verify-files.ts'
 

@@ -17,7 +17,7 @@ import { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { Command } from '../../../generated/keelson/raft.ts'
 import { checkpointFileName } from '../../../storage/engine/checkpoint-file.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
-import { openRocksDb } from '../../../storage/engine/rocksdb.ts'
+import { openRocksDb } from '../../../storage/engine/rocksdb/rocksdb.ts'
 
 /** Returns transactions of 100 puts each. */
 function puts(count: number): Data[] {

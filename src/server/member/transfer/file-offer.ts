@@ -7,7 +7,7 @@
 import { isUnknownCall, type PeerCaller, type RequestOf, type ResponseOf } from '../../../consensus/peer/calls.ts'
 import { type Files, readFreeBytes } from '../../../platform/io/files.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
-import { fileFormat } from '../../../storage/engine/rocksdb-files.ts'
+import { fileFormat } from '../../../storage/engine/rocksdb/files/directory.ts'
 import { spareDiskBytes } from '../bulk/state-copies.ts'
 import { noSpaceError } from './receiver-space.ts'
 

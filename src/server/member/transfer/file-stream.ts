@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { noteBufferGarbage } from '../../../base/buffer-garbage.ts'
 import { type Files, type OpenFile, readPart } from '../../../platform/io/files.ts'
 import { type Applied, decodeApplied, encodeApplied } from '../../../storage/engine/applied.ts'
-import { fileFormat, isCopiedFileName } from '../../../storage/engine/rocksdb-files.ts'
+import { fileFormat, isCopiedFileName } from '../../../storage/engine/rocksdb/files/directory.ts'
 import type { StateCopy } from '../bulk/state-copies.ts'
 import { SnapshotStreamError } from './state-stream.ts'
 

@@ -1,5 +1,5 @@
 /**
- * Reads the intact rows of the memory engine's dump (`memory-dump.ts`). The running checksum has the same value after
+ * Reads the intact rows of the memory engine's dump (`memory/dump.ts`). The running checksum has the same value after
  * every record, so a record can be verified without those before it.
  */
 import { join } from 'node:path'
@@ -7,7 +7,7 @@ import { crc32c, crcResidue } from '../../../base/crc32c.ts'
 import { readFileAroundErrors } from '../../../platform/io/bad-sectors.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { spaceOf } from '../keyspace.ts'
-import { crcBytes, dumpName, fileHeader, lengthsBytes, recordSize, rejectNewerDump } from '../memory-dump.ts'
+import { crcBytes, dumpName, fileHeader, lengthsBytes, recordSize, rejectNewerDump } from '../memory/dump.ts'
 import { maxKeyBytes } from '../row-envelope.ts'
 import { damagedValueBytes, type Findings, RowChunker, type RowVersion, type StateSource } from './source.ts'
 

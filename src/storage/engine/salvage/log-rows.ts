@@ -1,11 +1,11 @@
 /**
- * Reads the writes in RocksDB's logs (`rocksdb-log.ts`), also those after damage.
+ * Reads the writes in RocksDB's logs (`rocksdb/files/log.ts`), also those after damage.
  *
  *   batch    | sequence number u64le | number of changes u32le | change ... |
  *   change   | type u8: 0 deletion, 1 value | length, key | length, sealed row, unless it is a deletion |
  */
-import { FieldReader } from '../rocksdb-coding.ts'
-import { readLog } from '../rocksdb-log.ts'
+import { FieldReader } from '../rocksdb/files/coding.ts'
+import { readLog } from '../rocksdb/files/log.ts'
 import type { RowVersion } from './source.ts'
 import { openRow } from './table-rows.ts'
 

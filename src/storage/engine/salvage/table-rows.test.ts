@@ -5,7 +5,7 @@ import { flipBit } from '../../../../test/support/flip-bit.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { spaceKey } from '../keyspace.ts'
-import { openRocksDb } from '../rocksdb.ts'
+import { openRocksDb } from '../rocksdb/rocksdb.ts'
 import type { Findings } from './source.ts'
 import { readTableRows } from './table-rows.ts'
 

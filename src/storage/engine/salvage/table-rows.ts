@@ -1,5 +1,5 @@
 /**
- * Reads the rows of a table file (`rocksdb-table.ts`), also from damaged blocks and without the index.
+ * Reads the rows of a table file (`rocksdb/files/table.ts`), also from damaged blocks and without the index.
  *
  *   entry   | shared key length | rest of the key length | value length | rest of the key | sealed row |
  *   key     | row key | type u8: 0 deletion, 1 value | sequence number u56le |
@@ -8,9 +8,9 @@ import { crc32c } from '../../../base/crc32c.ts'
 import { readAroundErrors } from '../../../platform/io/bad-sectors.ts'
 import type { OpenFile } from '../../../platform/io/files.ts'
 import { findFault } from '../damage.ts'
-import { decompressSnappy } from '../rocksdb-coding.ts'
-import { maskCrc, maskedCrc } from '../rocksdb-log.ts'
-import { type Handle, readDataHandles, readEntries, snappyCompression, trailerBytes } from '../rocksdb-table.ts'
+import { decompressSnappy } from '../rocksdb/files/coding.ts'
+import { maskCrc, maskedCrc } from '../rocksdb/files/log.ts'
+import { type Handle, readDataHandles, readEntries, snappyCompression, trailerBytes } from '../rocksdb/files/table.ts'
 import { getRowNote, unsealRow } from '../row-envelope.ts'
 import { damagedValueBytes, type Findings, type RowVersion } from './source.ts'
 

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { Files } from '../../../../src/platform/io/files.ts'
 import type { KeyRange } from '../../../../src/storage/engine/engine.ts'
 import { revisionRange } from '../../../../src/storage/engine/keyspace.ts'
-import { tableName } from '../../../../src/storage/engine/rocksdb-files.ts'
+import { tableName } from '../../../../src/storage/engine/rocksdb/files/directory.ts'
 
 export const badTableName = tableName(13)
 

@@ -23,8 +23,8 @@ import type {
   Row,
   ScanOptions,
 } from '../../../../src/storage/engine/engine.ts'
-import { openMemory } from '../../../../src/storage/engine/memory.ts'
-import { openRocksDb } from '../../../../src/storage/engine/rocksdb.ts'
+import { openMemory } from '../../../../src/storage/engine/memory/memory.ts'
+import { openRocksDb } from '../../../../src/storage/engine/rocksdb/rocksdb.ts'
 import { type StorageError, writeFailedError } from '../../../../src/storage/engine/storage-error.ts'
 import { SimulatedDisk } from '../../../support/simulated/disk.ts'
 import { type BadBlock, badBlockFault, badTableName, keysOfBlock, readBadBlock, readFailure } from './bad-block.ts'

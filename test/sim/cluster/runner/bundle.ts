@@ -49,7 +49,7 @@ const smallSizes = {
   'server/member/state/state-machine.ts': { sliceEntries: 8 },
   'server/member/background/auto-compactor.ts': { revisionCheckMs: 4_000 },
   'storage/engine/checkpoint-file.ts': { readBytes: 2_048 },
-  'storage/engine/memory.ts': { maxChunkEntries: 40 },
+  'storage/engine/memory/memory.ts': { maxChunkEntries: 40 },
   'storage/wal/wal.ts': { firstBufferBytes: 1_024 },
 }
 
@@ -57,7 +57,7 @@ const smallSizes = {
 const seams: readonly Patch[] = [
   {
     file: 'src/storage/engine/open.ts',
-    find: "await import('./rocksdb.ts')",
+    find: "await import('./rocksdb/rocksdb.ts')",
     put: '{ openRocksDb: () => simulatedEngines().open(directory, files) }',
   },
   {
@@ -100,7 +100,7 @@ const unsimulatedModules = [
   // The simulation replaces the resolver that is built on these files.
   { module: /^node:dns/, importers: 'src/platform/io/dns/' },
   // Simulated time is frozen during calls to RocksDB.
-  { module: /^node:timers/, importers: 'src/storage/engine/rocksdb' },
+  { module: /^node:timers/, importers: 'src/storage/engine/rocksdb/' },
 ]
 
 function rejectUnsimulatedImports(plugin: PluginBuild): void {
