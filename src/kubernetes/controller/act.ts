@@ -2,25 +2,17 @@
  * Executes one step of the plan. Before an irreversible step (a removal, a bootstrap permit, a deletion) it reads the
  * StatefulSet again from the API server, because the informers may be minutes behind.
  */
+
 import { isDeepStrictEqual } from 'node:util'
 import { BrokenInvariant, defined, unreachable } from '../../base/assert.ts'
 import { type Reason, RequestError } from '../../base/errors.ts'
 import type { Lifecycle } from '../../consensus/peer/lifecycle-client.ts'
 import { MemberChangeKind as Kind, type LifecycleChangeRequestInit } from '../../generated/keelson/lifecycle.ts'
-import type { Step } from './model/actions.ts'
+import type { Step, StepOutcome } from './model/actions.ts'
 import type { Kube } from './model/kube.ts'
 import { getSavedSet, metadataKeys, withBootstrapRecord, withRestore, withSavedSet } from './model/membership-map.ts'
-import type { ObservedSet } from './model/observed.ts'
-import { type Observation, toObservedSet } from './observe.ts'
-
-/**
- * - `stale`: the state has changed since the plan was made, so observe again.
- * - `held`: the leader's quorum guard rejects the change for now.
- * - `refused`: Kubernetes rejected a volume change, which must not block membership changes.
- * - `underWay`: the step continues in the next pass.
- */
-export type StepOutcome =
-  { readonly kind: 'done' | 'underWay' } | { readonly kind: 'stale' | 'held' | 'refused'; readonly why: string }
+import type { Observation, ObservedSet } from './model/observed.ts'
+import { toObservedSet } from './observe.ts'
 
 export interface ActOptions {
   readonly kube: Kube

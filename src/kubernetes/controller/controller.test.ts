@@ -21,8 +21,7 @@ import { controllerMetricTable } from '../../platform/telemetry/controller-table
 import { createLogger } from '../../platform/telemetry/log.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { Controller } from './controller.ts'
-import type { LeaseRecord } from './lease.ts'
-import type { Kube, KubeEvent, KubePod, KubeSet, MembershipConfigMap } from './model/kube.ts'
+import type { Kube, KubeEvent, KubePod, KubeSet, LeaseRecord, MembershipConfigMap } from './model/kube.ts'
 
 const clusterId = 0xc1n
 const urlOf = (slot: number): string => `http://k-${slot}.peers:2380`

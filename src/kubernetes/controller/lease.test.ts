@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ControllerLease, type LeaseClient, type LeaseRecord } from './lease.ts'
+import { ControllerLease } from './lease.ts'
+import type { LeaseClient, LeaseRecord } from './model/kube.ts'
 
 class FakeLease implements LeaseClient {
   now: LeaseRecord | undefined

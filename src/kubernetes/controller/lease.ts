@@ -9,25 +9,9 @@
  *
  * Clocks are never compared: a standby controller uses its own clock to measure how long the Lease is unchanged.
  */
+
 import type { Clock } from '../../platform/io/clock.ts'
-
-export interface LeaseRecord {
-  /** '' if the Lease is not held. */
-  readonly holder: string
-  readonly durationSeconds: number
-  readonly transitions: number
-  /** The resource version, which changes with each write. */
-  readonly version: string
-}
-
-export type LeaseSpec = Omit<LeaseRecord, 'version'>
-
-export interface LeaseClient {
-  /** Returns undefined if the Lease does not exist. */
-  read(): Promise<LeaseRecord | undefined>
-  /** `previous` is the Lease as it was read. Returns false on a write conflict. */
-  write(lease: LeaseSpec, previous: LeaseRecord | undefined): Promise<boolean>
-}
+import type { LeaseClient, LeaseRecord, LeaseSpec } from './model/kube.ts'
 
 export interface ControllerLeaseOptions {
   readonly lease: LeaseClient

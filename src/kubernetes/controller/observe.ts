@@ -11,7 +11,7 @@ import type { Entropy } from '../../platform/io/entropy.ts'
 import { parsePodName, podFromPeerUrl } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { rejectionKey, type Step } from './model/actions.ts'
-import type { Kube, KubeClaim, KubePod, KubeSet, MembershipConfigMap, VolumeSpec } from './model/kube.ts'
+import type { Kube, KubeClaim, KubePod, KubeSet, VolumeSpec } from './model/kube.ts'
 import {
   getSavedSet,
   metadataKeys,
@@ -19,6 +19,7 @@ import {
   readReplacedIds,
   readRestoreRequest,
 } from './model/membership-map.ts'
+import type { Observation } from './model/observed.ts'
 import {
   desiredOrdinals,
   isDesiredOrdinal,
@@ -27,7 +28,6 @@ import {
   type ObservedPod,
   type ObservedReplica,
   type ObservedSet,
-  type ObservedState,
   type ObservedStatus,
   type Phase,
   type Policy,
@@ -43,18 +43,6 @@ export interface ObserverOptions {
   readonly policy: Policy
   /** Returns the peer URL for a pod ordinal. */
   readonly peerUrl: (ordinal: number, set: KubeSet) => string
-}
-
-export interface Observation {
-  readonly observed: ObservedState
-  /** The StatefulSet from which `observed` was derived. */
-  readonly set: KubeSet | undefined
-  readonly membership: MembershipConfigMap | undefined
-  /** The peer URL of each running pod, by ordinal. */
-  readonly urls: ReadonlyMap<number, string>
-  /** Undefined if there is no leader. */
-  readonly leaderUrl: string | undefined
-  readonly pods: readonly KubePod[]
 }
 
 interface PodResponse {

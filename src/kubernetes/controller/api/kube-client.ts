@@ -15,7 +15,6 @@ import type { Entropy } from '../../../platform/io/entropy.ts'
 import { parsePodName } from '../../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { ApiError, ignoreStatus, succeedsUnlessConflict } from '../../api/api-error.ts'
-import type { LeaseClient } from '../lease.ts'
 import type {
   Kube,
   KubeBackupPod,
@@ -27,6 +26,7 @@ import type {
   KubeSecret,
   KubeSecrets,
   KubeSet,
+  LeaseClient,
   MembershipConfigMap,
   RecreationStatus,
   VolumeSpec,

@@ -3,7 +3,7 @@ import { type V1Lease, V1MicroTime } from '@kubernetes/client-node'
 import { defined } from '../../../base/assert.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import { ignoreStatus, succeedsUnlessConflict } from '../../api/api-error.ts'
-import type { LeaseClient, LeaseRecord } from '../lease.ts'
+import type { LeaseClient, LeaseRecord } from '../model/kube.ts'
 import type { ApiConnection } from './api-connection.ts'
 
 export function kubeLease(api: ApiConnection, name: string, clock: Clock): LeaseClient {

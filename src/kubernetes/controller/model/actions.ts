@@ -245,3 +245,13 @@ export interface Summary {
   readonly leaderOrdinal: number | undefined
   readonly learnerLagEntries: number
 }
+
+/**
+ * The result of executing a step, if the step is not simply `done`:
+ * - `stale`: the state has changed since the plan was made, so observe again.
+ * - `held`: the leader's quorum guard rejects the change for now.
+ * - `refused`: Kubernetes rejected a volume change, which must not block membership changes.
+ * - `underWay`: the step continues in the next pass.
+ */
+export type StepOutcome =
+  { readonly kind: 'done' | 'underWay' } | { readonly kind: 'stale' | 'held' | 'refused'; readonly why: string }

@@ -1,5 +1,4 @@
 /** The controller's interface to Kubernetes. `kube-client.ts` implements it against an API server. */
-import type { LeaseClient } from '../lease.ts'
 
 export interface VolumeSpec {
   /** A Kubernetes quantity. */
@@ -205,4 +204,22 @@ export interface KubeSecrets {
     },
     previous: KubeSecret | undefined,
   ): Promise<boolean>
+}
+
+export interface LeaseRecord {
+  /** '' if the Lease is not held. */
+  readonly holder: string
+  readonly durationSeconds: number
+  readonly transitions: number
+  /** The resource version, which changes with each write. */
+  readonly version: string
+}
+
+export type LeaseSpec = Omit<LeaseRecord, 'version'>
+
+export interface LeaseClient {
+  /** Returns undefined if the Lease does not exist. */
+  read(): Promise<LeaseRecord | undefined>
+  /** `previous` is the Lease as it was read. Returns false on a write conflict. */
+  write(lease: LeaseSpec, previous: LeaseRecord | undefined): Promise<boolean>
 }

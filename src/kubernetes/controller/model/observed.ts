@@ -5,9 +5,32 @@
  * The controller can read all of this again at any time. It keeps only the durations (`…ForMs`) and `rejections` in
  * memory, and these are reset when it restarts.
  */
+
 import type { MemberProgress } from '../../../consensus/raft/quorum-guard.ts'
 import type { Origin } from '../../../generated/keelson/origin.ts'
-import type { CountSource, KubeClaim, PeerScheme, PodProblem, VolumeSpec } from './kube.ts'
+import type {
+  CountSource,
+  KubeClaim,
+  KubePod,
+  KubeSet,
+  MembershipConfigMap,
+  PeerScheme,
+  PodProblem,
+  VolumeSpec,
+} from './kube.ts'
+
+/** The planner's input, with the objects and URLs that acting and reporting need. */
+export interface Observation {
+  readonly observed: ObservedState
+  /** The StatefulSet from which `observed` was derived. */
+  readonly set: KubeSet | undefined
+  readonly membership: MembershipConfigMap | undefined
+  /** The peer URL of each running pod, by ordinal. */
+  readonly urls: ReadonlyMap<number, string>
+  /** Undefined if there is no leader. */
+  readonly leaderUrl: string | undefined
+  readonly pods: readonly KubePod[]
+}
 
 export interface ObservedState {
   /** Undefined if the StatefulSet does not exist. */

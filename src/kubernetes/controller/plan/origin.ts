@@ -2,8 +2,7 @@
 import { describeOrigin } from '../../../base/describe-origin.ts'
 import type { Notice, NoticeReason } from '../model/actions.ts'
 import { parseStatus } from '../model/membership-map.ts'
-import type { ObservedState } from '../model/observed.ts'
-import type { Observation } from '../observe.ts'
+import type { Observation, ObservedState } from '../model/observed.ts'
 
 /** The members do not know how an adopted history began. */
 const reasons: Readonly<Record<string, NoticeReason>> = {

@@ -18,8 +18,8 @@ import {
   withBootstrapRecord,
   withStatus,
 } from '../model/membership-map.ts'
+import type { Observation } from '../model/observed.ts'
 import type { PodView } from '../model/pod-state.ts'
-import type { Observation } from '../observe.ts'
 import { isOriginKnown, originNotice } from '../plan/origin.ts'
 import { formatHealth } from './health.ts'
 

@@ -14,8 +14,7 @@
 import { toError } from '../../../base/error-message.ts'
 import { majoritySize } from '../../../consensus/raft/quorum.ts'
 import type { Attributes, Span, SpanOptions, SpanParent, Tracer } from '../../../platform/telemetry/tracing.ts'
-import type { StepOutcome } from '../act.ts'
-import type { BlockedStep, Plan, Step } from '../model/actions.ts'
+import type { BlockedStep, Plan, Step, StepOutcome } from '../model/actions.ts'
 
 export interface ScaleTraceOptions {
   readonly tracer: Pick<Tracer, 'start'>

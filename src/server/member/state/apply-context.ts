@@ -1,7 +1,7 @@
 import type { RequestError } from '../../../base/errors.ts'
 import type { ConfChange, ConfState } from '../../../consensus/raft/conf-state.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
-import type { Excess } from '../../../state/mvcc/quota/usage-tracker.ts'
+import type { Excess } from '../../../state/mvcc/types/requests.ts'
 import type { EntrySpans } from '../loop/entry-spans.ts'
 import type { PendingRequest } from '../loop/proposals.ts'
 import type { CommandKind } from './command-table.ts'

@@ -15,22 +15,11 @@
 import { assert } from '../../../base/assert.ts'
 import { keyRange, prefixEnd } from '../../../base/bytes.ts'
 import { type KeyIndex, newestRecord } from '../index/key-index.ts'
+import type { Excess } from '../types/requests.ts'
 import { valueBytesOfRow } from '../types/row.ts'
 import { type Steps, yieldOnly } from '../types/steps.ts'
 import { PrefixTable } from './prefix-table.ts'
 import { chargeAllowance, fitsAllowance } from './quota-allowance.ts'
-
-/** A limit that a write would exceed. */
-export interface Excess {
-  readonly prefix: string
-  readonly resource: 'bytes' | 'keys'
-  readonly limit: number
-  /** The usage before the write, and what the write would add. */
-  readonly used: number
-  readonly added: number
-  /** Set if the write would pass at the protocol level that has the allowance. */
-  readonly needsAllowance?: true
-}
 
 export class UsageCounter {
   readonly prefix: string

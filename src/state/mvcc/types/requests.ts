@@ -3,7 +3,6 @@
  * types, and results hold the data needed to build a response. See `proto/` for the meaning of each field.
  */
 import type { Reason } from '../../../base/errors.ts'
-import type { Excess } from '../quota/usage-tracker.ts'
 import type { KeyValue } from './key-value.ts'
 import type { RowPlan } from './row-plan.ts'
 
@@ -157,6 +156,18 @@ export type OpResult =
 export interface RowRef {
   readonly main: number
   readonly sub: number
+}
+
+/** A limit that a write would exceed. */
+export interface Excess {
+  readonly prefix: string
+  readonly resource: 'bytes' | 'keys'
+  readonly limit: number
+  /** The usage before the write, and what the write would add. */
+  readonly used: number
+  readonly added: number
+  /** Set if the write would pass at the protocol level that has the allowance. */
+  readonly needsAllowance?: true
 }
 
 /** The result of an apply. A failure is a result too, and is the same on every member. */
