@@ -1,11 +1,17 @@
 /** Copies the rows that a source can read into an empty engine, and works out which ones are missing. */
 import { emptyConfState } from '../../consensus/raft/conf-state.ts'
 import { encodeConfState } from '../../state/cluster/conf-state-record.ts'
-import { isJournalKey } from '../../state/mvcc/checkpoint/checkpoint-journal.ts'
-import { finishedCompactionKey, scheduledCompactionKey } from '../../state/mvcc/state/row-log.ts'
 import { type Applied, appliedKey, decodeApplied, encodeApplied, RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, Row } from '../../storage/engine/engine.ts'
-import { countedSpaces, keyspace, parseRevisionKey, spaceOf } from '../../storage/engine/keyspace.ts'
+import {
+  countedSpaces,
+  finishedCompactionKey,
+  isJournalKey,
+  keyspace,
+  parseRevisionKey,
+  scheduledCompactionKey,
+  spaceOf,
+} from '../../storage/engine/keyspace.ts'
 import type { Findings, RowVersion } from '../../storage/engine/salvage/source.ts'
 import { newerFormatError } from '../../storage/engine/storage-error.ts'
 

@@ -14,14 +14,20 @@ import { AlarmMember } from '../../generated/etcdserverpb/maintenance.ts'
 import { LeaseRow } from '../../generated/keelson/etcd_files.ts'
 import { type Applied, RowCounter } from '../../storage/engine/applied.ts'
 import type { EngineView, Row } from '../../storage/engine/engine.ts'
-import { keyWithoutPrefix, type SpaceName, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
+import {
+  finishedCompactionKey,
+  keyWithoutPrefix,
+  type SpaceName,
+  scheduledCompactionKey,
+  spaceKey,
+  spaceRange,
+} from '../../storage/engine/keyspace.ts'
 import { Alarms } from '../cluster/alarms.ts'
 import { decodeConfState } from '../cluster/conf-state-record.ts'
 import { Membership } from '../cluster/membership.ts'
 import { ifAssigned } from '../cluster/origin.ts'
 import { isWaitingForTarget } from '../cluster/replica-status.ts'
 import { Leases } from '../lease/leases.ts'
-import { finishedCompactionKey, scheduledCompactionKey } from '../mvcc/state/row-log.ts'
 import { encodeOriginRow, originBucket } from './origin-bucket.ts'
 import { handleEachKind } from './state-kinds.ts'
 

@@ -11,13 +11,19 @@ import type { Origin } from '../../generated/keelson/origin.ts'
 import type { Files, OpenFile } from '../../platform/io/files.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, KeyRange, Row } from '../../storage/engine/engine.ts'
-import { type SpaceName, spaceKey, spaceNames, spaceRange } from '../../storage/engine/keyspace.ts'
+import {
+  finishedCompactionKey,
+  type SpaceName,
+  scheduledCompactionKey,
+  spaceKey,
+  spaceNames,
+  spaceRange,
+} from '../../storage/engine/keyspace.ts'
 import { BoltCorruptError, BoltReader } from '../../storage/etcd-files/bolt/reader.ts'
 import { type Configuration, parseConfState } from '../../storage/etcd-files/configuration.ts'
 import { Alarms } from '../cluster/alarms.ts'
 import type { Provenance } from '../cluster/origin.ts'
 import { leaseRow } from '../lease/leases.ts'
-import { finishedCompactionKey, scheduledCompactionKey } from '../mvcc/state/row-log.ts'
 import { authKeys, metaKeys, sharedBuckets } from './buckets.ts'
 import { findOrigin, originBucket } from './origin-bucket.ts'
 import type { SpaceOfKind, StateKind } from './state-kinds.ts'

@@ -104,6 +104,21 @@ export function spaceRange(space: SpaceName, from: string | Buffer = '', to?: st
 /** Covers every key space. */
 export const allKeys: KeyRange = { from: Buffer.of(0), to: Buffer.of(0xff) }
 
+/**
+ * Compaction markers in the `history` key space: 8 bytes, big-endian. The scheduled marker is written first, and the
+ * finished marker once the rows are deleted.
+ */
+export const scheduledCompactionKey: Buffer = spaceKey('history', 'scheduledCompactRevision')
+export const finishedCompactionKey: Buffer = spaceKey('history', 'finishedCompactRevision')
+
+/** The journal of the index checkpoint. Each key is this prefix and a sequence number. */
+export const journalKeyPrefix: Buffer = spaceKey('engine', 'dropped')
+export const journalRange: KeyRange = spaceRange('engine', 'dropped', 'droppee')
+
+export function isJournalKey(key: Buffer): boolean {
+  return key.subarray(0, journalKeyPrefix.length).equals(journalKeyPrefix)
+}
+
 /** Encodes a 64-bit id as a big-endian key, so that keys sort by id. Negative ids are taken modulo 2^64. */
 export function idKey(space: SpaceName, id: bigint): Buffer {
   const key = Buffer.allocUnsafe(9)

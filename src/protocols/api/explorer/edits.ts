@@ -2,9 +2,8 @@
 import { keyToBytes } from '../../../base/bytes.ts'
 import { Code, RequestError } from '../../../base/errors.ts'
 import type { EditRequest, Import, Move, Revert } from '../../../generated/keelson/explorer.ts'
-import { type KeyspaceReader, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
-import { notFound } from '../../../state/mvcc/index/key-index.ts'
-import type { KeySpan } from '../../../state/mvcc/index/key-tree.ts'
+import type { KeySpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
+import { type KeyspaceReader, notFound, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { type Failure, failure } from '../calls/service.ts'
 import type { EditPlan } from './plan.ts'
 

@@ -1,7 +1,6 @@
 /** Measures what the transactions of a revert add to the store. */
 import { ChangeAction, EditGrowth, type Revert } from '../../../generated/keelson/explorer.ts'
-import { type KeyspaceReader, sliceKeys } from '../../../state/mvcc/explore/keyspace-reader.ts'
-import { newestRecord, notFound } from '../../../state/mvcc/index/key-index.ts'
+import { type KeyspaceReader, newestRecord, notFound, sliceKeys } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { measureNextRecord } from '../../../state/mvcc/read/history-survey.ts'
 import { txnPutCost } from '../../../state/quota/backend-cost.ts'
 import type { EditPlan } from './plan.ts'

@@ -2,14 +2,17 @@ import { RequestError } from '../../../base/errors.ts'
 import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { MemoryPool } from '../../../resources/memory-pool.ts'
 import { rangeTooLargeError } from '../../../resources/memory-shortage.ts'
-import { deletedKeyHeapBytes } from '../../../state/mvcc/index/key-slots.ts'
-import { runSteps } from '../../../state/mvcc/read/client-reads.ts'
-import { LoadedRows } from '../../../state/mvcc/state/state.ts'
+import { createKeyCounter } from '../../../state/mvcc/read/range-size.ts'
 import type { RequestOp } from '../../../state/mvcc/types/requests.ts'
-import { measureWriteMemory, rewriteCopies, writeMemoryBytesMax } from '../../../state/mvcc/write/write-memory.ts'
+import {
+  deletedKeyHeapBytes,
+  measureWriteMemory,
+  rewriteCopies,
+  writeMemoryBytesMax,
+} from '../../../state/mvcc/write/write-memory.ts'
 import { txnPutCost } from '../../../state/quota/backend-cost.ts'
 import { rulesOf } from '../state/command-table.ts'
-import { createKeyCounter, deleteHeapBytes, type HeapEstimate, txnHeapBytes } from '../state/request-memory.ts'
+import { deleteHeapBytes, type HeapEstimate, txnHeapBytes } from '../state/request-memory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { Footprint, MemoryBudget } from './memory-budget.ts'
 import type { CurrentData } from './request-reserve.ts'
@@ -151,8 +154,7 @@ export class MemoryGuard {
     if (atMost === 0) return undefined
     const freeBytes = this.budget.freeBytes(this.footprint)
     if (atMost <= freeBytes) return undefined
-    const steps = measureWriteMemory(state, [op], isSentWhole)
-    return runSteps(state, steps, new LoadedRows(), { turn }).then((bytes) =>
+    return measureWriteMemory(state, op, isSentWhole, { turn }).then((bytes) =>
       bytes > freeBytes ? rangeTooLargeError(bytes - freeBytes, this.#historyBytes) : undefined,
     )
   }

@@ -8,11 +8,10 @@
 
 import { defined } from '../../../base/assert.ts'
 import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
-import { scheduledCompactionKey } from '../../../state/mvcc/state/row-log.ts'
 import { defaultRevisionBump } from '../../../state/mvcc/types/revision-bump.ts'
 import { appliedKey, encodeApplied, RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine, Row } from '../../../storage/engine/engine.ts'
-import { spaceOf } from '../../../storage/engine/keyspace.ts'
+import { scheduledCompactionKey, spaceOf } from '../../../storage/engine/keyspace.ts'
 import { SnapshotDamaged } from '../../../storage/etcd-files/snapshot-file.ts'
 
 /**

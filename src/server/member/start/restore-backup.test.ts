@@ -17,11 +17,18 @@ import { openSnapshotDatabase } from '../../../state/etcd-database/open-snapshot
 import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'
 import { leaseRow } from '../../../state/lease/leases.ts'
 import { hashStoredRows } from '../../../state/mvcc/hash/hash-kv.ts'
-import { finishedCompactionKey, scheduledCompactionKey } from '../../../state/mvcc/state/row-log.ts'
 import { encodeRow } from '../../../state/mvcc/types/row.ts'
 import { appliedKey, encodeApplied, RowCounter, readApplied, verifyRowCounts } from '../../../storage/engine/applied.ts'
 import type { Row } from '../../../storage/engine/engine.ts'
-import { replicatedSpaces, revisionKey, spaceKey, spaceOf, spaceRange } from '../../../storage/engine/keyspace.ts'
+import {
+  finishedCompactionKey,
+  replicatedSpaces,
+  revisionKey,
+  scheduledCompactionKey,
+  spaceKey,
+  spaceOf,
+  spaceRange,
+} from '../../../storage/engine/keyspace.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
 import { BoltWriter } from '../../../storage/etcd-files/bolt/writer.ts'
 import { SnapshotFile } from '../../../storage/etcd-files/snapshot-file.ts'

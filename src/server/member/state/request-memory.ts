@@ -5,31 +5,17 @@
  *
  * In each estimate, `keyBytes` is the most heap that copying one key out of the index takes.
  */
-import { keyRange } from '../../../base/bytes.ts'
-import type { KeyIndex } from '../../../state/mvcc/index/key-index.ts'
-import { deletedKeyHeapBytes } from '../../../state/mvcc/index/key-slots.ts'
+
 import { maxKeysToCollect } from '../../../state/mvcc/read/range.ts'
+import type { CountKeys } from '../../../state/mvcc/read/range-size.ts'
 import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from '../../../state/mvcc/types/requests.ts'
+import { deletedKeyHeapBytes } from '../../../state/mvcc/write/write-memory.ts'
 
 const foundKeyHeapBytes = 120
 const foundValueHeapBytes = 120
 
-/**
- * The number of keys in a range, or an upper bound. With `past`, the count includes deleted keys, which a read at an
- * earlier revision may return.
- */
-export type CountKeys = (key: string, rangeEnd: string, past: boolean) => number
-
 /** The type of the estimates below. */
 export type HeapEstimate<Request> = (request: Request, count: CountKeys, keyBytes: number) => number
-
-/** Exact for the current revision; walks the leaves of the range. */
-export function createKeyCounter(index: KeyIndex): CountKeys {
-  return (key, rangeEnd, past) => {
-    const span = keyRange(key, rangeEnd)
-    return past ? index.countAll(span) : index.countLive(span)
-  }
-}
 
 export function rangeHeapBytes(request: RangeRequest, count: CountKeys, keyBytes: number): number {
   const { key, rangeEnd, revision, keysOnly, limit } = request

@@ -12,21 +12,16 @@
  * is true whichever checkpoint it was written for. Rows that are left over from an earlier checkpoint are thus harmless,
  * and the row count reveals a missing entry (`restore.ts`).
  */
+
 import { assert } from '../../../base/assert.ts'
-import type { Engine, KeyRange, Row, WriteOp } from '../../../storage/engine/engine.ts'
-import { spaceKey, spaceRange } from '../../../storage/engine/keyspace.ts'
+import type { Engine, Row, WriteOp } from '../../../storage/engine/engine.ts'
+import { journalKeyPrefix, journalRange } from '../../../storage/engine/keyspace.ts'
 import type { DroppedRows, KeyIndex } from '../index/key-index.ts'
 import { VarintReader, varintBytesMax, writeVarint } from '../types/varint.ts'
 import type { KeyPositions } from './index-checkpoint.ts'
 
-const keyPrefix = spaceKey('engine', 'dropped')
-export const journalRange: KeyRange = spaceRange('engine', 'dropped', 'droppee')
 const sequenceBytes = 6
 const numbersPerEntry = 3
-
-export function isJournalKey(key: Buffer): boolean {
-  return key.subarray(0, keyPrefix.length).equals(keyPrefix)
-}
 
 export class CheckpointJournal {
   /** The revisions that were replayed at startup or appended since. */
@@ -46,7 +41,7 @@ export class CheckpointJournal {
       for (const entries = new EntryReader(value); !entries.isDone; ) {
         if (index.dropOldest(entries.next(), entries.next(), entries.next())) this.rowsDropped++
       }
-      this.#nextSequence = key.readUIntBE(keyPrefix.length, sequenceBytes) + 1
+      this.#nextSequence = key.readUIntBE(journalKeyPrefix.length, sequenceBytes) + 1
     }
   }
 
@@ -65,8 +60,8 @@ export class CheckpointJournal {
       at = writeVarint(value, at, subs[i] as number)
       this.rowsDropped++
     }
-    const key = Buffer.concat([keyPrefix], keyPrefix.length + sequenceBytes)
-    key.writeUIntBE(this.#nextSequence++, keyPrefix.length, sequenceBytes)
+    const key = Buffer.concat([journalKeyPrefix], journalKeyPrefix.length + sequenceBytes)
+    key.writeUIntBE(this.#nextSequence++, journalKeyPrefix.length, sequenceBytes)
     return { key, value: value.subarray(0, at) }
   }
 

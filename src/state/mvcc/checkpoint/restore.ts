@@ -9,12 +9,18 @@ import { newestRevision, RowCounter, readApplied } from '../../../storage/engine
 import type { CheckpointStorage } from '../../../storage/engine/checkpoint-file.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
 import type { Engine, KeyRange, Row } from '../../../storage/engine/engine.ts'
-import { parseRevisionKey, revisionRange, spaceRange } from '../../../storage/engine/keyspace.ts'
+import {
+  finishedCompactionKey,
+  journalRange,
+  parseRevisionKey,
+  revisionRange,
+  scheduledCompactionKey,
+  spaceRange,
+} from '../../../storage/engine/keyspace.ts'
 import { DroppedRows, KeyIndex } from '../index/key-index.ts'
-import { finishedCompactionKey, scheduledCompactionKey } from '../state/row-log.ts'
 import type { StoreState } from '../state/state.ts'
 import { RowReader } from '../types/row.ts'
-import { CheckpointJournal, journalRange } from './checkpoint-journal.ts'
+import { CheckpointJournal } from './checkpoint-journal.ts'
 import { type CheckpointReader, loadCheckpoint } from './index-checkpoint-reader.ts'
 import { LegacyCheckpointReader } from './legacy-checkpoint.ts'
 import { countRevisionRows, withReadAhead } from './read-ahead.ts'

@@ -10,12 +10,15 @@
 import { keyRange, openEnd, prefixEnd } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
-import { type KeyIndex, notFound } from '../index/key-index.ts'
+import { type KeyIndex, newestRecord, notFound } from '../index/key-index.ts'
 import type { KeySpan } from '../index/key-tree.ts'
 import { pageSlots } from '../index/slot-page.ts'
 import type { StoreState } from '../state/state.ts'
 import type { KeyValue } from '../types/key-value.ts'
 import { decodeRow } from '../types/row.ts'
+
+// The reader's methods and its index take and return these.
+export { type KeySpan, newestRecord, notFound }
 
 /** About 0.1 ms of work. A put needs several event loop iterations and waits for one slice in each. */
 export const sliceKeys = 256

@@ -14,8 +14,6 @@ import { pageNumber, pageOffset, pageSlots } from './slot-page.ts'
 const keyOffHeapBytes = 80
 /** Heap bytes per key: its share of the objects of pages and leaves. */
 const keyHeapBytes = 2
-/** Heap bytes per key during a bulk delete, excluding the key string: the row, the undo record and the watch event. */
-export const deletedKeyHeapBytes = 480
 
 class SlotPage {
   /** 0 in a free slot. */

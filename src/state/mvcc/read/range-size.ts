@@ -1,4 +1,5 @@
 /** The size of a range's result, which the index knows before any value is read. */
+import { keyRange } from '../../../base/bytes.ts'
 import { revisionKeyBytes } from '../../../storage/engine/keyspace.ts'
 import { type KeyIndex, newestRecord } from '../index/key-index.ts'
 import { type ItemBytes, type RangeRequest, SortTarget } from '../types/requests.ts'
@@ -97,4 +98,18 @@ export class RangeSize {
 export function returnedRowBytes(found: FoundKey, keysOnly: boolean): number {
   if (!keysOnly) return found.rowBytes - revisionKeyBytes
   return bytesWithoutValue(found.key.length, found.createRevision, found.modRevision, found.version, found.lease)
+}
+
+/**
+ * The number of keys in a range, or an upper bound. With `past`, the count includes deleted keys, which a read at an
+ * earlier revision may return.
+ */
+export type CountKeys = (key: string, rangeEnd: string, past: boolean) => number
+
+/** Exact for the current revision; walks the leaves of the range. */
+export function createKeyCounter(index: KeyIndex): CountKeys {
+  return (key, rangeEnd, past) => {
+    const span = keyRange(key, rangeEnd)
+    return past ? index.countAll(span) : index.countLive(span)
+  }
 }

@@ -9,15 +9,8 @@ import { lastOf } from '../../../base/last-of.ts'
 import { Slab } from '../../../base/slab.ts'
 import type { RowCounter } from '../../../storage/engine/applied.ts'
 import type { EngineWrite, WriteOp } from '../../../storage/engine/engine.ts'
-import { revisionKey, spaceKey } from '../../../storage/engine/keyspace.ts'
+import { revisionKey } from '../../../storage/engine/keyspace.ts'
 import { UnflushedRows } from './unflushed-rows.ts'
-
-/**
- * Compaction markers in the `history` key space: 8 bytes, big-endian. The scheduled marker is written first, and the
- * finished marker once the rows are deleted.
- */
-export const scheduledCompactionKey: Buffer = spaceKey('history', 'scheduledCompactRevision')
-export const finishedCompactionKey: Buffer = spaceKey('history', 'finishedCompactRevision')
 
 export class RowLog {
   readonly unflushed = new UnflushedRows()

@@ -16,8 +16,8 @@
  * compaction runs again.
  */
 
+import { finishedCompactionKey } from '../../../storage/engine/keyspace.ts'
 import { DroppedRows } from '../index/key-index.ts'
-import { finishedCompactionKey } from '../state/row-log.ts'
 import type { StoreState } from '../state/state.ts'
 import { storeClosedBefore } from '../types/store-closed.ts'
 import { CompactionRests, restMs } from './compaction-rests.ts'

@@ -5,14 +5,17 @@
  * - the keys of a sorted range, with their values if it is sorted by value;
  * - all returned key-values, if the response cannot be sent in chunks.
  */
+import { runSteps } from '../read/client-reads.ts'
 import { plainRange, RangeExecution } from '../read/range.ts'
 import { resultKeyHeapBytes } from '../read/range-size.ts'
-import type { StoreState } from '../state/state.ts'
-import { type RangeRequest, type RequestOp, SortOrder, SortTarget } from '../types/requests.ts'
+import { LoadedRows, type StoreState } from '../state/state.ts'
+import { type RangeRequest, type ReadControl, type RequestOp, SortOrder, SortTarget } from '../types/requests.ts'
 import { StepBudget, type Steps, yieldOnly } from '../types/steps.ts'
 
 /** A value that is written again is in the row that was read, in the new row, and in the storage engine's batch. */
 export const rewriteCopies = 3
+/** Heap bytes per key during a bulk delete, excluding the key string: the row, the undo record and the watch event. */
+export const deletedKeyHeapBytes = 480
 
 /** An upper bound that needs no scan, and is 0 for most writes. */
 export function writeMemoryBytesMax(state: StoreState, op: RequestOp, isSentWhole: boolean): number {
@@ -27,7 +30,16 @@ export function writeMemoryBytesMax(state: StoreState, op: RequestOp, isSentWhol
 }
 
 /** Counts the larger branch of each transaction, and reads only the index. */
-export function* measureWriteMemory(
+export function measureWriteMemory(
+  state: StoreState,
+  op: RequestOp,
+  isSentWhole: boolean,
+  control: Pick<ReadControl, 'turn'>,
+): Promise<number> {
+  return runSteps(state, measureOps(state, [op], isSentWhole), new LoadedRows(), control)
+}
+
+function* measureOps(
   state: StoreState,
   ops: readonly RequestOp[],
   isSentWhole: boolean,
@@ -38,8 +50,8 @@ export function* measureWriteMemory(
     const { request } = op
     if (request?.case === 'requestTxn') {
       bytes += Math.max(
-        yield* measureWriteMemory(state, request.value.success, isSentWhole, budget),
-        yield* measureWriteMemory(state, request.value.failure, isSentWhole, budget),
+        yield* measureOps(state, request.value.success, isSentWhole, budget),
+        yield* measureOps(state, request.value.failure, isSentWhole, budget),
       )
     }
     const range = findHeldRange(op, isSentWhole)
