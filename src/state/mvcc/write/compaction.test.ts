@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { openStore, putOf, TestEngine, TestStore, yieldToLoop } from '../../../../test/support/fixtures/store.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Store } from '../store.ts'
-import { CompactionRests, restsMax } from './compaction-rests.ts'
+import { CompactionRests, restsMax } from './compaction.ts'
 
 const compact = (store: Store, revision: number) => (store.applyCompaction(revision).ok ?? assert.fail()).finished
 

@@ -6,7 +6,7 @@
  * with the number of rows written since the previous one, because a busy member would otherwise create rows faster than
  * it deletes them. An optional pause follows each batch (etcd's `--compaction-batch-limit` and
  * `--compaction-sleep-interval`). Unless a client or another compaction waits for it, it also rests between slices
- * (`compaction-rests.ts`).
+ * (`CompactionRests`).
  *
  * Every compaction visits all keys that have a history or a tombstone, and does the work of all earlier compactions. Those
  * that wait for a running one therefore collapse into the newest.
@@ -20,7 +20,6 @@ import { finishedCompactionKey } from '../../../storage/engine/keyspace.ts'
 import { DroppedRows } from '../index/key-index.ts'
 import type { StoreState } from '../state/state.ts'
 import { storeClosedBefore } from '../types/store-closed.ts'
-import { CompactionRests, restMs } from './compaction-rests.ts'
 
 /** The numbers of keys that the smallest slice may inspect, and of rows that it may delete. It takes under 1 ms. */
 const sliceKeys = 1024
@@ -28,6 +27,11 @@ const sliceRows = 256
 /** A slice may delete this many more rows for each row written since the previous slice. */
 const rowsPerWrittenRow = 2
 const sliceGrowthMax = 32
+export const restMs = 10
+/** Rests delay a compaction by about ten seconds at most, however large it is. */
+export const restsMax = 1000
+/** After this many slices without a write, the store counts as idle. */
+const quietSlices = 20
 
 /** Receives compaction timings, in milliseconds. */
 export interface CompactionObserver {
@@ -170,5 +174,31 @@ export class Compactor {
     this.#finishedRevision = revision
     observer?.onFinished(nowMs() - startMs)
     onCompacted()
+  }
+}
+
+/**
+ * Decides after which slices to rest, which spreads one compaction over time while clients write.
+ *
+ * All members compact at the same moment, so a faster peer cannot hide the work. Without rests, each step of a write waits
+ * for a slice on every member that it passes, and those writes become the slowest of a lightly loaded cluster.
+ */
+export class CompactionRests {
+  #rowsAdded: number
+  #slicesSinceWrite = quietSlices
+  #rests = 0
+
+  /** @param rowsAdded the number of rows that the store has written so far */
+  constructor(rowsAdded: number) {
+    this.#rowsAdded = rowsAdded
+  }
+
+  /** Call it once for each slice. */
+  shouldRest(rowsAdded: number): boolean {
+    this.#slicesSinceWrite = rowsAdded === this.#rowsAdded ? this.#slicesSinceWrite + 1 : 0
+    this.#rowsAdded = rowsAdded
+    if (this.#slicesSinceWrite >= quietSlices || this.#rests >= restsMax) return false
+    this.#rests++
+    return true
   }
 }
