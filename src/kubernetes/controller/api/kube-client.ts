@@ -1,16 +1,19 @@
 /** The controller's Kubernetes client: informers for the watched resources, and the calls listed in `kube-calls.ts`. */
 
-import type {
-  KubernetesObject,
-  V1ConfigMap,
-  V1OwnerReference,
-  V1PersistentVolumeClaim,
-  V1Pod,
-  V1PodList,
-  V1Secret,
-  V1StatefulSet,
+import {
+  type KubernetesObject,
+  type V1ConfigMap,
+  type V1Lease,
+  V1MicroTime,
+  type V1OwnerReference,
+  type V1PersistentVolumeClaim,
+  type V1Pod,
+  type V1PodList,
+  type V1Secret,
+  type V1StatefulSet,
 } from '@kubernetes/client-node'
 import { defined } from '../../../base/assert.ts'
+import type { Clock } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
 import { parsePodName } from '../../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
@@ -27,6 +30,7 @@ import type {
   KubeSecrets,
   KubeSet,
   LeaseClient,
+  LeaseRecord,
   MembershipConfigMap,
   RecreationStatus,
   VolumeSpec,
@@ -35,7 +39,6 @@ import { getSavedSet, leaseSuffix, membershipLabels, membershipSuffix, metadataK
 import { ApiConnection, type ApiConnectionOptions } from './api-connection.ts'
 import { EventQueue } from './event-queue.ts'
 import { Informer } from './informer.ts'
-import { kubeLease } from './kube-lease.ts'
 import { toBackupPod, toClaim, toKubeSet, toPod } from './kube-objects.ts'
 import { copySet, recreateSet } from './recreate-set.ts'
 
@@ -323,4 +326,40 @@ function nameWithoutOrdinal({ metadata }: KubernetesObject): string {
  */
 function isPodOf(set: string, pod: V1Pod): boolean {
   return nameWithoutOrdinal(pod) === set && pod.metadata?.labels?.[podNameLabel] === pod.metadata?.name
+}
+
+/** Reads and writes the controllers' leader election Lease. */
+function kubeLease(api: ApiConnection, name: string, clock: Clock): LeaseClient {
+  /** Maps each result of `read` to the full Lease, so that a write preserves other writers' fields. */
+  const stored = new WeakMap<LeaseRecord, V1Lease>()
+  return {
+    async read() {
+      const found = await ignoreStatus([404], api.call<V1Lease>('readLease', { name }))
+      if (found === undefined) return undefined
+      const record = {
+        holder: found.spec?.holderIdentity ?? '',
+        durationSeconds: found.spec?.leaseDurationSeconds ?? 15,
+        transitions: found.spec?.leaseTransitions ?? 0,
+        version: found.metadata?.resourceVersion ?? '',
+      }
+      stored.set(record, found)
+      return record
+    },
+    write(lease, previous) {
+      const now = new V1MicroTime(clock.wallMs())
+      const spec = {
+        holderIdentity: lease.holder,
+        leaseDurationSeconds: lease.durationSeconds,
+        leaseTransitions: lease.transitions,
+        renewTime: now,
+        ...(previous?.holder === lease.holder ? {} : { acquireTime: now }),
+      }
+      if (previous === undefined)
+        return succeedsUnlessConflict(api.call('createLease', { body: { metadata: { name }, spec } }))
+      const before = defined(stored.get(previous), 'the Lease is read before it is updated')
+      return succeedsUnlessConflict(
+        api.call('updateLease', { name, body: { ...before, spec: { ...before.spec, ...spec } } }),
+      )
+    },
+  }
 }
