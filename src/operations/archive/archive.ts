@@ -23,11 +23,11 @@ import { errorCode } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { IdentityNeeded } from '../backup/age-file.ts'
 import { readIdentities } from '../backup/age-keys.ts'
+import { openSnapshotStore } from '../backup/open-store.ts'
 import {
   findObjectFault,
   isS3,
   type ListedFile,
-  openSnapshotStore,
   readSnapshotChunks,
   type ScanHints,
   type SnapshotStore,

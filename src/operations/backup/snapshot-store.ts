@@ -3,13 +3,10 @@ import { createHash, randomBytes } from 'node:crypto'
 import { link, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname } from 'node:path'
-import { badArguments } from '../../platform/command-line/failure.ts'
 import { type FlagSpecs, type FlagValues, text } from '../../platform/command-line/flags.ts'
 import { type Progress, showProgress } from '../../platform/command-line/progress.ts'
 import { errorCode, type SizedFile } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
-import { DecryptedFile, type Envelope, readHead, unlock, wasVerified } from './age-file.ts'
-import { withReadAhead } from './read-ahead.ts'
 import { createTemporaryFile } from './temporary-file.ts'
 
 /** The size of one read. For S3, each read is a request. */
@@ -84,24 +81,6 @@ AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or the role of the pod or instance.`
 
 export function isS3(name: string): boolean {
   return name.startsWith('s3://')
-}
-
-/** Returns the S3 store or the file store, depending on `name`. Throws a `Failure` for invalid flags. */
-export async function openSnapshotStore(
-  name: string,
-  flags: StoreFlags,
-  environment: NodeJS.ProcessEnv,
-): Promise<SnapshotStore> {
-  if (isS3(name)) {
-    // Imported lazily, because no other command needs the AWS SDK.
-    const { S3Store } = await import('./s3-store.ts')
-    return S3Store.open(name, flags, environment)
-  }
-  const s3Flag = Object.keys(storeFlags).find(
-    (flag) => flags[flag as keyof StoreFlags] !== storeFlags[flag as keyof StoreFlags].fallback,
-  )
-  if (s3Flag !== undefined) throw badArguments(`--${s3Flag} is for names that begin with s3://, not for ${name}`)
-  return fileStore
 }
 
 /** The file system's and S3's error codes that concern one file, as opposed to the whole store. */
@@ -193,39 +172,12 @@ export interface LocalCopy extends AsyncDisposable {
   readonly isAuthenticated?: boolean
 }
 
-/**
- * Returns the file itself, or downloads an S3 object to a temporary file that is deleted on disposal. The identities are read only
- * if the snapshot is encrypted.
- * @throws IdentityNeeded; CiphertextDamaged
- */
-export async function openLocalCopy(
+/** Copies a snapshot to a temporary file, and shows the progress. */
+export async function download(
   name: string,
-  flags: StoreFlags & { readonly identity?: readonly string[] },
-  environment: NodeJS.ProcessEnv,
-  signal?: AbortSignal,
+  stored: StoredSnapshot,
+  signal: AbortSignal | undefined,
 ): Promise<LocalCopy> {
-  const store = await openSnapshotStore(name, flags, environment)
-  const original = { path: name, [Symbol.asyncDispose]: async () => {} }
-  if (!isS3(name)) {
-    const stats = await stat(name)
-    if (!stats.isFile())
-      throw new Error('a snapshot must be a regular file, because it is not read in order: save it to a file first')
-    if (stats.size === 0) return original
-  }
-  const stored = await store.open(name)
-  try {
-    const head = await readHead(stored)
-    const envelope = head && (await unlock(head, flags.identity ?? []))
-    const copy = isS3(name) ? await download(name, stored, signal) : original
-    return envelope === undefined
-      ? copy
-      : { ...copy, open: () => openDecrypted(copy.path, envelope), isAuthenticated: wasVerified(envelope) }
-  } finally {
-    await stored.close()
-  }
-}
-
-async function download(name: string, stored: StoredSnapshot, signal: AbortSignal | undefined): Promise<LocalCopy> {
   using progress = showProgress({ label: `fetching ${name}`, total: stored.bytes })
   async function* chunks(): AsyncGenerator<Buffer> {
     for await (const chunk of readSnapshotChunks(stored)) {
@@ -258,16 +210,6 @@ export function withDownload(name: string, remote: SizedFile): StoredSnapshot {
       await source.close()
       await copy?.[Symbol.asyncDispose]()
     },
-  }
-}
-
-async function openDecrypted(path: string, envelope: Envelope): Promise<SizedFile> {
-  const file = await fileStore.open(path)
-  try {
-    return withReadAhead(new DecryptedFile(file, envelope))
-  } catch (error) {
-    await file.close()
-    throw error
   }
 }
 

@@ -12,11 +12,11 @@ import type { Origin } from '../../generated/keelson/origin.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { Archive, generationPrefix } from '../archive/archive.ts'
 import { deleteGenerations } from '../archive/retention.ts'
+import { openSnapshotStore } from '../backup/open-store.ts'
 import {
   defaultStoreFlags,
   hashSnapshot,
   isS3,
-  openSnapshotStore,
   readSnapshotChunks,
   type SnapshotStore,
   type StoredSnapshot,

@@ -3,7 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
-import { defaultStoreFlags, openSnapshotStore } from '../backup/snapshot-store.ts'
+import { openSnapshotStore } from '../backup/open-store.ts'
+import { defaultStoreFlags } from '../backup/snapshot-store.ts'
 import { listOrphanedFingerprints, listSnapshots } from './catalog.ts'
 
 test('a series has its plain and its encrypted snapshots, oldest first, and no other files', async (t) => {

@@ -7,12 +7,8 @@ import type { RestorePoint } from '../../operations/archive/choose-generation.ts
 import { Replay } from '../../operations/archive/replay.ts'
 import { buildSnapshot } from '../../operations/archive/restore.ts'
 import { selectState } from '../../operations/archive/select-state.ts'
-import {
-  defaultStoreFlags,
-  type LocalCopy,
-  openLocalCopy,
-  writeTemporaryCopy,
-} from '../../operations/backup/snapshot-store.ts'
+import { openLocalCopy } from '../../operations/backup/open-store.ts'
+import { defaultStoreFlags, type LocalCopy, writeTemporaryCopy } from '../../operations/backup/snapshot-store.ts'
 import {
   findLatestBackup,
   formatArchiveValues,

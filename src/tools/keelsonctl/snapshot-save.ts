@@ -2,10 +2,10 @@ import { writeFile } from 'node:fs/promises'
 import { errorMessage, toError } from '../../base/error-message.ts'
 import { hasReason } from '../../base/errors.ts'
 import { DialError, isTransient, SnapshotDamaged } from '../../client/errors.ts'
+import { openSnapshotStore } from '../../operations/backup/open-store.ts'
 import {
   isOutOfSpace,
   isS3,
-  openSnapshotStore,
   snapshotFileChunks,
   storeFlags,
   storeHelp,

@@ -1,6 +1,7 @@
 import { errorMessage } from '../../../base/error-message.ts'
 import { formatTime } from '../../../base/human-time.ts'
-import { defaultStoreFlags, isS3, openSnapshotStore } from '../../../operations/backup/snapshot-store.ts'
+import { openSnapshotStore } from '../../../operations/backup/open-store.ts'
+import { defaultStoreFlags, isS3 } from '../../../operations/backup/snapshot-store.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { bool } from '../../../platform/command-line/flags.ts'
 import { command } from '../shared/command.ts'

@@ -3,13 +3,8 @@ import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { errorMessage } from '../../../base/error-message.ts'
-import {
-  isS3,
-  type LocalCopy,
-  openLocalCopy,
-  storeFlags,
-  writeTemporaryCopy,
-} from '../../../operations/backup/snapshot-store.ts'
+import { openLocalCopy } from '../../../operations/backup/open-store.ts'
+import { isS3, type LocalCopy, storeFlags, writeTemporaryCopy } from '../../../operations/backup/snapshot-store.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { bool, type FlagValues, text } from '../../../platform/command-line/flags.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
