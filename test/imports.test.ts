@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { findImports } from './support/find-imports.mjs'
@@ -41,6 +41,7 @@ const latest = 'operations/latest'
 const api = 'protocols/api'
 const rpc = 'protocols/rpc'
 const http = 'protocols/http'
+const controller = 'kubernetes/controller'
 const config = 'server/config'
 const member = 'server/member'
 
@@ -136,8 +137,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // The API server's certificate is verified by Go's rules.
   'kubernetes/api': [io, tls],
   // The controller calls members on their peer port, renews their certificates, and reads the retention reports of backup Jobs.
-  'kubernetes/controller': ['kubernetes/api', access, retention, raft, peer, io, tls, podConventions, telemetry],
-  'kubernetes/app': ['kubernetes/controller', config, peer, io, tls, telemetry, processSetup],
+  [controller]: ['kubernetes/api', access, retention, raft, peer, io, tls, podConventions, telemetry],
+  'kubernetes/app': [controller, config, peer, io, tls, telemetry, processSetup],
   // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.
   'tools/proxy': [api, http, 'client', io],
   // The offline snapshot commands read and write data directories through the member's code, and `archive revert` plans
@@ -153,7 +154,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
       follower,
       keyFiles,
       scraping,
-      'kubernetes/controller',
+      controller,
       'server/salvage',
     ],
     ...[api, config, member, mvcc, cluster, etcdDatabase, etcdFiles, commandLine, io, tls, telemetry],
@@ -193,6 +194,21 @@ const memberOrder = [
   ...['background', 'access', 'availability', 'members', 'placement', 'leases', 'quotas', 'requests'],
   ...['assembly', 'repair', 'supervisor', 'host'],
 ]
+
+/**
+ * The layers of the other large modules, from the bottom up. A layer is a directory or a file, and `.` stands for the remaining files
+ * at the top of the module. Each module's README describes its layers.
+ */
+const layerOrders: Readonly<Record<string, readonly string[]>> = {
+  [engine]: ['.', 'memory', 'rocksdb/files', 'salvage', 'rocksdb', 'open.ts'],
+  [mvcc]: ['types', 'index', 'quota', 'state', 'checkpoint', 'read', 'write', 'hash', 'explore', 'store.ts', 'watch'],
+  [api]: ['calls', 'responses', 'services', 'locks', 'explorer', 'services.ts'],
+  // `api` is last, so that only the interfaces of `model` lead to Kubernetes.
+  [controller]: ['model', 'plan', 'keepers', 'access', 'report', '.', 'api'],
+}
+
+/** No other module imports these directories. */
+const internal = ['index', 'state', 'checkpoint'].map((layer) => `${mvcc}/${layer}`)
 
 /** These modules perform no I/O and read no clock, so the simulator can run them deterministically. */
 const deterministic = ['base', 'resources', raft, mvcc, 'state/lease', 'state/auth', cluster, 'state/quota', lineage]
@@ -259,9 +275,11 @@ test('the groups do not import each other in a cycle', () => {
   assert.deepEqual(upward, [])
 })
 
-test('the files of the member do not import each other in a cycle', () => {
-  assert.deepEqual(findCycles(sourceFiles.filter((file) => findOwner(file) === member)), [])
-})
+for (const name of [backup, member]) {
+  test(`the files of ${name} do not import each other in a cycle`, () => {
+    assert.deepEqual(findCycles(sourceFiles.filter((file) => findOwner(file) === name)), [])
+  })
+}
 
 test("the member's directories import only those before them", () => {
   const findLayer = (file: string): string | undefined => {
@@ -280,6 +298,41 @@ test("the member's directories import only those before them", () => {
       return later.map((target) => `${file} -> ${target}`)
     })
   assert.deepEqual(upward, [])
+})
+
+for (const [name, order] of Object.entries(layerOrders)) {
+  const files = sourceFiles.filter((file) => findOwner(file) === name)
+  const findLayer = (file: string): string => {
+    const path = posix.relative(`src/${name}`, file)
+    return order.includes(path) ? path : posix.dirname(path)
+  }
+
+  test(`each layer of ${name} imports only those below it`, () => {
+    assert.deepEqual(new Set(files.map(findLayer)), new Set(order))
+    const rank = (file: string): number => order.indexOf(findLayer(file))
+    const upward = files.flatMap((file) =>
+      findImports(file)
+        .filter((target) => rank(target) > rank(file))
+        .map((target) => `${file} -> ${target}`),
+    )
+    assert.deepEqual(upward, [])
+  })
+
+  test(`the README of ${name} lists its layers in order`, () => {
+    const rows = read(`src/${name}/README.md`).matchAll(/^\| (?:`([^`]+)`|The top) \|/gm)
+    assert.deepEqual(
+      [...rows].map(([, layer = '.']) => layer),
+      order,
+    )
+  })
+}
+
+test('no module imports the internal directories of another', () => {
+  const isInternal = (file: string): boolean => internal.some((directory) => file.startsWith(`src/${directory}/`))
+  assert.deepEqual(
+    findCrossings(sourceFiles).filter(({ target }) => isInternal(target)),
+    [],
+  )
 })
 
 test('modules import only what the table allows', () => {
