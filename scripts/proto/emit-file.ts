@@ -9,7 +9,7 @@ export const banner = '// Made by `npm run generate -- proto` from proto/: do no
 
 /** The exports of the hand-written runtime files. Names in `types` are type-only. */
 const runtime: Readonly<Record<string, { readonly values: readonly string[]; readonly types: readonly string[] }>> = {
-  codec: { values: ['eagerLists', 'noBytes', 'toBuffer'], types: ['Codec', 'JsonObject', 'ListsToJson'] },
+  codec: { values: ['eagerLists', 'hasBytes', 'noBytes', 'toBuffer'], types: ['Codec', 'JsonObject', 'ListsToJson'] },
   json: {
     values: [
       'fromBase64',

@@ -93,7 +93,7 @@ export const scalars: Readonly<Record<Scalar, ScalarRow>> = {
     size: call('sizeBytes'),
     write: 'writeBytes',
     read: 'bytes',
-    differs: (value) => `${value}.length > 0`,
+    differs: call('hasBytes'),
     toJson: call('toBase64'),
     fromJson: 'fromBase64',
   },

@@ -117,6 +117,24 @@ export const depthMax = 300
 /** The default of a bytes field. */
 export const noBytes = Buffer.alloc(0)
 
+/** A Buffer of this size or more is allocated outside the shared pool, so that its owner can free it. */
+export const ownMemoryBytesMin = 8 * 1024
+
+/** True for a view of memory that its owner has freed. Such a view has the length 0. */
+export function isFreed(bytes: Uint8Array): boolean {
+  return bytes.length === 0 && bytes !== noBytes && (bytes.buffer as { detached?: boolean }).detached === true
+}
+
+/**
+ * False for an empty value, whose field is omitted.
+ * @throws TypeError for a view of freed memory, which would otherwise pass for an empty value
+ */
+export function hasBytes(bytes: Uint8Array): boolean {
+  if (bytes.length > 0) return true
+  if (isFreed(bytes)) throw new TypeError('a bytes field is a view of memory that was freed')
+  return false
+}
+
 /** Wraps the same memory in a Buffer. Returns an empty Buffer for undefined. */
 export function toBuffer(bytes: Uint8Array | undefined): Buffer {
   if (bytes === undefined) return noBytes

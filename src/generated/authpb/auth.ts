@@ -1,6 +1,14 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** Users, roles and permissions. */
-import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import {
+  type Codec,
+  eagerLists,
+  hasBytes,
+  type JsonObject,
+  type ListsToJson,
+  noBytes,
+  toBuffer,
+} from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,
@@ -194,10 +202,10 @@ export const User: Codec<User, UserInit> = {
 
 export function sizeUser(m: UserInit): number {
   let bytes = 0
-  if (m.name !== undefined && m.name.length > 0) {
+  if (m.name !== undefined && hasBytes(m.name)) {
     bytes += 1 + sizeBytes(m.name)
   }
-  if (m.password !== undefined && m.password.length > 0) {
+  if (m.password !== undefined && hasBytes(m.password)) {
     bytes += 1 + sizeBytes(m.password)
   }
   if (m.roles !== undefined) {
@@ -213,11 +221,11 @@ export function sizeUser(m: UserInit): number {
 
 export function writeUser(m: UserInit, buffer: Buffer, start: number): number {
   let at = start
-  if (m.name !== undefined && m.name.length > 0) {
+  if (m.name !== undefined && hasBytes(m.name)) {
     buffer[at++] = 10
     at = writeBytes(buffer, at, m.name)
   }
-  if (m.password !== undefined && m.password.length > 0) {
+  if (m.password !== undefined && hasBytes(m.password)) {
     buffer[at++] = 18
     at = writeBytes(buffer, at, m.password)
   }
@@ -279,8 +287,8 @@ export function createUser(init?: UserInit): User {
 
 export function toJsonUser(m: UserInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
-  if (m.name !== undefined && m.name.length > 0) json['name'] = toBase64(m.name)
-  if (m.password !== undefined && m.password.length > 0) json['password'] = toBase64(m.password)
+  if (m.name !== undefined && hasBytes(m.name)) json['name'] = toBase64(m.name)
+  if (m.password !== undefined && hasBytes(m.password)) json['password'] = toBase64(m.password)
   if (m.roles !== undefined && m.roles.length > 0) json['roles'] = m.roles.map((item) => item)
   if (m.options !== undefined) json['options'] = toJsonUserAddOptions(m.options, lists)
   return json
@@ -476,7 +484,7 @@ export const Role: Codec<Role, RoleInit> = {
 
 export function sizeRole(m: RoleInit): number {
   let bytes = 0
-  if (m.name !== undefined && m.name.length > 0) {
+  if (m.name !== undefined && hasBytes(m.name)) {
     bytes += 1 + sizeBytes(m.name)
   }
   if (m.keyPermission !== undefined) {
@@ -489,7 +497,7 @@ export function sizeRole(m: RoleInit): number {
 
 export function writeRole(m: RoleInit, buffer: Buffer, start: number): number {
   let at = start
-  if (m.name !== undefined && m.name.length > 0) {
+  if (m.name !== undefined && hasBytes(m.name)) {
     buffer[at++] = 10
     at = writeBytes(buffer, at, m.name)
   }
@@ -537,7 +545,7 @@ export function createRole(init?: RoleInit): Role {
 
 export function toJsonRole(m: RoleInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
-  if (m.name !== undefined && m.name.length > 0) json['name'] = toBase64(m.name)
+  if (m.name !== undefined && hasBytes(m.name)) json['name'] = toBase64(m.name)
   if (m.keyPermission !== undefined && m.keyPermission.length > 0)
     json['keyPermission'] = lists(m.keyPermission, (item) => toJsonPermission(item, lists))
   return json

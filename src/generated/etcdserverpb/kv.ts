@@ -10,7 +10,15 @@ import {
   toJsonKeyValue,
   writeKeyValue,
 } from '../mvccpb/kv.ts'
-import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import {
+  type Codec,
+  eagerLists,
+  hasBytes,
+  type JsonObject,
+  type ListsToJson,
+  noBytes,
+  toBuffer,
+} from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,
@@ -803,7 +811,7 @@ export function sizePutRequest(m: PutRequestInit): number {
   if (m.key !== undefined && m.key !== '') {
     bytes += 1 + sizeLatin1(m.key)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     bytes += 1 + sizeBytes(m.value)
   }
   if (m.lease !== undefined && m.lease !== 0n) {
@@ -827,7 +835,7 @@ export function writePutRequest(m: PutRequestInit, buffer: Buffer, start: number
     buffer[at++] = 10
     at = writeLatin1(buffer, at, m.key)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     buffer[at++] = 18
     at = writeBytes(buffer, at, m.value)
   }
@@ -917,7 +925,7 @@ export function createPutRequest(init?: PutRequestInit): PutRequest {
 export function toJsonPutRequest(m: PutRequestInit, _lists?: ListsToJson): JsonObject {
   const json: JsonObject = {}
   if (m.key !== undefined && m.key !== '') json['key'] = latin1ToBase64(m.key)
-  if (m.value !== undefined && m.value.length > 0) json['value'] = toBase64(m.value)
+  if (m.value !== undefined && hasBytes(m.value)) json['value'] = toBase64(m.value)
   if (m.lease !== undefined && m.lease !== 0n) json['lease'] = String(m.lease)
   if (m.prevKv !== undefined && m.prevKv) json['prev_kv'] = m.prevKv
   if (m.ignoreValue !== undefined && m.ignoreValue) json['ignore_value'] = m.ignoreValue

@@ -10,7 +10,15 @@ import {
   toJsonOrigin,
   writeOrigin,
 } from '../keelson/origin.ts'
-import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import {
+  type Codec,
+  eagerLists,
+  hasBytes,
+  type JsonObject,
+  type ListsToJson,
+  noBytes,
+  toBuffer,
+} from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBool,
@@ -2233,7 +2241,7 @@ export function sizeSnapshotResponse(m: SnapshotResponseInit): number {
   if (m.remainingBytes !== undefined && m.remainingBytes !== 0) {
     bytes += 1 + sizeNumber(m.remainingBytes)
   }
-  if (m.blob !== undefined && m.blob.length > 0) {
+  if (m.blob !== undefined && hasBytes(m.blob)) {
     bytes += 1 + sizeBytes(m.blob)
   }
   if (m.version !== undefined && m.version !== '') {
@@ -2253,7 +2261,7 @@ export function writeSnapshotResponse(m: SnapshotResponseInit, buffer: Buffer, s
     buffer[at++] = 16
     at = writeNumber(buffer, at, m.remainingBytes)
   }
-  if (m.blob !== undefined && m.blob.length > 0) {
+  if (m.blob !== undefined && hasBytes(m.blob)) {
     buffer[at++] = 26
     at = writeBytes(buffer, at, m.blob)
   }
@@ -2310,7 +2318,7 @@ export function toJsonSnapshotResponse(m: SnapshotResponseInit, lists: ListsToJs
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.remainingBytes !== undefined && m.remainingBytes !== 0) json['remaining_bytes'] = String(m.remainingBytes)
-  if (m.blob !== undefined && m.blob.length > 0) json['blob'] = toBase64(m.blob)
+  if (m.blob !== undefined && hasBytes(m.blob)) json['blob'] = toBase64(m.blob)
   if (m.version !== undefined && m.version !== '') json['version'] = m.version
   return json
 }

@@ -3,7 +3,15 @@
  * The records that Keelson reads and writes in etcd's files: the database (which is also the snapshot format) and the WAL.
  * Names and field numbers follow etcd's leasepb, walpb, raftpb and etcdserverpb.
  */
-import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import {
+  type Codec,
+  eagerLists,
+  hasBytes,
+  type JsonObject,
+  type ListsToJson,
+  noBytes,
+  toBuffer,
+} from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBool,
@@ -223,7 +231,7 @@ export function sizeWalRecord(m: WalRecordInit): number {
   if (m.crc !== undefined && m.crc !== 0) {
     bytes += 1 + sizeUint32(m.crc)
   }
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     bytes += 1 + sizeBytes(m.data)
   }
   return bytes
@@ -239,7 +247,7 @@ export function writeWalRecord(m: WalRecordInit, buffer: Buffer, start: number):
     buffer[at++] = 16
     at = writeUint32(buffer, at, m.crc)
   }
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     buffer[at++] = 26
     at = writeBytes(buffer, at, m.data)
   }
@@ -284,7 +292,7 @@ export function toJsonWalRecord(m: WalRecordInit, _lists?: ListsToJson): JsonObj
   const json: JsonObject = {}
   if (m.type !== undefined && m.type !== 0) json['type'] = String(m.type)
   if (m.crc !== undefined && m.crc !== 0) json['crc'] = m.crc
-  if (m.data !== undefined && m.data.length > 0) json['data'] = toBase64(m.data)
+  if (m.data !== undefined && hasBytes(m.data)) json['data'] = toBase64(m.data)
   return json
 }
 
@@ -465,7 +473,7 @@ export function sizeWalEntry(m: WalEntryInit): number {
   if (m.index !== undefined && m.index !== 0) {
     bytes += 1 + sizeNumber(m.index)
   }
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     bytes += 1 + sizeBytes(m.data)
   }
   return bytes
@@ -485,7 +493,7 @@ export function writeWalEntry(m: WalEntryInit, buffer: Buffer, start: number): n
     buffer[at++] = 24
     at = writeNumber(buffer, at, m.index)
   }
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     buffer[at++] = 34
     at = writeBytes(buffer, at, m.data)
   }
@@ -536,7 +544,7 @@ export function toJsonWalEntry(m: WalEntryInit, _lists?: ListsToJson): JsonObjec
   if (m.type !== undefined && m.type !== 0) json['Type'] = m.type
   if (m.term !== undefined && m.term !== 0) json['Term'] = String(m.term)
   if (m.index !== undefined && m.index !== 0) json['Index'] = String(m.index)
-  if (m.data !== undefined && m.data.length > 0) json['Data'] = toBase64(m.data)
+  if (m.data !== undefined && hasBytes(m.data)) json['Data'] = toBase64(m.data)
   return json
 }
 
@@ -1058,7 +1066,7 @@ export function sizeWalConfChange(m: WalConfChangeInit): number {
   if (m.nodeId !== undefined && m.nodeId !== 0n) {
     bytes += 1 + sizeBigint(m.nodeId)
   }
-  if (m.context !== undefined && m.context.length > 0) {
+  if (m.context !== undefined && hasBytes(m.context)) {
     bytes += 1 + sizeBytes(m.context)
   }
   return bytes
@@ -1078,7 +1086,7 @@ export function writeWalConfChange(m: WalConfChangeInit, buffer: Buffer, start: 
     buffer[at++] = 24
     at = writeBigint(buffer, at, m.nodeId)
   }
-  if (m.context !== undefined && m.context.length > 0) {
+  if (m.context !== undefined && hasBytes(m.context)) {
     buffer[at++] = 34
     at = writeBytes(buffer, at, m.context)
   }
@@ -1129,7 +1137,7 @@ export function toJsonWalConfChange(m: WalConfChangeInit, _lists?: ListsToJson):
   if (m.id !== undefined && m.id !== 0n) json['ID'] = String(m.id)
   if (m.type !== undefined && m.type !== 0) json['Type'] = m.type
   if (m.nodeId !== undefined && m.nodeId !== 0n) json['NodeID'] = String(m.nodeId)
-  if (m.context !== undefined && m.context.length > 0) json['Context'] = toBase64(m.context)
+  if (m.context !== undefined && hasBytes(m.context)) json['Context'] = toBase64(m.context)
   return json
 }
 
@@ -1215,16 +1223,16 @@ export function sizeV2Request(m: V2RequestInit): number {
   if (m.method !== undefined && m.method !== '') {
     bytes += 1 + sizeUtf8(m.method)
   }
-  if (m.path !== undefined && m.path.length > 0) {
+  if (m.path !== undefined && hasBytes(m.path)) {
     bytes += 1 + sizeBytes(m.path)
   }
-  if (m.val !== undefined && m.val.length > 0) {
+  if (m.val !== undefined && hasBytes(m.val)) {
     bytes += 1 + sizeBytes(m.val)
   }
   if (m.dir !== undefined && m.dir) {
     bytes += 1 + 1
   }
-  if (m.prevValue !== undefined && m.prevValue.length > 0) {
+  if (m.prevValue !== undefined && hasBytes(m.prevValue)) {
     bytes += 1 + sizeBytes(m.prevValue)
   }
   if (m.prevIndex !== undefined && m.prevIndex !== 0n) {
@@ -1261,11 +1269,11 @@ export function writeV2Request(m: V2RequestInit, buffer: Buffer, start: number):
     buffer[at++] = 18
     at = writeUtf8(buffer, at, m.method)
   }
-  if (m.path !== undefined && m.path.length > 0) {
+  if (m.path !== undefined && hasBytes(m.path)) {
     buffer[at++] = 26
     at = writeBytes(buffer, at, m.path)
   }
-  if (m.val !== undefined && m.val.length > 0) {
+  if (m.val !== undefined && hasBytes(m.val)) {
     buffer[at++] = 34
     at = writeBytes(buffer, at, m.val)
   }
@@ -1273,7 +1281,7 @@ export function writeV2Request(m: V2RequestInit, buffer: Buffer, start: number):
     buffer[at++] = 40
     at = writeBool(buffer, at, m.dir)
   }
-  if (m.prevValue !== undefined && m.prevValue.length > 0) {
+  if (m.prevValue !== undefined && hasBytes(m.prevValue)) {
     buffer[at++] = 50
     at = writeBytes(buffer, at, m.prevValue)
   }
@@ -1408,10 +1416,10 @@ export function toJsonV2Request(m: V2RequestInit, _lists?: ListsToJson): JsonObj
   const json: JsonObject = {}
   if (m.id !== undefined && m.id !== 0n) json['ID'] = String(m.id)
   if (m.method !== undefined && m.method !== '') json['Method'] = m.method
-  if (m.path !== undefined && m.path.length > 0) json['Path'] = toBase64(m.path)
-  if (m.val !== undefined && m.val.length > 0) json['Val'] = toBase64(m.val)
+  if (m.path !== undefined && hasBytes(m.path)) json['Path'] = toBase64(m.path)
+  if (m.val !== undefined && hasBytes(m.val)) json['Val'] = toBase64(m.val)
   if (m.dir !== undefined && m.dir) json['Dir'] = m.dir
-  if (m.prevValue !== undefined && m.prevValue.length > 0) json['PrevValue'] = toBase64(m.prevValue)
+  if (m.prevValue !== undefined && hasBytes(m.prevValue)) json['PrevValue'] = toBase64(m.prevValue)
   if (m.prevIndex !== undefined && m.prevIndex !== 0n) json['PrevIndex'] = String(m.prevIndex)
   if (m.prevExist !== undefined && m.prevExist.length > 0) json['PrevExist'] = m.prevExist.map((item) => item)
   if (m.expiration !== undefined && m.expiration !== 0n) json['Expiration'] = String(m.expiration)
@@ -1487,7 +1495,7 @@ export function sizeSnapFile(m: SnapFileInit): number {
   if (m.crc !== undefined && m.crc !== 0) {
     bytes += 1 + sizeUint32(m.crc)
   }
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     bytes += 1 + sizeBytes(m.data)
   }
   return bytes
@@ -1499,7 +1507,7 @@ export function writeSnapFile(m: SnapFileInit, buffer: Buffer, start: number): n
     buffer[at++] = 8
     at = writeUint32(buffer, at, m.crc)
   }
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     buffer[at++] = 18
     at = writeBytes(buffer, at, m.data)
   }
@@ -1538,7 +1546,7 @@ export function createSnapFile(init?: SnapFileInit): SnapFile {
 export function toJsonSnapFile(m: SnapFileInit, _lists?: ListsToJson): JsonObject {
   const json: JsonObject = {}
   if (m.crc !== undefined && m.crc !== 0) json['crc'] = m.crc
-  if (m.data !== undefined && m.data.length > 0) json['data'] = toBase64(m.data)
+  if (m.data !== undefined && hasBytes(m.data)) json['data'] = toBase64(m.data)
   return json
 }
 
@@ -1595,7 +1603,7 @@ export const RaftSnapshot: Codec<RaftSnapshot, RaftSnapshotInit> = {
 
 export function sizeRaftSnapshot(m: RaftSnapshotInit): number {
   let bytes = 0
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     bytes += 1 + sizeBytes(m.data)
   }
   if (m.metadata !== undefined) {
@@ -1606,7 +1614,7 @@ export function sizeRaftSnapshot(m: RaftSnapshotInit): number {
 
 export function writeRaftSnapshot(m: RaftSnapshotInit, buffer: Buffer, start: number): number {
   let at = start
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     buffer[at++] = 10
     at = writeBytes(buffer, at, m.data)
   }
@@ -1652,7 +1660,7 @@ export function createRaftSnapshot(init?: RaftSnapshotInit): RaftSnapshot {
 
 export function toJsonRaftSnapshot(m: RaftSnapshotInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
-  if (m.data !== undefined && m.data.length > 0) json['data'] = toBase64(m.data)
+  if (m.data !== undefined && hasBytes(m.data)) json['data'] = toBase64(m.data)
   if (m.metadata !== undefined) json['metadata'] = toJsonRaftSnapshotMetadata(m.metadata, lists)
   return json
 }

@@ -10,7 +10,15 @@ import {
   toJsonResponseHeader,
   writeResponseHeader,
 } from '../etcdserverpb/header.ts'
-import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import {
+  type Codec,
+  eagerLists,
+  hasBytes,
+  type JsonObject,
+  type ListsToJson,
+  noBytes,
+  toBuffer,
+} from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,
@@ -2136,7 +2144,7 @@ export function sizeKeyRevision(m: KeyRevisionInit): number {
   if (m.version !== undefined && m.version !== 0) {
     bytes += 1 + sizeNumber(m.version)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     bytes += 1 + sizeBytes(m.value)
   }
   if (m.lease !== undefined && m.lease !== 0n) {
@@ -2168,7 +2176,7 @@ export function writeKeyRevision(m: KeyRevisionInit, buffer: Buffer, start: numb
     buffer[at++] = 24
     at = writeNumber(buffer, at, m.version)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     buffer[at++] = 34
     at = writeBytes(buffer, at, m.value)
   }
@@ -2264,7 +2272,7 @@ export function toJsonKeyRevision(m: KeyRevisionInit, _lists?: ListsToJson): Jso
   if (m.modRevision !== undefined && m.modRevision !== 0) json['mod_revision'] = String(m.modRevision)
   if (m.createRevision !== undefined && m.createRevision !== 0) json['create_revision'] = String(m.createRevision)
   if (m.version !== undefined && m.version !== 0) json['version'] = String(m.version)
-  if (m.value !== undefined && m.value.length > 0) json['value'] = toBase64(m.value)
+  if (m.value !== undefined && hasBytes(m.value)) json['value'] = toBase64(m.value)
   if (m.lease !== undefined && m.lease !== 0n) json['lease'] = String(m.lease)
   if (m.deleted !== undefined && m.deleted) json['deleted'] = m.deleted
   if (m.timeMs !== undefined && m.timeMs !== 0) json['time_ms'] = String(m.timeMs)
@@ -3301,7 +3309,7 @@ export function sizeLockClaim(m: LockClaimInit): number {
   if (m.createRevision !== undefined && m.createRevision !== 0) {
     bytes += 1 + sizeNumber(m.createRevision)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     bytes += 1 + sizeBytes(m.value)
   }
   if (m.timeMs !== undefined && m.timeMs !== 0) {
@@ -3327,7 +3335,7 @@ export function writeLockClaim(m: LockClaimInit, buffer: Buffer, start: number):
     buffer[at++] = 24
     at = writeNumber(buffer, at, m.createRevision)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     buffer[at++] = 34
     at = writeBytes(buffer, at, m.value)
   }
@@ -3403,7 +3411,7 @@ export function toJsonLockClaim(m: LockClaimInit, _lists?: ListsToJson): JsonObj
   if (m.key !== undefined && m.key !== '') json['key'] = latin1ToBase64(m.key)
   if (m.lease !== undefined && m.lease !== 0n) json['lease'] = String(m.lease)
   if (m.createRevision !== undefined && m.createRevision !== 0) json['create_revision'] = String(m.createRevision)
-  if (m.value !== undefined && m.value.length > 0) json['value'] = toBase64(m.value)
+  if (m.value !== undefined && hasBytes(m.value)) json['value'] = toBase64(m.value)
   if (m.timeMs !== undefined && m.timeMs !== 0) json['time_ms'] = String(m.timeMs)
   if (m.timeErrorMs !== undefined && m.timeErrorMs !== 0) json['time_error_ms'] = String(m.timeErrorMs)
   return json
@@ -4419,7 +4427,7 @@ export function sizeImportEntry(m: ImportEntryInit): number {
   if (m.key !== undefined && m.key !== '') {
     bytes += 1 + sizeLatin1(m.key)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     bytes += 1 + sizeBytes(m.value)
   }
   return bytes
@@ -4431,7 +4439,7 @@ export function writeImportEntry(m: ImportEntryInit, buffer: Buffer, start: numb
     buffer[at++] = 10
     at = writeLatin1(buffer, at, m.key)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     buffer[at++] = 18
     at = writeBytes(buffer, at, m.value)
   }
@@ -4470,7 +4478,7 @@ export function createImportEntry(init?: ImportEntryInit): ImportEntry {
 export function toJsonImportEntry(m: ImportEntryInit, _lists?: ListsToJson): JsonObject {
   const json: JsonObject = {}
   if (m.key !== undefined && m.key !== '') json['key'] = latin1ToBase64(m.key)
-  if (m.value !== undefined && m.value.length > 0) json['value'] = toBase64(m.value)
+  if (m.value !== undefined && hasBytes(m.value)) json['value'] = toBase64(m.value)
   return json
 }
 
@@ -4909,10 +4917,10 @@ export function sizeKeyChange(m: KeyChangeInit): number {
   if (m.action !== undefined && m.action !== 0) {
     bytes += 1 + sizeInt32(m.action)
   }
-  if (m.before !== undefined && m.before.length > 0) {
+  if (m.before !== undefined && hasBytes(m.before)) {
     bytes += 1 + sizeBytes(m.before)
   }
-  if (m.after !== undefined && m.after.length > 0) {
+  if (m.after !== undefined && hasBytes(m.after)) {
     bytes += 1 + sizeBytes(m.after)
   }
   if (m.beforeBytes !== undefined && m.beforeBytes !== 0) {
@@ -4937,11 +4945,11 @@ export function writeKeyChange(m: KeyChangeInit, buffer: Buffer, start: number):
     buffer[at++] = 16
     at = writeInt32(buffer, at, m.action)
   }
-  if (m.before !== undefined && m.before.length > 0) {
+  if (m.before !== undefined && hasBytes(m.before)) {
     buffer[at++] = 26
     at = writeBytes(buffer, at, m.before)
   }
-  if (m.after !== undefined && m.after.length > 0) {
+  if (m.after !== undefined && hasBytes(m.after)) {
     buffer[at++] = 34
     at = writeBytes(buffer, at, m.after)
   }
@@ -5026,8 +5034,8 @@ export function toJsonKeyChange(m: KeyChangeInit, _lists?: ListsToJson): JsonObj
   const json: JsonObject = {}
   if (m.key !== undefined && m.key !== '') json['key'] = latin1ToBase64(m.key)
   if (m.action !== undefined && m.action !== 0) json['action'] = toEnum(m.action, ChangeActionName)
-  if (m.before !== undefined && m.before.length > 0) json['before'] = toBase64(m.before)
-  if (m.after !== undefined && m.after.length > 0) json['after'] = toBase64(m.after)
+  if (m.before !== undefined && hasBytes(m.before)) json['before'] = toBase64(m.before)
+  if (m.after !== undefined && hasBytes(m.after)) json['after'] = toBase64(m.after)
   if (m.beforeBytes !== undefined && m.beforeBytes !== 0) json['before_bytes'] = m.beforeBytes
   if (m.afterBytes !== undefined && m.afterBytes !== 0) json['after_bytes'] = m.afterBytes
   if (m.offset !== undefined && m.offset !== 0) json['offset'] = m.offset

@@ -22,7 +22,15 @@ import {
   writeRole,
   writeUser,
 } from '../authpb/auth.ts'
-import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import {
+  type Codec,
+  eagerLists,
+  hasBytes,
+  type JsonObject,
+  type ListsToJson,
+  noBytes,
+  toBuffer,
+} from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBool,
@@ -203,13 +211,13 @@ export const SignedCall: Codec<SignedCall, SignedCallInit> = {
 
 export function sizeSignedCall(m: SignedCallInit): number {
   let bytes = 0
-  if (m.body !== undefined && m.body.length > 0) {
+  if (m.body !== undefined && hasBytes(m.body)) {
     bytes += 1 + sizeBytes(m.body)
   }
   if (m.unixMs !== undefined && m.unixMs !== 0) {
     bytes += 1 + sizeNumber(m.unixMs)
   }
-  if (m.mac !== undefined && m.mac.length > 0) {
+  if (m.mac !== undefined && hasBytes(m.mac)) {
     bytes += 1 + sizeBytes(m.mac)
   }
   return bytes
@@ -217,7 +225,7 @@ export function sizeSignedCall(m: SignedCallInit): number {
 
 export function writeSignedCall(m: SignedCallInit, buffer: Buffer, start: number): number {
   let at = start
-  if (m.body !== undefined && m.body.length > 0) {
+  if (m.body !== undefined && hasBytes(m.body)) {
     buffer[at++] = 10
     at = writeBytes(buffer, at, m.body)
   }
@@ -225,7 +233,7 @@ export function writeSignedCall(m: SignedCallInit, buffer: Buffer, start: number
     buffer[at++] = 16
     at = writeNumber(buffer, at, m.unixMs)
   }
-  if (m.mac !== undefined && m.mac.length > 0) {
+  if (m.mac !== undefined && hasBytes(m.mac)) {
     buffer[at++] = 26
     at = writeBytes(buffer, at, m.mac)
   }
@@ -268,9 +276,9 @@ export function createSignedCall(init?: SignedCallInit): SignedCall {
 
 export function toJsonSignedCall(m: SignedCallInit, _lists?: ListsToJson): JsonObject {
   const json: JsonObject = {}
-  if (m.body !== undefined && m.body.length > 0) json['body'] = toBase64(m.body)
+  if (m.body !== undefined && hasBytes(m.body)) json['body'] = toBase64(m.body)
   if (m.unixMs !== undefined && m.unixMs !== 0) json['unix_ms'] = String(m.unixMs)
-  if (m.mac !== undefined && m.mac.length > 0) json['mac'] = toBase64(m.mac)
+  if (m.mac !== undefined && hasBytes(m.mac)) json['mac'] = toBase64(m.mac)
   return json
 }
 

@@ -1,6 +1,14 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** Raft messages between members. See src/consensus/peer for the transport. */
-import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import {
+  type Codec,
+  eagerLists,
+  hasBytes,
+  type JsonObject,
+  type ListsToJson,
+  noBytes,
+  toBuffer,
+} from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,
@@ -705,7 +713,7 @@ export function sizeSlot(m: SlotInit): number {
   if (m.decided !== undefined && m.decided) {
     bytes += 1 + 1
   }
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     bytes += 1 + sizeBytes(m.data)
   }
   return bytes
@@ -725,7 +733,7 @@ export function writeSlot(m: SlotInit, buffer: Buffer, start: number): number {
     buffer[at++] = 24
     at = writeBool(buffer, at, m.decided)
   }
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     buffer[at++] = 34
     at = writeBytes(buffer, at, m.data)
   }
@@ -776,7 +784,7 @@ export function toJsonSlot(m: SlotInit, _lists?: ListsToJson): JsonObject {
   if (m.term !== undefined && m.term !== 0) json['term'] = String(m.term)
   if (m.index !== undefined && m.index !== 0) json['index'] = String(m.index)
   if (m.decided !== undefined && m.decided) json['decided'] = m.decided
-  if (m.data !== undefined && m.data.length > 0) json['data'] = toBase64(m.data)
+  if (m.data !== undefined && hasBytes(m.data)) json['data'] = toBase64(m.data)
   return json
 }
 
@@ -978,7 +986,7 @@ export function sizeEntry(m: EntryInit): number {
   if (m.type !== undefined && m.type !== 0) {
     bytes += 1 + sizeInt32(m.type)
   }
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     bytes += 1 + sizeBytes(m.data)
   }
   if (m.mark !== undefined && m.mark !== 0) {
@@ -1001,7 +1009,7 @@ export function writeEntry(m: EntryInit, buffer: Buffer, start: number): number 
     buffer[at++] = 24
     at = writeInt32(buffer, at, m.type)
   }
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     buffer[at++] = 34
     at = writeBytes(buffer, at, m.data)
   }
@@ -1061,7 +1069,7 @@ export function toJsonEntry(m: EntryInit, _lists?: ListsToJson): JsonObject {
   if (m.term !== undefined && m.term !== 0) json['term'] = String(m.term)
   if (m.index !== undefined && m.index !== 0) json['index'] = String(m.index)
   if (m.type !== undefined && m.type !== 0) json['type'] = toEnum(m.type, EntryTypeName)
-  if (m.data !== undefined && m.data.length > 0) json['data'] = toBase64(m.data)
+  if (m.data !== undefined && hasBytes(m.data)) json['data'] = toBase64(m.data)
   if (m.mark !== undefined && m.mark !== 0) json['mark'] = toEnum(m.mark, EntryMarkName)
   return json
 }
@@ -1135,7 +1143,7 @@ export function sizeSnapshotMark(m: SnapshotMarkInit): number {
   if (m.confState !== undefined) {
     bytes += 1 + keep(reserve(), sizeConfState(m.confState))
   }
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     bytes += 1 + sizeBytes(m.data)
   }
   return bytes
@@ -1156,7 +1164,7 @@ export function writeSnapshotMark(m: SnapshotMarkInit, buffer: Buffer, start: nu
     at = writeKept(buffer, at)
     at = writeConfState(m.confState, buffer, at)
   }
-  if (m.data !== undefined && m.data.length > 0) {
+  if (m.data !== undefined && hasBytes(m.data)) {
     buffer[at++] = 34
     at = writeBytes(buffer, at, m.data)
   }
@@ -1216,7 +1224,7 @@ export function toJsonSnapshotMark(m: SnapshotMarkInit, lists: ListsToJson = eag
   if (m.index !== undefined && m.index !== 0) json['index'] = String(m.index)
   if (m.term !== undefined && m.term !== 0) json['term'] = String(m.term)
   if (m.confState !== undefined) json['conf_state'] = toJsonConfState(m.confState, lists)
-  if (m.data !== undefined && m.data.length > 0) json['data'] = toBase64(m.data)
+  if (m.data !== undefined && hasBytes(m.data)) json['data'] = toBase64(m.data)
   return json
 }
 

@@ -217,7 +217,15 @@ import {
   writeAlarmRequest,
   writeDowngradeVersionTestRequest,
 } from '../etcdserverpb/maintenance.ts'
-import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import {
+  type Codec,
+  eagerLists,
+  hasBytes,
+  type JsonObject,
+  type ListsToJson,
+  noBytes,
+  toBuffer,
+} from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBool,
@@ -513,7 +521,7 @@ export function sizeCommand(m: CommandInit): number {
       }
     }
   }
-  if (m.proposalId !== undefined && m.proposalId.length > 0) {
+  if (m.proposalId !== undefined && hasBytes(m.proposalId)) {
     bytes += 1 + sizeBytes(m.proposalId)
   }
   if (m.header !== undefined) {
@@ -706,7 +714,7 @@ export function writeCommand(m: CommandInit, buffer: Buffer, start: number): num
       }
     }
   }
-  if (m.proposalId !== undefined && m.proposalId.length > 0) {
+  if (m.proposalId !== undefined && hasBytes(m.proposalId)) {
     buffer[at++] = 122
     at = writeBytes(buffer, at, m.proposalId)
   }
@@ -1440,7 +1448,7 @@ export function toJsonCommand(m: CommandInit, lists: ListsToJson = eagerLists): 
   const json: JsonObject = {}
   if (m.id !== undefined && m.id !== 0n) json['id'] = String(m.id)
   if (m.term !== undefined && m.term !== 0n) json['term'] = String(m.term)
-  if (m.proposalId !== undefined && m.proposalId.length > 0) json['proposal_id'] = toBase64(m.proposalId)
+  if (m.proposalId !== undefined && hasBytes(m.proposalId)) json['proposal_id'] = toBase64(m.proposalId)
   if (m.header !== undefined) json['header'] = toJsonCommandHeader(m.header, lists)
   if (m.request !== undefined) {
     switch (m.request.case) {
@@ -2611,7 +2619,7 @@ export function sizeMemberChange(m: MemberChangeInit): number {
   if (m.expected !== undefined && m.expected !== '') {
     bytes += 1 + sizeUtf8(m.expected)
   }
-  if (m.placement !== undefined && m.placement.length > 0) {
+  if (m.placement !== undefined && hasBytes(m.placement)) {
     bytes += 2 + sizeBytes(m.placement)
   }
   return bytes
@@ -2655,7 +2663,7 @@ export function writeMemberChange(m: MemberChangeInit, buffer: Buffer, start: nu
     buffer[at++] = 66
     at = writeUtf8(buffer, at, m.expected)
   }
-  if (m.placement !== undefined && m.placement.length > 0) {
+  if (m.placement !== undefined && hasBytes(m.placement)) {
     buffer[at++] = 170
     buffer[at++] = 6
     at = writeBytes(buffer, at, m.placement)
@@ -2747,7 +2755,7 @@ export function toJsonMemberChange(m: MemberChangeInit, _lists?: ListsToJson): J
   if (m.promote !== undefined && m.promote) json['promote'] = m.promote
   if (m.volumeId !== undefined && m.volumeId !== '') json['volume_id'] = m.volumeId
   if (m.expected !== undefined && m.expected !== '') json['expected'] = m.expected
-  if (m.placement !== undefined && m.placement.length > 0) json['placement'] = toBase64(m.placement)
+  if (m.placement !== undefined && hasBytes(m.placement)) json['placement'] = toBase64(m.placement)
   return json
 }
 
@@ -2845,7 +2853,7 @@ export function sizeMemberRow(m: MemberRowInit): number {
   if (m.volumeId !== undefined && m.volumeId !== '') {
     bytes += 2 + sizeUtf8(m.volumeId)
   }
-  if (m.placement !== undefined && m.placement.length > 0) {
+  if (m.placement !== undefined && hasBytes(m.placement)) {
     bytes += 2 + sizeBytes(m.placement)
   }
   return bytes
@@ -2882,7 +2890,7 @@ export function writeMemberRow(m: MemberRowInit, buffer: Buffer, start: number):
     buffer[at++] = 6
     at = writeUtf8(buffer, at, m.volumeId)
   }
-  if (m.placement !== undefined && m.placement.length > 0) {
+  if (m.placement !== undefined && hasBytes(m.placement)) {
     buffer[at++] = 170
     buffer[at++] = 6
     at = writeBytes(buffer, at, m.placement)
@@ -2960,7 +2968,7 @@ export function toJsonMemberRow(m: MemberRowInit, _lists?: ListsToJson): JsonObj
   if (m.clientUrls !== undefined && m.clientUrls.length > 0) json['clientURLs'] = m.clientUrls.map((item) => item)
   if (m.isLearner !== undefined && m.isLearner) json['isLearner'] = m.isLearner
   if (m.volumeId !== undefined && m.volumeId !== '') json['volume_id'] = m.volumeId
-  if (m.placement !== undefined && m.placement.length > 0) json['placement'] = toBase64(m.placement)
+  if (m.placement !== undefined && hasBytes(m.placement)) json['placement'] = toBase64(m.placement)
   return json
 }
 

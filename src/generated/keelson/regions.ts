@@ -1,6 +1,14 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** C-Raft messages and records. See docs/internals/c-raft.md. */
-import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import {
+  type Codec,
+  eagerLists,
+  hasBytes,
+  type JsonObject,
+  type ListsToJson,
+  noBytes,
+  toBuffer,
+} from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBool,
@@ -293,7 +301,7 @@ export const GlobalWrite: Codec<GlobalWrite, GlobalWriteInit> = {
 
 export function sizeGlobalWrite(m: GlobalWriteInit): number {
   let bytes = 0
-  if (m.content !== undefined && m.content.length > 0) {
+  if (m.content !== undefined && hasBytes(m.content)) {
     bytes += 1 + sizeBytes(m.content)
   }
   if (m.vote !== undefined && m.vote !== 0n) {
@@ -316,7 +324,7 @@ export function sizeGlobalWrite(m: GlobalWriteInit): number {
 
 export function writeGlobalWrite(m: GlobalWriteInit, buffer: Buffer, start: number): number {
   let at = start
-  if (m.content !== undefined && m.content.length > 0) {
+  if (m.content !== undefined && hasBytes(m.content)) {
     buffer[at++] = 10
     at = writeBytes(buffer, at, m.content)
   }
@@ -401,7 +409,7 @@ export function createGlobalWrite(init?: GlobalWriteInit): GlobalWrite {
 
 export function toJsonGlobalWrite(m: GlobalWriteInit, _lists?: ListsToJson): JsonObject {
   const json: JsonObject = {}
-  if (m.content !== undefined && m.content.length > 0) json['content'] = toBase64(m.content)
+  if (m.content !== undefined && hasBytes(m.content)) json['content'] = toBase64(m.content)
   if (m.vote !== undefined && m.vote !== 0n) json['vote'] = String(m.vote)
   if (m.base !== undefined && m.base !== 0) json['base'] = String(m.base)
   if (m.leadingRegion !== undefined && m.leadingRegion !== 0n) json['leading_region'] = String(m.leadingRegion)
@@ -481,7 +489,7 @@ export const GlobalMessage: Codec<GlobalMessage, GlobalMessageInit> = {
 
 export function sizeGlobalMessage(m: GlobalMessageInit): number {
   let bytes = 0
-  if (m.message !== undefined && m.message.length > 0) {
+  if (m.message !== undefined && hasBytes(m.message)) {
     bytes += 1 + sizeBytes(m.message)
   }
   if (m.compressed !== undefined && m.compressed) {
@@ -504,7 +512,7 @@ export function sizeGlobalMessage(m: GlobalMessageInit): number {
 
 export function writeGlobalMessage(m: GlobalMessageInit, buffer: Buffer, start: number): number {
   let at = start
-  if (m.message !== undefined && m.message.length > 0) {
+  if (m.message !== undefined && hasBytes(m.message)) {
     buffer[at++] = 10
     at = writeBytes(buffer, at, m.message)
   }
@@ -592,7 +600,7 @@ export function createGlobalMessage(init?: GlobalMessageInit): GlobalMessage {
 
 export function toJsonGlobalMessage(m: GlobalMessageInit, _lists?: ListsToJson): JsonObject {
   const json: JsonObject = {}
-  if (m.message !== undefined && m.message.length > 0) json['message'] = toBase64(m.message)
+  if (m.message !== undefined && hasBytes(m.message)) json['message'] = toBase64(m.message)
   if (m.compressed !== undefined && m.compressed) json['compressed'] = m.compressed
   if (m.decisive !== undefined && m.decisive) json['decisive'] = m.decisive
   if (m.localTerm !== undefined && m.localTerm !== 0) json['local_term'] = String(m.localTerm)

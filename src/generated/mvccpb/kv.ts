@@ -1,6 +1,14 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** Stored key-value pairs and their events. */
-import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import {
+  type Codec,
+  eagerLists,
+  hasBytes,
+  type JsonObject,
+  type ListsToJson,
+  noBytes,
+  toBuffer,
+} from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,
@@ -114,7 +122,7 @@ export function sizeKeyValue(m: KeyValueInit): number {
   if (m.version !== undefined && m.version !== 0) {
     bytes += 1 + sizeNumber(m.version)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     bytes += 1 + sizeBytes(m.value)
   }
   if (m.lease !== undefined && m.lease !== 0n) {
@@ -141,7 +149,7 @@ export function writeKeyValue(m: KeyValueInit, buffer: Buffer, start: number): n
     buffer[at++] = 32
     at = writeNumber(buffer, at, m.version)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     buffer[at++] = 42
     at = writeBytes(buffer, at, m.value)
   }
@@ -222,7 +230,7 @@ export function toJsonKeyValue(m: KeyValueInit, _lists?: ListsToJson): JsonObjec
   if (m.createRevision !== undefined && m.createRevision !== 0) json['create_revision'] = String(m.createRevision)
   if (m.modRevision !== undefined && m.modRevision !== 0) json['mod_revision'] = String(m.modRevision)
   if (m.version !== undefined && m.version !== 0) json['version'] = String(m.version)
-  if (m.value !== undefined && m.value.length > 0) json['value'] = toBase64(m.value)
+  if (m.value !== undefined && hasBytes(m.value)) json['value'] = toBase64(m.value)
   if (m.lease !== undefined && m.lease !== 0n) json['lease'] = String(m.lease)
   return json
 }

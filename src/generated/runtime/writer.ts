@@ -6,7 +6,7 @@
  * sizes in the order in which the second pass needs them, so deeply nested messages cost no more than flat ones and
  * nothing is written twice. Both passes are synchronous and run no callbacks, so all messages share one list of sizes.
  */
-import { MessageTooLong, messageBytesMax, type RawBuffer } from './codec.ts'
+import { MessageTooLong, messageBytesMax, ownMemoryBytesMin, type RawBuffer } from './codec.ts'
 
 let kept = new Uint32Array(1024)
 let keptAt = 0
@@ -34,7 +34,7 @@ export function rewind(): void {
 /** Allocates a buffer of `end` bytes, of which the first `headroom` precede the message. */
 export function allocate(end: number, headroom: number): Buffer {
   if (end - headroom > messageBytesMax) throw new MessageTooLong(end - headroom)
-  return Buffer.allocUnsafe(end)
+  return end < ownMemoryBytesMin ? Buffer.allocUnsafe(end) : Buffer.allocUnsafeSlow(end)
 }
 
 /**

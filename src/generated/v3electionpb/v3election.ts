@@ -20,7 +20,15 @@ import {
   toJsonKeyValue,
   writeKeyValue,
 } from '../mvccpb/kv.ts'
-import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import {
+  type Codec,
+  eagerLists,
+  hasBytes,
+  type JsonObject,
+  type ListsToJson,
+  noBytes,
+  toBuffer,
+} from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,
@@ -104,7 +112,7 @@ export function sizeCampaignRequest(m: CampaignRequestInit): number {
   if (m.lease !== undefined && m.lease !== 0n) {
     bytes += 1 + sizeBigint(m.lease)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     bytes += 1 + sizeBytes(m.value)
   }
   return bytes
@@ -120,7 +128,7 @@ export function writeCampaignRequest(m: CampaignRequestInit, buffer: Buffer, sta
     buffer[at++] = 16
     at = writeBigint(buffer, at, m.lease)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     buffer[at++] = 26
     at = writeBytes(buffer, at, m.value)
   }
@@ -165,7 +173,7 @@ export function toJsonCampaignRequest(m: CampaignRequestInit, _lists?: ListsToJs
   const json: JsonObject = {}
   if (m.name !== undefined && m.name !== '') json['name'] = latin1ToBase64(m.name)
   if (m.lease !== undefined && m.lease !== 0n) json['lease'] = String(m.lease)
-  if (m.value !== undefined && m.value.length > 0) json['value'] = toBase64(m.value)
+  if (m.value !== undefined && hasBytes(m.value)) json['value'] = toBase64(m.value)
   return json
 }
 
@@ -901,7 +909,7 @@ export function sizeProclaimRequest(m: ProclaimRequestInit): number {
   if (m.leader !== undefined) {
     bytes += 1 + keep(reserve(), sizeLeaderKey(m.leader))
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     bytes += 1 + sizeBytes(m.value)
   }
   return bytes
@@ -914,7 +922,7 @@ export function writeProclaimRequest(m: ProclaimRequestInit, buffer: Buffer, sta
     at = writeKept(buffer, at)
     at = writeLeaderKey(m.leader, buffer, at)
   }
-  if (m.value !== undefined && m.value.length > 0) {
+  if (m.value !== undefined && hasBytes(m.value)) {
     buffer[at++] = 18
     at = writeBytes(buffer, at, m.value)
   }
@@ -956,7 +964,7 @@ export function createProclaimRequest(init?: ProclaimRequestInit): ProclaimReque
 export function toJsonProclaimRequest(m: ProclaimRequestInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.leader !== undefined) json['leader'] = toJsonLeaderKey(m.leader, lists)
-  if (m.value !== undefined && m.value.length > 0) json['value'] = toBase64(m.value)
+  if (m.value !== undefined && hasBytes(m.value)) json['value'] = toBase64(m.value)
   return json
 }
 

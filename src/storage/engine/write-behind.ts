@@ -14,6 +14,7 @@
 import { assert } from '../../base/assert.ts'
 import { assertQueue } from '../../base/bookkeeping.ts'
 import { toError } from '../../base/error-message.ts'
+import { assertNotFreed } from '../../base/free-buffer.ts'
 import { type Applied, appliedKey, encodeApplied } from './applied.ts'
 import type { Engine, EngineWrite } from './engine.ts'
 import { noteBytesMax } from './row-envelope.ts'
@@ -267,6 +268,7 @@ export class WriteBehind implements AsyncDisposable {
     const record = encodeApplied(applied)
     const ops: EngineWrite[] = []
     for (const batch of batches) for (const op of batch.ops) ops.push(op)
+    for (const { packed, key, value } of ops) assertNotFreed(packed ?? value ?? key)
     const last = ops.at(-1)
     const fitsNote = this.#engine.readRowNote !== undefined && record.length <= noteBytesMax
     if (fitsNote && last?.packed !== undefined && applied.index > this.#appliedRowIndex) {

@@ -11,6 +11,7 @@
  */
 import { assert, defined, unreachable } from '../../base/assert.ts'
 import { crc32c } from '../../base/crc32c.ts'
+import { assertNotFreed } from '../../base/free-buffer.ts'
 import type { EntryType, HardState, LogEntry, LogSlot, SnapshotMarker } from './entry.ts'
 
 export const recordAlignment = 8
@@ -214,6 +215,7 @@ function putTermAndIndex(bytes: Buffer, at: number, term: number, index: number)
 }
 
 function putRecord(bytes: Buffer, at: number, chain: number, kind: number, detail: number, data: Buffer): number {
+  assertNotFreed(data)
   data.copy(bytes, at + minRecordBytes)
   return seal(bytes, at, chain, kind, detail, minRecordBytes + data.length)
 }
