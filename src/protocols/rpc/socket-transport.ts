@@ -1,6 +1,7 @@
 /** Implements a connection's transport on a socket. */
 import type { Duplex } from 'node:stream'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
+import { freeReceived, writeChunks } from '../../platform/io/socket-buffers.ts'
 import type { Log, Timer, Timers } from '../api/calls/service.ts'
 import type { Connection } from './http2/connection.ts'
 import type { Transport } from './http2/ports.ts'
@@ -41,8 +42,10 @@ export class SocketTransport implements Transport {
     this.#connection = connection
     socket.on('data', (chunk: Buffer) => {
       closeOnError(this.#log, socket, () => {
+        const { keptInputs } = connection
         const used = connection.receive(chunk)
         if (used < chunk.length) socket.unshift(chunk.subarray(used))
+        else if (connection.keptInputs === keptInputs) freeReceived(socket, chunk)
       })
     })
     socket.on('drain', () => {
@@ -63,16 +66,10 @@ export class SocketTransport implements Transport {
     if (socket.destroyed) socket.emit('close')
   }
 
-  write(chunks: readonly Buffer[]): boolean {
+  write(chunks: readonly Buffer[], spent: readonly Buffer[]): boolean {
     const socket = this.#socket
     if (!socket.writable) return true
-    let canWriteMore = true
-    if (chunks.length === 1) canWriteMore = socket.write(chunks[0])
-    else {
-      socket.cork()
-      for (const chunk of chunks) canWriteMore = socket.write(chunk)
-      socket.uncork()
-    }
+    const canWriteMore = writeChunks(socket, chunks, spent)
     if (!canWriteMore && !this.#full && socket.writableLength > unsentBytesMax) {
       this.#full = true
       socket.pause()

@@ -83,6 +83,8 @@ export interface UnaryCall<Response> extends CallContext {
   readonly isBehind?: boolean
   /** Calls `next` once the client has caught up, and never if it disconnects. */
   whenDrained?(next: () => void): void
+  /** Promises that the handler has kept no view of the request's bytes, so the host may free them when the call ends. */
+  releaseRequest?(): void
   reply(response: Response): void
   /** Responds in chunks, with backpressure. Absent if the host supports only `reply`. */
   replyInChunks?(response: ChunkedResponse<Response>): void

@@ -182,6 +182,8 @@ function respondToWrite<Result extends WriteResult<Result>, Response>(
 ): Done<Result> {
   return (error, result) => {
     if (result === undefined) return call.fail(error)
+    // A write that has failed may still be queued, but one that has succeeded was applied from a copy.
+    call.releaseRequest?.()
     if (result.readValues === undefined) return send(call, result)
     const read = new ClientRead(backend.resources, call, true)
     respondLater(result.readValues(read), (found) => send(call, found, read), call, read)

@@ -79,8 +79,11 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     }
   }
 
-  /** Handles a complete message, which may reference the socket's buffer. */
-  protected abstract onMessage(message: unknown, bytes: number): void
+  /**
+   * Handles a complete message, which may reference the socket's buffer.
+   * @param assembled the buffer of a message that arrived in several frames. Only `message` has views of it.
+   */
+  protected abstract onMessage(message: unknown, bytes: number, assembled: Buffer | undefined): void
 
   /** Reports the finished call to the recorder. */
   protected abstract record(code: Code, statusText: string, tookMs: number): void
@@ -158,7 +161,8 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
         const next = at + prefixBytes + bytes
         if (next <= to && bytes <= this.session.ports.maxMessageBytes) {
           if (this.keepsMessage) this.hold(bytes)
-          this.#deliver(buffer, at, next)
+          this.connection.keepInput()
+          this.#deliver(buffer, at, next, undefined)
           usedBytes += next - at
           at = next
           continue
@@ -264,7 +268,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     else if (this.#keptUpload === undefined && this.#upload?.isWaiting === false) this.#keptUpload = this.#upload
     else this.#moveToRequests(this.#upload)
     this.#upload = undefined
-    this.#deliver(buffer, 0, bytes)
+    this.#deliver(buffer, 0, bytes, buffer)
   }
 
   /** Counts a message that may be kept indefinitely as a request, because other uploads wait for uploads to finish. */
@@ -312,7 +316,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   }
 
   /** Decodes and delivers the prefixed message in [`from`, `to`). */
-  #deliver(buffer: Buffer, from: number, to: number): void {
+  #deliver(buffer: Buffer, from: number, to: number, assembled: Buffer | undefined): void {
     const { path, request } = this.route
     const compressed = buffer[from] as number
     let [bytes, start, end] = [buffer, from + prefixBytes, to]
@@ -332,7 +336,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
       this.finish(Code.Internal, 'grpc: error unmarshalling request')
       return
     }
-    this.onMessage(message, end - start)
+    this.onMessage(message, end - start, assembled)
   }
 
   /** On failure, ends the call with grpc-go's message and returns undefined. */

@@ -3,15 +3,15 @@
  *
  *   | compressed u8 | length u32be | message |
  */
+import { allocateFreeable, freeBuffer } from '../../../base/free-buffer.ts'
 import { readUint32 } from '../http2/frames.ts'
 
 export const prefixBytes = 5
-const initialBufferBytes = 1_024
 /** Half of a stream's first window, for which no memory is reserved in advance. */
 const doublingBytesMax = 32 * 1_024
 
 export class PartialMessage {
-  #buffer: Buffer = Buffer.allocUnsafe(initialBufferBytes)
+  #buffer: Buffer = Buffer.allocUnsafe(prefixBytes)
   /** Bytes received so far, including the prefix. */
   bytes = 0
   #expectedBytes = 0
@@ -30,7 +30,7 @@ export class PartialMessage {
     return this.hasLength && this.bytes === prefixBytes + this.length
   }
 
-  /** The message with its prefix, once it is complete. */
+  /** The message with its prefix. Read it only once it is complete, because growing frees the earlier buffer. */
   get buffer(): Buffer {
     return this.#buffer
   }
@@ -52,14 +52,15 @@ export class PartialMessage {
 
   /**
    * Grows with the bytes received, not the announced length, because announcing a large message costs the sender
-   * nothing.
+   * nothing. Twice the bytes received is enough to hold a message of two frames in one allocation.
    */
   #grow(needed: number, announced: number): void {
     if (needed <= this.#buffer.length) return
     const isExpected = needed > doublingBytesMax && needed <= this.#expectedBytes
-    const wanted = isExpected ? this.#expectedBytes : this.#buffer.length * 2
-    const larger = Buffer.allocUnsafe(Math.max(needed, Math.min(announced, wanted)))
+    const wanted = isExpected ? this.#expectedBytes : 2 * needed
+    const larger = allocateFreeable(Math.max(needed, Math.min(announced, wanted)))
     this.#buffer.copy(larger, 0, 0, this.bytes)
+    freeBuffer(this.#buffer)
     this.#buffer = larger
   }
 }

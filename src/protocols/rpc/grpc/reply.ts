@@ -80,7 +80,7 @@ export function sendMessage(stream: Stream, route: Route, response: unknown): nu
       : -1
   if (bytes < 0) {
     const body = encodeBody(route, response)
-    stream.connection.sender.body(stream, body)
+    stream.connection.sender.lastUseBody(stream, body)
     bytes = body.length - prefixBytes
   }
   route.lastReplyBytes = bytes
@@ -122,7 +122,7 @@ function sendBuffered(stream: Stream, route: Route, response: unknown): number {
   const { sender } = stream.connection
   const body = encodeBody(route, response)
   sender.headers(stream, responseHeaderFields, false)
-  sender.body(stream, body)
+  sender.lastUseBody(stream, body)
   sender.end(stream, okTrailers)
   return body.length - prefixBytes
 }

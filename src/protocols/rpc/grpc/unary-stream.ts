@@ -2,6 +2,7 @@
 
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { Code } from '../../../base/errors.ts'
+import { freeBuffer } from '../../../base/free-buffer.ts'
 import type { CallOutcome, CallRecord } from '../../api/calls/call-record.ts'
 import type { Blocked } from '../../api/calls/service.ts'
 import { type ChunkedResponse, encodeNextChunk, toFailure, type UnaryCall } from '../../api/calls/service.ts'
@@ -38,6 +39,8 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
   #cancelListeners: (() => void)[] | undefined = undefined
   #pendingChunks: PendingChunks | undefined = undefined
   #hasHandlerRun = false
+  #assembled: Buffer | undefined = undefined
+  #isRequestReleased = false
 
   override onOpen(): void {
     const { requestMemory } = this.session
@@ -81,9 +84,14 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
     return this.#pendingChunks?.chunks.blocks
   }
 
-  protected override onMessage(message: unknown, bytes: number): void {
+  protected override onMessage(message: unknown, bytes: number, assembled: Buffer | undefined): void {
+    if (this.request === undefined) this.#assembled = assembled
     this.request ??= message
     this.requestBytes += bytes
+  }
+
+  releaseRequest(): void {
+    this.#isRequestReleased = true
   }
 
   protected override record(code: Code, statusText: string, tookMs: number): void {
@@ -94,6 +102,8 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
     // The request references the socket's whole buffer, and the stream may stay open long after it has responded.
     this.request = undefined
     this.response = undefined
+    if (this.#isRequestReleased && this.#assembled !== undefined) freeBuffer(this.#assembled)
+    this.#assembled = undefined
   }
 
   protected override onHalfClose(): void {
@@ -155,7 +165,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
     if (this.responseMetadata !== undefined) {
       const body = encodeBody(this.route, response)
       this.sendHead()
-      this.connection.sender.body(this, body)
+      this.connection.sender.lastUseBody(this, body)
       this.#onResponse(response, body.length - prefixBytes)
       this.finish(Code.OK, '')
       return
@@ -238,7 +248,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
     if (!pending.begun) sender.body(this, encodeMessagePrefix(pending.remainingBytes))
     pending.remainingBytes -= chunk.length
     pending.begun = true
-    sender.body(this, chunk)
+    sender.lastUseBody(this, chunk)
     if (this.waiting === undefined) this.onDrain()
     else if (this.waitingBytes > this.sendWindow) this.session.chunkSlots.park(pending)
   }

@@ -81,6 +81,7 @@ export class Connection {
   /** The input since reading last paused for other clients. */
   #inputBytes = 0
   #keepalivePingSentMs: number | undefined
+  #keptInputs = 0
 
   constructor(limits: ConnectionLimits, ports: ConnectionPorts) {
     this.limits = limits
@@ -133,8 +134,18 @@ export class Connection {
     return this.#streams.size
   }
 
+  /** Called by a stream that keeps a view of the input that it is being given. */
+  keepInput(): void {
+    this.#keptInputs++
+  }
+
+  /** Counts the calls of `keepInput`. The owner of some input may free it if processing it left this count unchanged. */
+  get keptInputs(): number {
+    return this.#keptInputs
+  }
+
   /**
-   * Processes bytes from the client. The chunk is not retained after the call.
+   * Processes bytes from the client. `keptInputs` shows whether a view of the chunk outlives the call.
    * @returns the number of bytes consumed. Pass the remainder again after the pause requested from the transport.
    */
   receive(chunk: Buffer): number {
@@ -157,7 +168,7 @@ export class Connection {
     this.#dirty = false
     const { output } = this.sender
     while (output.length > 0) {
-      if (!this.#ports.transport.write(output.take())) {
+      if (!this.#ports.transport.write(output.take(), output.takeSpent())) {
         this.#transportFull = true
         this.#ports.responseMemory.setUnsent(this.sender.unsentBytes)
         return

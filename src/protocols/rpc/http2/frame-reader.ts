@@ -2,6 +2,7 @@
  * Splits incoming bytes into frames. A frame contained in one chunk is passed on without copying. Only frames that span
  * chunks are copied.
  */
+import { allocateFreeable, freeBuffer } from '../../../base/free-buffer.ts'
 import type { Connection } from './connection.ts'
 import { ErrorCode, frameHeaderBytes, maxFrameDefault, preface, readUint31 } from './frames.ts'
 
@@ -66,7 +67,7 @@ export class FrameReader {
   #beginPartial(chunk: Buffer, at: number): void {
     const bytes = chunk.length - at
     const size = bytes < frameHeaderBytes ? frameHeaderBytes : frameBytes(chunk, at)
-    this.#partial = Buffer.allocUnsafe(size)
+    this.#partial = allocateFreeable(size)
     chunk.copy(this.#partial, 0, at)
     this.#partialBytes = bytes
   }
@@ -83,7 +84,7 @@ export class FrameReader {
         return at
       }
       const header = this.#partial
-      this.#partial = Buffer.allocUnsafe(size)
+      this.#partial = allocateFreeable(size)
       header.copy(this.#partial, 0, 0, frameHeaderBytes)
     }
     at = this.#take(chunk, at, this.#partial.length)
@@ -92,6 +93,7 @@ export class FrameReader {
     this.#partial = noFrame
     this.#partialBytes = 0
     const [type, flags] = [frame[3] as number, frame[4] as number]
+    const { keptInputs } = this.#connection
     this.#connection.onFrame(
       type,
       flags,
@@ -100,6 +102,7 @@ export class FrameReader {
       frameHeaderBytes,
       frame.length - frameHeaderBytes,
     )
+    if (this.#connection.keptInputs === keptInputs) freeBuffer(frame)
     return at
   }
 

@@ -8,6 +8,7 @@
 const chunkBytes = 16_384
 
 const noChunk = Buffer.alloc(0)
+const noneSpent: readonly Buffer[] = []
 
 export class OutputBuffer {
   /** After calling {@link reserve}, write to this buffer at offset {@link at}, then advance `at`. */
@@ -17,6 +18,7 @@ export class OutputBuffer {
   #from = 0
   #chunks: Buffer[] = []
   #chunksBytes = 0
+  #spent: Buffer[] | undefined = undefined
 
   /** The number of buffered bytes. */
   get length(): number {
@@ -53,6 +55,19 @@ export class OutputBuffer {
     this.#chunks = []
     this.#chunksBytes = 0
     return chunks
+  }
+
+  /** Marks a Buffer whose last bytes have been appended, and that has no other use. */
+  addSpent(bytes: Buffer): void {
+    this.#spent ??= []
+    this.#spent.push(bytes)
+  }
+
+  /** Returns the Buffers that may be freed once all output that has been taken is written. Call it right after `take`. */
+  takeSpent(): readonly Buffer[] {
+    const spent = this.#spent ?? noneSpent
+    this.#spent = undefined
+    return spent
   }
 
   #sealChunk(): void {

@@ -11,8 +11,9 @@ import type { Stream } from './stream.ts'
 export interface Transport {
   /**
    * Takes ownership of the chunks. Returns false under backpressure, which lasts until `Connection.onTransportDrain`.
+   * @param spent Buffers that may be freed once these chunks are written
    */
-  write(chunks: readonly Buffer[]): boolean
+  write(chunks: readonly Buffer[], spent: readonly Buffer[]): boolean
   /** Pauses reading for this long. 0 pauses until the connection's next turn, and then calls `Connection.onTurn`. */
   pauseReading(ms: number): void
   /** Ends writing. The connection closes once everything is sent. */

@@ -8,6 +8,7 @@
 
 import { assert } from '../../../base/assert.ts'
 import { assertCount, assertQueue } from '../../../base/bookkeeping.ts'
+import { assertNotFreed, isFreeable } from '../../../base/free-buffer.ts'
 import {
   type ErrorCode,
   Flag,
@@ -64,6 +65,8 @@ export class Sender {
    * excluded: a client may have thousands, and they need no attention until their window grows.
    */
   readonly #waiting = new Set<Stream>()
+  /** The bodies from `lastUseBody` that are still queued, by their memory, because a queue holds only a view of the rest. */
+  readonly #queuedLastUses = new Map<ArrayBufferLike, Buffer>()
   readonly #listener: SenderListener
   readonly #memory: ResponseMemory
 
@@ -138,8 +141,9 @@ export class Sender {
     if (end) this.#done(stream)
   }
 
-  /** Sends as much of the body data as is allowed now and queues the rest. Takes ownership of the bytes. */
+  /** Sends as much of the body data as is allowed now and queues the rest. The bytes must not change afterwards. */
   body(stream: Stream, bytes: Buffer): void {
+    assertNotFreed(bytes)
     assert(!stream.localClosed && stream.trailers === undefined, 'nothing is sent after the stream ends', stream.id)
     if (stream.waiting !== undefined) {
       stream.waiting.push(bytes)
@@ -153,6 +157,14 @@ export class Sender {
     this.#memory.onQueued(bytes)
     this.#addQueuedBytes(stream, bytes.length - sent)
     if (stream.sendWindow > 0) this.#waiting.add(stream)
+  }
+
+  /** Like `body`, for a Buffer of which nobody else has a view. It is freed once the transport has written all of it. */
+  lastUseBody(stream: Stream, bytes: Buffer): void {
+    this.body(stream, bytes)
+    if (!isFreeable(bytes)) return
+    if (stream.waiting === undefined) this.output.addSpent(bytes)
+    else this.#queuedLastUses.set(bytes.buffer, bytes)
   }
 
   /**
@@ -193,7 +205,10 @@ export class Sender {
     if (stream.waiting === undefined) return
     this.#waiting.delete(stream)
     this.#addQueuedBytes(stream, -stream.waitingBytes)
-    for (const bytes of stream.waiting) this.#memory.onDequeued(bytes)
+    for (const bytes of stream.waiting) {
+      this.#memory.onDequeued(bytes)
+      this.#queuedLastUses.delete(bytes.buffer)
+    }
     stream.waiting = undefined
     stream.trailers = undefined
     this.#listener.onBacklogReduced()
@@ -272,7 +287,7 @@ export class Sender {
         waiting[done] = bytes.subarray(sent)
         break
       }
-      this.#memory.onDequeued(bytes)
+      this.#onQueuedSent(bytes)
     }
     if (done < waiting.length) {
       if (done > 0) waiting.splice(0, done)
@@ -286,6 +301,14 @@ export class Sender {
     if (stream.trailers === undefined) stream.onDrain()
     else if (stream.trailers === noTrailers) this.endBody(stream)
     else this.headers(stream, stream.trailers, true)
+  }
+
+  #onQueuedSent(rest: Buffer): void {
+    this.#memory.onDequeued(rest)
+    const whole = this.#queuedLastUses.get(rest.buffer)
+    if (whole === undefined) return
+    this.#queuedLastUses.delete(rest.buffer)
+    this.output.addSpent(whole)
   }
 
   /** Sends as many of the first `end` bytes as allowed, and returns the count. */

@@ -79,8 +79,8 @@ export abstract class Stream {
   abstract onOpen(): void
 
   /**
-   * Receives body data in [`from`, `to`), which is valid only during the call. `end` marks the last chunk, which may be
-   * empty. Call `connection.credit` once the bytes are consumed.
+   * Receives body data in [`from`, `to`), which is freed after the call unless the stream calls `connection.keepInput`.
+   * `end` marks the last chunk, which may be empty. Call `connection.credit` once the bytes are consumed.
    */
   abstract onData(buffer: Buffer, from: number, to: number, end: boolean): void
 
