@@ -79,6 +79,7 @@ export class FrameReader {
   #filled = 0
   /** Running checksum of `#body`. Computing it at the end would block for 100 ms on a large frame. */
   #crc = 0
+  #hasDeliveredView = false
 
   /**
    * @param frameBytesMax maximum size of kind and body, which bounds the memory that a peer can make this member
@@ -94,14 +95,19 @@ export class FrameReader {
     return this.#filled === 0 && this.#body === undefined
   }
 
-  /** @throws FrameError if the bytes are not a valid frame, or any error that `onFrame` throws */
-  feed(chunk: Buffer): void {
+  /**
+   * Returns true if a frame was delivered as a view of the chunk. Otherwise all its bytes have been copied.
+   * @throws FrameError if the bytes are not a valid frame, or any error that `onFrame` throws
+   */
+  feed(chunk: Buffer): boolean {
+    this.#hasDeliveredView = false
     let at = 0
     while (at < chunk.length) {
       if (this.#body !== undefined) at = this.#fillBody(this.#body, chunk, at)
       else if (this.#filled === 0 && chunk.length - at >= checksumStart) at = this.#takeWhole(chunk, at)
       else at = this.#fillHeader(chunk, at)
     }
+    return this.#hasDeliveredView
   }
 
   #takeWhole(chunk: Buffer, at: number): number {
@@ -112,6 +118,7 @@ export class FrameReader {
       chunk.copy(this.#header, 0, at, start)
       return this.#fillBody(this.#begin(length), chunk, start)
     }
+    this.#hasDeliveredView = true
     this.#deliver(chunk, start, end, crc32c(chunk, 0, start, end) === chunk.readUInt32LE(at + 4))
     return end
   }

@@ -3,6 +3,7 @@
  */
 import type { Duplex } from 'node:stream'
 import { DecodeError } from '../../generated/runtime/codec.ts'
+import { freeReceived } from '../../platform/io/socket-buffers.ts'
 import { encodeNumberFrame, FrameError, FrameKind, FrameReader, numberBytes } from './frame.ts'
 import type { PeerStats } from './peer-stats.ts'
 
@@ -41,7 +42,9 @@ export class IncomingStream<M> {
   /** @param head bytes that arrived together with the upgrade request */
   start(head: Buffer): void {
     const { socket, stats } = this.#options
-    socket.on('data', (chunk: Buffer) => this.#onData(chunk))
+    socket.on('data', (chunk: Buffer) => {
+      if (this.#onData(chunk) === 'copied') freeReceived(socket, chunk)
+    })
     socket.on('end', () => {
       if (!this.#reader.isBetweenFrames) stats.receiveFailures++
       this.close('closed by the peer')
@@ -72,23 +75,26 @@ export class IncomingStream<M> {
     this.#options.onClosed(reason)
   }
 
-  #onData(chunk: Buffer): void {
-    if (this.#closed) return
+  /** Returns `copied` if no view of the chunk remains. */
+  #onData(chunk: Buffer): 'copied' | 'kept' {
+    if (this.#closed) return 'kept'
     const { stats, nowMs } = this.#options
     stats.receivedBytes += chunk.length
     this.#readBytes += chunk.length
     this.#lastReceivedMs = nowMs()
+    let hasViews: boolean
     try {
-      this.#reader.feed(chunk)
+      hasViews = this.#reader.feed(chunk)
     } catch (error) {
       if (!(error instanceof FrameError || error instanceof DecodeError)) throw error
       stats.receiveFailures++
       // The messages before the corrupt frame are intact and in order.
       this.#deliver()
       this.close(error.message)
-      return
+      return 'kept'
     }
     this.#deliver()
+    return hasViews ? 'kept' : 'copied'
   }
 
   #onFrame(kind: number, buffer: Buffer, start: number, end: number): void {

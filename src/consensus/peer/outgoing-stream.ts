@@ -11,8 +11,10 @@
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { isFreeable } from '../../base/free-buffer.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
 import { errorCode } from '../../platform/io/files.ts'
+import { writeChunks } from '../../platform/io/socket-buffers.ts'
 import type { BackOff } from './back-off.ts'
 import { encodeNumberFrame, FrameError, FrameKind, FrameReader, numberBytes, sealFrame, sealInSteps } from './frame.ts'
 import type { PeerLimits } from './peer-limits.ts'
@@ -29,6 +31,8 @@ interface OpenState {
   encodingLargeFrame: boolean
   /** The part of a large frame that has not been written to the socket yet. */
   unwritten: Buffer
+  /** The whole of that frame. */
+  largeFrame: Buffer
   lastReceivedMs: number
   writtenBytes: number
   /**
@@ -269,6 +273,7 @@ export class OutgoingStream {
       socket,
       encodingLargeFrame: false,
       unwritten: emptyBuffer,
+      largeFrame: emptyBuffer,
       lastReceivedMs: clock.monotonicMs(),
       writtenBytes: 0,
       pingEnd: undefined,
@@ -343,10 +348,7 @@ export class OutgoingStream {
     while (state.unwritten.length + queue.count > 0 && socket.writableLength < limits.socketBytes) {
       const remaining = limits.socketBytes - socket.writableLength
       if (state.unwritten.length > 0) {
-        // Write in chunks, so that each `drain` event shows that the peer is still reading.
-        this.#write(state, [state.unwritten.subarray(0, remaining)])
-        state.unwritten = state.unwritten.subarray(remaining)
-        if (state.unwritten.length === 0) queue.writingBytes = 0
+        this.#writeLargeFrame(state, remaining)
         continue
       }
       const frames: Buffer[] = []
@@ -359,16 +361,31 @@ export class OutgoingStream {
         sealFrame(frame, FrameKind.message)
         frames.push(frame)
       }
-      this.#write(state, frames)
+      this.#write(state, frames, frames.filter(isFreeable))
     }
   }
 
-  #write(open: OpenState, chunks: readonly Buffer[]): void {
+  /** Writes a part at a time, so that each `drain` event shows that the peer is still reading. */
+  #writeLargeFrame(open: OpenState, bytesMax: number): void {
+    const { unwritten, largeFrame } = open
+    if (unwritten.length > bytesMax) {
+      open.unwritten = unwritten.subarray(bytesMax)
+      this.#write(open, [unwritten.subarray(0, bytesMax)], [])
+      return
+    }
+    open.unwritten = open.largeFrame = emptyBuffer
+    this.#options.queue.writingBytes = 0
+    this.#write(open, [unwritten], [largeFrame])
+  }
+
+  /** @param spent the frames that end in these chunks. Each peer has its own copy of a frame, which is never sent twice. */
+  #write(open: OpenState, chunks: readonly Buffer[], spent: readonly Buffer[]): void {
     let bytes = 0
     for (const chunk of chunks) bytes += chunk.length
     this.#options.stats.sentBytes += bytes
     open.writtenBytes += bytes
-    writeTogether(open.socket, chunks, bytes)
+    const joins = chunks.length > 1 && bytes <= joinBytesMax
+    writeChunks(open.socket, joins ? [Buffer.concat(chunks, bytes)] : chunks, spent)
   }
 
   /** Encodes and checksums a large frame in steps, yielding to the event loop between them. */
@@ -383,7 +400,7 @@ export class OutgoingStream {
         return
       }
       state.encodingLargeFrame = false
-      state.unwritten = value
+      state.unwritten = state.largeFrame = value
       this.#flush()
     }
     state.encodingLargeFrame = true
@@ -405,18 +422,6 @@ function ping(open: OpenState, nowMs: number): void {
   open.writtenBytes += frame.length
   open.pingEnd = open.writtenBytes
   open.socket.write(frame)
-}
-
-/** Writes all frames with one system call. */
-function writeTogether(socket: Duplex, frames: readonly Buffer[], bytes: number): void {
-  const [first] = frames
-  if (frames.length === 1 && first !== undefined) socket.write(first)
-  else if (bytes <= joinBytesMax) socket.write(Buffer.concat(frames, bytes))
-  else {
-    socket.cork()
-    for (const frame of frames) socket.write(frame)
-    socket.uncork()
-  }
 }
 
 /** Falls back to the error code, because a failed connection to several addresses has no message. */
