@@ -23,17 +23,12 @@ import {
   type TransferStatus,
 } from '../calls/service.ts'
 import { ClientRead, responseChunkBytes } from './client-read.ts'
-import { fieldBytes, writeField } from './response-layout.ts'
+import { eventTags, fieldBytes, writeField } from './response-layout.ts'
 import { limitStall, Transfer } from './transfer.ts'
 
 /** A whole message is in memory as chunks, and twice in base64 while the gateway joins its line. */
 const wholeMessageCopies = 4
 const decodedEventHeapBytes = 300
-
-const tagEvents = 0x5a
-const tagType = 0x08
-const tagKv = 0x12
-const tagPrevKv = 0x1a
 
 export const eventSizes: EventSizes = {
   batchBytesMax: responseChunkBytes,
@@ -162,11 +157,11 @@ function encodeEvents(events: readonly EventRows[], bytes: number): Buffer {
   const buffer = Buffer.allocUnsafeSlow(bytes)
   let at = 0
   for (const { change, previousRow } of events) {
-    at = writeField(buffer, at, tagEvents, eventBytes(change, previousRow?.length))
-    if (change.deleted) at = writeField(buffer, at, tagType, EventType.DELETE)
-    at = KeyValue.encodeInto(change.kv, buffer, writeField(buffer, at, tagKv, KeyValue.size(change.kv)))
+    at = writeField(buffer, at, eventTags.event, eventBytes(change, previousRow?.length))
+    if (change.deleted) at = writeField(buffer, at, eventTags.type, EventType.DELETE)
+    at = KeyValue.encodeInto(change.kv, buffer, writeField(buffer, at, eventTags.kv, KeyValue.size(change.kv)))
     if (previousRow === undefined) continue
-    at = writeField(buffer, at, tagPrevKv, previousRow.length)
+    at = writeField(buffer, at, eventTags.prevKv, previousRow.length)
     at += previousRow.copy(buffer, at)
   }
   assert(at === bytes, 'a chunk of events has its planned size', at, bytes)

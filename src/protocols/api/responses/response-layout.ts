@@ -74,6 +74,9 @@ export function fieldBytes(bytes: number): number {
   return 1 + varintSize(bytes) + bytes
 }
 
+/** The tags of `WatchResponse.events`, of an event's fields, and of `KeyValue.value`. */
+export const eventTags = { event: 0x5a, type: 0x08, kv: 0x12, prevKv: 0x1a, value: 0x2a } as const
+
 /** Writes a tag and a number or length. Returns the offset after them. */
 export function writeField(into: Buffer, at: number, tag: number, varint: number): number {
   into[at] = tag
@@ -113,7 +116,8 @@ function encodeParts(response: KvResponse, lists: Iterator<ListSize, undefined>)
   return [codecOf(response).encode(response.value)]
 }
 
-function asField(tag: number, parts: readonly Part[]): readonly Part[] {
+/** Prepends the tag and the total length. */
+export function asField<P extends Part>(tag: number, parts: readonly P[]): readonly (P | Buffer)[] {
   const length = totalLength(parts)
   const prefix = Buffer.allocUnsafe(1 + varintSize(length))
   writeField(prefix, 0, tag, length)
