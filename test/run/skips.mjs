@@ -8,6 +8,8 @@ const allowedSkips = [
   ['', 'only in the full form: npm test -- --full'],
   // The nightly stage `node` runs this test.
   ['src/protocols/rpc/dead-connections.test.ts', 'only Node.js 20'],
+  // Every newer Node.js runs these tests.
+  ['test/buffers/', 'Node.js 20 frees no Buffer'],
   // etcd's scenario files are not part of this repository.
   ['test/raft/', 'KEELSON_RAFT_SCENARIOS is not set'],
   // Containers often have IPv6 disabled.

@@ -40,7 +40,7 @@ export interface RunningJob {
 export type StartJob = (job: BulkJob) => RunningJob
 
 /**
- * Runs a job on its opened copy. Closing `engine` makes the job fail.
+ * Runs a job on its opened copy. Closing `engine` makes the job fail. The job keeps no view of its output.
  * @param verifiedRows for the task `verify`: the rows that were checked before the copy was opened
  */
 export async function* runJob(

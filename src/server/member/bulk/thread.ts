@@ -3,6 +3,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { defined } from '../../../base/assert.ts'
 import { setYoungCollector } from '../../../base/buffer-garbage.ts'
+import { freeBuffer } from '../../../base/free-buffer.ts'
 import { exitThread } from '../../../platform/io/exit-thread.ts'
 import { enableHardwareCrc } from '../../../platform/io/hardware-crc.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
@@ -47,6 +48,7 @@ async function sendOutput(output: AsyncGenerator<Buffer>): Promise<void> {
       chunk = Buffer.allocUnsafeSlow(chunkBytes)
       filled = 0
     }
+    freeBuffer(part)
   }
   if (filled > 0) await send(chunk.subarray(0, filled))
 }

@@ -2,9 +2,12 @@
  * Rows that have been applied but not yet written to the storage engine, in revision order.
  *
  * Reads use these rows until the engine confirms their revision. They take no extra memory, because the write-behind
- * buffer holds the same Buffers, already in on-disk format.
+ * buffer holds the same Buffers, already in on-disk format. Once the engine has copied a large row, the row is freed,
+ * unless a reader was given a view of it.
  */
+
 import { assert, defined } from '../../../base/assert.ts'
+import { freeBuffer, isFreeable } from '../../../base/free-buffer.ts'
 import { getPackedValue } from '../../../storage/engine/row-envelope.ts'
 
 const droppedRow = Buffer.alloc(0)
@@ -14,6 +17,8 @@ export class UnflushedRows {
   #rows: Buffer[] = []
   #tombstones: boolean[] = []
   #start = 0
+  /** A reader may have a view of a large row up to this revision. */
+  #viewedRevision = 0
 
   get length(): number {
     return this.#mains.length - this.#start
@@ -37,21 +42,28 @@ export class UnflushedRows {
   get(main: number, sub: number): Buffer | undefined {
     const i = this.#firstOf(main) + sub
     const packed = this.#mains[i] === main ? this.#rows[i] : undefined
-    return packed === undefined ? undefined : getPackedValue(packed)
+    return packed === undefined ? undefined : this.#view(main, packed)
   }
 
   /** Calls `visit` for each row from revision `main` on, in order, until it returns false. */
   visitFrom(main: number, visit: (main: number, row: Buffer, tombstone: boolean) => boolean): void {
     for (let i = this.#firstOf(main); i < this.#mains.length; i++) {
-      const row = getPackedValue(defined(this.#rows[i], 'the columns have equal lengths', i))
-      if (!visit(this.#mains[i] as number, row, this.#tombstones[i] as boolean)) return
+      const rowMain = this.#mains[i] as number
+      const row = this.#view(rowMain, defined(this.#rows[i], 'the columns have equal lengths', i))
+      if (!visit(rowMain, row, this.#tombstones[i] as boolean)) return
     }
+  }
+
+  #view(main: number, packed: Buffer): Buffer {
+    if (main > this.#viewedRevision && isFreeable(packed)) this.#viewedRevision = main
+    return getPackedValue(packed)
   }
 
   /** Drops the rows up to `revision`, which the storage engine now holds. */
   dropTo(revision: number): void {
     const start = this.#firstOf(revision + 1)
-    // The arrays are shortened only now and then, but the rows may be large and must be freed now.
+    for (let i = this.#firstOf(this.#viewedRevision + 1); i < start; i++) freeBuffer(this.#rows[i] as Buffer)
+    // The arrays are shortened only now and then, but must not keep the other rows alive until then.
     this.#rows.fill(droppedRow, this.#start, start)
     this.#start = start
     if (this.#start < 1024 || this.#start * 2 < this.#mains.length) return

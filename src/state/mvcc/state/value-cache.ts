@@ -2,8 +2,8 @@
  * A size-bounded cache of current values, stored outside V8's heap.
  *
  * Values are appended to segments, and each slot records where its value is. A Buffer that `get` returned stays valid,
- * because a dropped segment is reused only if none of its values was ever returned. Otherwise the garbage collector frees
- * it once its last view is gone.
+ * because a dropped segment is reused or freed only if none of its values was ever returned. Otherwise the garbage
+ * collector frees it once its last view is gone.
  *
  *   record: | slot u32 | length * 2 + 1 if recently read, u32 | value | padding to 8 bytes |
  *
@@ -16,6 +16,7 @@
  */
 
 import { assertCount } from '../../../base/bookkeeping.ts'
+import { freeBuffer } from '../../../base/free-buffer.ts'
 import { LazyPages, pageOffset, pageSlots } from '../index/slot-page.ts'
 import { emptyValue } from '../types/key-value.ts'
 
@@ -201,7 +202,9 @@ export class ValueCache {
     this.#segments[segment.id] = undefined
     this.#freeIds.push(segment.id)
     this.#bytes -= segment.bytes.length
-    if (!segment.hasViews && segment.bytes.length === this.#segmentBytes) this.#spare = segment.bytes
+    if (segment.hasViews) return
+    if (this.#spare === undefined && segment.bytes.length === this.#segmentBytes) this.#spare = segment.bytes
+    else freeBuffer(segment.bytes)
   }
 
   #evictOldest(): void {

@@ -6,7 +6,9 @@
  * The codec is specialized because every put uses it: it makes one allocation and no intermediate object. A tombstone
  * row holds only the key.
  */
+
 import { assert } from '../../../base/assert.ts'
+import { assertNotFreed } from '../../../base/free-buffer.ts'
 import type { Slab } from '../../../base/slab.ts'
 import type { RawBuffer } from '../../../generated/runtime/codec.ts'
 import { revisionKey, revisionKeyBytes, writeRevisionKey } from '../../../storage/engine/keyspace.ts'
@@ -122,6 +124,7 @@ function writeRow(
   value: Buffer,
   lease: bigint,
 ): number {
+  assertNotFreed(value)
   const valueLength = value.length
   row[start] = tagKey
   let at = writeVarint(row, start + 1, key.length)
@@ -204,6 +207,7 @@ export class RowReader extends VarintReader {
 
   /** Like `read`, but does not set `key`, because creating the string is half the cost. */
   locate(row: Buffer): void {
+    assertNotFreed(row)
     this.keyAt = this.keyLength = 0
     this.createRevision = this.modRevision = this.version = this.valueAt = this.valueLength = 0
     this.lease = 0n

@@ -8,6 +8,7 @@
  * stay free.
  */
 import { assert, defined } from '../../../base/assert.ts'
+import { allocateFreeable } from '../../../base/free-buffer.ts'
 import {
   bucketFlag,
   bucketValueBytes,
@@ -105,7 +106,7 @@ export class BoltWriter {
     return shape
   }
 
-  /** Returns the pages completed since the last call, in file order. */
+  /** Returns the pages completed since the last call, in file order. The caller owns each Buffer that is freeable. */
   takePages(): Buffer[] {
     const written = this.#written
     this.#written = []
@@ -215,7 +216,7 @@ class Tree {
 }
 
 function encodeNode({ isLeaf, items, bytes }: Node, id: number, pages: number): Buffer {
-  const page = Buffer.allocUnsafe(pages * defaultPageBytes)
+  const page = allocateFreeable(pages * defaultPageBytes)
   writeHeader(page, { id, kind: isLeaf ? pageKind.leaf : pageKind.branch, count: items.length, overflow: pages - 1 })
   let element = pageHeaderBytes
   let content = pageHeaderBytes + items.length * elementBytes
