@@ -29,6 +29,10 @@ const groups = [
     ],
   },
   {
+    flags: ['--only=leases-1,pods', '--object-bytes=30000', '--no-prev-kv', '--scale=0.002'],
+    rows: ['warm renewals/s', 'CPU time of the updates, ms', 'backup, s'],
+  },
+  {
     flags: ['--only=cost', '--scale=0.05'],
     rows: ['audit log: CPU time per request, us', '1,000 quotas: CPU time per request, us'],
   },

@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { defined } from '../../../src/base/assert.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
-import { buildGenerators, type Overload } from '../../support/load-generators.ts'
+import { buildGenerators, type Flags, type Overload } from '../../support/load-generators.ts'
 import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
 import { apiServerWrites } from './api-server.ts'
 import { ceiling } from './ceiling.ts'
@@ -46,7 +46,8 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
              each next to the other server's default
   tracing-1, tracing-3
              the same by default and with 1% of the requests traced, on one or three members, after a longer warm-up
-  objects    1 GB of objects on one member: create, list twice, get, update, anonymous memory
+  objects    1 GB of objects on one member: create, list twice, get, update, anonymous memory, backup
+  pods       the same on three members, with values that resemble stored pods
   keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart after kill -9 and a clean stop
   1gb        1 GB of 7 KB objects on one member: backup, hash, adding a member, compacting all of it
   repair     1 GB on three members: the CPU time of a background scrub, then, under load, the repair of a damaged
@@ -67,7 +68,8 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   --beside DIR   compare with the build of Keelson in DIR/dist instead of etcd
   --no-etcd      measure only Keelson
   --keys LIST    key counts for keys (10000000); with several, also prints how the times grow
-  --object-bytes LIST  object sizes for objects (5000)
+  --object-bytes LIST  object sizes for objects and pods (5000)
+  --no-prev-kv   in leases-*, objects and pods, watch without previous values, as kube-apiserver 1.38 does
   --overloads LIST  of lists, replay, fanout, flood; for memory-*, also stalled and all (every one)
   --store-gb F   the size of the store of 20gb-3, at the same update rate (20)
   --scale F      multiplies all sizes and durations, and the update rate of 6gb (1)
@@ -82,6 +84,7 @@ const { values: options } = parseArgs({
     'no-etcd': { type: 'boolean', default: false },
     keys: { type: 'string', default: '10000000' },
     'object-bytes': { type: 'string', default: String(objectBytes) },
+    'no-prev-kv': { type: 'boolean', default: false },
     overloads: { type: 'string' },
     'store-gb': { type: 'string', default: '20' },
     scale: { type: 'string', default: '1' },
@@ -113,14 +116,15 @@ const workloads: Readonly<Record<string, Workload>> = {
     huge: true,
     run: (name, plan) => compare(name, plan, (run) => everydayInCgroups(run, 384, { hasBurst: true })),
   },
-  'leases-3': { run: (name, plan) => compare(name, plan, (run) => leases(run, 3)) },
-  'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1)) },
+  'leases-3': { run: (name, plan) => compare(name, plan, (run) => leases(run, 3, watchFlags)) },
+  'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1, watchFlags)) },
   ceiling: { run: (name, plan) => compare(name, plan, ceiling) },
   'api-server': { run: (name, plan) => compare(name, plan, apiServerWrites) },
   cost: { run: (name, plan) => compareRequestCost(name, plan, featureCosts) },
   'tracing-1': { run: (name, plan) => compareRequestCost(name, plan, tracingCost(1)) },
   'tracing-3': { run: (name, plan) => compareRequestCost(name, plan, tracingCost(3)) },
-  objects: { run: compareObjectSizes },
+  objects: { run: (name, plan) => compareObjectSizes(name, plan, 1, watchFlags) },
+  pods: { run: (name, plan) => compareObjectSizes(name, plan, 3, { ...watchFlags, pods: true }) },
   keys: { run: compareKeyCounts },
   '1gb': { run: (name, plan) => compare(name, plan, wholeStore) },
   repair: { huge: true, run: (name, plan) => compare(name, plan, repair) },
@@ -155,6 +159,7 @@ const scale = Number(options.scale)
 if (!(scale > 0 && Number.isFinite(scale))) exitWithUsageError(`--scale must be above 0, not "${options.scale}"`)
 const keyCounts = options.keys.split(',').map((text) => parseCount('--keys', text))
 const objectSizes = options['object-bytes'].split(',').map((text) => parseCount('--object-bytes', text))
+const watchFlags = { 'prev-kv': !options['no-prev-kv'] }
 const interruption = new AbortController()
 const titleColumn = { title: '', width: 40, align: 'left' } as const
 
@@ -238,9 +243,9 @@ async function compareSteady(name: string, { servers, pairs }: Plan, plan: Stead
   if (pairs > 1) printTable(`${name}: medians of ${pairs} pairs`, servers, results)
 }
 
-async function compareObjectSizes(name: string, plan: Plan): Promise<void> {
+async function compareObjectSizes(name: string, plan: Plan, members: number, load: Flags): Promise<void> {
   for (const size of objectSizes)
-    await compare(`${name} (${formatInteger(size)} bytes)`, plan, (run) => objects(run, size))
+    await compare(`${name} (${formatInteger(size)} bytes)`, plan, (run) => objects(run, size, members, load))
 }
 
 async function compareKeyCounts(name: string, plan: Plan): Promise<void> {

@@ -20,10 +20,10 @@ const firstWorkload = {
 export const growthRows = { fill: 'time to fill, s', restart: 'restart until a read is served, s' } as const
 
 /** Renews node leases for 10 s on fresh members with mutual TLS, and for 10 s more after 12 s of load. */
-export async function leases(run: Run, members: number): Promise<Figures> {
+export async function leases(run: Run, members: number, load: Flags = {}): Promise<Figures> {
   await writeCertificates(run.directory)
   await using cluster = await startTlsCluster(run, 'leases', members)
-  const flags = { endpoints: cluster.endpoints.join(','), certs: run.directory, nodes: scaled(run, 5000) }
+  const flags = { endpoints: cluster.endpoints.join(','), certs: run.directory, nodes: scaled(run, 5000), ...load }
   const renew = (seconds: number, objects = 0) =>
     kubeload({ ...flags, objects, seconds: seconds * run.scale }, run.signal)
   const cold = await renew(10, scaled(run, 50_000))
@@ -42,10 +42,10 @@ export async function leases(run: Run, members: number): Promise<Figures> {
   }
 }
 
-/** Uses 1 GB of objects of this size. */
-export async function objects(run: Run, size: number): Promise<Figures> {
-  const { endpoint, pids } = await startCluster(run, 1)
-  const flags = { endpoints: endpoint, objects: scaled(run, 1e9 / size), size }
+/** Uses 1 GB of objects of this size. CPU times are those of all members. */
+export async function objects(run: Run, size: number, members: number, load: Flags): Promise<Figures> {
+  const { endpoint, endpoints, pids } = await startCluster(run, members)
+  const flags = { endpoints: endpoints.join(','), objects: scaled(run, 1e9 / size), size, ...load }
   const cpuTimes: Record<string, number> = {}
   async function withCpuTime<Result>(name: string, step: () => Promise<Result>): Promise<Result> {
     const before = cpuSeconds(pids)
@@ -59,18 +59,21 @@ export async function objects(run: Run, size: number): Promise<Figures> {
   const secondList = await withCpuTime('the second list', () => large('list', flags, run.signal))
   const get = await withCpuTime('the gets', () => large('get', requests(40_000), run.signal))
   const update = await withCpuTime('the updates', () => large('update', requests(20_000), run.signal))
+  const memoryMiB = anonymousBytes(pids) / members / MiB
+  const backup = await withCpuTime('a backup', () => large('snapshot', { endpoints: endpoint }, run.signal))
   return {
     'creates/s': create.perSecond,
     'first list, objects/s': firstList.perSecond,
     'second list, objects/s': secondList.perSecond,
     'gets/s': get.perSecond,
     'updates/s': update.perSecond,
+    'backup, s': backup.seconds,
     'create p99, ms': create.p99Ms,
     'get p99, ms': get.p99Ms,
     'update p99, ms': update.p99Ms,
     ...cpuTimes,
     'CPU time of all steps, ms': Object.values(cpuTimes).reduce((sum, ms) => sum + ms),
-    'anonymous memory after the run, MiB': anonymousBytes(pids) / MiB,
+    'anonymous memory after the updates, MiB': memoryMiB,
   }
 }
 

@@ -13,6 +13,7 @@ export const sectionGroups: Readonly<Record<string, Sections>> = {
     'small-cluster': goClient('everyday --pairs 3'),
     kubernetes: goClient('leases-3,api-server --pairs 3'),
     'object-sizes': goClient('objects --object-bytes 2000,7000,20000 --scale 0.25 --pairs 3'),
+    pods: goClient('pods --object-bytes 30000 --scale 0.25 --pairs 3'),
     neighbor: goClient('neighbor-3 --pairs 3'),
     'whole-store': goClient('1gb --scale 0.35 --pairs 3'),
     overheads: ['bench -- --only overheads:start,login,get,scrape,connections,events --rounds 3'],

@@ -3,7 +3,7 @@
 //	kubeload -endpoints a,b,c -objects 50000 -nodes 5000 -seconds 10
 //
 // It first creates the objects and the leases, unless they exist. It then renews each node's lease in turn with a
-// compare-and-put transaction, while watchers follow all leases with previous values and progress notifications.
+// compare-and-put transaction, while watchers follow all leases with progress notifications and, by default, previous values.
 // It prints the result as JSON, and fails if a watcher misses an event.
 package main
 
@@ -50,6 +50,7 @@ var (
 	workers     = flag.Int("workers", 64, "renewals in flight")
 	clientCount = flag.Int("conns", 4, "clients, each with a connection to every member")
 	watchCount  = flag.Int("watchers", 3, "watchers of all leases")
+	prevKV      = flag.Bool("prev-kv", true, "watchers request previous values, as kube-apiserver does before 1.38")
 )
 
 type renewals struct {
@@ -243,8 +244,11 @@ type watcher struct {
 func startWatcher(client *clientv3.Client, revision int64) *watcher {
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &watcher{cancel: cancel, done: make(chan struct{})}
-	responses := client.Watch(ctx, watchPrefix,
-		clientv3.WithPrefix(), clientv3.WithPrevKV(), clientv3.WithRev(revision), clientv3.WithProgressNotify())
+	options := []clientv3.OpOption{clientv3.WithPrefix(), clientv3.WithRev(revision), clientv3.WithProgressNotify()}
+	if *prevKV {
+		options = append(options, clientv3.WithPrevKV())
+	}
+	responses := client.Watch(ctx, watchPrefix, options...)
 	go func() {
 		defer close(w.done)
 		for response := range responses {

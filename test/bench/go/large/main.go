@@ -2,13 +2,13 @@
 //
 //	large -endpoints a -objects 200000 -size 5000 COMMAND
 //
-// Objects are distinct and half compressible. The commands are:
+// Objects are distinct and half compressible, or with -pods resemble stored pods. The commands are:
 //
 //	fill           create all objects in random order, one transaction each
 //	bulk-fill      put all objects, or -requests of them, in random order, 100 per transaction
 //	list           read all objects in pages
 //	get            read random objects
-//	update         replace random objects by compare-and-put, while a watcher requests previous values
+//	update         replace random objects by compare-and-put, while a watcher follows them
 //	steady-put     put random objects at a fixed rate (see steady.go)
 //	steady-update  the same with the transactions and the watcher of update
 //	snapshot       download a snapshot and discard it
@@ -48,6 +48,8 @@ var (
 	objects    = flag.Int("objects", 200000, "objects in the store")
 	valueBytes = flag.Int("size", 5000, "bytes per object")
 	longKeys   = flag.Bool("long-keys", false, "use keys of 60 bytes instead of 33")
+	likePods   = flag.Bool("pods", false, "use values that resemble stored pods")
+	prevKV     = flag.Bool("prev-kv", true, "the watcher requests previous values, as kube-apiserver does before 1.38")
 	pageSize   = flag.Int64("page", 10000, "objects per page of a list")
 	requests   = flag.Int("requests", 0, "gets (default 40000), updates (default 20000) or puts of bulk-fill (default all)")
 	rate       = flag.Int("rate", 1000, "requests per second of a steady load")
@@ -150,6 +152,9 @@ func shuffledObjects() []int {
 
 // value returns random bytes followed by as many zeros.
 func value(random *rand.Rand) string {
+	if *likePods {
+		return pods()[random.Intn(distinctPods)]
+	}
 	bytes := make([]byte, *valueBytes)
 	random.Read(bytes[:*valueBytes/2])
 	return string(bytes)
@@ -224,8 +229,12 @@ func update(ctx context.Context, client *clientv3.Client, key, value string) err
 
 // watch discards the events of all objects. If a compaction overtakes the watcher, it restarts at the current revision.
 func watch(ctx context.Context, client *clientv3.Client) {
+	options := []clientv3.OpOption{clientv3.WithPrefix()}
+	if *prevKV {
+		options = append(options, clientv3.WithPrevKV())
+	}
 	for ctx.Err() == nil {
-		for response := range client.Watch(ctx, prefix, clientv3.WithPrefix(), clientv3.WithPrevKV()) {
+		for response := range client.Watch(ctx, prefix, options...) {
 			if err := response.Err(); err != nil && response.CompactRevision == 0 {
 				log.Fatalf("the watch failed: %v", err)
 			}
