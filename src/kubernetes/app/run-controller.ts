@@ -151,8 +151,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
   const http = new HttpService({
     shutdownIntent: async (podName) =>
       isNamespaceDeleted ? { intent: 'uninstall', mustLeave: false } : controller.shutdownIntent(podName),
-    isTerminating: (podName) =>
-      kube.cached().pods.some(({ name, deletionMs }) => name === podName && deletionMs !== undefined),
+    isTerminating: (podName) => controller.isTerminating(podName),
     metricsText: render,
     logger: logger.child('kubernetes/controller/http-service.ts'),
   })

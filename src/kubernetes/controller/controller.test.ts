@@ -2,6 +2,7 @@
  * Tests the reconcile loop against an in-memory Kubernetes and members: the order of its steps, API server outages,
  * concurrent changes to the StatefulSet, restarts after any step, and two controllers at once.
  */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { claimOf, defaultPolicy, plainVolume } from '../../../test/support/fixtures/controller.ts'
@@ -21,7 +22,9 @@ import { controllerMetricTable } from '../../platform/telemetry/controller-table
 import { createLogger } from '../../platform/telemetry/log.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { Controller } from './controller.ts'
+import type { ShutdownIntent } from './intent.ts'
 import type { Kube, KubeEvent, KubePod, KubeSet, LeaseRecord, MembershipConfigMap } from './model/kube.ts'
+import { readIntervalMs } from './shared-reads.ts'
 
 const clusterId = 0xc1n
 const urlOf = (slot: number): string => `http://k-${slot}.peers:2380`
@@ -56,6 +59,9 @@ class World {
   hasEphemeralData = false
   /** The pod whose deletion only a live read shows. */
   deletedPod = ''
+  /** The pod whose deletion the informer has seen. */
+  terminatingPod = ''
+  readonly metrics = createMetricSet(controllerMetricTable)
   members: MemberRow[] = []
   leader = 0n
   #version = 0
@@ -184,7 +190,7 @@ class World {
       ip: '10.0.0.1',
       running: true,
       ready: true,
-      deletionMs: undefined,
+      deletionMs: this.terminatingPod === `k-${slot}` ? 1 : undefined,
       hasEphemeralData: this.hasEphemeralData,
       labels: { 'controller-revision-hash': this.revisions.get(slot) ?? 'r1' },
     }))
@@ -265,7 +271,7 @@ class World {
       clock: this.clock,
       entropy: new SeededEntropy(7),
       logger: createLogger({ level: 'fatal', format: 'json', outputs: [], caller: 'test' }),
-      metrics: createMetricSet(controllerMetricTable).cells,
+      metrics: this.metrics.cells,
       statefulSet: 'k',
       identity,
       policy: this.policy,
@@ -275,6 +281,12 @@ class World {
         throw error
       },
     })
+  }
+
+  /** Asks as a pod does, which then waits a second. */
+  async askIntent(controller: Controller, podName: string): Promise<ShutdownIntent> {
+    const [intent] = await Promise.all([controller.shutdownIntent(podName), this.live(1)])
+    return intent
   }
 
   /** Advances the clock by this many seconds, letting promises settle in between. */
@@ -460,10 +472,10 @@ test("a pod's shutdown intent comes from a live read, even on a controller that 
   other.start()
   await world.live(5)
   assert.equal(other.leading, false)
-  assert.equal((await other.shutdownIntent('k-2')).intent, 'restart')
-  assert.equal((await other.shutdownIntent('k-3')).intent, 'decommission')
+  assert.equal((await world.askIntent(other, 'k-2')).intent, 'restart')
+  assert.equal((await world.askIntent(other, 'k-3')).intent, 'decommission')
   world.set = undefined
-  assert.equal((await other.shutdownIntent('k-2')).intent, 'uninstall')
+  assert.equal((await world.askIntent(other, 'k-2')).intent, 'uninstall')
   await assert.rejects(other.shutdownIntent('another-2'), /not a pod of k/)
 })
 
@@ -474,8 +486,8 @@ test('a member without a volume is told to leave although the informer has not y
   controller.start()
   await world.live(5)
   world.deletedPod = 'k-1'
-  assert.deepEqual(await controller.shutdownIntent('k-1'), { intent: 'restart', mustLeave: true })
-  assert.deepEqual(await controller.shutdownIntent('k-2'), { intent: 'restart', mustLeave: false })
+  assert.deepEqual(await world.askIntent(controller, 'k-1'), { intent: 'restart', mustLeave: true })
+  assert.deepEqual(await world.askIntent(controller, 'k-2'), { intent: 'restart', mustLeave: false })
 })
 
 test('a shutdown intent needs no live read of a pod that has a volume, or whose deletion is known', async () => {
@@ -492,6 +504,63 @@ test('a shutdown intent needs no live read of a pod that has a volume, or whose 
   assert.deepEqual(await intentWith([pod]), { intent: 'restart', mustLeave: false })
   const deleted = { ...pod, hasEphemeralData: true, deletionMs: 1 }
   assert.deepEqual(await intentWith([deleted]), { intent: 'restart', mustLeave: true })
+})
+
+/** For five seconds, asks about each of the pods `k-0` to `k-199` twenty times a second. */
+async function askAboutAnyPod(world: World, controller: Controller): Promise<void> {
+  const calls: Promise<unknown>[] = []
+  for (let round = 0; round < 100; round++) {
+    for (let ordinal = 0; ordinal < 200; ordinal++) calls.push(controller.shutdownIntent(`k-${ordinal}`))
+    await world.live(0.05)
+  }
+  await Promise.all([...calls, world.live(1)])
+}
+
+test('intent requests about running or invented pods change no member, and start no hold and no pass', async () => {
+  const world = new World()
+  const controller = world.controller()
+  controller.start()
+  await world.live(20)
+  const { reconciles, holdsActive } = world.metrics.cells
+  const passes = reconciles.with('ok').value
+  await askAboutAnyPod(world, controller)
+  assert.deepEqual(world.steps, install)
+  assert.equal(holdsActive.value, 0)
+  // One periodic pass may be due.
+  assert.ok(reconciles.with('ok').value <= passes + 1)
+})
+
+test('intent requests cause a bounded number of live reads, and none of an invented pod', async () => {
+  const world = new World()
+  assert.ok(world.set !== undefined)
+  world.set = { ...world.set, claimTemplate: '' }
+  world.hasEphemeralData = true
+  const kube = world.kube()
+  const reads = new Map<string, number>()
+  const count = (name: string) => void reads.set(name, (reads.get(name) ?? 0) + 1)
+  world.kube = () => ({
+    ...kube,
+    readSet: () => kube.readSet().finally(() => count('k')),
+    readPod: (name) => kube.readPod(name).finally(() => count(name)),
+  })
+  await askAboutAnyPod(world, world.controller())
+  assert.deepEqual([...reads.keys()], ['k', 'k-0', 'k-1', 'k-2'])
+  for (const [name, times] of reads) assert.ok(times <= 6000 / readIntervalMs, `${times} reads of ${name}`)
+})
+
+test("a scaled-down pod's intent request starts a hold and a pass", async () => {
+  const world = new World()
+  const controller = world.controller()
+  controller.start()
+  await world.live(20)
+  assert.ok(world.set !== undefined)
+  world.set = { ...world.set, replicas: 2 }
+  world.terminatingPod = 'k-2'
+  assert.equal((await controller.shutdownIntent('k-2')).intent, 'decommission')
+  assert.equal(world.metrics.cells.holdsActive.value, 1)
+  await world.live(0.2)
+  assert.deepEqual(world.steps.slice(install.length), ['remove 2'])
+  assert.equal(world.metrics.cells.holdsActive.value, 0)
 })
 
 test('a continuous stream of changes does not postpone a pass', async () => {

@@ -23,14 +23,16 @@ import type { LifecycleSecretKeeper } from './keepers/lifecycle-secret-keeper.ts
 import { ControllerLease } from './lease.ts'
 import type { StepOutcome } from './model/actions.ts'
 import { type Plan, replacementCauses, type Step } from './model/actions.ts'
-import type { Kube, KubeSet } from './model/kube.ts'
+import type { Kube, KubePod, KubeSet } from './model/kube.ts'
 import type { Observation } from './model/observed.ts'
+import { isDesiredOrdinal } from './model/observed.ts'
 import { podStates } from './model/pod-state.ts'
 import { Observer, type ObserverOptions, toObservedSet } from './observe.ts'
 import { plan, withLeaderRejection } from './plan/plan.ts'
 import { settledCondition } from './report/health.ts'
 import { Reporter } from './report/reporter.ts'
 import { ScaleTrace } from './report/scale-trace.ts'
+import { SharedReads } from './shared-reads.ts'
 
 export interface ControllerOptions extends Pick<ObserverOptions, 'peerUrl' | 'policy'> {
   readonly kube: Kube
@@ -65,6 +67,8 @@ export class Controller {
   readonly #reporter: Reporter
   readonly #lease: ControllerLease
   readonly #trace: ScaleTrace | undefined
+  readonly #intentSetReads: SharedReads<KubeSet | undefined>
+  readonly #intentPodReads: SharedReads<KubePod | undefined>
   #timer: Timer | undefined
   /** When the next pass begins. */
   #dueMs = Number.POSITIVE_INFINITY
@@ -86,6 +90,8 @@ export class Controller {
     this.#trace = options.tracer && new ScaleTrace({ tracer: options.tracer, nowMs: () => clock.monotonicMs() })
     this.#observer = new Observer(options)
     this.#reporter = new Reporter({ kube, clock, logger, statefulSet })
+    this.#intentSetReads = new SharedReads(clock, () => kube.readSet())
+    this.#intentPodReads = new SharedReads(clock, (name) => kube.readPod(name))
     this.#lease = new ControllerLease({
       lease: kube.lease,
       clock,
@@ -144,13 +150,17 @@ export class Controller {
 
   /**
    * Returns the reason why a pod is terminating, based on live reads.
+   *
+   * The caller is not authenticated, and may name any pod. A call therefore gives the planner no input, shares its reads with other
+   * calls, and starts a hold or a pass only if Kubernetes is terminating that pod.
+   *
    * @throws if the API server does not respond
    */
   async shutdownIntent(podName: string): Promise<ShutdownIntent> {
-    const { kube, statefulSet, metrics, clock, policy } = this.#options
+    const { statefulSet, metrics, clock, policy } = this.#options
     const pod = parsePodName(podName)
     if (pod?.set !== statefulSet) throw new Error(`${podName} is not a pod of ${statefulSet}`)
-    const set = await kube.readSet()
+    const set = await this.#intentSetReads.read(statefulSet)
     const mustLeave = set !== undefined && (await this.#mustLeave(set, podName, pod.ordinal))
     const intent = getShutdownIntent(
       set === undefined ? undefined : toObservedSet(statefulSet, set),
@@ -159,12 +169,19 @@ export class Controller {
       mustLeave,
     )
     metrics.intentRequests.with(intent).inc()
+    const isTerminating = this.isTerminating(podName)
     if (intent !== 'decommission') this.#decommissioning.delete(pod.ordinal)
-    else if (!this.#decommissioning.has(pod.ordinal)) this.#decommissioning.set(pod.ordinal, clock.monotonicMs())
+    else if (isTerminating && !this.#decommissioning.has(pod.ordinal))
+      this.#decommissioning.set(pod.ordinal, clock.monotonicMs())
     metrics.holdsActive.value = this.#decommissioning.size
     // The pod is waiting for its removal, so reconcile promptly.
-    this.trigger()
+    if (isTerminating) this.trigger()
     return { intent, mustLeave }
+  }
+
+  /** True if the informer has seen the pod's deletion, and the pod still exists. */
+  isTerminating(podName: string): boolean {
+    return this.#options.kube.cached().pods.some(({ name, deletionMs }) => name === podName && deletionMs !== undefined)
   }
 
   /**
@@ -172,10 +189,12 @@ export class Controller {
    * No other response depends on that read, which can fail.
    */
   async #mustLeave(set: KubeSet, podName: string, ordinal: number): Promise<boolean> {
-    const { kube } = this.#options
-    const cached = kube.cached().pods.find(({ name }) => name === podName)
+    const { pods, synced } = this.#options.kube.cached()
+    const cached = pods.find(({ name }) => name === podName)
+    // The informer has seen every pod that was a member before a scale-down. Any other such name is not worth a read.
+    if (cached === undefined && synced && !isDesiredOrdinal(set, ordinal)) return false
     const mayLoseData = cached === undefined ? set.claimTemplate === '' : cached.hasEphemeralData === true
-    const pod = mayLoseData && cached?.deletionMs === undefined ? await kube.readPod(podName) : cached
+    const pod = mayLoseData && cached?.deletionMs === undefined ? await this.#intentPodReads.read(podName) : cached
     return pod !== undefined && mustLeaveCluster(set, pod, ordinal)
   }
 

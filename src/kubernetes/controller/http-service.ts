@@ -1,6 +1,7 @@
 /**
  * The controller's HTTP endpoints: health checks, metrics, and `POST /v1/intent`, with which a terminating pod asks why
- * it is being stopped.
+ * it is being stopped. Any client that may scrape the metrics can also call that route, so it must stay harmless: see
+ * `Controller.shutdownIntent`.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
