@@ -141,8 +141,6 @@ const groups: Readonly<Record<string, Group>> = {
       ],
       chart: ['test/bench/sick-member/chart-main.ts', "draws the README's chart from the results of sick-member"],
       client: ['test/bench/client.ts', 'the TypeScript client, compared with etcd3'],
-      pipeline: ['test/bench/pipeline.ts', 'the write path in one process, without gRPC'],
-      'test-server': ['test/bench/test-server.ts', 'the time to start, reset and stop a TestServer'],
       archive: ['test/bench/archive.ts', 'the memory and lag of the archiver, and the speed of a restore'],
       'archive-age': [
         'test/bench/archive-age.ts',
@@ -150,9 +148,6 @@ const groups: Readonly<Record<string, Group>> = {
       ],
       snapshot: ['test/bench/snapshot.ts', 'the time and memory to save and restore 1 GB, with and without encryption'],
       replica: ['test/bench/replica.ts', 'the write pause, lag and cost of a live move from etcd and back'],
-      raft: ['test/bench/raft.ts', 'the Raft core alone'],
-      wal: ['test/bench/wal.ts', 'the write-ahead log alone'],
-      mvcc: ['test/bench/mvcc.ts', 'the key-value store, without a network or a disk'],
       codecs: ['scripts/proto/bench.ts', 'the generated protobuf codecs, compared with protobuf-es'],
     },
   },

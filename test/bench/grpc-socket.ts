@@ -109,11 +109,6 @@ export class GrpcSocket implements Disposable {
     if (this.#failure !== undefined) throw this.#failure
   }
 
-  /** Stops reading from the socket. */
-  pause(): void {
-    this.#socket.pause()
-  }
-
   [Symbol.dispose](): void {
     this.#socket.destroy()
   }

@@ -28,10 +28,6 @@ export interface RunOptions {
   /** Created by `writeBody`. Latencies are logged to a file next to it. */
   readonly bodyFile: string
   readonly load: Load
-  /** Extra `name: value` headers, in addition to gRPC's. */
-  readonly headers?: readonly string[]
-  /** If set, uses HTTP/1.1 with this method instead of gRPC. Only PUT sends the body. */
-  readonly http1?: 'GET' | 'PUT' | undefined
   readonly seconds: number
   readonly warmUpSeconds?: number
 }
@@ -70,11 +66,8 @@ export async function timedRun(options: RunOptions): Promise<Omit<LoadResult, 'c
 const warmUpRequests = 30_000
 
 /** Call before the first measurement: a JIT-compiled server is several times slower on its first requests. */
-export async function warmUp(options: Pick<RunOptions, 'endpoint' | 'path' | 'bodyFile' | 'http1'>): Promise<void> {
-  await run({ ...options, load: { connections: 10, streams: options.http1 === undefined ? 10 : 1 } }, [
-    '-n',
-    String(warmUpRequests),
-  ])
+export async function warmUp(options: Pick<RunOptions, 'endpoint' | 'path' | 'bodyFile'>): Promise<void> {
+  await run({ ...options, load: { connections: 10, streams: 10 } }, ['-n', String(warmUpRequests)])
 }
 
 /** Measures the throughput of one run. */
@@ -87,17 +80,16 @@ export function requestsPerSecond(
 
 /** Avoids `spawnSync`: this process must keep reading the servers' log output, or they block on a full pipe. */
 async function run(
-  { endpoint, path, bodyFile, load, http1, headers = [] }: Omit<RunOptions, 'seconds' | 'warmUpSeconds'>,
+  { endpoint, path, bodyFile, load }: Omit<RunOptions, 'seconds' | 'warmUpSeconds'>,
   more: readonly string[],
   seconds = 0,
 ): Promise<number> {
-  const spoken = http1 === undefined ? ['content-type: application/grpc', 'te: trailers'] : [`:method: ${http1}`]
   const args = [
     ...['-t', '1', ...more],
-    ...['-c', String(load.connections), '-m', String(load.streams), ...(http1 === undefined ? [] : ['--h1'])],
+    ...['-c', String(load.connections), '-m', String(load.streams)],
     ...(load.perSecond === undefined ? [] : [`--rps=${load.perSecond}`]),
-    ...(http1 === 'GET' ? [] : ['-d', bodyFile]),
-    ...[...spoken, ...headers].flatMap((header) => ['-H', header]),
+    ...['-d', bodyFile],
+    ...['-H', 'content-type: application/grpc', '-H', 'te: trailers'],
     `http://${endpoint}${path}`,
   ]
   const limitMs = 1000 * seconds + defaultLimitMs

@@ -11,22 +11,15 @@ import { KvService, RangeRequest } from '../../src/generated/etcdserverpb/kv.ts'
 import { TestClient } from '../support/client.ts'
 import { etcdMissing } from '../support/etcd-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { consoleBench } from './console.ts'
 import { failover } from './failover.ts'
 import { fastPath } from './fast-path.ts'
 import { formatDecimal, formatInteger, median, ratio, Table } from './figures.ts'
 import { growth } from './growth.ts'
 import { h2load, type LoadResult, warmUp, writeBody } from './h2load.ts'
 import { largeStore } from './large-store.ts'
-import { leases } from './leases.ts'
 import { overheads } from './overheads.ts'
-import { plainHttp } from './plain-http.ts'
-import { serializableReads } from './reads.ts'
 import { regions } from './regions.ts'
-import { startTimes } from './start-times.ts'
 import { type Subject, startEtcd, startKeelson } from './subjects.ts'
-import { fanOut } from './watch.ts'
-import { watchers } from './watchers.ts'
 
 const help = `npm run bench -- [flags]
 
@@ -34,12 +27,9 @@ Default workloads. Each is compared with etcd if etcd 3.7 is on the PATH or in t
 
   put, range, txn   throughput, p50 and p99 latency, and server CPU time per request,
                     at 1x1, 10x10 and 50x20 connections x streams, using h2load (Debian: nghttp2-client)
-  watch             events per second delivered to 1,000 watchers of one key
-  reads             serializable reads per CPU second, on one member and on all members
-  start             time from startup to the first write: new clusters and restarts, with and without --pre-vote
   failover          time from kill -9 of the leader to the next write; with --nodes 3 or more
 
-Workloads that run only on request (--only growth, --only leases and so on):
+Workloads that run only on request (--only growth, --only regions and so on):
 
   overheads         start, login, get, scrape, memory, snapshot, connections, events, catch-up: a member's costs apart from requests;
                     overheads:start,memory runs only those
@@ -47,19 +37,15 @@ Workloads that run only on request (--only growth, --only leases and so on):
                     and with ten times as many; without etcd
   large-store       start, kill, compaction, receiver, probes: the costs that could grow with the store; without etcd;
                     large-store:start,kill runs only those
-  console           a million keys: searches and size queries during puts, and the page in Chromium; without etcd
   fast-path         puts and gets at each member, with --enable-fast-path off and on, over delayed links;
                     with --nodes 3 or more, without etcd
-  leases            memory of 100,000 leases, renewals per second, and puts while 50,000 leases expire together
   regions           nine members in three regions 40 ms apart, as a plain cluster and with C-Raft; without etcd
-  many-watchers     memory of 100,000 watchers, events to 10,000 watchers of one prefix, with and without slow readers
-  plain-http        puts and reads of --http-api over HTTP/1.1, compared with gRPC; without etcd
 
   --nodes N         cluster size; the load goes to the leader (1)
   --only WORD       tables and rows whose name contains the word; put:1x1 runs only that row
   --seconds N       duration of each run (3)
   --rounds N        runs per row; the median is reported (3)
-  --starts N        starts of each kind, and failovers (20)
+  --starts N        number of failovers (20)
   --delays LIST     milliseconds between members, one way, for fast-path (10)
   --in-flight LIST  puts in flight, for fast-path (1,512)
   --beside FOLDER   another build of Keelson, measured too; for overheads and large-store
@@ -139,12 +125,11 @@ function findLoad(name: string): (typeof loads)[number] {
   return load
 }
 
+const askedWorks = works.filter(({ name }) => isAsked(name))
 const askedLoads =
   (works.some(({ name }) => name === onlyName) ? onlyParts?.split(',').map(findLoad) : undefined) ?? loads
 
 async function requests({ keelson, etcd, directory }: Subjects): Promise<void> {
-  const asked = works.filter(({ name }) => isAsked(name))
-  if (asked.length === 0) return
   const table = new Table(`Requests a second, and latencies in milliseconds; ${nodesText()}`, [
     { title: 'work', width: 22, align: 'left' },
     { title: 'load', width: 6, align: 'left' },
@@ -160,7 +145,7 @@ async function requests({ keelson, etcd, directory }: Subjects): Promise<void> {
     { title: 'etcd', width: 8 },
     { title: 'ratio', width: 6 },
   ])
-  for (const work of asked) {
+  for (const work of askedWorks) {
     const bodyFile = join(directory, work.name.replaceAll(/\W+/g, '-'))
     await writeBody(bodyFile, work.message)
     for (const subject of [keelson, etcd]) {
@@ -198,53 +183,8 @@ async function requests({ keelson, etcd, directory }: Subjects): Promise<void> {
   }
 }
 
-/** See `warmUp`. */
-const watchWarmUpSeconds = 8
-
-async function watch({ keelson, etcd }: Subjects): Promise<void> {
-  const ours: number[] = []
-  const theirs: number[] = []
-  for (const subject of [keelson, etcd]) if (subject !== undefined) await fanOut(subject.endpoint, watchWarmUpSeconds)
-  for (let round = 0; round < rounds; round++) {
-    ours.push(await fanOut(keelson.endpoint, seconds))
-    if (etcd !== undefined) theirs.push(await fanOut(etcd.endpoint, seconds))
-  }
-  const table = new Table('Events a second that reach 1,000 watchers of one key', [
-    { title: 'keelson', width: 12 },
-    { title: 'etcd', width: 12 },
-    { title: 'ratio', width: 8 },
-  ])
-  table.row([formatInteger(median(ours)), formatInteger(median(theirs)), formatDecimal(ratio(ours, theirs))])
-}
-
-/** Benchmarks that take minutes. They run on one server at a time. */
-async function long(subjects: Subjects): Promise<void> {
-  for (const name of ['keelson', 'etcd'] as const) {
-    const subject = subjects[name]
-    if (subject === undefined) continue
-    console.log(`\n${name}; ${nodesText()}\n`)
-    if (options.only === 'many-watchers') await watchers(subject, seconds)
-    else await leases(subject, { leases: 100_000, expiring: 50_000, seconds })
-  }
-}
-
-/** Benchmarks that run while both servers are up. */
-const askedSections = [
-  { names: works.map(({ name }) => name), run: requests },
-  { names: ['watch, 1,000 watchers'], run: watch },
-  {
-    names: ['reads, serializable'],
-    run: ({ keelson, etcd, directory }: Subjects) =>
-      serializableReads({ keelson, etcd, directory, seconds, key, nodesText: nodesText() }),
-  },
-  {
-    names: ['leases', 'many-watchers'].filter((name) => name === options.only),
-    run: long,
-  },
-].filter(({ names }) => names.some(isAsked))
-
 async function running(): Promise<void> {
-  if (askedSections.length === 0) return
+  if (askedWorks.length === 0) return
   await using data = await temporaryDirectory()
   const profile = options.profile ? ['--cpu-prof', '--cpu-prof-dir=.'] : []
   const keelson = await startKeelson(nodes, join(data.path, 'keelson'), { nodeArgs: profile })
@@ -256,7 +196,7 @@ async function running(): Promise<void> {
   }
   const directory = join(data.path, 'load')
   await mkdir(directory)
-  for (const { run } of askedSections) await run({ keelson, etcd, directory })
+  await requests({ keelson, etcd, directory })
   await keelson.stop()
   await etcd?.stop()
 }
@@ -283,24 +223,15 @@ async function bench(): Promise<void> {
     await regions(seconds)
     return
   }
-  if (options.only === 'console') {
-    await consoleBench(rounds)
-    return
-  }
   if (options.only === 'growth') {
     await growth()
     return
   }
-  if (options.only === 'plain-http') {
-    await plainHttp({ seconds, rounds })
-    return
-  }
-  const isKnown = askedSections.length > 0 || ['start', 'failover'].some(isAsked)
+  const isKnown = askedWorks.length > 0 || isAsked('failover')
   if (!isKnown) throw new Error(`no workload matches "${options.only}"; see --help`)
   const missing = etcdMissing()
   if (missing !== undefined) console.log(`${missing}; only Keelson is measured`)
   await running()
-  if (isAsked('start')) await startTimes({ nodes, starts })
   if (nodes >= 3 && isAsked('failover')) await failover(starts)
 }
 

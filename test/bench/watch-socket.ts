@@ -1,6 +1,5 @@
 /** A Watch RPC that counts responses and events and discards them. */
 import { WatchService } from '../../src/generated/etcdserverpb/watch.ts'
-import { pollUntil } from '../support/eventually.ts'
 import { GrpcSocket } from './grpc-socket.ts'
 
 /** Fields of `WatchResponse` with their wire types. */
@@ -34,11 +33,6 @@ export class WatchSocket implements Disposable {
     this.#socket.check()
   }
 
-  /** Stops reading from the socket. */
-  pause(): void {
-    this.#socket.pause()
-  }
-
   [Symbol.dispose](): void {
     this.#socket[Symbol.dispose]()
   }
@@ -58,16 +52,4 @@ export class WatchSocket implements Disposable {
       if ((tag & 7) === 2) at += value
     }
   }
-}
-
-/** Waits until the sockets together have counted this many watchers or events. Throws the first error of a socket. */
-export function waitForCount(
-  sockets: readonly WatchSocket[],
-  what: 'created' | 'events',
-  count: number,
-): Promise<void> {
-  return pollUntil(`the count of ${what} reaches ${count}`, () => {
-    for (const socket of sockets) socket.check()
-    return sockets.reduce((sum, socket) => sum + socket[what], 0) >= count
-  })
 }
