@@ -96,7 +96,7 @@ const groups: Readonly<Record<string, Group>> = {
       recovery: ['test/sim/cluster/recovery/cli.ts', 'compare repair on and off under up to three faults at once'],
       replica: ['test/sim/replica/cli.ts', 'simulate the promotion and demotion of a replica'],
       regions: ['test/sim/regions/sim-cli.ts', 'simulate a multi-region cluster'],
-      differential: ['test/sim/differential/cli.ts', 'compare the Raft core with that of release 0.6'],
+      differential: ['test/sim/differential/cli.ts', 'compare the Raft core with that of the previous release'],
     },
   },
   chaos: {

@@ -1,4 +1,4 @@
-/** Compares the Raft core with that of release 0.6 on many seeds. */
+/** Compares the Raft core with that of the previous release on many seeds. */
 import { parseArgs } from 'node:util'
 import { optionsOrExit } from '../../support/command-line.ts'
 import { emptyRunStats, type RunStats } from '../raft/run-stats.ts'

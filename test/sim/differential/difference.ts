@@ -10,7 +10,7 @@ export class Difference extends Error {
   }
 }
 
-/** Only the fields of `current` count, so that this tree may drop a field. */
+/** Only the fields of `current` count, so that this tree may drop a field. It may also add a counter that stays 0. */
 export function isSame(current: unknown, previous: unknown): boolean {
   return current === previous || (isObject(current) && isObject(previous) && haveSameParts(current, previous))
 }
@@ -25,6 +25,9 @@ function haveSameParts(current: Record<string, unknown>, previous: Record<string
   }
   if (current instanceof Buffer) return previous instanceof Buffer && current.equals(previous)
   if (current instanceof Map) return previous instanceof Map && isSame([...current], [...previous])
-  for (const name in current) if (!isSame(current[name], previous[name])) return false
+  for (const name in current) {
+    const isNewCounter = current[name] === 0 && !(name in previous)
+    if (!isNewCounter && !isSame(current[name], previous[name])) return false
+  }
   return true
 }

@@ -7,7 +7,7 @@ import { loadPreviousRelease, noPreviousRelease as skip } from './previous-relea
 
 const seeds = (count: number) => Array.from({ length: count }, (_, i) => i + 1)
 
-test('Raft groups send, write and commit the same as in release 0.6', { skip }, async () => {
+test('Raft groups send, write and commit the same as in the previous release', { skip }, async () => {
   const release = await loadPreviousRelease()
   const runs = seeds(isFullForm ? 1000 : 24).map((seed) => compareGroup(release, seed, 1000))
   for (const event of ['crashes', 'snapshotsInstalled', 'configsApplied', 'fastCommits', 'earlyCommits'] as const) {
@@ -18,7 +18,7 @@ test('Raft groups send, write and commit the same as in release 0.6', { skip }, 
   }
 })
 
-test('regions send, write and commit the same as in release 0.6', { skip }, async () => {
+test('regions send, write and commit the same as in the previous release', { skip }, async () => {
   const release = await loadPreviousRelease()
   for (const seed of seeds(isFullForm ? 100 : 2)) assert.ok(compareRegions(release, seed) > 1000)
 })

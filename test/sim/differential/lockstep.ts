@@ -5,7 +5,6 @@ import type { Snapshot } from '../../../src/consensus/raft/storage.ts'
 import { TestNode } from '../../support/raft/test-node.ts'
 import type { SimStorage } from '../raft/disk.ts'
 import { Difference, isSame } from './difference.ts'
-import { createPreviousNode } from './previous-node.ts'
 import type { PreviousRelease } from './previous-release.ts'
 
 export function createLockstepNode(release: PreviousRelease, config: RaftConfig, disk: SimStorage): TestNode {
@@ -16,13 +15,17 @@ export function createLockstepNode(release: PreviousRelease, config: RaftConfig,
   const record = (): Snapshot | undefined => snapshots[snapshots.push(config.getSnapshot?.()) - 1]
   const replay = (): Snapshot | undefined => snapshots.shift()
   const current = new TestNode({ ...config, random, getSnapshot: record })
-  const callPrevious = createPreviousNode(release.RawNode, { ...config, random, getSnapshot: replay }, disk)
+  const log = new release.Log(disk.contents())
+  const previous = new release.RawNode({ ...config, log, random, getSnapshot: replay, logEvent: () => undefined })
 
   let ticks = 0
   const compare = (name: string, args: unknown[]): unknown => {
     drawn = undefined
+    // The simulation compacts only the first core's log.
+    if (config.log.firstIndex > log.firstIndex) log.dropThrough(config.log.firstIndex - 1)
     const result = Reflect.get(current, name).apply(current, args)
-    const expected = callPrevious(name, args)
+    // A method that only `TestNode` has works on either core.
+    const expected = (Reflect.get(previous, name) ?? Reflect.get(TestNode.prototype, name)).apply(previous, args)
     if (!isSame(result, expected)) throw new Difference(`${name}() of member ${config.id}`, result, expected)
     // The status shows a difference in flow control before it leads to other messages.
     if (name === 'tick' && ++ticks % 8 === 0) compare('status', [])
