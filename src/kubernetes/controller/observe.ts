@@ -19,10 +19,10 @@ import {
   readReplacedIds,
   readRestoreRequest,
 } from './model/membership-map.ts'
-import type { Observation } from './model/observed.ts'
 import {
   desiredOrdinals,
   isDesiredOrdinal,
+  type Observation,
   type ObservedCluster,
   type ObservedMember,
   type ObservedPod,

@@ -30,20 +30,22 @@ import { hasFilter, RangeExecution } from './read/range.ts'
 import { type StreamOptions, streamRange } from './read/range-stream.ts'
 import { RowLog } from './state/row-log.ts'
 import { type LeaseAttachments, LoadedRows, type OperationContext, StoreState, type StoreStats } from './state/state.ts'
-import type {
-  DeleteRangeRequest,
-  DeleteRangeResult,
-  Outcome,
-  PausedApply,
-  PutRequest,
-  PutResult,
-  RangeRequest,
-  RangeResult,
-  ReadControl,
-  TxnRequest,
-  TxnResult,
+import {
+  type DeleteRangeRequest,
+  type DeleteRangeResult,
+  type Outcome,
+  type PausedApply,
+  type PutRequest,
+  type PutResult,
+  quotaExceeded,
+  type RangeRequest,
+  type RangeResult,
+  type ReadControl,
+  SortOrder,
+  SortTarget,
+  type TxnRequest,
+  type TxnResult,
 } from './types/requests.ts'
-import { quotaExceeded, SortOrder, SortTarget } from './types/requests.ts'
 import { StepBudget, type StepSizes, type Steps } from './types/steps.ts'
 import { storeClosedBefore } from './types/store-closed.ts'
 import { type CompactionPace, Compactor } from './write/compaction.ts'

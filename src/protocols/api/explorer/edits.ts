@@ -2,8 +2,7 @@
 import { keyToBytes } from '../../../base/bytes.ts'
 import { Code, RequestError } from '../../../base/errors.ts'
 import type { EditRequest, Import, Move, Revert } from '../../../generated/keelson/explorer.ts'
-import type { KeySpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
-import { type KeyspaceReader, notFound, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
+import { type KeySpan, type KeyspaceReader, notFound, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { type Failure, failure } from '../calls/service.ts'
 import type { EditPlan } from './plan.ts'
 
