@@ -6,14 +6,17 @@ import { Slab } from '../../src/base/slab.ts'
 import { Compare, PutRequest, RangeResponse } from '../../src/generated/etcdserverpb/kv.ts'
 import { RaftMessage } from '../../src/generated/keelson/peer.ts'
 import { isFreed } from '../../src/generated/runtime/codec.ts'
+import { writeChunks } from '../../src/platform/io/socket-buffers.ts'
 import { encodeEventList } from '../../src/protocols/api/responses/shared-events.ts'
 import type { Stream } from '../../src/protocols/rpc/http2/stream.ts'
+import { peerStreamCodec } from '../../src/server/member/peers/peer-stream-codec.ts'
+import { CompareTarget } from '../../src/state/mvcc/types/requests.ts'
 import { decodeRow, packRow, writeKeyRow } from '../../src/state/mvcc/types/row.ts'
 import { RowCounter } from '../../src/storage/engine/applied.ts'
 import { WriteBehind } from '../../src/storage/engine/write-behind.ts'
 import { putEntry } from '../../src/storage/wal/record.ts'
-import { TestEngine } from '../support/fixtures/store.ts'
-import { canFree, forgottenView, unlessFreeing } from '../support/freed-buffers.ts'
+import { putOf, TestEngine, TestStore } from '../support/fixtures/store.ts'
+import { canFree, forgottenView, ManualSocket, unlessFreeing } from '../support/freed-buffers.ts'
 import { RawConnection } from '../support/rpc/raw-connection.ts'
 
 test('only a large Buffer that has its memory to itself is freed', () => {
@@ -41,6 +44,14 @@ const ways: Record<string, (bytes: Buffer) => unknown> = {
   'a value in a large list': (value) => writeKeyRow(Buffer.alloc(100), 0, kvOf(value)),
   'a row in a large list': (row) => writeKeyRow(Buffer.alloc(100), 0, row),
   'a large event': (value) => encodeEventList([{ type: 'put', kv: kvOf(Buffer.alloc(20_000)), prevKv: kvOf(value) }]),
+  'a packet between regions': (bytes) => peerStreamCodec.encode({ type: 'parcel', bytes }, 0),
+  'a comparison in the store': async (value) => {
+    const { store } = await TestStore.open()
+    store.applyPut(putOf('k', ''))
+    const compare = Compare.create({ key: 'k', target: CompareTarget.Value, targetUnion: { case: 'value', value } })
+    return store.applyTxn({ compare: [compare], success: [], failure: [] })
+  },
+  'a write to a socket': (bytes) => writeChunks(new ManualSocket(), [bytes], []),
   'an HTTP/2 body': (bytes) => new RawConnection([]).connection.sender.body({} as Stream, bytes),
 }
 

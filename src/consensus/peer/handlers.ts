@@ -6,7 +6,7 @@ import type { Handshake } from './handshake.ts'
 export interface MessageCodec<M> {
   /** The approximate size of the encoded message. Called for every message. */
   size(message: M): number
-  /** The first `headroom` bytes of the result are reserved for the caller. */
+  /** Returns a new Buffer, which the transport owns and frees. Its first `headroom` bytes are reserved for the transport. */
   encode(message: M, headroom: number): Buffer
   /**
    * Decodes the bytes from `start` to `end` (exclusive). The result may hold views of them.

@@ -4,7 +4,7 @@
  */
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { freeBuffer } from '../../base/free-buffer.ts'
+import { assertNotFreed, freeBuffer } from '../../base/free-buffer.ts'
 
 /** Frees a chunk from the socket's only `data` listener, which must have kept no view of it. */
 export function freeReceived(socket: Duplex, chunk: Buffer): void {
@@ -17,6 +17,7 @@ export function freeReceived(socket: Duplex, chunk: Buffer): void {
  * taken all their bytes, and never after a failed write.
  */
 export function writeChunks(socket: Duplex, chunks: readonly Buffer[], spent: readonly Buffer[]): boolean {
+  for (const chunk of chunks) assertNotFreed(chunk)
   const onWritten = spent.length > 0 && socket instanceof Socket ? freeOnSuccess(socket, spent) : undefined
   const last = chunks.length - 1
   if (last === 0) return socket.write(chunks[0], onWritten)

@@ -152,7 +152,8 @@ export interface Engine extends AsyncDisposable {
 
   /**
    * Writes `ops` atomically: after a crash, either all or none are present. If two ops have the same key, the later
-   * wins. Writes take effect in call order, whether or not they are awaited.
+   * wins. Writes take effect in call order, whether or not they are awaited. The engine keeps no view of `ops` once the
+   * write has succeeded, so the caller may then free them.
    * @param options.sync resolve only once this and all earlier writes are durable
    * @throws StorageError `WriteFailed` if this or an earlier write failed; see `failure`
    */

@@ -5,7 +5,7 @@
  * encoded by itself and the bytes are cached in `event.sent`.
  *
  * Long lists are encoded once and sent by reference, so a thousand streams that are not being read hold one copy. A large
- * value is not even copied once: it is sent from where the store has it, between the other fields of its event.
+ * value that fills most of its Buffer is sent from that Buffer, between the other fields of its event.
  */
 import { WatchResponse } from '../../../generated/etcdserverpb/watch.ts'
 import { Event as Codec, type EventInit, EventType, KeyValue } from '../../../generated/mvccpb/kv.ts'

@@ -14,7 +14,7 @@ import { UnflushedRows } from './unflushed-rows.ts'
 
 export class RowLog {
   readonly unflushed = new UnflushedRows()
-  /** Memory for rows. It is freed once the storage engine has them. */
+  /** Memory for rows, which is needed only until the storage engine has them. */
   readonly slab = new Slab()
   /** Rows added since startup. */
   rowsAdded = 0

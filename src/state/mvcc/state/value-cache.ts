@@ -11,7 +11,7 @@
  * (CLOCK eviction). An unflushed value may be evicted too, because it can still be read from its buffered row.
  *
  * Replacing a value leaves a hole. Once the holes exceed both 1 MiB and an eighth of the allocated bytes, mostly empty
- * segments are freed and their remaining values are moved. Otherwise a small store with many updates would fill the
+ * segments are dropped and their remaining values are moved. Otherwise a small store with many updates would fill the
  * cache with holes.
  */
 

@@ -5,6 +5,7 @@
  * A value compare on a missing key is false for every operator, because an empty value differs from no value.
  */
 import { keyRange } from '../../../base/bytes.ts'
+import { assertNotFreed } from '../../../base/free-buffer.ts'
 import { newestRecord, notFound } from '../index/key-index.ts'
 import type { LoadedRows, OperationContext, StoreState } from '../state/state.ts'
 import { emptyValue } from '../types/key-value.ts'
@@ -93,7 +94,7 @@ function evaluateForRecord(
           return applyOperator(compare.result, order(index.slots.leaseOf(slot), leaseOperand(compare)))
         }
         const value = state.newestValue(slot, loaded)
-        if (value !== undefined) return applyOperator(compare.result, value.compare(valueOperand(compare)))
+        if (value !== undefined) return compareValue(compare, value)
       }
       const ref = { main: index.mainRevisionOf(slot, record), sub: index.subRevisionOf(slot, record) }
       const row = state.rowInMemory(ref.main, ref.sub, loaded)
@@ -108,7 +109,7 @@ function evaluateForRecord(
 function evaluateForRow(compare: Compare, row: Buffer): boolean {
   const { value, lease } = decodeRow(row)
   if (compare.target === CompareTarget.Lease) return applyOperator(compare.result, order(lease, leaseOperand(compare)))
-  return applyOperator(compare.result, value.compare(valueOperand(compare)))
+  return compareValue(compare, value)
 }
 
 /** Evaluates a compare for a missing key or an empty range. */
@@ -141,8 +142,11 @@ function leaseOperand({ targetUnion }: Compare): bigint {
   return targetUnion?.case === 'lease' ? targetUnion.value : 0n
 }
 
-function valueOperand({ targetUnion }: Compare): Buffer {
-  return targetUnion?.case === 'value' ? targetUnion.value : emptyValue
+function compareValue({ result, targetUnion }: Compare, value: Buffer): boolean {
+  const operand = targetUnion?.case === 'value' ? targetUnion.value : emptyValue
+  assertNotFreed(value)
+  assertNotFreed(operand)
+  return applyOperator(result, value.compare(operand))
 }
 
 function order(a: bigint, b: bigint): number {
