@@ -284,9 +284,28 @@ export const mutants: readonly Mutant[] = [
     'a forgotten flag forces again': ['return false', 'return true'],
     'a start without the flag keeps the record': ['await files.remove(path)', ''],
   }),
-  ...mutate('server/member/start/running-cluster.ts', {
+  ...mutate('server/member/start/survey.ts', {
     'an unset peer URL means a copy': ['own.advertisePeerUrls.includes(unsetUrl)', 'false'],
+    'a list from another cluster counts': ['clusterId !== expected', 'false'],
   }),
+  ...mutate(
+    'server/member/start/verdicts.ts',
+    {
+      'a member that has lost its data starts': ['f.listed.clientUrls.length > 0', 'false'],
+      'a minority confirms a new member': ['f.responded + 1', 'f.responded + 2'],
+      'a peer without a quorum proves a removal': ['!f.listsMember && f.hasQuorum', '!f.listsMember'],
+      'a new cluster does not wait for the old one': ['(f) => f.bootstrapping', '() => false'],
+    },
+    'src/server/member/start/survey.test.ts',
+  ),
+  ...mutate(
+    'server/member/start/verdicts.ts',
+    {
+      'a majority that is behind raises no doubt': ['(f) => f.isMajorityBehind', '() => false'],
+      'an abstaining member votes once its opponent stops': ['(f) => f.isAbstaining', '() => false'],
+    },
+    'src/server/member/history/start-check-waits.test.ts',
+  ),
   ...mutate(
     'consensus/peer/transport.ts',
     {

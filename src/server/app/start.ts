@@ -24,6 +24,7 @@ import { isHeld, waitWhileHeld } from '../managed/restore-hold.ts'
 import type { Quarantine } from '../managed/volume-plan.ts'
 import { memberDirectory, memberNames } from '../member/data-files.ts'
 import { Host, type HostOptions } from '../member/host.ts'
+import { warnOfIgnoredJoin } from '../member/start/survey.ts'
 import { accessCalls } from './access-calls.ts'
 import { Activity, openAuditOutput } from './activity.ts'
 import { consoleCalls } from './console-mount.ts'
@@ -31,7 +32,6 @@ import type { PreparedMember } from './container-health.ts'
 import { type Handlers, openHandlers } from './handlers.ts'
 import { awaitsInitialAuth, enableInitialAuth } from './initial-auth.ts'
 import { warnOfOtherMembers } from './initial-cluster-warning.ts'
-import { warnOfIgnoredJoin } from './join-warning.ts'
 import { EarlyProbes, Listeners } from './listeners.ts'
 import { connectMetrics } from './metrics/connect-metrics.ts'
 import { measureKeptData } from './metrics/kept-data-metrics.ts'
@@ -154,7 +154,7 @@ async function open(startOptions: StartOptions, prepared: Prepared): Promise<Ope
   checkFollowFlag(host, config, logger)
   const { membership } = host.member.machine
   if (!membership.hasOnlyIds) warnOfOtherMembers(config, membership.members(), logger)
-  void warnOfIgnoredJoin(host, options)
+  void warnOfIgnoredJoin(host.member, options)
   await removeDownloads(options.files, config)
   await defragmentAtStart(host, config, logger).catch((error: unknown) => rethrowUnlessDamaged(host, error))
   logger.info('starting etcd server', {

@@ -43,9 +43,9 @@ import type { PlacementLoop } from './placement/placement-loop.ts'
 import type { MemberQuotas } from './quotas/member-quotas.ts'
 import type { ReplicaPort } from './replica-port.ts'
 import type { Services } from './services.ts'
-import { bootstrapIndex } from './start/bootstrap.ts'
-import { hasNeverParticipated, type NewcomerOptions, recordParticipation, verifyMemberIsNew } from './start/newcomer.ts'
+import { bootstrapIndex, hasNeverParticipated, recordParticipation } from './start/bootstrap.ts'
 import { rejectOlderServer } from './start/startup-error.ts'
+import { type NewMemberOptions, verifyMemberIsNew } from './start/survey.ts'
 import { checkBlockingAlarm } from './state/alarm-check.ts'
 import type { StateMachine } from './state/state-machine.ts'
 import type { TracedMessage } from './tracing/traced-message.ts'
@@ -154,7 +154,7 @@ export class Member implements MemberPort {
    * with theirs. Call it before `start`.
    * @throws StartupError if this member is not new
    */
-  async prepare(tls: NewcomerOptions['tls']): Promise<void> {
+  async prepare(tls: NewMemberOptions['tls']): Promise<void> {
     const status = this.consensus.status()
     if (status.commit > bootstrapIndex) return this.history.checkBeforeStart()
     if (!hasNeverParticipated(status)) return

@@ -1,5 +1,6 @@
 /**
- * Compares a starting member with the voters before it takes part in Raft. docs/internals/histories.md has the design.
+ * Compares a starting member with the voters before it takes part in Raft, and acts on the verdicts of `start/verdicts.ts`.
+ * docs/internals/histories.md has the design.
  *
  * Members that have bootstrapped again, below empty mount points, use the same IDs and terms again. Raft would join the
  * two logs, and this member would commit entries that its real peers never see. It could then not rejoin them, even after
@@ -15,6 +16,7 @@ import { sampleKeys } from '../../../state/mvcc/hash/key-sample.ts'
 import type { Divergence, Verdict } from '../condition/transitions.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { type ConditionReport, queryTimeoutMs, readCondition, readMembers, reportEntry } from '../peers/queries.ts'
+import { judgeStart } from '../start/verdicts.ts'
 import { type Comparison, describeDifferences } from './comparison.ts'
 import { isEmpty } from './evidence.ts'
 import { type Hearing, judge, judgeAppeal, type Opinion } from './opinion.ts'
@@ -65,18 +67,28 @@ export class StartCheck {
     const question = { commit: consensus.status().commit, withValues: false, isThorough: true }
     const first = this.#ask({ ...question, isThorough: false })
     await comparison.waitBriefly(waitForMajority(first), queryTimeoutMs)
-    // A majority that is behind a committed entry can elect a leader, which then shows whether it has lost that entry.
-    const hasDoubt = first.differences.size > 0 || first.vote.majority === 'undecided'
-    if (!hasDoubt || first.vote.majority === 'same') return undefined
+    const doubt = judgeStart('isHistoryInDoubt', {
+      isMajoritySame: first.vote.majority === 'same',
+      isMajorityBehind: first.vote.majority === 'undecided',
+      hasOpponent: first.differences.size > 0,
+    })
+    if (doubt.action === 'proceed') return undefined
     for (let retries = 0; !signal.aborted; retries++) {
       const round = this.#ask(question)
       await waitForMajority(round)
-      if (round.vote.majority === 'same') break
-      const divergence = await this.#findMajority(round)
-      if (divergence !== undefined) return divergence
-      if ([...round.differences.keys()].some((id) => round.empty.has(id)))
+      const isMajoritySame = round.vote.majority === 'same'
+      const divergence = isMajoritySame ? undefined : await this.#findMajority(round)
+      const { action } = judgeStart('hasSameHistory', {
+        isMajoritySame,
+        hasOtherMajority: divergence !== undefined,
+        hasEmptyOpponent: [...round.differences.keys()].some((id) => round.empty.has(id)),
+        isAbstaining: condition.is('abstaining'),
+      })
+      if (action === 'proceed') break
+      if (action === 'outvoted') return divergence
+      if (action === 'abstain')
         this.#abstain('a peer has started without its data', "mount that peer's volume, and restart the peer")
-      // Without a majority, the members run and show their dispute.
+      // Only a member that has not been compared yet can abstain.
       if (!condition.is('abstaining')) return undefined
       await comparison.warnEmptyPeers([...round.empty])
       await sleep(clock, backOffMs(retries, firstRetryMs, maxRetryMs), signal)
@@ -99,14 +111,19 @@ export class StartCheck {
       const round = this.#ask({ commit: claimed, withValues: true, isThorough: true }, verdict)
       const { vote, empty } = round
       await waitForMajority(round)
-      if (vote.majority === 'same') {
-        const agreeing = vote.membersWith('same').filter((id) => id !== memberId)
-        if (verdict.needsFullHash && !(await comparison.hasMajorityForAllPages(agreeing))) return false
+      const isMajoritySame = vote.majority === 'same'
+      const agreeing = vote.membersWith('same').filter((id) => id !== memberId)
+      const opposed = [...vote.membersWith('differs'), ...vote.membersWith('unproven')].filter((id) => !empty.has(id))
+      const { action } = judgeStart('mayRejoin', {
+        isMajoritySame,
+        lacksFullHash: isMajoritySame && verdict.needsFullHash && !(await comparison.hasMajorityForAllPages(agreeing)),
+        mayGainMajority: comparison.isMajority(comparison.voters.filter((id) => !opposed.includes(id))),
+      })
+      if (action === 'outvoted') return false
+      if (action === 'proceed') {
         this.#admit()
         return !signal.aborted
       }
-      const opposed = [...vote.membersWith('differs'), ...vote.membersWith('unproven')].filter((id) => !empty.has(id))
-      if (!comparison.isMajority([memberId, ...comparison.otherVoters.filter((id) => !opposed.includes(id))])) break
       await comparison.warnEmptyPeers([...empty])
       await sleep(clock, backOffMs(retries, firstRetryMs, maxRetryMs), signal)
     }

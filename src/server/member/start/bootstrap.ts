@@ -12,6 +12,7 @@ import { hexId } from '../../../base/bytes.ts'
 import { emptyConfState } from '../../../consensus/raft/conf-state.ts'
 import { type Entry, noData } from '../../../consensus/raft/entry.ts'
 import { Log as RaftLog } from '../../../consensus/raft/log.ts'
+import type { BasicStatus } from '../../../consensus/raft/ready.ts'
 import { emptySnapshot, type HardState } from '../../../consensus/raft/storage.ts'
 import type { Member } from '../../../generated/etcdserverpb/cluster.ts'
 import type { Origin } from '../../../generated/keelson/origin.ts'
@@ -27,11 +28,26 @@ import {
   stateTooOldError,
 } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
+import type { Log } from '../loop/log.ts'
 import { StartupError } from './startup-error.ts'
 
 /** The index and term of the bootstrap snapshot. */
 export const bootstrapIndex = 1
 export const bootstrapTerm = 1
+
+/** True if the log shows that the member has never participated in the cluster. */
+export function hasNeverParticipated({ term, vote, lastIndex }: BasicStatus): boolean {
+  return term === bootstrapTerm && vote === 0n && lastIndex === bootstrapIndex
+}
+
+/**
+ * Records that the peers have confirmed this member as new, by a vote for itself in the bootstrap term. That vote has no other
+ * effect, because no leader is elected in that term.
+ */
+export async function recordParticipation(log: Log, { memberId }: MemberIdentity): Promise<void> {
+  const hardState = { term: bootstrapTerm, vote: memberId, commit: bootstrapIndex }
+  await log.append({ entries: [], hardState, mustSync: true })
+}
 
 export interface MemberIdentity {
   readonly memberId: bigint

@@ -31,7 +31,7 @@ import { decodeIdentity, loadRaftLog, type OpenedLog } from './bootstrap.ts'
 import { skipRevisions } from './import-backup.ts'
 import type { JoinOptions } from './join.ts'
 import { openOfflineMachine } from './offline-machine.ts'
-import { checkClusterIsDown, type OwnUrls } from './running-cluster.ts'
+import { checkClusterIsDown, type OwnUrls } from './survey.ts'
 
 /** `skipRevisions` bumps the revision, so that clients cannot mistake new revisions for lost ones. */
 export type ForceNewClusterMode = 'keepRevisions' | 'skipRevisions'

@@ -16,8 +16,8 @@ import { memberNames } from '../data-files.ts'
 import type { StartOptions } from '../start-options.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { StartConfig } from './prepare-start.ts'
-import { type OwnUrls, usesRegisteredUrl } from './running-cluster.ts'
 import { StartupError } from './startup-error.ts'
+import { type OwnUrls, usesRegisteredUrl } from './survey.ts'
 
 interface RecordOptions extends Pick<StartOptions, 'files' | 'directory' | 'logger'> {
   readonly config: Pick<StartConfig, 'forceNewCluster'> & OwnUrls

@@ -24,9 +24,8 @@ import type { Engine } from '../../../storage/engine/engine.ts'
 import type { InitialMember, MemberIdentity } from './bootstrap.ts'
 import { hedgedRequest } from './hedged-request.ts'
 import type { InitialLog } from './initialize-member.ts'
-import { listMembers, type PeerMemberList, peerRequestTimeoutMs } from './list-members.ts'
-import { rejectIfDataLost } from './newcomer.ts'
 import { StartupError } from './startup-error.ts'
+import { listMembers, type PeerMemberList, peerRequestTimeoutMs, rejectIfDataLost } from './survey.ts'
 
 export interface JoinOptions {
   readonly engine: Engine

@@ -10,10 +10,13 @@ import { resolver } from '../../../platform/io/dns/lookup.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { Membership } from '../../../state/cluster/membership.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
-import { warnOfIgnoredJoin } from '../../app/join-warning.ts'
-import { verifyMemberIsNew } from './newcomer.ts'
-import { checkClusterIsDown, isDeliberateCopy } from './running-cluster.ts'
-import { checkSameCluster } from './same-cluster.ts'
+import {
+  checkClusterIsDown,
+  checkSameCluster,
+  isDeliberateCopy,
+  verifyMemberIsNew,
+  warnOfIgnoredJoin,
+} from './survey.ts'
 
 const ownUrl = 'http://10.0.0.1:2380'
 
@@ -300,7 +303,7 @@ for (const [situation, peers, expected, kind] of joins) {
       const machine = { membership, appliedIndex: kind === 'joining' ? 0 : 5 }
       const join = [...scene.urls, ...(kind === 'stored' ? [storedUrl] : []), ...(kind === 'own' ? [ownUrl] : [])]
       const config = { join, advertisePeerUrls: [ownUrl], managed: kind === 'managed', dataDir: '/data' }
-      return warnOfIgnoredJoin({ member: { machine, clusterId: 9n } } as never, { ...scene, config } as never)
+      return warnOfIgnoredJoin({ ...scene, machine }, { ...scene, config })
     })
     assert.deepEqual(timeline, expected)
   })

@@ -18,7 +18,7 @@ import type { DirectoryFile } from '../identity/directory-file.ts'
 import type { DirectoryFacts } from '../identity/own-directory.ts'
 import { WrongDirectory } from '../identity/wrong-directory.ts'
 import type { Member } from '../member.ts'
-import { hasNeverParticipated } from '../start/newcomer.ts'
+import { hasNeverParticipated } from '../start/bootstrap.ts'
 
 /** A rejected peer redials about every second, so one that is silent for this long has stopped. */
 const rejectionLifetimeMs = 5_000

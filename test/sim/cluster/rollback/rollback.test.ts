@@ -12,7 +12,7 @@ const find = 'difference === undefined ?'
 const patches = {
   [mutant]: [
     patch('server/member/history/comparison.ts', find, `BROKEN || ${find}`),
-    patch('server/member/history/start-check.ts', '!hasDoubt', 'BROKEN || !hasDoubt'),
+    patch('server/member/history/start-check.ts', 'if (doubt.action', 'if (BROKEN || doubt.action'),
   ],
 }
 const worker = new URL('worker.ts', import.meta.url)
