@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { devNull } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts'
@@ -46,4 +47,11 @@ test('a retry after a failed rotation neither repeats nor loses a line', async (
   await rm(`${path}.1`, { recursive: true })
   await output.write(lines)
   assert.deepEqual(await readAll(directory.path), { log: 'six\n', 'log.1': 'one\ntwo\n' })
+})
+
+test('a device can be closed twice', async () => {
+  const output = openLineOutput(devNull, { maxBytes: 8, maxFiles: 2 })
+  output.close()
+  output.close()
+  await assert.rejects(output.write(Buffer.from('late\n')), /the output is closed/)
 })

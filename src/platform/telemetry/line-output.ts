@@ -12,6 +12,7 @@ export interface LineOutput {
    * stopped. Calls must not overlap. The caller may reuse the buffer after a successful write.
    */
   write(lines: Buffer): Promise<void>
+  /** A second call does nothing. */
   close(): void
 }
 
@@ -68,6 +69,7 @@ class StreamOutput implements LineOutput {
   }
 
   close(): void {
+    if (this.#isClosed) return
     this.#isClosed = true
     this.#onClose()
   }

@@ -3,11 +3,9 @@ import { realClock } from '../../platform/io/clock.ts'
 import { deviceReader } from '../../platform/io/device-reader.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
-import { readSecret } from '../../platform/process/secret.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { createMetrics, type Metrics } from '../../platform/telemetry/metrics.ts'
 import { startTracing, type Tracer } from '../../platform/telemetry/tracing.ts'
-import type { Services } from '../../protocols/api/services.ts'
 import { checkBootstrapConfig } from '../config/check-bootstrap.ts'
 import type { Config } from '../config/config.ts'
 import { urlStrings } from '../config/urls.ts'
@@ -71,8 +69,8 @@ export async function openProcessContext(
 export function hostOptions(
   context: ProcessContext,
   shutdown: Pick<ShutdownSignals, 'add'>,
-  services: () => Services | undefined,
-): HostOptions {
+  interruptStreams: () => void,
+): Omit<HostOptions, 'onReplaced'> {
   const { config, logger, tracer, tls, access } = context
   const { discovery } = config
   const onFatal = (error: unknown): void => shutdown.add({ kind: 'fatal', error })
@@ -96,15 +94,13 @@ export function hostOptions(
     logger: logger.child('server/member/member.ts'),
     tls: tls.peer,
     askClientPort: createAskClientPort(tls.client),
-    peerSecret: readSecret(config.lifecycleSecretFile),
     access,
     tracer,
     openRegions: context.regions?.open,
-    ...replicaOptions(config, logger, { interruptStreams: () => services()?.interrupt(), onFatal }),
+    ...replicaOptions(config, logger, { interruptStreams, onFatal }),
     ...observers(context),
     // Allow time to send the last client responses and peer messages.
     onRemoved: () => void realClock.setTimer(removedLingerMs, () => shutdown.add({ kind: 'removed' })),
-    onReplaced: () => services()?.onSnapshotInstall(),
     onFatal,
     bootstrapProblem: () => checkBootstrapConfig(config),
     discover:

@@ -6,15 +6,18 @@
  *   open      locks the data directory, and creates or opens the member. Only this phase can found a cluster
  *   compare   meets the peers, which check the member's directory and its history
  *   serve     opens the client ports
+ *
+ * Two kinds of member meet their peers during `open`: one whose state does not open, and one that was outvoted. Neither counts
+ * as open before its peers have repaired or readmitted it, so that no later step touches or shows its data.
  */
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { hexId } from '../../base/bytes.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
 import { replaceFile } from '../../platform/io/replace-file.ts'
 import { readSecret } from '../../platform/process/secret.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { clientsPeerCalls } from '../../protocols/activity/clients-service.ts'
 import type { Config } from '../config/config.ts'
 import { urlStrings } from '../config/urls.ts'
 import { serverVersion } from '../config/version.ts'
@@ -25,11 +28,9 @@ import type { Quarantine } from '../managed/volume-plan.ts'
 import { memberDirectory, memberNames } from '../member/data-files.ts'
 import { Host, type HostOptions } from '../member/host.ts'
 import { warnOfIgnoredJoin } from '../member/start/survey.ts'
-import { accessCalls } from './access-calls.ts'
 import { Activity, openAuditOutput } from './activity.ts'
-import { consoleCalls } from './console-mount.ts'
 import type { PreparedMember } from './container-health.ts'
-import { type Handlers, openHandlers } from './handlers.ts'
+import { openHandlers } from './handlers.ts'
 import { awaitsInitialAuth, enableInitialAuth } from './initial-auth.ts'
 import { warnOfOtherMembers } from './initial-cluster-warning.ts'
 import { EarlyProbes, Listeners } from './listeners.ts'
@@ -39,6 +40,7 @@ import { hostOptions, openProcessContext, type ProcessContext, type RunningCompo
 import { waitForLostQuorum } from './quorum-wait.ts'
 import { checkFollowFlag, removeDownloads } from './replica.ts'
 import { reservePorts } from './reserve-ports.ts'
+import { type ServedMember, ServiceLink } from './service-link.ts'
 import type { ShutdownSignals } from './shutdown-signals.ts'
 
 export const clientListeners = 'the client listeners'
@@ -70,15 +72,13 @@ export interface Embedding {
 
 interface Prepared {
   readonly context: ProcessContext
-  readonly options: HostOptions
   readonly auditOutput: ReturnType<typeof openAuditOutput>
+  readonly peerSecret: Buffer | undefined
 }
 
-interface Opened extends Prepared {
-  readonly host: Host
-  readonly activity: Activity
-  readonly handlers: Handlers
-  readonly listeners: Listeners
+interface Opened extends ServedMember {
+  readonly context: ProcessContext
+  readonly options: HostOptions
   /** Aborted when the member stops. */
   readonly signal: AbortSignal
 }
@@ -88,10 +88,9 @@ interface Opened extends Prepared {
  * start fails.
  */
 export async function start(startOptions: StartOptions): Promise<void> {
-  let opened: Opened | undefined
   const releasePeerPorts = await bind(startOptions)
-  const prepared = await prepare(startOptions, releasePeerPorts, () => opened)
-  opened = await open(startOptions, prepared)
+  const prepared = await prepare(startOptions)
+  const opened = await open(startOptions, prepared, releasePeerPorts)
   await compare(startOptions, opened)
   await serve(startOptions, opened)
 }
@@ -104,50 +103,24 @@ async function bind({ config, logger, started }: StartOptions): Promise<() => vo
   return release
 }
 
-/** @param opened the result of the next phase, for the member's callbacks */
-async function prepare(
-  startOptions: StartOptions,
-  releasePeerPorts: () => void,
-  opened: () => Opened | undefined,
-): Promise<Prepared> {
-  const { config, logger, started, shutdown, embedding } = startOptions
+async function prepare({ config, logger, started, embedding }: StartOptions): Promise<Prepared> {
   const context = await openProcessContext(config, logger, started, { processMetrics: embedding === undefined })
   const auditOutput = openAuditOutput(config)
-  // The audit log closes after the member, which completes the last calls and lease expiries.
-  started.push({
-    name: 'the audit log',
-    stop: async () => (opened() === undefined ? auditOutput?.close() : opened()?.activity.stop()),
-  })
-  const base = hostOptions(context, shutdown, () => opened()?.handlers.services)
-  const controllerCalls = !config.managed
-    ? undefined
-    : accessCalls({
-        signing: { secret: readSecret(config.lifecycleSecretFile), wallMs: () => base.clock.wallMs() },
-        bcryptCost: config.bcryptCost,
-        member: () => opened()?.host.running,
-        recording: () => opened()?.activity.recording('internal'),
-      })
-  const options: HostOptions = {
-    ...base,
-    releasePeerPorts,
-    onStatus: (status, condition) => {
-      base.onStatus?.(status, condition)
-      opened()?.listeners.onCondition(condition)
-    },
-    ...embedding?.overrides,
-    serviceCalls: {
-      ...consoleCalls(() => opened()?.handlers.console),
-      ...clientsPeerCalls(() => opened()?.activity.memberClients),
-    },
-    accessCalls: controllerCalls,
-  }
-  await rejectEtcdVolume(options.files, { ...config, advertisePeerUrls: urlStrings(config.advertisePeerUrls) })
-  return { context, options, auditOutput }
+  started.push({ name: 'the audit log', stop: async () => auditOutput?.close() })
+  const peerSecret = readSecret(config.lifecycleSecretFile)
+  const files = embedding?.overrides.files ?? realFiles
+  await rejectEtcdVolume(files, { ...config, advertisePeerUrls: urlStrings(config.advertisePeerUrls) })
+  return { context, auditOutput, peerSecret }
 }
 
-async function open(startOptions: StartOptions, prepared: Prepared): Promise<Opened> {
-  const { config, logger, started } = startOptions
-  const { context, options, auditOutput } = prepared
+async function open(startOptions: StartOptions, prepared: Prepared, releasePeerPorts: () => void): Promise<Opened> {
+  const { config, logger, started, shutdown, embedding } = startOptions
+  const { context, auditOutput, peerSecret } = prepared
+  const link = new ServiceLink()
+  // The audit log stops after the member, which completes the last calls and lease expiries.
+  started.push({ name: 'the audit log', stop: () => link.stopActivity() })
+  const base = hostOptions(context, shutdown, () => link.interruptStreams())
+  const options = { ...link.addTo({ ...base, peerSecret, releasePeerPorts }, config), ...embedding?.overrides }
   const host = await openHost(startOptions, context, options)
   startOptions.onOpened?.(host)
   if (config.usesBitnamiAddress) await recordListenAddress(options)
@@ -172,7 +145,9 @@ async function open(startOptions: StartOptions, prepared: Prepared): Promise<Ope
   const listeners: Listeners = new Listeners(context, handlers, host.memberId)
   started.push({ name: 'the metrics listeners', stop: () => listeners.stopMetrics() })
   started.push({ name: clientListeners, stop: () => listeners.stopClients() })
-  return { ...prepared, host, activity, handlers, listeners, signal: stopped.signal }
+  const served = { host, activity, handlers, listeners }
+  link.connect(served)
+  return { ...served, context, options, signal: stopped.signal }
 }
 
 async function compare(startOptions: StartOptions, { options, host, handlers, listeners }: Opened): Promise<void> {
