@@ -3,10 +3,10 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { LogTruncator } from './background/log-truncator.ts'
 import type { MemberEvent } from './events.ts'
-import type { EntrySpans } from './loop/entry-spans.ts'
 import type { Member } from './member.ts'
 import type { MemberObserver } from './observer.ts'
 import type { QuotaEnforcer } from './quotas/quota-enforcer.ts'
+import type { EntrySpans } from './tracing/entry-spans.ts'
 
 interface Receivers {
   readonly member: Member

@@ -20,7 +20,6 @@ import { mayDiffer } from './condition/transitions.ts'
 import type { Emit, MemberEvent } from './events.ts'
 import { Consensus } from './loop/consensus.ts'
 import type { ConsensusOptions } from './loop/consensus-options.ts'
-import { EntrySpans } from './loop/entry-spans.ts'
 import { createMixedFlagsWarner } from './loop/fast-path-report.ts'
 import { Proposals } from './loop/proposals.ts'
 import { LinearizableReads } from './loop/reads.ts'
@@ -35,6 +34,7 @@ import type { StartOptions } from './start-options.ts'
 import type { ApplyContext } from './state/apply-context.ts'
 import type { StateMachine } from './state/state-machine.ts'
 import { ElectionSpans } from './tracing/election-spans.ts'
+import { EntrySpans } from './tracing/entry-spans.ts'
 
 /** Stands for the clients of the other members, whose writes share the log with this member's clients. */
 const otherMembers = { id: 'other members' }

@@ -3,10 +3,10 @@ import { type Entry, isConfChange } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
 import type { LogWrite } from '../../../consensus/raft/storage.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
+import type { EntrySpans } from '../tracing/entry-spans.ts'
 import { memoryBytes } from './catch-up-appends.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 import type { DiskStallDetector } from './disk-stall-detector.ts'
-import type { EntrySpans } from './entry-spans.ts'
 import type { Outbox } from './outbox.ts'
 
 export interface StorageLoop {

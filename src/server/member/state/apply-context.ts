@@ -2,8 +2,8 @@ import type { RequestError } from '../../../base/errors.ts'
 import type { ConfChange, ConfState } from '../../../consensus/raft/conf-state.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Excess } from '../../../state/mvcc/types/requests.ts'
-import type { EntrySpans } from '../loop/entry-spans.ts'
 import type { PendingRequest } from '../loop/proposals.ts'
+import type { EntrySpans } from '../tracing/entry-spans.ts'
 import type { CommandKind } from './command-table.ts'
 
 /** What applying needs to know from a running member. A log that is replayed offline has no context. */
@@ -23,7 +23,7 @@ export interface ApplyContext {
   /** Returns the error for a local request that the quota of a prefix has rejected. */
   rejectExcess(excess: Excess): RequestError
   /** Set only if tracing is enabled. */
-  readonly spans?: Pick<EntrySpans, 'onCommand' | 'dispatch'> | undefined
+  readonly spans?: Pick<EntrySpans, 'onCommand' | 'onDispatch' | 'onDispatched'> | undefined
 }
 
 export interface ApplyMetrics {

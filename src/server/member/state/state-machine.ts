@@ -401,8 +401,9 @@ export class StateMachine {
     for (const event of confChanges) this.#emit(event)
     for (const { finish, error, result } of completions) finish(error, result)
     const spans = this.#context?.spans
-    if (spans === undefined) this.hub.flush()
-    else spans.dispatch(this.hub)
+    const dispatch = spans?.onDispatch(this.hub)
+    this.hub.flush()
+    if (dispatch !== undefined) spans?.onDispatched(this.hub, dispatch)
     // Done last, so that the WAL flush triggered by the completions above starts before the engine write.
     this.#push(this.#takeOps())
     if (!this.#writeBehind.full) return undefined

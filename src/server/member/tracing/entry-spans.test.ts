@@ -3,8 +3,8 @@ import { test } from 'node:test'
 import { type FakeSpan, FakeTracer } from '../../../../test/support/fakes/spans.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'
 import { newMessage } from '../../../consensus/raft/message.ts'
+import { Proposals } from '../loop/proposals.ts'
 import { EntrySpans } from './entry-spans.ts'
-import { Proposals } from './proposals.ts'
 
 function setUp() {
   const tracer = new FakeTracer()
@@ -151,4 +151,19 @@ test('tracing stops for an entry that a later term replaced, or after ten second
   spans.onTick()
   spans.onApply(entries(8, 8))
   assert.equal(late.parent.tree, 'compact ...\n  raft.propose ...\n    raft.batch\n      wal.append ...')
+})
+
+test('a delivery to watchers gets a span only if it sends events for a traced entry', () => {
+  const { spans, propose } = setUp()
+  const hubAt = (events: number) => ({ stats: { events, streams: 1, watchers: 2, slowWatchers: 0, pendingEvents: 0 } })
+  assert.equal(spans.onDispatch(hubAt(5)), undefined)
+  const { proposal, parent } = propose()
+  spans.onAccepted([proposal], 1, at(7))
+  spans.onAppend(entries(7, 7))
+  spans.onApply(entries(7, 7))
+  for (const events of [5, 8]) spans.onDispatched(hubAt(events), spans.onDispatch(hubAt(5)) ?? assert.fail())
+  spans.onApplied()
+  const apply = parent.children[0]?.children[0]?.children.at(-1)
+  assert.equal(apply?.tree, 'raft.apply\n  watch.dispatch')
+  assert.equal(apply.attributes['keelson.watch.events'], 3)
 })

@@ -19,14 +19,14 @@ import { hexId } from '../../../base/bytes.ts'
 import { type Entry, totalDataBytes } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
 import type { Attributes, Span, SpanParent, Tracer } from '../../../platform/telemetry/tracing.ts'
+import type { Done } from '../../../protocols/api/calls/member-port.ts'
 import type { TxnResult } from '../../../state/mvcc/types/requests.ts'
 import type { WatchHub } from '../../../state/mvcc/watch/watch-hub.ts'
 import type { EngineFlush } from '../../../storage/engine/write-behind.ts'
+import type { Flush } from '../../../storage/wal/wal.ts'
 import { limits } from '../limits.ts'
 import type { MemberObserver } from '../observer.ts'
-import type { EntryTrace, TracedMessage } from '../tracing/traced-message.ts'
-import type { LogFlush } from './log.ts'
-import type { Proposal } from './proposals.ts'
+import type { EntryTrace, TracedMessage } from './traced-message.ts'
 
 /** Each trace adds about ten spans on the leader and half as many on a follower. */
 const tracesPerBatch = 16
@@ -73,6 +73,23 @@ interface Applying {
   readonly parents: ReadonlyMap<number, Span>
   txns: number
   watchEvents: number
+}
+
+/** The fields of the loop's proposal that tracing uses. */
+interface Proposal {
+  readonly data: Buffer
+  readonly sinceMs: number
+  readonly ended: boolean
+  span: Span | undefined
+  finish: Done<unknown>
+}
+
+type WatchCounters = Pick<WatchHub, 'stats'>
+
+interface DispatchStart {
+  readonly startMs: number
+  /** The hub's count of sent events. */
+  readonly events: number
 }
 
 /** The Raft core's current role and log position. */
@@ -306,7 +323,7 @@ export class EntrySpans {
   }
 
   /** @param flush the WAL write that made the entries durable */
-  onDurable(appends: readonly Span[], entries: readonly Entry[], flush: LogFlush | undefined): void {
+  onDurable(appends: readonly Span[], entries: readonly Entry[], flush: Flush | undefined): void {
     if (appends.length === 0) return
     for (const append of appends) {
       if (flush !== undefined) {
@@ -391,17 +408,14 @@ export class EntrySpans {
     return span
   }
 
-  /** Notifies watchers of the applied changes. */
-  dispatch(hub: WatchHub): void {
-    if (this.#applying === undefined) {
-      hub.flush()
-      return
-    }
-    const startMs = this.#options.nowMs()
-    const before = hub.stats.events
-    hub.flush()
+  /** Called before the watchers are notified. Returns the argument for `onDispatched`, or undefined if no entry is traced. */
+  onDispatch(hub: WatchCounters): DispatchStart | undefined {
+    return this.#applying && { startMs: this.#options.nowMs(), events: hub.stats.events }
+  }
+
+  onDispatched(hub: WatchCounters, { startMs, events: before }: DispatchStart): void {
     const { events, watchers, slowWatchers } = hub.stats
-    if (events === before) return
+    if (this.#applying === undefined || events === before) return
     this.#applying.watchEvents += events - before
     const attributes = { 'keelson.events': events - before, 'keelson.watchers': watchers, 'keelson.slow': slowWatchers }
     for (const apply of this.#applying.spans.values()) apply.child('watch.dispatch', { startMs, attributes }).end()
