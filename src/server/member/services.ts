@@ -108,7 +108,7 @@ export function createServices(parts: MemberParts) {
     clock,
     logger,
     appliedIndex: () => machine.appliedIndex,
-    propose: (request, finish, caller, parent, call) => router.submit(request, finish, caller, parent, call),
+    propose: (request, finish) => router.submit(request, finish, undefined, undefined),
     linearize: (finish) => consensus.linearize(finish),
     isHaltedAlone: () => condition.is('haltedAlone'),
     isTooLarge: (request, caller) => consensus.proposer.isTooLarge(request, caller),

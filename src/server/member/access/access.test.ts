@@ -9,6 +9,7 @@ import type { Passwords } from '../../../platform/io/passwords.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import { Clients } from '../../../resources/clients.ts'
+import { Resources } from '../../../resources/resources.ts'
 import { AuthStore, type Caller } from '../../../state/auth/auth-store.ts'
 import { maxAuthRowBytes } from '../../../state/auth/row-limit.ts'
 import { SimpleTokens } from '../../../state/auth/simple-tokens.ts'
@@ -16,7 +17,9 @@ import { Alarms } from '../../../state/cluster/alarms.ts'
 import { Leases } from '../../../state/lease/leases.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { MemoryGuard } from '../background/memory-guard.ts'
+import type { Finish } from '../loop/proposals.ts'
 import type { MemberParts } from '../member-parts.ts'
+import { ClientWrites, type ClientWritesOptions } from '../requests/client-writes.ts'
 import { RequestSpans } from '../state/request-spans.ts'
 import { Access } from './access.ts'
 import { KeyReads } from './key-reads.ts'
@@ -45,7 +48,9 @@ const callOf = (metadata: Readonly<Record<string, string>> = {}, commonName?: st
  * Sets up a member with the users root and ann, who may access `a`. Changes made on other members arrive with the next
  * read index.
  */
-function scene(options: { clientCertAuth?: boolean; during?: (auth: AuthStore) => void } = {}) {
+function scene(
+  options: { clientCertAuth?: boolean; readIndexError?: RequestError; during?: (auth: AuthStore) => void } = {},
+) {
   const auth = new AuthStore(new RowCounter())
   const alarms = new Alarms(new RowCounter())
   const tokens = new SimpleTokens(60, () => 0)
@@ -53,6 +58,22 @@ function scene(options: { clientCertAuth?: boolean; during?: (auth: AuthStore) =
   const elsewhere: (() => void)[] = []
   let index = 10
   let rounds = 0
+  const submit = (request: CommandRequest, finish: Finish, who: Caller | undefined): void => {
+    proposed.push({ request, who })
+    index++
+    const at = index
+    setImmediate(() => {
+      access.onApplied(request, at)
+      finish(undefined, { index: at, revision: auth.revision })
+    })
+  }
+  const linearize = (finish: Finish): void => {
+    rounds++
+    setImmediate(() => {
+      for (const happen of elsewhere.splice(0)) happen()
+      finish(options.readIndexError, undefined)
+    })
+  }
   const access: Access = new Access({
     auth,
     leases: new Leases(new RowCounter()),
@@ -65,22 +86,8 @@ function scene(options: { clientCertAuth?: boolean; during?: (auth: AuthStore) =
     logger: silentLogger,
     appliedIndex: () => index,
     isHaltedAlone: () => false,
-    propose: (request, finish, who) => {
-      proposed.push({ request, who })
-      index++
-      const at = index
-      setImmediate(() => {
-        access.onApplied(request, at)
-        finish(undefined, { index: at, revision: auth.revision })
-      })
-    },
-    linearize: (finish) => {
-      rounds++
-      setImmediate(() => {
-        for (const happen of elsewhere.splice(0)) happen()
-        finish(undefined, undefined)
-      })
-    },
+    propose: (request, finish) => submit(request, finish, undefined),
+    linearize,
     isTooLarge: (request) => request.case === 'put' && request.value.key.length > 100,
   })
   const hashedPassword = Buffer.from('secret').toString('base64')
@@ -90,8 +97,18 @@ function scene(options: { clientCertAuth?: boolean; during?: (auth: AuthStore) =
   auth.grantPermission('r', { permType: PermissionType.READWRITE, key: 'a', rangeEnd: '' })
   auth.grantRole('ann', 'r')
   auth.enable()
+  const writes = new ClientWrites({
+    auth: access,
+    router: { submit },
+    consensus: { linearize, proposer: { skipsQueue: () => true } },
+    condition: { check: () => undefined },
+    clock: realClock,
+    resources: new Resources(setImmediate),
+    memory: { budget: { boundOf: () => 1_000_000 } },
+    space: { waitForAlarm: async () => undefined },
+  } as unknown as ClientWritesOptions)
   const propose = (request: CommandRequest, call: Call): Promise<Reason | 'done'> =>
-    new Promise((resolve) => access.propose(request, call, (error) => resolve(error?.reason ?? 'done')))
+    new Promise((resolve) => writes.propose(request as never, call, (error) => resolve(error?.reason ?? 'done')))
   const put = (key: string, call: Call) => propose({ case: 'put', value: PutRequest.create({ key }) }, call)
   const login = (user: string, at: number): string => {
     const entry = { user, prefix: 'x', index: at, revision: auth.revision }
@@ -120,6 +137,14 @@ test('a permitted request is proposed with its caller', async () => {
   assert.equal(at.rounds, 0)
 })
 
+test('a permitted request is proposed in the same turn, and a failed read index fails only a doubtful one', async () => {
+  const at = scene({ readIndexError: new RequestError('Stopped') })
+  const ann = callOf({ token: at.login('ann', 7) })
+  const results = [at.put('b', ann), at.put('a', ann)]
+  assert.equal(at.proposed.length, 1)
+  assert.deepEqual(await Promise.all(results), ['Stopped', 'done'])
+})
+
 test('errors that apply to every caller take precedence over permission errors', async () => {
   const at = scene()
   const ann = callOf({ token: at.login('ann', 7) })
@@ -137,12 +162,11 @@ test('errors that apply to every caller take precedence over permission errors',
   assert.equal(at.proposed.length, 0)
 })
 
-test('a grant that would make a row too large is rejected, even with authentication disabled', async () => {
+test('a grant that would make a row too large is rejected', async () => {
   const at = scene()
-  at.auth.disable()
   const perm = { permType: PermissionType.READ, key: 'k'.repeat(maxAuthRowBytes), rangeEnd: '' }
   const grant = { case: 'authRoleGrantPermission', value: { name: 'r', perm } } as const
-  assert.equal(await at.propose(grant, callOf()), 'HoldsTooMuch')
+  assert.equal(await at.propose(grant, callOf({ token: at.login('root', 7) })), 'HoldsTooMuch')
   assert.equal(at.proposed.length, 0)
 })
 

@@ -17,12 +17,10 @@ import type { Clock } from '../../../platform/io/clock.ts'
 import type { PasswordRequester, Passwords } from '../../../platform/io/passwords.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
-import type { Span } from '../../../platform/telemetry/tracing.ts'
 import {
   type AuthPort,
   type Call,
   type CommandRequest,
-  type Done,
   type Identity,
   type RequiredPermission,
   toPromise,
@@ -58,19 +56,17 @@ export interface AccessOptions extends AccessConfig {
   readonly logger: Logger
   readonly clients: Pick<Clients, 'identify'>
   readonly appliedIndex: () => number
-  readonly propose: (
-    request: CommandRequest,
-    finish: Finish,
-    caller: Caller | undefined,
-    parent?: Span,
-    call?: Call,
-  ) => void
+  /** Proposes a login, which has no caller. */
+  readonly propose: (request: CommandRequest, finish: Finish) => void
   readonly linearize: (finish: Finish) => void
   /** True if the only voter cannot apply its log. It cannot commit a login, and its clients have no other member to ask. */
   readonly isHaltedAlone: () => boolean
   /** True if the command exceeds the request size limit. */
   readonly isTooLarge: (request: CommandRequest, caller: Caller | undefined) => boolean
 }
+
+/** The caller under which to propose a command, the reason to reject it, or `catchUp` if this member's state may be too old to tell. */
+export type CommandVerdict = { readonly caller: Caller | undefined } | Reason | 'catchUp'
 
 export class Access implements AuthPort {
   readonly #options: AccessOptions
@@ -202,23 +198,17 @@ export class Access implements AuthPort {
   // --- Requests ---
 
   /**
-   * Proposes a command if its caller is authorized.
-   * @param parent the request's span, if it is traced
+   * Decides whether a command may be proposed. Propose it in the same turn, before users or roles can change.
+   * @param hasCaughtUp true once a read index has completed after the verdict `catchUp`
    */
-  propose(request: CommandRequest, call: Call, done: Done<unknown>, parent?: Span): void {
-    const first = this.isTokenAhead(call) ? 'TokenAhead' : this.#checkCommand(request, call)
-    if (typeof first === 'object') this.#options.propose(request, done, first.caller, parent, call)
-    else {
-      this.#options.linearize((error) => {
-        if (error !== undefined) return done(error, undefined)
-        const verdict = this.#checkCommand(request, call)
-        if (typeof verdict === 'object') this.#options.propose(request, done, verdict.caller, parent, call)
-        else done(new RequestError(verdict), undefined)
-      })
-    }
+  judgeCommand(request: CommandRequest, call: Call, hasCaughtUp: boolean): CommandVerdict {
+    if (hasCaughtUp) return this.#checkCommand(request, call)
+    if (this.isTokenAhead(call)) return 'catchUp'
+    const verdict = this.#checkCommand(request, call)
+    return typeof verdict === 'object' ? verdict : 'catchUp'
   }
 
-  #checkCommand(request: CommandRequest, call: Call): { readonly caller: Caller | undefined } | Reason {
+  #checkCommand(request: CommandRequest, call: Call): Exclude<CommandVerdict, 'catchUp'> {
     let caller: Caller | undefined
     try {
       caller = this.#identifyCaller(call)
@@ -473,7 +463,7 @@ export class Access implements AuthPort {
 
   #login(name: string, simpleToken: string): Promise<{ readonly index: number; readonly revision: number }> {
     const value = { name, simpleToken }
-    return toPromise((finish) => this.#options.propose({ case: 'authenticate', value }, finish, undefined))
+    return toPromise((finish) => this.#options.propose({ case: 'authenticate', value }, finish))
   }
 
   #requesterOf(call: Call): PasswordRequester {

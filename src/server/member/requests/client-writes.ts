@@ -133,8 +133,27 @@ export class ClientWrites {
   #proposeChecked(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
     const { auth, router } = this.#options
     const done = request.case === 'authRoleGrantPermission' ? this.#withGrantCompletion(request.value, finish) : finish
-    if (auth.enabled) auth.propose(request, call, done, span)
+    if (auth.enabled) this.#proposeIfAuthorized(request, call, done, span, false)
     else router.submit(request, done, undefined, span, call)
+  }
+
+  #proposeIfAuthorized(
+    request: CommandRequest,
+    call: Call,
+    finish: Finish,
+    span: Span | undefined,
+    hasCaughtUp: boolean,
+  ): void {
+    const { auth, router, consensus } = this.#options
+    const verdict = auth.judgeCommand(request, call, hasCaughtUp)
+    if (typeof verdict === 'object') router.submit(request, finish, verdict.caller, span, call)
+    else if (verdict !== 'catchUp') finish(new RequestError(verdict), undefined)
+    else {
+      consensus.linearize((error) => {
+        if (error === undefined) this.#proposeIfAuthorized(request, call, finish, span, true)
+        else finish(error, undefined)
+      })
+    }
   }
 
   /** A write that passed the first check of the quota can still exceed it when it is applied, which raises the alarm too. */
