@@ -280,6 +280,9 @@ export const mutants: readonly Mutant[] = [
   ...mutate('server/member/bulk/bulk-jobs.ts', {
     'a stopped job keeps its memory': ['reservation.release()', ''],
   }),
+  ...mutate('state/cluster/directories.ts', {
+    'the latest directory ID stays': ['a.index - b.index', 'b.index - a.index'],
+  }),
   ...mutate('server/member/start/force-record.ts', {
     'a forgotten flag forces again': ['return false', 'return true'],
     'a start without the flag keeps the record': ['await files.remove(path)', ''],

@@ -7,6 +7,8 @@ const source = 'repair/source'
 const supervisor = 'supervisor/supervisor'
 const installer = 'supervisor/state-installer'
 const startCheck = 'history/start-check'
+const historyCheck = 'history/history-check'
+const claims = 'identity/claims'
 const emptyPeers = 'supervisor/empty-peers'
 const directoryCheck = 'supervisor/directory-check'
 const opinion = 'history/opinion'
@@ -39,6 +41,8 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 7: an outvoted member starts again', supervisor, 'await history.appeal(verdict)', 'true', supervisor],
   ['rule 7: a member joins Raft before it compares', 'member', 'status.commit > bootstrapIndex', 'false', emptyPeers],
   ['rule 7: empty members outvote', 'history/comparison', '(await this.#isEmpty(id))', 'false', 'history/comparison'],
+  ['rule 7: a majority with this member outvotes it', 'history/comparison', ' && !group.includes(this.#options.memberId)', '', historyCheck],
+  ['rule 7: an uncommitted entry is compared', startCheck, 'Math.min(commit, report.lastIndex)', 'report.lastIndex', historyCheck],
   ['rule 7: a compaction lifts a verdict', opinion, 'modRevision === own.revision', 'true', opinion],
   ["rule 7: a sample lifts a scrub's verdict", startCheck, 'verdict.needsFullHash &&', 'false &&', supervisor],
   ['rule 7: a repair lifts a verdict without proof', installer, 'hasCompared = verdict === undefined &&', 'hasCompared =', stateless],
@@ -69,6 +73,9 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['rule 10: an unreadable log exits the member', 'supervisor/unreadable-log', '!isLogUnreadable(error)', 'true', readError],
   ['rule 10: a damaged leader withholds its log', 'background/log-retention', 'isOnlySource?.()', 'false', running],
   ['directories: a record is ignored', 'identity/claims', 'contradicts(own, peer) || contradicts(peer, own)', 'false', directoryCheck],
+  ['directories: only one side sees a contradiction', 'identity/claims', ' || contradicts(peer, own)) return', ') return', claims],
+  ['directories: a quorum exits without being outnumbered', 'identity/claims', 'joined.length > voterCount', 'joined.length >= voterCount', claims],
+  ['directories: a new ID is not stored', 'identity/own-directory', 'await own.store()', '', 'identity/own-directory'],
   ['directories: a start forgets the records in the log', 'identity/own-directory', 'index > appliedIndex', 'false', directoryCheck],
   ['directories: a damaged file counts', 'identity/directory-file', 'formatLine(file) === line', 'true', directoryCheck],
   ['directories: a new log inherits an ID', 'start/initialize-member', 'await removeDirectoryFile(files, directory)', '', directoryCheck],

@@ -56,6 +56,7 @@ export const stages = {
       'src/server/managed/quarantine.test.ts',
       'src/server/member/bulk/',
       'src/server/member/history/comparison.test.ts',
+      'src/server/member/history/history-check.test.ts',
       'src/server/member/history/start-check.test.ts',
       'src/server/member/host.test.ts',
       'src/server/member/log-cleanup.test.ts',

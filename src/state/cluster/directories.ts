@@ -10,6 +10,7 @@
  *     directory, and cannot tell whether it is a copy of the recorded one.
  *  3. A new origin begins without records.
  */
+import { assert } from '../../base/assert.ts'
 import type { DirectoryRecord } from '../../generated/keelson/directory.ts'
 import type { ClusterMemberAttrSetRequest } from '../../generated/keelson/raft.ts'
 
@@ -33,7 +34,7 @@ export function mergeDirectories(
   const predatesIds = directoryId === '' || directoryId.startsWith(adoptedPrefix)
   const all = [...own, ...records, { memberId, directoryId, index, voidedIndex: predatesIds ? index - 1 : 0 }]
   const memberIds = [...new Set(all.map((record) => record.memberId))].sort((a, b) => (a < b ? -1 : 1))
-  return memberIds.map((id) => {
+  const merged = memberIds.map((id) => {
     const ofMember = all.filter((record) => record.memberId === id)
     const voidedIndex = Math.max(...ofMember.map((record) => record.voidedIndex))
     const [first] = ofMember
@@ -41,6 +42,19 @@ export function mergeDirectories(
       .sort((a, b) => a.index - b.index)
     return { memberId: id, directoryId: first?.directoryId ?? '', index: first?.index ?? 0, voidedIndex }
   })
+  for (const after of merged) {
+    const before = own.find((record) => record.memberId === after.memberId)
+    if (before !== undefined) assertFirstIdStays(before, after)
+  }
+  return merged
+}
+
+/** Invariant 2. An announcement may reveal an earlier record, which this member has missed. */
+function assertFirstIdStays(before: DirectoryRecord, after: DirectoryRecord): void {
+  assert(after.voidedIndex >= before.voidedIndex, 'a void record stays void', before, after)
+  if (before.directoryId === '' || before.index <= after.voidedIndex) return
+  const isEarlier = after.directoryId !== '' && after.index < before.index
+  assert(after.directoryId === before.directoryId || isEarlier, 'the first directory ID stays', before, after)
 }
 
 /** True if a member that had `announced` at `appliedIndex` ran an earlier release when one of the `merged` records was made. */

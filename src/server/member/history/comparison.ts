@@ -5,7 +5,7 @@
  * state is compared as it is, by the rules of `evidence.ts`. Any failure of a call leaves its peer out of a vote.
  */
 
-import { BrokenInvariant } from '../../../base/assert.ts'
+import { assert, BrokenInvariant } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { type CallOf, isUnknownCall, type RequestInitOf, type ResponseOf } from '../../../consensus/peer/calls.ts'
 import { sleep } from '../../../platform/io/clock.ts'
@@ -117,10 +117,13 @@ export class Comparison {
     )
     const responded = vote.wait(() => hasWon() || isUnopposed())
     await this.waitBriefly(responded)
-    if (hasWon()) return toTally(vote)
-    const counted = this.#countWitnesses(vote, sample, opponents)
-    await Promise.race([counted, responded.then(() => (hasWon() ? undefined : counted))])
-    return toTally(vote)
+    if (!hasWon()) {
+      const counted = this.#countWitnesses(vote, sample, opponents)
+      await Promise.race([counted, responded.then(() => (hasWon() ? undefined : counted))])
+    }
+    const tally = toTally(vote)
+    assert(tally.agreeing.includes(memberId), 'a member agrees with itself', tally.agreeing)
+    return tally
   }
 
   /**
@@ -205,7 +208,9 @@ export class Comparison {
     }
     await vote.wait(isDecided)
     const otherGroups = [...vote.groups.values()].filter((group) => !group.includes(memberId))
-    return { groups: [vote.membersWith(formatPage(own)), ...otherGroups], next: own.next }
+    const ownGroup = vote.membersWith(formatPage(own))
+    assert(ownGroup.includes(memberId), "the first group is this member's", ownGroup)
+    return { groups: [ownGroup, ...otherGroups], next: own.next }
   }
 
   /** Logs why a comparison has no result. @throws the error if it is a bug */

@@ -5,6 +5,7 @@
  * A false alarm would stop a healthy cluster, so a member acts only on a difference that it has seen twice in a row,
  * and stops only itself. A peer that cannot be compared counts for nothing.
  */
+import { assert } from '../../../base/assert.ts'
 import { backOffMs } from '../../../base/back-off.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
@@ -269,10 +270,12 @@ export class HistoryCheck {
   }
 
   #onOutvoted(divergence: Divergence): void {
-    const { condition, logger } = this.#options
+    const { condition, logger, memberId } = this.#options
+    const { majority } = divergence
+    assert(majority.length > 0 && !majority.includes(memberId), 'only other members outvote a member', majority)
     logger.error(`${differenceMessage} from the majority's`, {
       reason: divergence.reason,
-      majority: divergence.majority.map(hexId),
+      majority: majority.map(hexId),
     })
     this.stop()
     condition.report({ kind: 'outvoted', divergence })

@@ -1,4 +1,5 @@
 /** Judges whether a peer has the history of a member that has not yet joined Raft. Pure. */
+import { assert } from '../../../base/assert.ts'
 import type { Verdict } from '../condition/transitions.ts'
 import type { EntryReport } from '../peers/queries.ts'
 import { describeFork, type Evidence, isEmpty } from './evidence.ts'
@@ -31,6 +32,7 @@ export function judgeAppeal(hearing: Hearing, verdict: Pick<Verdict, 'majority' 
 
 export function judge(hearing: Hearing): Opinion {
   const { commit, index, own, peer, isCurrent } = hearing
+  assert(index <= commit, 'only a committed entry can show another history', index, commit)
   const fork = describeFork(own, peer)
   if (fork !== undefined) return { kind: 'differs', reason: fork }
   if (isCurrent && index < commit)

@@ -7,6 +7,7 @@
  * their volumes are back. So the comparison after an election comes too late.
  */
 
+import { assert } from '../../../base/assert.ts'
 import { backOffMs } from '../../../base/back-off.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { isUnknownCall } from '../../../consensus/peer/calls.ts'
@@ -84,7 +85,10 @@ export class StartCheck {
         hasEmptyOpponent: [...round.differences.keys()].some((id) => round.empty.has(id)),
         isAbstaining: condition.is('abstaining'),
       })
-      if (action === 'proceed') break
+      if (action === 'proceed') {
+        assert(isMajoritySame || !condition.is('abstaining'), 'only a majority lets an abstaining member vote again')
+        break
+      }
       if (action === 'outvoted') return divergence
       if (action === 'abstain')
         this.#abstain('a peer has started without its data', "mount that peer's volume, and restart the peer")
@@ -121,6 +125,7 @@ export class StartCheck {
       })
       if (action === 'outvoted') return false
       if (action === 'proceed') {
+        assert(isMajoritySame, 'only a majority lifts a verdict', agreeing)
         this.#admit()
         return !signal.aborted
       }

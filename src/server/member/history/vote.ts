@@ -1,3 +1,4 @@
+import { assert } from '../../../base/assert.ts'
 import { majoritySize } from '../../../consensus/raft/quorum.ts'
 
 export function isMajorityOf(voters: readonly bigint[], ids: readonly bigint[]): boolean {
@@ -54,6 +55,8 @@ export class Vote<Response extends string | number> {
 
   /** The response of a majority of the voters, if there is one. */
   get majority(): Response | undefined {
-    return [...this.groups].find(([, ids]) => isMajorityOf(this.#voters, ids))?.[0]
+    const majorities = [...this.groups].filter(([, ids]) => isMajorityOf(this.#voters, ids))
+    assert(majorities.length <= 1, 'a vote has at most one majority', majorities)
+    return majorities[0]?.[0]
   }
 }

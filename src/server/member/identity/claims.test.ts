@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import fc from 'fast-check'
 import { type DirectoryClaim, encodeClaim, parseClaim } from '../../../consensus/peer/directory-claim.ts'
 import { findGroundsToExit, matchClaims } from './claims.ts'
 
@@ -104,3 +105,28 @@ for (const [situation, own, peer, count, state, exits] of [
     assert.equal(grounds.length > 0, exits)
   })
 }
+
+test('no claims break an assertion', () => {
+  const id = fc.constantFrom('', 'd1', 'd2', 'adopted-1', 'adopted-2')
+  const kind = fc.constantFrom('empty', 'adopted', 'restored', 'replica', 'later', '')
+  const origin = fc.record({ id: fc.constantFrom('', '1', '2'), kind, timeMs: fc.oneof(fc.nat(2), fc.double()) })
+  const index = fc.nat(3)
+  const anyClaim = fc.record({
+    id,
+    recordedId: id,
+    recordedIndex: index,
+    voidedIndex: index,
+    origin,
+    hasKeys: fc.boolean(),
+  })
+  const pairs = fc.array(fc.record({ own: anyClaim, peer: anyClaim }), { maxLength: 4 })
+  const standing = fc.record({ hasServed: fc.boolean(), hasLeader: fc.boolean(), voterCount: fc.nat(4) })
+  fc.assert(
+    fc.property(pairs, standing, (claims, facts) => {
+      for (const each of claims) matchClaims(each)
+      const mismatches = new Map(claims.map((each, i) => [BigInt(i), each]))
+      findGroundsToExit({ ...facts, mismatches, isMajority: (ids) => 2 * ids.length > facts.voterCount })
+    }),
+    { numRuns: 3_000 },
+  )
+})

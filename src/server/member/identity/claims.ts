@@ -4,6 +4,7 @@
  *
  * Safety rests on the records in `matchClaims`. The other functions only choose which side exits, so they may rely on clocks.
  */
+import { assert } from '../../../base/assert.ts'
 import type { DirectoryClaim } from '../../../consensus/peer/directory-claim.ts'
 import { adoptedPrefix } from '../../../state/cluster/directories.ts'
 
@@ -13,8 +14,17 @@ export interface Claims {
   readonly peer: DirectoryClaim
 }
 
-/** `unknown`: neither side has a record of the other, as in a new or just upgraded cluster. The result is symmetric. */
-export function matchClaims({ own, peer }: Claims): 'confirmed' | 'mismatch' | 'unknown' {
+/** `unknown`: neither side has a record of the other, as in a new or just upgraded cluster. */
+type Match = 'confirmed' | 'mismatch' | 'unknown'
+
+/** The result is symmetric. */
+export function matchClaims({ own, peer }: Claims): Match {
+  const match = findMatch(own, peer)
+  assert(match === findMatch(peer, own), 'two members judge their claims alike', own, peer)
+  return match
+}
+
+function findMatch(own: DirectoryClaim, peer: DirectoryClaim): Match {
   if (contradicts(own, peer) || contradicts(peer, own)) return 'mismatch'
   if (confirms(own, peer) || confirms(peer, own)) return 'confirmed'
   return hasOtherOrigin(own, peer) || hasOtherOrigin(peer, own) ? 'mismatch' : 'unknown'
@@ -89,7 +99,19 @@ export interface Standing {
  * Returns the peers that show that this member is on the wrong directory, or none if it should keep running.
  * A quorum that holds keys keeps running unless it is outnumbered: it may be a deliberate reinstallation, and the peer a forgotten machine.
  */
-export function findGroundsToExit({ mismatches, hasServed, hasLeader, voterCount, isMajority }: Standing): bigint[] {
+export function findGroundsToExit(standing: Standing): bigint[] {
+  const { mismatches, hasLeader, voterCount } = standing
+  const grounds = selectGrounds(standing)
+  const isQuorumWithKeys = hasLeader && grounds.some((id) => mismatches.get(id)?.own.hasKeys)
+  assert(
+    !isQuorumWithKeys || grounds.length > voterCount,
+    'a quorum with keys exits only if it is outnumbered',
+    grounds,
+  )
+  return grounds
+}
+
+function selectGrounds({ mismatches, hasServed, hasLeader, voterCount, isMajority }: Standing): bigint[] {
   const select = (applies: (claims: Claims) => boolean): bigint[] =>
     [...mismatches].flatMap(([id, claims]) => (applies(claims) ? [id] : []))
   // A member that has not served yet may lack keys only because it is behind.

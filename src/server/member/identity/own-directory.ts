@@ -1,4 +1,5 @@
 /** What an opened member knows about its own data directory, and about those of its peers. */
+import { assert } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'
 import type { DirectoryRecord } from '../../../generated/keelson/directory.ts'
@@ -44,6 +45,7 @@ export class OwnDirectory {
       await own.store()
       parts.logger.info("stored this data directory's ID", { 'directory-id': own.id })
     }
+    assert(own.#storedOriginId !== undefined, "a directory's ID is on disk before any peer sees it", own.id)
     return own
   }
 

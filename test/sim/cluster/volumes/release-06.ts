@@ -6,8 +6,8 @@ const isOld = 'globalThis.simulatesRelease06'
 export const release06Patches: readonly Patch[] = [
   patch(
     'server/member/identity/own-directory.ts',
-    'if (facts.origin.id === this.#storedOriginId)',
-    `if (${isOld} || facts.origin.id === this.#storedOriginId)`,
+    'await writeDirectoryFile(',
+    `if (!${isOld}) await writeDirectoryFile(`,
   ),
   patch(
     'server/member/member.ts',
