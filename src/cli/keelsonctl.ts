@@ -1,8 +1,6 @@
 #!/usr/bin/env node
 /** `keelsonctl`: the command-line client. Its commands, flags, output and exit codes match etcdctl's. */
-import '../platform/process/process-defaults.ts'
-import { enableCompileCache } from '../platform/process/compile-cache.ts'
+import { loadProgram } from '../platform/process/load-program.ts'
 
-enableCompileCache()
-const { runKeelsonctl } = await import('./run-keelsonctl.ts')
-await runKeelsonctl({ isKubectlPlugin: false })
+const { exports, saveCodeCache } = loadProgram<typeof import('./run-keelsonctl.ts')>('keelsonctl')
+await exports.runKeelsonctl({ isKubectlPlugin: false, saveCodeCache })

@@ -1,8 +1,6 @@
 #!/usr/bin/env node
 /** `kubectl keelson`: `keelsonctl` as a kubectl plugin, which always addresses a release on Kubernetes. */
-import '../platform/process/process-defaults.ts'
-import { enableCompileCache } from '../platform/process/compile-cache.ts'
+import { loadProgram } from '../platform/process/load-program.ts'
 
-enableCompileCache()
-const { runKeelsonctl } = await import('./run-keelsonctl.ts')
-await runKeelsonctl({ isKubectlPlugin: true })
+const { exports, saveCodeCache } = loadProgram<typeof import('./run-keelsonctl.ts')>('keelsonctl')
+await exports.runKeelsonctl({ isKubectlPlugin: true, saveCodeCache })

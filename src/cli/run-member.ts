@@ -4,7 +4,7 @@ import { toError } from '../base/error-message.ts'
 import { isInImage } from '../platform/io/in-image.ts'
 import { adviseOnPermissions } from '../platform/io/permission-advice.ts'
 import { readText } from '../platform/io/text-file.ts'
-import { flushCompileCache } from '../platform/process/compile-cache.ts'
+import type { SaveCodeCache } from '../platform/process/load-program.ts'
 import { createLogger, type DeferredLogLine, type Logger } from '../platform/telemetry/log.ts'
 import { errorText } from '../platform/telemetry/log-format.ts'
 import { canReexec } from '../server/app/can-reexec.ts'
@@ -14,7 +14,11 @@ import type { Config } from '../server/config/config.ts'
 import { failedStartMessage } from '../server/config/config-error.ts'
 
 /** @param earlyLog lines to log once the logger exists */
-export async function runMember(argv: readonly string[], earlyLog: readonly DeferredLogLine[]): Promise<void> {
+export async function runMember(
+  argv: readonly string[],
+  earlyLog: readonly DeferredLogLine[],
+  saveCodeCache: SaveCodeCache,
+): Promise<void> {
   const filesRead: string[] = []
   const readFile = (path: string): string => {
     filesRead.push(path)
@@ -22,6 +26,7 @@ export async function runMember(argv: readonly string[], earlyLog: readonly Defe
   }
   const conventions = isInImage ? (await import('../server/image/conventions.ts')).imageConventions() : undefined
   const commandLine = parseCommandLine(argv, process.env, readFile, conventions)
+  saveCodeCache('configuration')
   if (commandLine.kind === 'exit') {
     process.stdout.write(commandLine.stdout)
     process.stderr.write(commandLine.stderr)
@@ -33,14 +38,14 @@ export async function runMember(argv: readonly string[], earlyLog: readonly Defe
     process.exitCode = commandLine.code
     return
   }
-  flushCompileCache()
   const advice = await reexecWithSettings(commandLine.config, canReexec(commandLine.config, filesRead))
   const logger = await openLog(commandLine.config)
   if (advice !== undefined) logger.info('other startup settings would suit this machine better', { advice })
   for (const { level, msg, fields } of [...earlyLog, ...commandLine.log]) logger[level](msg, fields)
   // Imported lazily to keep `--version`, `--help` and the restart fast.
   const { runServer } = await import('../server/app/run-server.ts')
-  flushCompileCache()
+  // The last chance, because the server changes V8's flags.
+  saveCodeCache('member')
   process.exitCode = await runServer(commandLine.config, logger)
   logger.close()
   // Exit even if something, such as a scraper's idle keep-alive connection, keeps the event loop alive.

@@ -114,7 +114,7 @@ export class JsonParser {
     const found = rest === '' ? 'the end of the text' : JSON.stringify(/^.+/.exec(rest)?.[0] ?? rest[0])
     const advice = /^(\/[/*]|#)/.test(rest)
       ? ' Remove comments.'
-      : /^['“”‘’]/.test(rest)
+      : /^['\u201c\u201d\u2018\u2019]/.test(rest)
         ? ' Use straight double quotes.'
         : ''
     throw new PositionError(this.#at, `not valid JSON: expected ${expected}, found ${found}.${advice}`)

@@ -118,7 +118,7 @@ function convertScalar({ range: [at], type, tag, value }: Scalar.Parsed, inFlow:
   if (text === '') return { kind: 'null', at }
   if (type !== 'PLAIN' || tag !== undefined) return { kind: 'text', at, text }
   if (/^(null|Null|NULL|~)$/.test(text)) return { kind: 'null', at }
-  if (inFlow && /["“”]|(^|\s)\/[/*](\s|$)/.test(text)) {
+  if (inFlow && /["\u201c\u201d]|(^|\s)\/[/*](\s|$)/.test(text)) {
     throw new PositionError(
       at,
       `${text.slice(0, 80)} looks like malformed JSON. Remove comments, and use straight quotes.`,

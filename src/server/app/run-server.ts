@@ -3,6 +3,7 @@ import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { enableHardwareCrc } from '../../platform/io/hardware-crc.ts'
 import { killProcess } from '../../platform/io/kill-process.ts'
+import { isTraining } from '../../platform/io/training.ts'
 import { exposeYoungCollector } from '../../platform/io/young-collector.ts'
 import { serveHealthSocket } from '../../platform/process/health-socket.ts'
 import { reportStart, reportToSystemd } from '../../platform/process/systemd-status.ts'
@@ -32,8 +33,10 @@ export async function runServer(config: Config, logger: Logger): Promise<number>
   const limits = memoryLimits(config.memoryLimitBytes)
   warnOfLowMemory(config, limits, logger)
   enableHardwareCrc(logger)
-  applyProfile(chooseProfile(limits.processBytes))
-  exposeYoungCollector()
+  if (!isTraining) {
+    applyProfile(chooseProfile(limits.processBytes))
+    exposeYoungCollector()
+  }
   const shutdownSignals = new ShutdownSignals()
   let prepared: PreparedMember | undefined
   const health = createContainerHealth(config, realClock, () => prepared)

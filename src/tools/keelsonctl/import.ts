@@ -24,7 +24,7 @@ const defaultRequestBytes = 1.5 * 1024 * 1024
 /** The syntax tree of a smaller file fits into any heap. */
 const threadBytesMin = 64 << 10
 /** The bundled script, also when this module runs from source, because a worker thread has no TypeScript loader. */
-const threadScript = new URL('../../../dist/chunks/import-thread.js', import.meta.url)
+const threadScript = new URL('../../../dist/programs/import-thread.js', import.meta.url)
 
 export const importKeys = command({
   name: 'import',

@@ -69,15 +69,11 @@ async function copyWithSmallSegments(directory: string): Promise<string> {
   const filter = (path: string): boolean => !/\.(map|d\.ts)$/.test(path)
   await cp(join(root, 'dist'), join(directory, 'dist'), { recursive: true, filter })
   for (const name of ['package.json', 'node_modules']) await symlink(join(root, name), join(directory, name))
-  const constant = 'options.segmentBytes ?? 64 * MiB'
-  const chunks = join(directory, 'dist/chunks')
-  let isReplaced = false
-  for (const name of await readdir(chunks)) {
-    const text = await readFile(join(chunks, name), 'utf8')
-    if (!text.includes(constant)) continue
-    await writeFile(join(chunks, name), text.replace(constant, String(segmentBytes)))
-    isReplaced = true
-  }
-  assert.ok(isReplaced, `the build does not contain "${constant}": bring this replacement up to date`)
+  // The bundler numbers the names that several modules use.
+  const constant = /options\d*\.segmentBytes \?\? 64 \* MiB\d*/
+  const script = join(directory, 'dist/programs/keelson-server.cjs')
+  const text = await readFile(script, 'utf8')
+  assert.ok(constant.test(text), `the build does not contain ${constant}: bring this replacement up to date`)
+  await writeFile(script, text.replace(constant, String(segmentBytes)))
   return join(directory, 'dist/cli/keelson.js')
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, symlinkSync } from 'node:fs'
-import nodeModule from 'node:module'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { builtProgram, KeelsonProcess } from '../../support/keelson-process.ts'
-import { commandOutput } from '../../support/run-command.ts'
+import { minimalEnv } from '../../support/minimal-env.ts'
+import { commandOutput, runCommand } from '../../support/run-command.ts'
 import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -48,20 +48,48 @@ test("etcdctl and etcdutl print etcd's version lines", async () => {
   )
 })
 
-test('keelsonctl fills a compile cache if Node.js has one', async () => {
-  await using directory = await temporaryDirectory()
-  await commandOutput(process.execPath, [keelsonctlProgram, 'version'], { env: { TMPDIR: directory.path } })
-  const entries = readdirSync(directory.path, { recursive: true, withFileTypes: true })
-  assert.equal(
-    entries.some((entry) => entry.isFile()),
-    'enableCompileCache' in nodeModule,
-  )
+const scripts = join(builtProgram, '../../programs')
+const readScripts = (): string[] =>
+  readdirSync(scripts)
+    .filter((name) => /\.c?js$/.test(name))
+    .map((name) => readFileSync(join(scripts, name), 'utf8'))
+
+test('the scripts use platform/io/node-http.ts instead of importing node:http', () => {
+  assert.ok(!readScripts().some((text) => /(from |require\()"node:http"/.test(text)))
 })
 
-test('the bundles use platform/io/node-http.ts instead of importing node:http', () => {
-  const chunks = join(builtProgram, '../../chunks')
-  const importers = readdirSync(chunks).filter((name) =>
-    /^import .*"node:http"|^\} from "node:http"/m.test(readFileSync(join(chunks, name), 'utf8')),
-  )
-  assert.deepEqual(importers, [])
+test('the scripts are ASCII, which V8 keeps in one byte for each character', () => {
+  const lines = readScripts().flatMap((text) => text.match(/^.*\P{ASCII}.*$/gmu) ?? [])
+  assert.deepEqual(lines, [])
 })
+
+test('this Node.js can require every package that a script loads, also those that are ES modules', async () => {
+  const required = readScripts().flatMap((text) => text.match(/\brequire\("(?!node:)[^"]+"\)/g) ?? [])
+  assert.ok(required.includes('require("@kubernetes/client-node")'))
+  const code = ['require("reflect-metadata")', ...new Set(required)].join(';')
+  assert.deepEqual(await runCommand(process.execPath, ['--input-type=commonjs', '--eval', code], { cwd: scripts }), {
+    status: 0,
+    stdout: '',
+    stderr: '',
+  })
+})
+
+/** Returns the frame of `runProgram` in a stack trace of `keelsonctl`. */
+async function traceKeelsonctl(...nodeArgs: string[]): Promise<{ path: string; line: number }> {
+  const traceOutput = 'process.stdout.write = () => { console.error(new Error().stack); process.exit() }'
+  const args = [...nodeArgs, `--import=data:text/javascript,${traceOutput}`, keelsonctlProgram, '--help']
+  const { stderr } = await runCommand(process.execPath, args, { env: minimalEnv })
+  const [, path = '', line] = /at runProgram \((.+):(\d+):\d+\)/.exec(stderr) ?? assert.fail(stderr)
+  return { path, line: Number(line) }
+}
+
+for (const [nodeArgs, file] of [
+  [[], 'dist/programs/keelsonctl.cjs'],
+  [['--enable-source-maps'], 'src/tools/keelsonctl/shared/program.ts'],
+] as const) {
+  test(`a stack trace names the function and its line in ${file}`, async () => {
+    const { path, line } = await traceKeelsonctl(...nodeArgs)
+    assert.ok(path.endsWith(file), path)
+    assert.match(readFileSync(path, 'utf8').split('\n')[line - 1] ?? '', /^ +streams\d*\.stdout\.write\(\w+\.text\);?$/)
+  })
+}

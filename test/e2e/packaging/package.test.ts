@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { cp, mkdir, mkdtemp, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { readFirstSnippet } from '../../support/client-guide.ts'
@@ -46,6 +46,30 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
     const { code, output } = readFirstSnippet(server.endpoint)
     await writeFile(join(project, 'example.mjs'), code.replace('keelson-client', 'keelson/client'))
     assert.equal(await run(project, 'node', 'example.mjs'), output)
+  })
+
+  await t.test("npm's overrides replace a dependency of each program, also once it has a code cache", async () => {
+    const replaced = { convict: ['keelson', '--version'], '@grpc/grpc-js': ['keelsonctl', 'version'] } as const
+    const runInstalled = ([name, arg]: readonly [string, string]) => run(project, `node_modules/.bin/${name}`, arg)
+    const overrides: Record<string, string> = {}
+    for (const [name, command] of Object.entries(replaced)) {
+      await runInstalled(command)
+      const fork = await mkdtemp(join(home, 'fork-'))
+      await writeFile(join(fork, 'package.json'), JSON.stringify({ name, version: '99.0.0' }))
+      await writeFile(join(fork, 'index.js'), `console.log('fork of ${name}'); process.exit()`)
+      overrides[name] = `file:${join(fork, (await run(fork, 'npm', 'pack', '--silent')).trim())}`
+    }
+    const manifest = join(project, 'package.json')
+    const original = await readFile(manifest, 'utf8')
+    const reinstall = async (text: string): Promise<void> => {
+      await writeFile(manifest, text)
+      for (const name of ['package-lock.json', 'node_modules']) await rm(join(project, name), { recursive: true })
+      await run(project, 'npm', 'install')
+    }
+    await reinstall(JSON.stringify({ ...JSON.parse(original), overrides }))
+    for (const [name, command] of Object.entries(replaced))
+      assert.equal(await runInstalled(command), `fork of ${name}\n`)
+    if (isFullForm) await reinstall(original)
   })
 
   await t.test('output without a source is not packed', { skip: fullFormOnly }, () => {

@@ -19,7 +19,7 @@ export type FromThread = Uint8Array | 'done'
  * The bundled script, also when this module runs from source, because a worker thread has no TypeScript loader. RocksDB's
  * native module comes from `dist` as well.
  */
-const script = new URL('../../../../dist/chunks/bulk-thread.js', import.meta.url)
+const script = new URL('../../../../dist/programs/bulk-thread.js', import.meta.url)
 
 /** The Buffer of each row is freed by a collection of the young generation, so a small one bounds that garbage. */
 const resourceLimits = { maxYoungGenerationSizeMb: 4 }

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, rmdirSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts'
-import { openPrivateDirectory } from './compile-cache.ts'
+import { openPrivateDirectory } from './cache-directory.ts'
 
 const uid = process.geteuid?.() ?? 0
 

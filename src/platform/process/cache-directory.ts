@@ -1,33 +1,14 @@
 /**
- * Node.js's compile cache, which saves a program from parsing its modules again at each start. Node.js 20 has none.
- *
- * The cache holds executable code. Node.js's default directory is shared by all users and is not checked, so each user
- * gets a private directory instead. Without one, as on a read-only file system, the program runs without a cache.
+ * Where compiled code may be cached. V8 executes a cache, so no other user may be able to write to it. Node.js's default directory is
+ * shared by all users and is not checked, so each user gets a private directory instead.
  */
 import { lstatSync, mkdirSync, realpathSync, statfsSync } from 'node:fs'
-import nodeModule from 'node:module'
-import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-
-const cache = nodeModule as { enableCompileCache?: (directory: string) => unknown; flushCompileCache?: () => void }
 
 const writableByOthers = 0o022
 const sticky = 0o1000
 /** Node.js leaves a temporary file behind for each entry that it fails to write, at every start. */
 const cacheBytesMax = 16 << 20
-
-/** Caches the modules that are imported after this call. Node.js's own variables take precedence. */
-export function enableCompileCache(): void {
-  if (process.env['NODE_COMPILE_CACHE'] || process.env['NODE_DISABLE_COMPILE_CACHE'] !== undefined) return
-  if (cache.enableCompileCache === undefined || process.geteuid === undefined) return
-  const directory = openPrivateDirectory(tmpdir(), process.geteuid())
-  if (directory !== undefined) cache.enableCompileCache(directory)
-}
-
-/** Writes the new entries now. Otherwise Node.js writes them only at a regular exit. */
-export function flushCompileCache(): void {
-  cache.flushCompileCache?.()
-}
 
 /**
  * Creates the user's cache directory. Returns undefined if that fails, if the disk is nearly full, or if another user
@@ -44,9 +25,20 @@ export function openPrivateDirectory(parent: string, uid: number, freeBytesMin =
     return stats.isDirectory() && stats.uid === uid && (stats.mode & 0o077) === 0 ? directory : undefined
   } catch (error) {
     // A missing, read-only or full temporary directory is normal in a container.
-    if (error instanceof Error && 'code' in error) return undefined
+    if (isSystemError(error)) return undefined
     throw error
   }
+}
+
+/** True for a regular file that only this user and root can change or replace. Throws if the file is missing. */
+export function isProtectedFile(path: string, uid: number): boolean {
+  const stats = lstatSync(path)
+  if (!stats.isFile() || (stats.uid !== uid && stats.uid !== 0)) return false
+  return (stats.mode & writableByOthers) === 0 && protectsEntries(realpathSync.native(dirname(path)), uid)
+}
+
+export function isSystemError(error: unknown): boolean {
+  return error instanceof Error && 'syscall' in error
 }
 
 /** True if only this user and root can rename the directory, its ancestors, and the user's entries in it. */

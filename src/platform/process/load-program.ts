@@ -1,0 +1,127 @@
+/**
+ * Loads a program from its scripts in `dist/programs`, with V8's bytecode from an earlier run. Node.js's own compile cache holds only
+ * top-level code, which is a small part of what a start compiles. It still serves the packages that a script requires.
+ *
+ * The image has a trained cache next to each script. Elsewhere a program fills caches in the user's private directory as it runs.
+ * A cache only saves time: without a usable one, V8 compiles the script. `NODE_DEBUG=keelson` prints which caches are used.
+ */
+import { isAscii } from 'node:buffer'
+import { readFileSync } from 'node:fs'
+import nodeModule from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { debuglog } from 'node:util'
+import { cachedDataVersionTag } from 'node:v8'
+import { Script } from 'node:vm'
+import { isTraining } from '../io/training.ts'
+import { isSystemError, openPrivateDirectory } from './cache-directory.ts'
+import { hashScript, readCodeCache, writeCodeCache } from './code-cache.ts'
+
+/**
+ * Adds the functions that have run so far to the user's caches, unless these already cover the workload. Does nothing after the program
+ * has changed a V8 flag.
+ * @param workload one of a fixed set of names
+ */
+export type SaveCodeCache = (workload: string) => void
+
+export interface LoadedProgram<Exports> {
+  readonly exports: Exports
+  readonly saveCodeCache: SaveCodeCache
+}
+
+/** The value of a script, as `scripts/bundle-programs.mjs` writes it. The function returns the exports of the script's entry point. */
+type ScriptFunction = (require: NodeJS.Require, path: string, load: LoadScript, sharedModules?: object) => unknown
+type LoadScript = (name: string, sharedModules?: object) => unknown
+
+interface CompiledScript {
+  readonly script: Script
+  readonly hash: number
+  /** The cache that V8 has accepted, if any. */
+  readonly cachePath?: string
+  readonly workloads: string[]
+}
+
+/** Node.js 20 has neither function. */
+const compileCache = nodeModule as {
+  enableCompileCache?: (directory: string) => unknown
+  flushCompileCache?: () => void
+}
+const debug = debuglog('keelson')
+/** Windows has no user IDs, and so gets no cache. */
+const uid = process.geteuid?.()
+const flagsTagAtStart = cachedDataVersionTag()
+
+export function loadProgram<Exports>(name: 'keelson' | 'keelsonctl'): LoadedProgram<Exports> {
+  const directory = openUserDirectory()
+  if (directory !== undefined) compileCache.enableCompileCache?.(directory)
+  const savers: SaveCodeCache[] = []
+  const load: LoadScript = (scriptName, sharedModules) => {
+    const path = fileURLToPath(new URL(`../../../dist/programs/${scriptName}.cjs`, import.meta.url))
+    const require = nodeModule.createRequire(path)
+    // Node.js applies source maps only to the modules that it loads itself.
+    const needsSourceMap = process.sourceMapsEnabled || process.env['NODE_V8_COVERAGE']
+    if (needsSourceMap) return (require(path) as ScriptFunction)(require, path, load, sharedModules)
+
+    const trainedPath = `${path}.cache`
+    // Each installation has its own caches, and Node.js 20 and 22 need one for each heap size.
+    const userPath = directory && join(directory, `${scriptName}-${hashScript(path)}-${flagsTagAtStart}.cache`)
+    const compiled = compile(path, userPath === undefined ? [trainedPath] : [trainedPath, userPath])
+    if (isTraining) process.on('exit', () => saveTrainedCache(compiled, trainedPath))
+    if (userPath !== undefined && compiled.cachePath !== trainedPath)
+      savers.push((workload) => saveUserCache(compiled, userPath, workload))
+    return (compiled.script.runInThisContext() as ScriptFunction)(require, path, load, sharedModules)
+  }
+  const saveCodeCache: SaveCodeCache = (workload) => {
+    // Otherwise Node.js writes its new entries only at a regular exit.
+    compileCache.flushCompileCache?.()
+    for (const save of savers) save(workload)
+  }
+  return { exports: load(name) as Exports, saveCodeCache }
+}
+
+/** Follows the variables of Node.js's compile cache. */
+function openUserDirectory(): string | undefined {
+  if (uid === undefined || isTraining || process.env['NODE_DISABLE_COMPILE_CACHE'] !== undefined) return undefined
+  const chosen = process.env['NODE_COMPILE_CACHE']
+  return (chosen && openPrivateDirectory(chosen, uid)) || openPrivateDirectory(tmpdir(), uid)
+}
+
+/** Uses the first of the caches that V8 accepts. */
+function compile(path: string, cachePaths: readonly string[]): CompiledScript {
+  const file = readFileSync(path)
+  const hash = hashScript(file)
+  // Node.js keeps a large Latin-1 string outside the heap, where it does not raise the garbage collector's thresholds.
+  const source = file.toString(isAscii(file) ? 'latin1' : 'utf8')
+  for (const cachePath of cachePaths) {
+    const cache = uid === undefined ? undefined : readCodeCache(cachePath, hash, uid)
+    if (cache === undefined) continue
+    const script = new Script(source, { filename: path, cachedData: cache.data })
+    debug('V8 %s the code cache %s', script.cachedDataRejected ? 'rejected' : 'accepted', cachePath)
+    if (!script.cachedDataRejected) return { script, hash, cachePath, workloads: [...cache.workloads] }
+  }
+  debug('no usable code cache for %s', path)
+  return { script: new Script(source, { filename: path }), hash, workloads: [] }
+}
+
+function saveTrainedCache({ script, hash }: CompiledScript, path: string): void {
+  try {
+    if (cachedDataVersionTag() !== flagsTagAtStart) throw new Error('the program has changed a V8 flag')
+    writeCodeCache(path, hash, { data: script.createCachedData(), workloads: [] })
+  } catch (error) {
+    // An exception in a listener of `exit` would not change the exit code.
+    process.stderr.write(`cannot save ${path}: ${error}\n`)
+    process.exitCode = 1
+  }
+}
+
+function saveUserCache({ script, hash, workloads }: CompiledScript, path: string, workload: string): void {
+  if (workloads.includes(workload) || cachedDataVersionTag() !== flagsTagAtStart) return
+  workloads.push(workload)
+  try {
+    writeCodeCache(path, hash, { data: script.createCachedData(), workloads })
+  } catch (error) {
+    if (!isSystemError(error)) throw error
+    debug('cannot write the code cache: %s', error)
+  }
+}
