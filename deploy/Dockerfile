@@ -16,6 +16,7 @@ COPY tsconfig.json tsconfig.build.json ./
 COPY src src
 COPY scripts scripts
 RUN npm run build \
+ && node scripts/inline-packages.mjs \
  && rm dist/native/*.node
 
 FROM node:${NODE}-trixie AS rocksdb
@@ -32,6 +33,7 @@ WORKDIR /opt/keelson
 COPY package.json package-lock.json .npmrc ./
 COPY deploy/rocksdb deploy/rocksdb
 RUN npm ci --omit=dev --ignore-scripts --no-audit --no-fund
+COPY deploy/train-code-caches.mjs deploy/
 COPY --from=build /opt/keelson/dist dist
 COPY --from=rocksdb /opt/keelson/system dist/native/system
 RUN node dist/cli/keelson.js --version \
@@ -49,6 +51,9 @@ RUN apt-get update \
 COPY --from=packages /opt/keelson /opt/keelson
 # Fails the build if RocksDB does not load on the target platform.
 RUN node /opt/keelson/deploy/rocksdb/prepare.mjs
+# A code cache fits only the Node.js that made it, so this step runs in the final stage, under emulation if necessary.
+RUN node /opt/keelson/deploy/train-code-caches.mjs \
+ && chmod 0644 /opt/keelson/dist/programs/*.cache
 COPY LICENSE NOTICE deploy/launch /opt/keelson/
 COPY deploy/etcdutl /usr/local/bin/
 # Each name in /opt/keelson/bin becomes a command that runs through deploy/launch.

@@ -10,8 +10,10 @@ import { test } from 'node:test'
 import { type Buildah, createBaseImages, output } from '../support/base-images.ts'
 import { freePorts } from '../support/free-port.ts'
 import { imageEngineVersion } from '../support/image-engine.ts'
+import { cacheReports } from '../support/image-programs.ts'
 import { projectRoot } from '../support/installation.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { runCommand } from '../support/run-command.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 
 interface ImageConfig {
@@ -91,6 +93,29 @@ test('the image builds, and a member runs from it as a non-root user on a read-o
   const installed = exec('dpkg-query', '--show').replace(/[:\t].*/g, '')
   assert.match(installed, /^librocksdb9\.10$/m)
   assert.doesNotMatch(installed, /^(g\+\+|gcc|cpp|binutils|librocksdb-dev)(-\d+)?$/m)
+
+  // OpenShift assigns an arbitrary user ID.
+  const asOtherUser = [...inContainer(root, { ...config, User: '123456' }), 'NODE_DEBUG=keelson']
+  const trained = (script: string): string =>
+    `V8 accepted the code cache /opt/keelson/dist/programs/${script}.cjs.cache`
+  const { stderr } = await runCommand('env', [...asOtherUser, 'keelsonctl', `--endpoints=${url}`, 'get', 'greeting'])
+  assert.deepEqual(cacheReports(stderr), [trained('keelsonctl')])
+  for (const limitMiB of [128, 256, 4096]) {
+    const flags = [
+      `--memory-limit-bytes=${limitMiB * 2 ** 20}`,
+      `--data-dir=${config.WorkingDir}/other/${limitMiB}`,
+      '--listen-client-urls=http://127.0.0.1:0',
+      `--advertise-client-urls=${url}`,
+      '--listen-peer-urls=http://127.0.0.1:0',
+    ]
+    output('install', '-d', '-o', '123456', join(root, config.WorkingDir, 'other'))
+    await using member = KeelsonProcess.spawnCommand([...asOtherUser, ...config.Entrypoint, ...flags])
+    await member.waitForLine(({ msg }) => msg === 'ready to serve client requests')
+    assert.deepEqual(
+      cacheReports(member.lines.map(({ msg }) => msg).join('\n')),
+      ['keelson', 'keelson', 'keelson-server'].map(trained),
+    )
+  }
 
   // The other suites use another build of this RocksDB release.
   const script = [

@@ -13,6 +13,8 @@ const defaultPaths = [
   'test/e2e/packaging/package-git-global.test.ts',
   'test/e2e/replication/data-transfers.test.ts',
   'test/e2e/limits/heap-size.test.ts',
+  'test/e2e/cli/program-start.test.ts',
+  'test/e2e/process/code-caches.test.ts',
   'src/protocols/rpc/dead-connections.test.ts',
   'src/platform/tls/handshake.test.ts',
   'src/server/app/runtime-profile.test.ts',
