@@ -32,7 +32,7 @@ Default workloads. Each is compared with etcd if etcd 3.7 is on the PATH or in t
 Workloads that run only on request (--only growth, --only regions and so on):
 
   overheads         start, login, get, scrape, memory, snapshot, connections, events, catch-up: a member's costs apart from requests;
-                    overheads:start,memory runs only those
+                    overheads:start,memory runs only those. image-start and image-get run start and get as the image does
   growth            CPU time of single operations with many keys, revisions, watchers, leases, clients or users,
                     and with ten times as many; without etcd
   large-store       start, kill, compaction, receiver, probes: the costs that could grow with the store; without etcd;

@@ -58,11 +58,15 @@ const noise = randomBytes(MiB)
 const smallRead = methods.range.request.encode({ key: 'none', serializable: true })
 
 async function starts(start: Start): Promise<Round> {
-  const untilHealthy = async (name: string): Promise<{ ms: number; cpuMs: number }> => {
+  const untilHealthy = async (name: string): Promise<{ ms: number; cpuMs: number; residentMiB: number }> => {
     const fromMs = performance.now()
     const member = await start(name, [])
     await until(async () => (await fetch(`http://${member.endpoint}/health`)).ok)
-    const took = { ms: performance.now() - fromMs, cpuMs: 1000 * cpuSeconds([member.pid]) }
+    const took = {
+      ms: performance.now() - fromMs,
+      cpuMs: 1000 * cpuSeconds([member.pid]),
+      residentMiB: residentBytes([member.pid]) / MiB,
+    }
     await member.stop()
     return took
   }
@@ -72,6 +76,7 @@ async function starts(start: Start): Promise<Round> {
       'first start to healthy, ms': first.ms,
       'restart to healthy, ms': again.ms,
       'CPU of a restart, ms': again.cpuMs,
+      'resident after a restart, MiB': again.residentMiB,
     }
   }
 }
