@@ -60,8 +60,7 @@ export class TlsAgent extends Agent {
     super({ ...options, maxCachedSessions: 0 })
   }
 
-  /** Overrides the documented hook, which Node's types do not declare. */
-  createConnection(options: object): TLSSocket {
+  override createConnection(options: object): TLSSocket {
     return startHandshake(options)
   }
 }
