@@ -12,6 +12,7 @@ const members = [
 
 const hint = `
   Three members: etcdctl --endpoints 127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379 endpoint status -w table
+  Web console: http://127.0.0.1:2379/ui
   Kill one (its pid is in the name of a file member/lock.* in its data directory) and the others keep serving. Ctrl-C stops all.
 `
 await runMembers('cluster', members, hint)

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { whenNpmIsGone } from './end-with-npm.mjs'
@@ -8,12 +9,45 @@ import { serverEnvironment } from './server-environment.mjs'
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 /**
- * Runs a cluster on loopback in one terminal, with its data in keelson-data/`directory`. Resolves when all members have
- * exited.
+ * Holds back the log of a start, which is longer than a screen and would bury the hint. `succeed` saves those lines in
+ * `directory`, and `show` prints them. After either call, lines are printed as they arrive.
  */
-export async function runMembers(directory, members, hint) {
+function startupLog(directory, quietMs) {
+  let held = []
+  const release = () => {
+    const lines = held ?? []
+    held = undefined
+    clearTimeout(timer)
+    return lines
+  }
+  const show = () => {
+    for (const { prefix, line } of release()) console.log(prefix, line)
+  }
+  const timer = setTimeout(show, quietMs)
+  return {
+    show,
+    add(name, prefix, line) {
+      if (held === undefined) console.log(prefix, line)
+      else held.push({ name, prefix, line })
+    },
+    succeed() {
+      const lines = release().map(({ name, line }) => `${name} | ${line}\n`)
+      if (lines.length === 0) return
+      mkdirSync(directory, { recursive: true })
+      writeFileSync(`${directory}/startup.log`, lines.join(''))
+      console.log(`The members have started. Their log until now is in ${directory}/startup.log.`)
+    },
+  }
+}
+
+/**
+ * Runs a cluster on loopback in one terminal, with its data in keelson-data/`directory`. Resolves when all members have
+ * exited. The log of the start is shown only if a member exits, or if the start takes longer than `quietMs`.
+ */
+export async function runMembers(directory, members, hint, quietMs = 15_000) {
   const initialCluster = members.map(({ name, peer }) => `${name}=http://127.0.0.1:${peer}`).join(',')
   const colours = process.stdout.isTTY === true
+  const log = startupLog(`keelson-data/${directory}`, quietMs)
   let serving = 0
   const running = members.map(({ name, client, peer, listenPeer = peer, colour, flags = [] }) => {
     const child = spawn(
@@ -36,12 +70,17 @@ export async function runMembers(directory, members, hint) {
     const prefix = colours ? `\x1b[${colour}m${name} |\x1b[0m` : `${name} |`
     for (const stream of [child.stdout, child.stderr]) {
       createInterface({ input: stream }).on('line', (line) => {
-        console.log(prefix, line)
+        log.add(name, prefix, line)
         // This is the last startup line, so a hint printed after it stays on the screen.
-        if (line.includes('serving client traffic') && ++serving === members.length) console.log(hint)
+        if (!line.includes('serving client traffic') || ++serving !== members.length) return
+        log.succeed()
+        console.log(hint)
       })
     }
-    child.on('exit', (code, signal) => console.log(prefix, `ended (${signal ?? `code ${code}`})`))
+    child.on('exit', (code, signal) => {
+      log.show()
+      console.log(prefix, `ended (${signal ?? `code ${code}`})`)
+    })
     return child
   })
   const stopAll = (signal) => {

@@ -27,18 +27,24 @@ child.stderr.pipe(process.stderr)
 
 let address = ''
 const lines = createInterface({ input: child.stderr })
-lines.on('line', (line) => {
+lines.on('line', async (line) => {
   address ||= / INFO {2}now serving client .* bound=([^\s"]+)/.exec(line)?.[1] ?? ''
   // This is the last startup line, so a hint printed after it stays on the screen. Machine-readable logs get no hint.
   if (address === '' || !line.includes('serving client traffic')) return
   lines.removeAllListeners('line')
-  setImmediate(() => process.stderr.write(line.includes('insecurely') ? firstSteps() : ''))
+  if (line.includes('insecurely')) process.stderr.write(await firstSteps())
 })
 
-function firstSteps() {
+async function firstSteps() {
   const here = address.replace(/^(localhost|0\.0\.0\.0|\[::\]):/, '127.0.0.1:')
   const endpoints = here === '127.0.0.1:2379' ? '' : ` --endpoints ${here}`
   const data = defaults.includes('--data-dir=keelson-data') ? ', its data is in ./keelson-data' : ''
+  // Whether the member has a console depends on several flags, so ask it.
+  const hasConsole = await fetch(`http://${here}/ui`).then(
+    async (response) => (await response.text()).includes('<title>Keelson'),
+    () => false,
+  )
+  const web = hasConsole ? `\n  The web console is at http://${here}/ui` : ''
   // Show the path, because in another directory `npx keelsonctl` would fetch a package of that name from the registry.
   return `
   Keelson serves http://${here}${data}. In another terminal:
@@ -46,7 +52,7 @@ function firstSteps() {
     node ${join(root, 'dist', 'cli', 'keelsonctl.js')}${endpoints} put greeting hello
     etcdctl${endpoints} get greeting
     curl http://${here}/health
-
+${web}
   Any client of etcd works. Ctrl-C stops it. \`npm start -- --help\` lists all options.
 
 `
