@@ -110,6 +110,18 @@ Warnings:
 {{- end -}}
 {{- end }}
 
+{{/* Non-empty in an upgrade of members that do not run with `if-new` yet, because the setting may be inactive in their store. */}}
+{{- define "keelson.introducesIfNew" -}}
+{{- if .Release.IsUpgrade -}}
+{{- $pod := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.fullname" .) | dig "spec" "template" dict -}}
+{{- $live := get (include "keelson.flagsOfPod" $pod | fromJson) "compact-to-fit" -}}
+{{- range dig "spec" "containers" list $pod -}}
+{{- range .env }}{{ if regexMatch "^(KEELSON|ETCD)_COMPACT_TO_FIT$" .name }}{{ $live = $live | default .value }}{{ end }}{{ end -}}
+{{- end -}}
+{{- if ne (toString $live) "if-new" }}true{{ end -}}
+{{- end -}}
+{{- end }}
+
 {{/* Warnings about a store or a volume that will fill up, one per line. The formula is that of docs/guides/install.md#sizing. */}}
 {{- define "keelson.storageWarnings" -}}
 {{- $retention := include "keelson.flagValue" (dict "root" . "flag" "auto-compaction-retention") }}
@@ -120,7 +132,7 @@ Warnings:
 nothing compacts the history{{ if (.Values.follow).endpoints }} after the promotion{{ end }}, {{ $advice }}
 {{- else if (.Values.follow).endpoints }}
 unless the source is a Keelson that compacts under if-new, nothing compacts the history after the promotion, {{ $advice }}
-{{- else if or .Release.IsUpgrade (.Values.restore).from }}
+{{- else if or (include "keelson.introducesIfNew" .) (.Values.restore).from }}
 if the store was imported, founded before release 0.7, or restored from one in which if-new was not active, nothing compacts the history, {{ $advice }}
 {{- end }}
 {{- end }}

@@ -61,7 +61,11 @@ test('an upgrade without the StatefulSet keeps the replica count and the name', 
   const uids = async (): Promise<string[]> => (await release.members()).map(({ metadata }) => metadata.uid)
   const before = await uids()
 
+  // The notes warn about if-new only if they cannot see that the members have the setting already.
+  const notes = (): Promise<string> => release.upgrade('--dry-run=server')
+  assert.doesNotMatch(await notes(), /nothing compacts the history/)
   await plane.kubectl('delete', 'statefulset', 'keelson', '--cascade=orphan')
+  assert.match(await notes(), /nothing compacts the history/)
   await assert.rejects(release.upgrade('fullnameOverride=other'), /new, empty cluster/)
   assert.match(await release.upgrade('--dry-run=server', 'replicaPolicy=external'), /^ {2}replicas: 3$/m)
   assert.match(await release.upgrade('--dry-run=server', 'replicaCount=5'), /^ {2}replicas: 5$/m)
