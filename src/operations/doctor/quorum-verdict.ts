@@ -9,7 +9,7 @@ export interface QuorumCount {
   readonly up: number
   readonly unverified: number
   readonly needed: number
-  /** The section of the runbooks for a permanent loss. */
+  /** The link to the runbook for a permanent loss. */
   readonly runbook: string
 }
 
@@ -44,6 +44,6 @@ export function judgeQuorum(cluster: ClusterView, count: QuorumCount): Finding |
     `${summary}, ${needed} are needed${read}: the members that respond cannot commit writes`,
     adviseOnMismatch(cluster) ??
       'the other members are down, or have a quorum behind a partition: check them on their own machines, then start ' +
-        `them or repair the network; if they are permanently lost, see docs/runbooks.md#${runbook}`,
+        `them or repair the network; if they are permanently lost, see ${runbook}`,
   )
 }

@@ -24,7 +24,13 @@ function memberQuorum(view: ClusterView): Finding {
   const { total, up, unverified } = countVoters(view.members, view.members)
   const needed = majoritySize(total)
   const summary = `${up} of ${total} voting members respond`
-  const verdict = judgeQuorum(view, { summary, up, unverified, needed, runbook: 'quorum-lost-permanently' })
+  const verdict = judgeQuorum(view, {
+    summary,
+    up,
+    unverified,
+    needed,
+    runbook: 'docs/runbooks.md#quorum-lost-permanently',
+  })
   if (verdict !== undefined) return verdict
   if (up === needed && total > 1) {
     const advice = 'bring the other members back before doing anything else'

@@ -59,7 +59,13 @@ export function regionQuorum(all: readonly Region[], view: ClusterView): Finding
   const unverified = states.filter(({ state }) => state === 'unverified').length
   const needed = majoritySize(regions)
   const up = `${margins.length} of ${regions} voting regions are up`
-  const verdict = judgeQuorum(view, { summary: up, up: margins.length, unverified, needed, runbook: 'region-down' })
+  const verdict = judgeQuorum(view, {
+    summary: up,
+    up: margins.length,
+    unverified,
+    needed,
+    runbook: 'docs/runbooks.md#region-down',
+  })
   if (verdict !== undefined) return verdict
   const spare = margins.length - needed
   const weakest = margins.toSorted((a, b) => a - b).slice(0, spare + 1)
