@@ -13,7 +13,7 @@ export const dataNames = {
   certificates: 'fixtures',
   /** On Kubernetes, the identity of the volume. */
   volumeRecord: 'volume.json',
-  /** On Kubernetes, followed by an ID: the snapshot for a restore in place. */
+  /** On Kubernetes, followed by an ID: the whole, unencrypted snapshot for a restore in place. */
   stagedRestorePrefix: 'restore-',
   /** On Kubernetes, followed by `ID.N`: a former `member` that may hold the only copy of some writes. */
   keptMemberPrefix: 'kept-',
@@ -29,13 +29,19 @@ export const memberNames = {
   wal: 'wal',
   /** Followed by a number: a replaced state that may hold the only copy of some writes. */
   keptStatePrefix: 'state.diverged.',
+  /** Temporary: hard links to the state's files, for a snapshot, a backup or a hash. */
   stateCopyPrefix: 'state.copy.',
   /** The files of an unfinished snapshot. Releases before 0.7 delete it at startup, by its prefix. */
   deliveredFiles: 'state.copy.delivered',
+  /** An empty file by which a start recognizes a backup that was copied in. */
   knownBackupPrefix: 'known.',
+  /** The recent repairs, for the limit of three a day. */
   repairHistory: 'repairs.json',
+  /** The last process that compared this directory's history with the peers'. */
   comparisonRecord: 'compared.json',
+  /** Temporary: a replica's download of its source's snapshot. */
   downloads: 'downloads',
+  /** Temporary: the test write after a disk failure. */
   diskProbe: 'disk-probe.tmp',
   /** One of these exists while `--force-new-cluster` changes the data. */
   forcingMarkers: { keepRevisions: 'going-alone', skipRevisions: 'going-alone.skipping' },
@@ -49,13 +55,17 @@ export const memberNames = {
 
 /** The member's files inside a state's directory. Whatever replaces the state replaces them too. */
 export const stateNames = {
+  /** The state needs a repair. */
   damageMarker: 'DAMAGED',
+  /** The state may hold writes that the cluster lacks. */
   divergenceMarker: 'DIVERGED',
+  /** The progress of the scrub. */
   scrubRecord: 'scrub.progress',
+  /** The ages of revisions, for automatic compaction. */
   revisionSamples: 'revision.samples',
 } as const
 
-/** The entries of the WAL's directory, apart from its segments. */
+/** The entries of the WAL's directory, apart from its segments. Peers recognize the data directory by `directoryId`. */
 export const walNames = { staging: 'beginning', regionLog: 'region', directoryId: 'directory.id' } as const
 
 /** The state, and its names during a swap. See `transfer/incoming-state.ts`. */
