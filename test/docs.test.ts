@@ -8,10 +8,10 @@ import { withDoctorTable } from '../scripts/doctor-table.ts'
 import { errorsPage } from '../scripts/errors-page.ts'
 import { programsPage } from '../scripts/programs-page.ts'
 import { conditionTable } from '../src/server/member/condition/permits.ts'
-import { dataNames, memberNames, stateNames } from '../src/server/member/data-files.ts'
 import { startupExitCodes } from '../src/server/member/start/startup-error.ts'
 import { ProtocolLevel } from '../src/state/cluster/protocol-level.ts'
 import { kubernetesGuideCommands } from './support/kubernetes/guide-commands.ts'
+import { releases } from './support/releases.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -27,7 +27,7 @@ function listFiles(directory: string, pattern: RegExp): string[] {
 
 const pages = [
   ...readdirSync(root).filter((name) => name.endsWith('.md')),
-  ...['docs', 'helm', 'src', 'test'].flatMap((directory) => listFiles(directory, /\.md$/)),
+  ...['changelog', 'docs', 'helm', 'src', 'test'].flatMap((directory) => listFiles(directory, /\.md$/)),
 ].map((name) => ({ name, text: read(name) }))
 
 const codeBlock = /^ *```\w*\n([\s\S]*?)^ *```/gm
@@ -100,15 +100,68 @@ test('every link that a release has published still works', () => {
   )
 })
 
+/** The links in messages, alerts, the chart, the deployment files and the systemd unit, which users copy from the manual. */
+function listEmittedLinks(): string[] {
+  const files = ['src', 'helm', 'deploy']
+    .flatMap((directory) => listFiles(directory, /./))
+    .filter((name) => !/\.test\.|^src\/.*\.md$/.test(name))
+  const texts = files.map((name) =>
+    /\.(tsx?|mjs)$/.test(name) ? read(name).replaceAll(/^\s*(\/\/|\/?\*).*/gm, '') : read(name),
+  )
+  const blocks = [...read('docs/guides/install.md').matchAll(codeBlock)].map(([block]) => block)
+  const links = [...texts, ...blocks].flatMap((text) => text.match(/(?<!\.\/)docs\/[\w/-]+\.md(#[\w${-]*)?/g) ?? [])
+  return [...new Set(links)].sort()
+}
+
+test('published-links.txt lists exactly the links that this version emits, above those that only earlier ones did', () => {
+  const [current = ''] = read('test/published-links.txt').split(/^# No longer emitted/m)
+  assert.deepEqual(current.match(/^docs\S+/gm), listEmittedLinks())
+})
+
+/** The pages for operators and users. The npm package has them, without `src` and `test`. */
+const manual = pages.filter(({ name }) => /^(docs\/(?!internals\/)|helm\/)/.test(name))
+
+test('no page for operators links to the sources or the tests, or names a source file', () => {
+  const found = manual.flatMap(({ name, text }) =>
+    [
+      ...listLinks(name, text).map(({ path }) => path),
+      ...(text.replaceAll(codeBlock, '').match(/(?<=`)src\/[^`]+/g) ?? []),
+    ]
+      .filter((path) => /^(src|test|scripts|proto)(\/|$)/.test(path))
+      .map((path) => `${name}: ${path}`),
+  )
+  assert.ok(manual.length > 30)
+  assert.deepEqual(found, [])
+})
+
+test('only the upgrade guide and the benchmarks name an earlier or the current version of Keelson', () => {
+  const minors = [JSON.parse(read('package.json')), ...releases].map(({ version }) => version.split('.')[1])
+  // A number with a unit is a quantity, and one after a capitalized name is the version of another program.
+  const version = new RegExp(
+    `\\b(?:Keelson|[Rr]eleases?|[Vv]ersions?|before|since|from|of|on|up to|with) 0\\.(?:${minors.join('|')})(?:\\.\\d+)?\\b(?! ?(?:[mµ]?s|seconds?|cores?|times|[KMG]i?B)\\b|%)`,
+    'g',
+  )
+  const found = pages
+    .filter(
+      ({ name }) => /^(docs|helm)\//.test(name) && !/^docs\/(guides\/upgrade|reference\/benchmarks)\.md$/.test(name),
+    )
+    .flatMap(({ name, text }) =>
+      (text.replaceAll(codeBlock, '').match(version) ?? []).map((words) => `${name}: ${words}`),
+    )
+  assert.deepEqual(found, [])
+})
+
 test('the nightly test of the Kubernetes guides covers every section with commands', () => {
   assert.match(kubernetesGuideCommands()[0] ?? '', /^helm install/)
 })
 
 test('the index links to every page of the manual', () => {
   const linked = new Set(listLinks('docs/README.md', read('docs/README.md')).map(({ path }) => path))
+  // These pages only keep published links working.
+  const pointers = ['guides/disaster-recovery', 'guides/kubernetes-gitops', 'reference/image', 'reference/member']
   assert.deepEqual(
     listFiles('docs', /\.md$/).filter((path) => !linked.has(path)),
-    ['docs/README.md'],
+    ['README', ...pointers].map((name) => `docs/${name}.md`),
   )
 })
 
@@ -168,20 +221,10 @@ test('the systemd unit does not restart a member after a permanent failure', () 
   for (const code of Object.values(startupExitCodes)) assert.match(page, new RegExp(`^\\| ${code} \\| `, 'm'))
 })
 
-test('the reference lists every file of a data directory', () => {
-  const [, section = ''] = /^## Data directory$(.*?)^#/ms.exec(read('docs/reference/member.md')) ?? []
-  const names = [dataNames, memberNames, stateNames]
-    .flatMap((table) => Object.values(table))
-    .flatMap((name) => (typeof name === 'string' ? name : Object.values<string>(name)))
-  assert.deepEqual(
-    names.filter((name) => !section.includes(name)),
-    [],
-  )
-})
-
-test('the reference lists every protocol level', () => {
-  const rows = read('docs/reference/protocol-levels.md').matchAll(/^\| (\d+) \| `(\w+)` \|/gm)
-  assert.deepEqual(Object.fromEntries([...rows].map(([, level, name]) => [name, Number(level)])), ProtocolLevel)
+test('the upgrade guide lists every protocol level', () => {
+  const [, section = ''] = /^## Protocol levels$(.*?)^#/ms.exec(read('docs/guides/upgrade.md')) ?? []
+  const listed = [...section.matchAll(/^\| (\d+) \|/gm)].map(([, level]) => Number(level))
+  assert.deepEqual(listed, [...new Set(Object.values(ProtocolLevel))])
 })
 
 test('docs/reference/programs.md is up to date (npm run generate -- docs)', async () => {
