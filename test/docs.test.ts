@@ -121,13 +121,14 @@ test('published-links.txt lists exactly the links that this version emits, above
 /** The pages for operators and users. The npm package has them, without `src` and `test`. */
 const manual = pages.filter(({ name }) => /^(docs\/(?!internals\/)|helm\/)/.test(name))
 
-test('no page for operators links to the sources or the tests, or names a source file', () => {
+test('a page for operators links only to files of the npm package, and names no source file', () => {
+  const packed: string[] = JSON.parse(read('package.json')).files
   const found = manual.flatMap(({ name, text }) =>
     [
       ...listLinks(name, text).map(({ path }) => path),
       ...(text.replaceAll(codeBlock, '').match(/(?<=`)src\/[^`]+/g) ?? []),
     ]
-      .filter((path) => /^(src|test|scripts|proto)(\/|$)/.test(path))
+      .filter((path) => !packed.some((entry) => `${path}/`.startsWith(`${entry.replace(/\/\*.*/, '')}/`)))
       .map((path) => `${name}: ${path}`),
   )
   assert.ok(manual.length > 30)
@@ -215,7 +216,7 @@ test('no page runs a Keelson program through npx, which would download a package
 })
 
 test('the systemd unit does not restart a member after a permanent failure', () => {
-  const page = read('docs/reference/member.md')
+  const page = read('docs/guides/operations.md')
   const [, unit = ''] = /^RestartPreventExitStatus=(.*)$/m.exec(read('docs/guides/install.md')) ?? []
   assert.deepEqual(unit.split(' ').map(Number), Object.values(startupExitCodes))
   for (const code of Object.values(startupExitCodes)) assert.match(page, new RegExp(`^\\| ${code} \\| `, 'm'))
@@ -236,12 +237,12 @@ test('docs/reference/errors.md is up to date (npm run generate -- docs)', () => 
 })
 
 test("the table of doctor's checks is up to date (npm run generate -- docs)", () => {
-  const page = read('docs/reference/keelsonctl.md')
+  const page = read('docs/guides/keelsonctl.md')
   assert.equal(page, withDoctorTable(page))
 })
 
-test('the reference lists every condition of a member, with its permits', () => {
-  const rows = read('docs/reference/conditions.md').matchAll(/^\| `(\w+)` \|[^|]+\| (\w+) \| ([^|]+) \|/gm)
+test('the manual lists every condition of a member, with its permits', () => {
+  const rows = read('docs/guides/sick-member.md').matchAll(/^\| `(\w+)` \|[^|]+\| (\w+) \| ([^|]+) \|/gm)
   const listed = [...rows].map(([, name, votes, leads]) => [name, votes === 'Yes', leads === 'Yes'])
   const permitted = Object.entries(conditionTable).map(([name, { votes, leads }]) => [name, votes, leads])
   assert.deepEqual(listed.slice(1).sort(), permitted.filter(([name]) => name !== 'healthy').sort())

@@ -3,7 +3,7 @@
  * tools -- etcd` builds it). A test that fails on etcd means that we misread etcd. A test that fails only on Keelson is
  * an incompatibility. `npm run suite -- conformance --against http://127.0.0.1:2379` uses a running server.
  *
- * The number before a section name refers to the section of docs/reference/compatibility.md.
+ * The number before a section name refers to the table in README.md.
  */
 
 import assert from 'node:assert/strict'

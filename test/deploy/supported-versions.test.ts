@@ -17,8 +17,8 @@ test('the README names the tested release lines', () => {
   assert.ok(read('README.md').includes(`Node.js ${main} ([or ${others.slice(0, -1).join(', ')} or ${others.at(-1)}]`))
 })
 
-test('the platforms page lists each tested release with its npm', () => {
-  const rows = [...read('docs/reference/platforms.md').matchAll(/^\| (\d+\.\d+\.\d+) \| (\d+\.\d+\.\d+) \|/gm)]
+test('the status page lists each tested release with its npm', () => {
+  const rows = [...read('docs/status.md').matchAll(/^\| (\d+\.\d+\.\d+) \| (\d+\.\d+\.\d+) \|/gm)]
   assert.deepEqual(
     rows.map(([, node, npm]) => ({ node, npm })),
     [mainRelease, ...supportedReleases],

@@ -51,7 +51,7 @@ test('jobPodAnnotations reach every pod that runs to completion', { skip }, asyn
 })
 
 test("the values of the guide's Argo CD Application render the count, so that a commit scales", { skip }, async () => {
-  const guide = readFileSync(join(chart.root, 'docs/guides/kubernetes-gitops.md'), 'utf8')
+  const guide = readFileSync(join(chart.root, 'docs/guides/kubernetes.md'), 'utf8')
   const application: unknown = parse(/```yaml\n(apiVersion: argoproj.*?)```/s.exec(guide)?.[1] ?? '')
   const values = chart.at<object>(application, 'spec', 'source', 'helm', 'valuesObject')
   const settings = Object.entries(values).map(([name, value]) => `--set-json=${name}=${JSON.stringify(value)}`)

@@ -1,4 +1,4 @@
-/** Faults that break the rules of docs/internals/repair.md. `npm run suite -- mutants 'rule 3'` runs those of one rule. */
+/** Faults that break the rules of src/server/member/repair/README.md. `npm run suite -- mutants 'rule 3'` runs those of one rule. */
 import { type Mutant, mutate } from './mutate.ts'
 
 const running = 'repair/running-target'

@@ -1,4 +1,4 @@
-/** The code blocks of the client guide, which tests run as programs. */
+/** The code blocks of the client guide, which tests run as programs. `test-server.test.ts` runs its TypeScript blocks. */
 import { readFileSync } from 'node:fs'
 
 export interface Snippet {
@@ -8,11 +8,11 @@ export interface Snippet {
   readonly output: string
 }
 
-/** Returns every code block, with the guide's endpoint replaced by `endpoint`. */
+/** Returns every JavaScript block, with the guide's endpoint replaced by `endpoint`. */
 export function readSnippets(endpoint: string): Snippet[] {
   const page = readFileSync(new URL('../../docs/guides/client.md', import.meta.url), 'utf8')
   return page.split(/^#+ /m).flatMap((section) =>
-    [...section.matchAll(/^```\w*\n([\s\S]*?)^```/gm)].map(([, code = '']) => ({
+    [...section.matchAll(/^```js\n([\s\S]*?)^```/gm)].map(([, code = '']) => ({
       heading: section.slice(0, section.indexOf('\n')),
       code: code.replaceAll('127.0.0.1:2379', endpoint),
       output: [...code.matchAll(/\/\/ => (.*)/g)].map(([, line]) => `${line}\n`).join(''),

@@ -1,6 +1,6 @@
 /**
  * The allowed differences between the two servers, with reasons: randomness, timing, and the differences listed in
- * docs/reference/compatibility.md.
+ * docs/reference/compatibility.md and ../README.md.
  */
 import type { StepResult } from './compared-server.ts'
 import type { Step } from './step.ts'

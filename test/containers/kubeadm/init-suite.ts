@@ -13,7 +13,7 @@ const etcdStatus = (field: string) =>
   kubectl('get', 'pod', 'etcd-node', `--output=jsonpath={.status.containerStatuses[0].${field}}`)
 
 test('`kubeadm init` creates a cluster on the image, which keeps its objects when the member is killed', async (t) => {
-  const [patch = ''] = migrationExamples('kube-apiserver.md', 'kubeadm')
+  const [patch = ''] = migrationExamples('migration.md', 'kubeadm')
   const image = /image: (\S+)/.exec(patch)?.[1] ?? assert.fail('the patch names no image')
   await run('ctr', '--namespace=k8s.io', 'images', 'tag', chartImage, image)
   const patches = testDirectory(t)

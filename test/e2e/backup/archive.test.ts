@@ -60,8 +60,9 @@ async function spawnArchiver(t: TestContext, args: readonly string[], cwd: strin
 test('the commands of the point-in-time guide undo a deletion in etcd, and etcd starts from the snapshot', {
   skip: etcdMissing() ?? false,
 }, async (t) => {
-  const guide = readFileSync(new URL('../../../docs/guides/point-in-time.md', import.meta.url), 'utf8')
-  const blocks = [...guide.matchAll(/```sh\n(.*?)```/gs)].map(([, text]) => text)
+  const guide = readFileSync(new URL('../../../docs/guides/backup.md', import.meta.url), 'utf8')
+  const section = guide.split(/^## /m).find((text) => text.startsWith('Point-in-time recovery\n')) ?? assert.fail()
+  const blocks = [...section.matchAll(/```sh\n(.*?)```/gs)].map(([, text]) => text)
   const [start = '', find = '', undo = '', restore = ''] = blocks
   const cwd = testDirectory(t)
   await using etcd = await EtcdProcess.start(join(cwd, 'source'), [...(await etcdUrls()), '--bcrypt-cost=4'])

@@ -23,7 +23,7 @@ interface Step {
   readonly stdin?: string
   /** Captures the first group of a match in the output. */
   readonly keep?: { readonly name: string; readonly from: RegExp }
-  /** An intentional difference (docs/reference/keelsonctl.md): what is not compared, and why. */
+  /** An intentional difference (docs/guides/keelsonctl.md): what is not compared, and why. */
   readonly apart?: { readonly of: 'error' | 'output' | 'all'; readonly why: string }
 }
 

@@ -62,7 +62,7 @@ test('200 starts and stops leave no memory, handle, listener, file or heavy modu
 })
 
 test('the examples of the guide run', async () => {
-  const guide = await readFile(new URL('../../../docs/guides/test-server.md', import.meta.url), 'utf8')
+  const guide = await readFile(new URL('../../../docs/guides/client.md', import.meta.url), 'utf8')
   const examples = [...guide.matchAll(/```ts\n(.*?)```/gs)].map(([, code = '']) =>
     code.replace('keelson/testing', entry),
   )

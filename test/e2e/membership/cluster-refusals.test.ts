@@ -1,6 +1,6 @@
 /**
  * Members started with a configuration that does not match the cluster. Each reason has its own exit code
- * (docs/reference/member.md).
+ * (docs/guides/operations.md).
  */
 
 import assert from 'node:assert/strict'

@@ -1,5 +1,5 @@
 /**
- * Verifies the access tables for the client port in `docs/reference/access-control.md`. Each row is tested against a server
+ * Verifies the access tables for the client port in `docs/guides/security.md#access-by-endpoint`. Each row is tested against a server
  * without credentials, as a user without permissions, and with an expired token.
  */
 
@@ -23,7 +23,7 @@ import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from './auth-setup.ts'
 
-const page = readFileSync(new URL('../../../docs/reference/access-control.md', import.meta.url), 'utf8')
+const page = readFileSync(new URL('../../../docs/guides/security.md', import.meta.url), 'utf8')
 
 /** Returns the backquoted items in each row of a table, keyed by the first cell. */
 function tableBelow(heading: string): ReadonlyMap<string, readonly string[]> {

@@ -77,7 +77,7 @@ test("the image replaces etcd in kubeadm's static pod, and has etcd's commands",
   await startPod(plane, node)
   await eventually('etcd accepts a write', () => exec(...etcdctl, 'put', 'kept', 'yes'))
 
-  const [patch = ''] = migrationExamples('kube-apiserver.md', 'kubeadm')
+  const [patch = ''] = migrationExamples('migration.md', 'kubeadm')
   await startPod(plane, node, patch.replace(/.*runAsUser.*\n/, ''))
   await eventually("the image's own user is denied access", async () => {
     assert.match(await plane.kubectl('logs', 'etcd'), /permission denied|EACCES/)

@@ -112,7 +112,7 @@ test("the backup guide's commands work as documented", { skip }, async () => {
   assert.match(await follow('Check that backups work'), /snapshots: ok, last .*archive: ok(.*verified.*Dry run){2}/s)
 })
 
-test("the restore guide's commands work as documented", { skip }, async () => {
+test('the commands of a restore work as documented', { skip }, async () => {
   await keelsonctl('del /app/order')
   await follow('Bring back one prefix')
   assert.equal(await readOrder(), 'saved')
@@ -123,11 +123,11 @@ test("the restore guide's commands work as documented", { skip }, async () => {
   await waitForArchiver()
   const listEvents = () => shell('kubectl -n keelson get events --field-selector=reason=RestoreNotApplied -o name')
   const events = await listEvents()
-  const clusterId = find(/CLUSTER ID.*\n(?:\S+ +){4}(\w+)/, await follow('Restore'))
+  const clusterId = find(/CLUSTER ID.*\n(?:\S+ +){4}(\w+)/, await follow('Restore a running release'))
   assert.equal(await readOrder(), 'saved')
 
   examples.set('8e9e05c52164694d', clusterId)
-  await follow('Go back')
+  await follow('Undo a restore')
   assert.equal(await readOrder(), 'later')
   assert.equal(await listEvents(), events)
 
@@ -139,13 +139,13 @@ test("the restore guide's commands work as documented", { skip }, async () => {
   assert.match(await shell(`${plugin} cleanup`), /^Nothing was changed/)
 })
 
-test("the staging guide's commands work as documented", { skip }, async () => {
+test('the commands of a staging copy work as documented', { skip }, async () => {
   await shell('kubectl create namespace staging')
   for (const step of backupGuideSections().get('Back up to S3') ?? [])
     if ('command' in step && step.command.includes('create secret'))
       await shell(fillIn(step.command).replace('-n keelson', '-n staging'))
   appendFileSync(join(home, 'backup.yaml'), 'replicaCount: 1\ncontroller: { replicas: 1 }\n')
-  await follow('# Make a staging copy on Kubernetes')
+  await follow('Make a staging copy')
   assert.match(await shell('kubectl keelson -n staging get /app/order'), /later/)
   assert.deepEqual([...sections.keys()], [])
 })

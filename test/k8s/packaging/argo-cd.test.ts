@@ -20,8 +20,8 @@ const resources = new AsyncDisposableStack()
 after(() => resources.disposeAsync())
 const release = new ChartRelease(skip)
 const home = testDirectory({ after })
-const guide = guideSections('kubernetes-gitops.md')
-const [step] = guide.get('Create the Application') ?? []
+const guide = guideSections('kubernetes.md')
+const [step] = guide.get('Deploy with Argo CD or Flux') ?? []
 const application = parse(
   step !== undefined && 'yaml' in step ? step.yaml : assert.fail('the guide has no Application'),
 )

@@ -27,7 +27,7 @@ async function apply(manifests: string, verb = 'apply'): Promise<void> {
 }
 
 async function waitUntilSettled(): Promise<void> {
-  const [step] = guideSections('kubernetes-gitops.md').get('Wait until the release has settled') ?? []
+  const [step] = guideSections('kubernetes.md').get('Wait until the release has settled') ?? []
   assert.ok(step !== undefined && 'command' in step)
   env ??= pluginEnvironment(folder, release.plane.kubeconfig)
   await commandOutput('bash', ['-c', step.command.replaceAll('-n keelson', '-n default')], {

@@ -34,7 +34,7 @@ async function findHostAddress(): Promise<string> {
 }
 
 function commandsUnder(heading: string): string[] {
-  const steps = guideSections('migration-kubernetes.md').get(heading) ?? assert.fail(`no commands under ${heading}`)
+  const steps = guideSections('migration.md').get(heading) ?? assert.fail(`no commands under ${heading}`)
   return steps.flatMap((step) => ('command' in step ? [step.command] : []))
 }
 
@@ -77,7 +77,7 @@ test('a release follows etcd while it is scaled, and is then promoted', { skip }
       limitMs,
     )
 
-  const [namespace = '', secret = '', install = '', verify = '', ...rest] = commandsUnder('Following another cluster')
+  const [namespace = '', secret = '', install = '', verify = '', ...rest] = commandsUnder('Move into a Helm release')
   await shell(namespace)
   await shell(secret)
   await shell('kubectl -n keelson create secret generic login --from-literal=username=root --from-file=password')

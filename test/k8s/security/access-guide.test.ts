@@ -16,7 +16,7 @@ import { ChartRelease } from '../chart-release.ts'
 
 const release = new ChartRelease(skip)
 const home = testDirectory({ after })
-const sections = guideSections('access.md', 'kubernetes-security.md')
+const sections = guideSections('access.md', 'kubernetes-production.md')
 const limitMs = 300_000
 const small = 'replicaCount=1,controller.replicas=1,minReadySeconds=0,tls.client.mode=auto,auth.enabled=true'
 let env: Record<string, string> = {}

@@ -66,7 +66,7 @@ const failures: Record<string, readonly ((faults: LastingFaults, roles: Roles) =
 }
 
 function readTable(): string[][] {
-  const page = readFileSync(new URL('../../../docs/reference/multi-region.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../docs/guides/multi-region.md', import.meta.url), 'utf8')
   const lines = (page.split('### Failures')[1]?.split('\n### ')[0] ?? '').split('\n')
   return lines
     .filter((line) => line.startsWith('| '))

@@ -1,5 +1,5 @@
 /**
- * The progress rule of docs/internals/c-raft.md, checked while faults last.
+ * The progress rule of src/server/regions/README.md, checked while faults last.
  *
  * A member is *healthy* if it runs, its disks respond, and its links within its region work. A region is *available* if
  * a majority of its members are healthy, and one of those also has working links to the other regions. If a majority of

@@ -45,7 +45,7 @@ export function readmeKubernetesCommands(): string[] {
 type GuideStep = { readonly command: string } | { readonly yaml: string }
 
 export function backupGuideSections(): Map<string, GuideStep[]> {
-  return guideSections('kubernetes-backup.md', 'kubernetes-restore.md', 'kubernetes-staging.md')
+  return guideSections('kubernetes-backup.md')
 }
 
 /** The commands and the files of values in these guides, by heading. */

@@ -1,5 +1,5 @@
 /**
- * The rules of early commit (docs/internals/fast-path.md), each with a way to disable it. `npm run sim -- --break RULE`
+ * The rules of early commit (src/consensus/raft/fast/README.md), each with a way to disable it. `npm run sim -- --break RULE`
  * searches for the resulting failure.
  */
 import { EarlyCommitLeader } from '../../../src/consensus/raft/early-commit.ts'

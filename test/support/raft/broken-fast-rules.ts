@@ -1,5 +1,5 @@
 /**
- * The rules of the fast path (docs/internals/fast-path.md), each with a way to disable it.
+ * The rules of the fast path (src/consensus/raft/fast/README.md), each with a way to disable it.
  * `test/raft/fast-safety.test.ts` shows the resulting failure for each. `npm run sim -- --break RULE` searches for it
  * at random.
  */

@@ -1,4 +1,4 @@
-/** Rule 10 of docs/internals/repair.md. What is intact is judged by the injected faults, and not by what the members report. */
+/** Rule 10 of src/server/member/repair/README.md. What is intact is judged by the injected faults, and not by what the members report. */
 import { within } from '../checks/recovery.ts'
 import { kv } from '../clients/client.ts'
 import type { Machine } from '../machine.ts'

@@ -1,4 +1,4 @@
-/** Bugs that break the rules of docs/internals/repair.md. `../mutants.ts` explains `BROKEN`. */
+/** Bugs that break the rules of src/server/member/repair/README.md. `../mutants.ts` explains `BROKEN`. */
 import { type Patch, patch } from '../../../support/patch.ts'
 import { type Scenario, scenarios } from './scenarios.ts'
 
