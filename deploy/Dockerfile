@@ -74,7 +74,7 @@ RUN mkdir -p /opt/bitnami/etcd/bin /opt/bitnami/scripts/etcd \
  && for script in entrypoint run healthcheck; do ln -s /opt/keelson/launch "/opt/bitnami/scripts/etcd/$script.sh"; done \
  && install -d -o node -g root -m 0775 /bitnami/etcd /bitnami/etcd/data /data /data.etcd /default.etcd /etcd /etcd-data /etcd_data \
       /var/etcd /var/lib/etcd
-# The same as src/server/app/runtime-environment.ts; docs/guides/install.md explains them.
+# The same as src/server/app/runtime-environment.ts; docs/guides/install.md#startup-settings explains them.
 ENV NODE_ENV=production \
     UV_THREADPOOL_SIZE=8
 # The user `node`, by number: Kubernetes rejects a name when runAsNonRoot is set.

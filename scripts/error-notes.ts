@@ -8,7 +8,7 @@ export type Effect = 'No' | 'Maybe' | 'Yes'
 export type Note = readonly [effect: Effect, causes: string, remedy: string]
 
 const runbook = (title: string): string => `[${title}](../runbooks.md#${title.toLowerCase().replaceAll(' ', '-')})`
-const retrySafely = '[Retry safely](guarantees.md#a-write-that-times-out)'
+const retrySafely = '[Retry safely](../concepts.md#a-write-that-times-out)'
 const atSource = 'Make the change at the source'
 const replicaStatus = 'Run `keelsonctl replica status`'
 const raiseRequestLimit =
@@ -37,7 +37,7 @@ const availability = {
   HistoryDiffers: ['Maybe', 'The members were restored from different backups or disk copies', runbook('Members have different data')],
   Corrupt: ['No', 'A CORRUPT alarm is raised, or a promoted replica has fenced this cluster', runbook('CORRUPT alarm')],
   NotSupportedForLearner: ['No', 'The member is a learner', 'Send the request to a voter'],
-  NotCapable: ['No', 'The cluster has not agreed on its version yet, or the request needs a higher [protocol level](protocol-levels.md)', 'Start or upgrade all members'],
+  NotCapable: ['No', 'The cluster has not agreed on its version yet, or the request needs a higher [protocol level](../guides/upgrade.md#protocol-levels)', 'Start or upgrade all members'],
   AuditUnavailable: ['No', 'The audit log cannot be written, and its policy rejects requests', runbook('Audit log failing')],
   ClientBlocked: ['No', 'An administrator has blocked the client', runbook('One client overloads the cluster')],
 } as const
@@ -46,9 +46,9 @@ const availability = {
 const space = {
   NoSpace: ['Maybe', 'The store has reached its quota or its memory budget. As in etcd, the write that crosses the quota is applied', `${runbook('Quota nearly full')}, ${runbook('Memory nearly full')}`],
   QuotaExceeded: ['No', 'The write would exceed the size or key limit of a prefix', runbook('Prefix quota nearly full')],
-  QuotaRateExceeded: ['No', 'The prefix has used up its [write rate](../guides/quotas.md#write-rate)', 'Retry after a pause, or raise the rate'],
+  QuotaRateExceeded: ['No', 'The prefix has used up its [write rate](../guides/access.md#write-rate)', 'Retry after a pause, or raise the rate'],
   RequestTooLarge: ['No', 'The request exceeds `--max-request-bytes`', raiseRequestLimit],
-  RangeTooLargeForMemory: ['No', "The range's keys do not fit the member's [memory](member.md#memory). The message continues if history holds the missing memory", 'Read in pages, delete in smaller ranges, or compact that history. A limit does not help with a filter, or a sort by another field than the key: narrow the range instead'],
+  RangeTooLargeForMemory: ['No', "The range's keys do not fit the member's [memory](../guides/operations.md#memory). The message continues if history holds the missing memory", 'Read in pages, delete in smaller ranges, or compact that history. A limit does not help with a filter, or a sort by another field than the key: narrow the range instead'],
   ResponseTooLargeForMemory: ['Yes', 'The data grew after the write was checked', 'Do not repeat the write. Read the keys in pages'],
   EventsTooLargeForMemory: ['No', "One revision's events do not fit the member's memory", 'Watch with fragments, or without previous values'],
   CompactBeforeDeleting: ['No', 'The history of deleted keys would exceed the memory budget', runbook('Memory nearly full')],
@@ -81,7 +81,7 @@ const access = {
   InvalidAuthToken: ['No', "The token has expired, or the user's password has changed", 'Log in again. Most clients do that by themselves'],
   AuthOldRevision: ['No', 'Users or roles have changed since the login, or during the request', 'Retry. With a password, log in again first'],
   UserEmpty: ['No', 'Authentication is enabled, and the request has no token or client certificate. Or a new user has no name', 'Log in, or give a name'],
-  PermissionDenied: ['No', "No role of the user covers the keys, or the call needs the root role", 'See [who may call each method](access-control.md)'],
+  PermissionDenied: ['No', "No role of the user covers the keys, or the call needs the root role", 'See [who may call each method](../guides/security.md#access-by-endpoint)'],
   AccessChanged: ['No', 'The user of a stream has lost a permission', 'Open the stream again'],
   AuthNotEnabled: ['No', 'A client logs in although authentication is disabled', 'Continue without a login'],
   VerifyOnly: ['No', 'This member has only the public key for JWTs', 'Log in at a member that has the private key'],
@@ -120,7 +120,7 @@ const administration = {
   LeaderTransferTimeout: ['Maybe', 'The target did not catch up or win in time', 'See who leads with `keelsonctl endpoint status`, and retry'],
   UnknownMethod: ['No', 'The request has an action that this member does not know', 'Correct the request, or upgrade the member'],
   TooManyBlockedClients: ['No', 'The list of blocks is full', 'Lift a block'],
-  InvalidQuota: ['No', 'The rest of the message names the value', 'See [Set a quota](../guides/quotas.md#set-a-quota)'],
+  InvalidQuota: ['No', 'The rest of the message names the value', 'See [Set a quota](../guides/access.md#set-a-quota)'],
   QuotaNotFound: ['No', 'The prefix has no quota', 'See `keelsonctl quota list`'],
   TooManyQuotas: ['No', 'The list of quotas is full', 'Remove one'],
   QuotasNotSupported: ['No', 'A member is down, or runs a release without quotas', 'Start or upgrade it'],
@@ -130,7 +130,7 @@ const administration = {
   DowngradeInProcess: ['No', 'A downgrade is enabled already', downgrade],
   DowngradeWithQuotas: ['No', 'The cluster has quotas', 'Remove them'],
   DowngradeWithRemote: ['No', 'The cluster follows, feeds or fences another', 'After a completed move, run `keelsonctl replica forget`. Do not promote a standby for this: [rebuild it](../runbooks.md#replica-diverged) with the earlier release'],
-  DowngradeWithRegions: ['No', 'The member runs C-Raft on release 0.5 or earlier', 'Send the command to a member of a later release'],
+  DowngradeWithRegions: ['No', 'The member runs C-Raft on an old version of Keelson', 'Send the command to a member of a later version'],
 } as const
 
 // biome-ignore format: one row for each error

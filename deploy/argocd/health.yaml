@@ -1,4 +1,4 @@
-# Makes Argo CD read the verdict of Keelson's controller. See docs/guides/kubernetes-gitops.md.
+# Makes Argo CD read the verdict of Keelson's controller. See docs/guides/kubernetes.md#deploy-with-argo-cd-or-flux.
 #
 #   kubectl -n argocd patch configmap argocd-cm --patch-file deploy/argocd/health.yaml
 #

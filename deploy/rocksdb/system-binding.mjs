@@ -2,7 +2,7 @@
  * Compiles the binding of the `rocksdb` package against an installed RocksDB 9.10, as the image does with Debian's `librocksdb`.
  *
  * A data directory must move freely between this module and the package's own RocksDB 6.17, and `src/storage/engine` reads the files
- * without either. So every option that affects files or recovery keeps its value of 6.17. docs/internals/storage.md lists the
+ * without either. So every option that affects files or recovery keeps its value of 6.17. src/storage/README.md lists the
  * differences that remain.
  */
 import { execFileSync } from 'node:child_process'

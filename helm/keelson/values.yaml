@@ -88,7 +88,7 @@ resources:
   requests: { cpu: 250m, memory: 512Mi }
   limits: { memory: 2Gi }
 
-# The same as src/server/app/runtime-environment.ts. See docs/guides/install.md.
+# The same as src/server/app/runtime-environment.ts. See docs/guides/install.md#startup-settings.
 nodeOptions: '' # a member chooses its heap settings from its memory limit
 threadPoolSize: 8
 

@@ -9,7 +9,7 @@ resources:
 topologySpread:
   host: DoNotSchedule
 tls:
-  # If your issuerRef refuses to sign a key twice, as Venafi can, see docs/guides/kubernetes-security.md#issuers-that-refuse-a-reused-key
+  # If your issuerRef refuses to sign a key twice, as Venafi can, see docs/guides/kubernetes-production.md#issuers-that-refuse-a-reused-key
   peer: { mode: certManager }
   client: { mode: certManager, requireCertificate: true }
 extraFlags:

@@ -3,7 +3,7 @@
 topologySpread:
   host: DoNotSchedule # a node failure affects at most one member
 tls:
-  # If your issuerRef refuses to sign a key twice, as Venafi can, see docs/guides/kubernetes-security.md#issuers-that-refuse-a-reused-key
+  # If your issuerRef refuses to sign a key twice, as Venafi can, see docs/guides/kubernetes-production.md#issuers-that-refuse-a-reused-key
   peer: { mode: certManager }
   client: { mode: certManager, requireCertificate: true }
 persistence:

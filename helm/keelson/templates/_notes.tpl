@@ -179,7 +179,7 @@ every certificate from the issuer {{ .Values.tls.certManager.issuerRef.name }} o
 {{- end }}
 {{- end }}
 {{- if and (eq .Values.tls.peer.mode "auto") (include "keelson.pinsPeerKey" .) }}
-the members still trust the former issuer, so they keep accepting only their own key. Finish the switch as in docs/guides/kubernetes-security.md#issuers-that-refuse-a-reused-key
+the members still trust the former issuer, so they keep accepting only their own key. Finish the switch as in docs/guides/kubernetes-production.md#issuers-that-refuse-a-reused-key
 {{- end }}
 {{- if and $outside (has $client.mode (list "auto" "certManager")) (not $client.extraHosts) }}
 the certificate contains no external name. Add one with --set 'tls.client.extraHosts={NAME,ADDRESS}'

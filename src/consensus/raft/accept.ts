@@ -64,7 +64,7 @@ export function acceptSnapshot(core: Core, snapshot: Snapshot): Index {
 
 /**
  * A leader never probes below the last entry that it shares with a follower. The fast path relies on this, because an
- * earlier entry may have a different term in each log (see "One entry with two terms" in docs/internals/fast-path.md).
+ * earlier entry may have a different term in each log (see "One entry with two terms" in src/consensus/raft/fast/README.md).
  * Such an entry would look like a conflict, and the follower would truncate entries that it has acknowledged.
  *
  * The follower knows that an entry is shared if it has the leader's term or is part of the append.

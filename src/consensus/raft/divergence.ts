@@ -34,7 +34,7 @@ export function checkCommittedPrefix(log: Log, previous: EntryId, entries: reado
 
 /**
  * True if the entry before `following` may have been recovered from the fast path, and so have a term in each log (see
- * "One entry with two terms" in docs/internals/fast-path.md).
+ * "One entry with two terms" in src/consensus/raft/fast/README.md).
  *
  * The entry's own mark cannot tell: a snapshot drops it, and so does a restart of 0.6 without the fast path. But a recovered
  * entry precedes the no-op entry of its term, which otherwise comes first in a term.

@@ -1,5 +1,5 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
-/** Which data directory each member runs on. See docs/internals/directories.md. */
+/** Which data directory each member runs on. See src/server/member/identity/README.md. */
 import { type Codec, eagerLists, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import { fromList, fromObject, fromText, fromUint64, fromUint64Number, pick } from '../runtime/json.ts'
 import { type FieldNames, Reader } from '../runtime/reader.ts'

@@ -1,5 +1,5 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
-/** The record of where a cluster's data came from. Backups also store it as JSON. See docs/internals/origins.md. */
+/** The record of where a cluster's data came from. Backups also store it as JSON. See src/operations/lineage/README.md. */
 import { type Codec, eagerLists, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import {
   fromBool,

@@ -1,5 +1,5 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
-/** C-Raft messages and records. See docs/internals/c-raft.md. */
+/** C-Raft messages and records. See src/server/regions/README.md. */
 import {
   type Codec,
   eagerLists,

@@ -1,5 +1,5 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
-/** The peer calls of a repair. See docs/internals/repair.md. */
+/** The peer calls of a repair. See src/server/member/repair/README.md. */
 import type { Codec, JsonObject, ListsToJson } from '../runtime/codec.ts'
 import {
   fromBool,

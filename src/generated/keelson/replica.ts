@@ -1,5 +1,5 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
-/** A replica follows another cluster, the source, revision for revision. See docs/internals/replica.md. */
+/** A replica follows another cluster, the source, revision for revision. See src/server/replica/README.md. */
 
 import {
   createRole,

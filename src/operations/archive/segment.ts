@@ -1,5 +1,5 @@
 /**
- * Encodes the segments of an archive. `docs/reference/archive-format.md` defines the format.
+ * Encodes the segments of an archive. `src/operations/archive/README.md` defines the format.
  *
  *   segment   "keelson archive 1\n" | header as one line of JSON | gzip(records) | SHA-256 of the preceding bytes
  *   record    kind u8 | arrival time in ms u48be | length u32be | payload

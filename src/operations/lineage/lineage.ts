@@ -1,5 +1,5 @@
 /**
- * Chooses the newest state among the backups in a target. docs/internals/origins.md explains the records.
+ * Chooses the newest state among the backups in a target. src/operations/lineage/README.md explains the records.
  *
  * A drill and a failover leave the same records, so the choice does not try to tell them apart:
  *

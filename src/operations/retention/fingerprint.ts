@@ -1,6 +1,6 @@
 /**
  * The fingerprint of an encrypted snapshot: its `History` as a public file, so that retention needs no private key.
- * docs/reference/archive-format.md has the layout.
+ * src/operations/archive/README.md has the layout.
  *
  * Every change is listed. A sample would be smaller, but after a compaction a single row may be all that tells two
  * histories apart. Only 16 bits of each hash are stored, which limits what a guess of a key or a value can confirm.

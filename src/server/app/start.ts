@@ -247,7 +247,7 @@ async function awaitAdmission(startOptions: StartOptions, options: HostOptions, 
 /** Without this record, the image's next start would take the data for that of release 0.5, and listen only on localhost. */
 async function recordListenAddress({ files, config }: HostOptions): Promise<void> {
   const path = join(memberDirectory(config.dataDir), memberNames.listenRecord)
-  if ((await files.stat(path)) === undefined) await replaceFile(files, path, 'See docs/reference/image.md\n')
+  if ((await files.stat(path)) === undefined) await replaceFile(files, path, 'See docs/guides/containers.md\n')
 }
 
 /** The running member logs and repairs damage, so damage must not fail its start. */

@@ -1,4 +1,4 @@
-/** Translates the variables that the scripts of Bitnami's etcd image read. docs/reference/image.md lists them. */
+/** Translates the variables that the scripts of Bitnami's etcd image read. docs/guides/containers.md lists them. */
 import { join } from 'node:path'
 import { errorMessage } from '../../base/error-message.ts'
 import { findPasswordProblem } from '../../platform/io/password-text.ts'
@@ -17,7 +17,7 @@ const chartAdvice = "Keelson's own chart manages the members: see docs/guides/mi
 /** The variables that have no effect, each with the reason or the alternative. */
 const ignoredVariables: Readonly<Record<string, string>> = {
   ETCD_DISASTER_RECOVERY:
-    'a member never replaces its data with an older snapshot: see docs/guides/disaster-recovery.md',
+    'a member never replaces its data with an older snapshot: see docs/guides/backup.md#recovering-a-data-directory',
   ETCD_SNAPSHOTS_DIR: backupAdvice,
   ETCD_SNAPSHOT_HISTORY_LIMIT: backupAdvice,
   ETCD_ON_K8S: chartAdvice,

@@ -1,6 +1,6 @@
 /**
  * The phases of replication between clusters. A cluster *follows* a source by copying its changes, and *feeds* a target
- * by sending its own changes. See `docs/internals/replica.md`.
+ * by sending its own changes. See `src/server/replica/README.md`.
  */
 import { ReplicaPhase, ReplicaState } from '../../generated/keelson/replica.ts'
 

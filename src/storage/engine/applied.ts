@@ -130,7 +130,7 @@ export function decodeApplied(record: Buffer, directory = ''): Applied {
 /**
  * Reads the applied record. It is stored either in its own row or, if a write ended with a revision row, as a note on
  * that row. The note keeps writes in key order. Rewriting the record's own row with every batch would break that order
- * and make RocksDB compact all its files repeatedly (`docs/internals/storage.md`).
+ * and make RocksDB compact all its files repeatedly (`src/storage/README.md`).
  *
  * The record with the higher index wins. On a tie the separate row wins, because only a write without new revisions can
  * follow at the same index.

@@ -11,7 +11,7 @@
  * 2. Read each flush, verify its marker and CRC chain, and replay its records.
  *
  * A torn last flush was never acknowledged, so it is skipped and reported for truncation. Any other inconsistency
- * throws `WalCorruptError`. flush-marker.ts and docs/internals/log-format.md explain how the two cases are
+ * throws `WalCorruptError`. flush-marker.ts and src/storage/wal/README.md explain how the two cases are
  * distinguished.
  *
  * Damage in old segments does not matter if the later ones form a complete log, as they would after a truncation.

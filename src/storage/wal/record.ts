@@ -1,5 +1,5 @@
 /**
- * The record format, used for everything in a segment after the magic bytes (see docs/internals/log-format.md).
+ * The record format, used for everything in a segment after the magic bytes (see src/storage/wal/README.md).
  *
  *   0        4        8      9                          8 + length
  *   | length | crc32c | kind | payload, fixed per kind, data | zeros to a multiple of 8 |

@@ -1,5 +1,5 @@
 /**
- * The fast path's interface to the rest of the core. See docs/internals/fast-path.md.
+ * The fast path's interface to the rest of the core. See src/consensus/raft/fast/README.md.
  *
  *   offers, for two or three voters:  proposer --MsgProp--> leader --MsgApp, MsgFastOffer--> proposer
  *   slots, for larger groups:         proposer --MsgFastProp--> all voters --MsgFastVote--> leader --commit--> proposer

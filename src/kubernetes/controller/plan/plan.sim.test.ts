@@ -1,7 +1,7 @@
 /**
  * Simulates the planner under faults: random scaling, terminated and vanished pods, lost or damaged volumes,
  * unresponsive nodes, and two controllers that may each act on stale observations. The invariants of
- * docs/internals/controller.md must hold after every step, and the membership must converge once the faults stop.
+ * src/kubernetes/README.md must hold after every step, and the membership must converge once the faults stop.
  */
 
 import assert from 'node:assert/strict'

@@ -1,5 +1,5 @@
 /**
- * Rule 10 of docs/internals/repair.md: every condition has a way out. Any finding may lead into a state, but a way out
+ * Rule 10 of src/server/member/repair/README.md: every condition has a way out. Any finding may lead into a state, but a way out
  * counts only if the component that takes it runs in that state.
  */
 import assert from 'node:assert/strict'

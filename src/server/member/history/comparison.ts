@@ -1,5 +1,5 @@
 /**
- * Compares this member's data with its peers'. docs/internals/histories.md has the design.
+ * Compares this member's data with its peers'. src/server/member/history/README.md has the design.
  *
  * A voter that cannot give the requested reading, because it is behind, halted or damaged, is heard as a witness: its
  * state is compared as it is, by the rules of `evidence.ts`. Any failure of a call leaves its peer out of a vote.

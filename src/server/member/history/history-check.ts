@@ -1,6 +1,6 @@
 /**
  * Finds out whether a member has other data than its peers, and reports that to its condition.
- * docs/internals/histories.md has the design.
+ * src/server/member/history/README.md has the design.
  *
  * A false alarm would stop a healthy cluster, so a member acts only on a difference that it has seen twice in a row,
  * and stops only itself. A peer that cannot be compared counts for nothing.

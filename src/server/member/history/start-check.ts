@@ -1,6 +1,6 @@
 /**
  * Compares a starting member with the voters before it takes part in Raft, and acts on the verdicts of `start/verdicts.ts`.
- * docs/internals/histories.md has the design.
+ * src/server/member/history/README.md has the design.
  *
  * Members that have bootstrapped again, below empty mount points, use the same IDs and terms again. Raft would join the
  * two logs, and this member would commit entries that its real peers never see. It could then not rejoin them, even after

@@ -1,6 +1,6 @@
 /**
  * Judges two members by what they claim about their data directories in the handshake. Pure.
- * docs/internals/directories.md has the design.
+ * src/server/member/identity/README.md has the design.
  *
  * Safety rests on the records in `matchClaims`. The other functions only choose which side exits, so they may rely on clocks.
  */

@@ -1,5 +1,5 @@
 /**
- * Rule 9 of docs/internals/repair.md: a swap keeps Raft's promises. It is asserted before the log is rewritten, while a
+ * Rule 9 of src/server/member/repair/README.md: a swap keeps Raft's promises. It is asserted before the log is rewritten, while a
  * mistake still costs nothing, and again on what the new member has read from the disk, before that member runs.
  */
 import { assert } from '../../../base/assert.ts'

@@ -1,6 +1,6 @@
 /**
  * Opens the member, and performs the actions of its condition: repairs, reopens and the quarantine. While the process runs, a
- * member is closed only inside `#switch`. docs/internals/repair.md has the rules.
+ * member is closed only inside `#switch`. src/server/member/repair/README.md has the rules.
  */
 import { assert, defined, unreachable } from '../../../base/assert.ts'
 import { RequestError } from '../../../base/errors.ts'

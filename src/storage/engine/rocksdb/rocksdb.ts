@@ -376,7 +376,7 @@ class RocksDbEngine implements Engine {
   /**
    * A synced write makes RocksDB sync its log, and with it all earlier writes. The write is a no-op: it deletes a
    * nonexistent key next to the newest row. A fixed key would make the key ranges of RocksDB's files overlap, which
-   * causes compactions (see `docs/internals/storage.md`).
+   * causes compactions (see `src/storage/README.md`).
    */
   sync(): Promise<void> {
     const key = this.#keyAfterLastRow

@@ -10,8 +10,8 @@ export function referencePage(program: Program): string {
 
 # All commands of ${program.name}
 
-\`${program.name} help <command>\` prints the same text. The [guide](../guides/${program.name}.md) covers connection settings.
-The [overview](${program.name}.md) has the exit codes and the differences from etcdctl.
+\`${program.name} help <command>\` prints the same text. The [guide](../guides/${program.name}.md) covers connection settings,
+the exit codes and the differences from etcdctl.
 
 ## Options of every command
 
