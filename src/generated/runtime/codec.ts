@@ -132,7 +132,10 @@ export function isFreed(bytes: Uint8Array): boolean {
  */
 export function hasBytes(bytes: Uint8Array): boolean {
   if (bytes.length > 0) return true
-  if (isFreed(bytes)) throw new TypeError('the ArrayBuffer of a value is detached: it was transferred or freed before the value was encoded')
+  if (isFreed(bytes))
+    throw new TypeError(
+      'the ArrayBuffer of a value is detached: it was transferred or freed before the value was encoded',
+    )
   return false
 }
 
