@@ -10,6 +10,7 @@ import {
   toPromise,
 } from '../../../protocols/api/calls/member-port.ts'
 import type { Resources } from '../../../resources/resources.ts'
+import { exceedsAuthRowLimit } from '../../../state/auth/row-limit.ts'
 import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import type { Access } from '../access/access.ts'
 import type { FitCompactor } from '../background/fit-compactor.ts'
@@ -131,9 +132,10 @@ export class ClientWrites {
   }
 
   #proposeChecked(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
-    const { auth, router } = this.#options
+    const { auth, router, machine } = this.#options
     const done = request.case === 'authRoleGrantPermission' ? this.#withGrantCompletion(request.value, finish) : finish
     if (auth.enabled) this.#proposeIfAuthorized(request, call, done, span, false)
+    else if (exceedsAuthRowLimit(machine.auth, request)) setImmediate(done, new RequestError('HoldsTooMuch'), undefined)
     else router.submit(request, done, undefined, span, call)
   }
 
