@@ -13,7 +13,7 @@ x-member: &member
   pull_policy: never
   restart: unless-stopped
   environment:
-    # Remove the oldest history before it fills the quota, unless the volumes hold data of an earlier release or a backup.
+    # Remove the oldest history before it fills the quota, in a store that was created with this setting.
     KEELSON_COMPACT_TO_FIT: if-new
   # Time to transfer leadership and finish the requests in flight.
   stop_grace_period: 10s
