@@ -192,3 +192,11 @@ test('a member that ran release 0.7 is told the settings of the others', () => {
   assert.equal(hasMissedUpdate(origin, announcement), false)
   assert.equal(hasMissedUpdate(origin, { ...announcement, origin: withoutInheritance(origin) }), true)
 })
+
+test('a member of release 0.7, which announces no setting, is told a start that it has applied without recording it', () => {
+  const before = announce(emptyOrigin, emptyOrigin, 3)
+  const own = announce(before, before, 5)
+  const announcement = { origin: before, nonce: 'n', timeMs: 0, compactToFit: '', quotaBytes: 0 }
+  assert.equal(hasMissedUpdate(own, { ...announcement, appliedIndex: 4 }), false)
+  assert.equal(hasMissedUpdate(own, { ...announcement, appliedIndex: 5 }), true)
+})
