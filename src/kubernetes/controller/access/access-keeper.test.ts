@@ -321,6 +321,31 @@ test('a certificate names only a user without a password, and is renewed after t
   }
 })
 
+test('a certificate is issued again as soon as the members present one from a new CA, and not before', async () => {
+  const release = new Release()
+  const lifetimes = { certificateMs: 90 * dayMs, authorityMs: 3650 * dayMs }
+  for (const statefulSet of ['k', 'next']) {
+    const options = { logger: silentLogger, statefulSet, hosts: { client: ['k'] }, lifetimes }
+    await new CertificateKeeper({ ...release, ...options }).reconcile()
+  }
+  release.declare({ shop: { certificate: true } }, [], { tlsSecret: 'k-client-tls', issuerSecret: 'k-client-ca' })
+  await release.install()
+  const read = (secret: string, file = 'tls.crt') => release.file(secret, file) ?? ''
+  const pairOf = (secret: string) => ({ 'tls.crt': read(secret), 'tls.key': read(secret, 'tls.key') })
+  const first = read('k-shop')
+  const bothCas = { 'ca.crt': read('next-client-ca') + read('k-client-ca') }
+  release.setSecret('k-client-ca', pairOf('next-client-ca'))
+  release.setSecret('k-client-tls', { ...pairOf('k-client-tls'), ...bothCas })
+  await release.pass()
+  assert.equal(read('k-shop'), first)
+  release.setSecret('k-client-tls', { ...pairOf('next-client-tls'), ...bothCas })
+  await release.pass()
+  const second = read('k-shop')
+  assert.ok(new X509Certificate(second).verify(new X509Certificate(read('next-client-ca')).publicKey))
+  await release.pass()
+  assert.equal(read('k-shop'), second)
+})
+
 test('a password of several lines is not set, but a user who already has it keeps it', async () => {
   const release = new Release()
   release.declare({ shop })

@@ -146,14 +146,14 @@ export class UserSecrets {
     const commonName = owner.usesCertificate ? owner.name : undefined
     const isValid = usable !== undefined && usable.toLegacyObject().subject.CN === commonName
     // Members present a certificate of a new CA only once all of them trust it.
-    const isIssuerTrusted = new X509Certificate(tls?.data['tls.crt'] ?? '').verify(
-      new X509Certificate(issuer.cert).publicKey,
-    )
-    if (
-      isValid &&
-      (!isRenewalDue(usable, nowMs) || (!isIssuerTrusted && Date.parse(usable.validTo) - nowMs > certificateMs / 6))
-    )
-      return current
+    const issuerKey = new X509Certificate(issuer.cert).publicKey
+    const isIssuerTrusted = new X509Certificate(tls?.data['tls.crt'] ?? '').verify(issuerKey)
+    if (isValid) {
+      // A client must have its certificate of a new CA before the old CA is removed.
+      const isDue = isRenewalDue(usable, nowMs) || !usable.verify(issuerKey)
+      const mustWait = !isIssuerTrusted && Date.parse(usable.validTo) - nowMs > certificateMs / 6
+      if (!isDue || mustWait) return current
+    }
     const subject = commonName === undefined ? { O: owner.name } : { CN: commonName }
     return issueKeyPair({ subject, ...validity(nowMs, certificateMs), purposes: ['client'], issuer })
   }
