@@ -24,6 +24,7 @@ import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { Controller } from './controller.ts'
 import type { ShutdownIntent } from './intent.ts'
 import type { Kube, KubeEvent, KubePod, KubeSet, LeaseRecord, MembershipConfigMap } from './model/kube.ts'
+import { metadataKeys } from './model/membership-map.ts'
 import { readIntervalMs } from './shared-reads.ts'
 
 const clusterId = 0xc1n
@@ -505,6 +506,31 @@ test('a shutdown intent needs no live read of a pod that has a volume, or whose 
   const deleted = { ...pod, hasEphemeralData: true, deletionMs: 1 }
   assert.deepEqual(await intentWith([deleted]), { intent: 'restart', mustLeave: true })
 })
+
+for (const [situation, change, intent] of [
+  ['the count is assumed', { countSource: 'defaulted' }, 'decommission'],
+  ['the controller is paused', { annotations: { [metadataKeys.paused]: 'true' } }, 'restart'],
+] as const) {
+  test(`a surplus member without a volume must leave although the informer has never seen its pod: ${situation}`, async () => {
+    const world = new World()
+    assert.ok(world.set !== undefined)
+    world.set = { ...world.set, claimTemplate: '' }
+    world.liveSet = { ...world.set, replicas: 1, ...change }
+    world.hasEphemeralData = true
+    world.deletedPod = 'k-2'
+    const kube = world.kube()
+    const reads: string[] = []
+    world.kube = () => ({
+      ...kube,
+      cached: () => ({ ...kube.cached(), pods: [] }),
+      readPod: (name) => kube.readPod(name).finally(() => reads.push(name)),
+    })
+    const controller = world.controller()
+    assert.deepEqual(await world.askIntent(controller, 'k-2'), { intent, mustLeave: true })
+    await world.askIntent(controller, 'k-199')
+    assert.deepEqual(reads, ['k-2'])
+  })
+}
 
 /** For five seconds, asks about each of the pods `k-0` to `k-199` twenty times a second. */
 async function askAboutAnyPod(world: World, controller: Controller): Promise<void> {

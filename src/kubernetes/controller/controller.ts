@@ -58,6 +58,8 @@ const idleMs = 10_000
 const busyMs = 1_000
 const immediateMs = 50
 const backOffMaxMs = 60_000
+/** Bounds the names that a caller can have read, on each side of the desired ordinals. It covers a scale-down from nine pods to one. */
+const surplusPodsMax = 8
 
 export class Controller {
   readonly #options: ControllerOptions
@@ -189,11 +191,22 @@ export class Controller {
   async #mustLeave(set: KubeSet, podName: string, ordinal: number): Promise<boolean> {
     const { pods, synced } = this.#options.kube.cached()
     const cached = pods.find(({ name }) => name === podName)
-    // The informer has seen every pod that was a member before a scale-down. Any other such name is not worth a read.
-    if (cached === undefined && synced && !isDesiredOrdinal(set, ordinal)) return false
+    if (cached === undefined && synced && !this.#needsReadIfUnseen(set, ordinal)) return false
     const mayLoseData = cached === undefined ? set.claimTemplate === '' : cached.hasEphemeralData === true
     const pod = mayLoseData && cached?.deletionMs === undefined ? await this.#intentPodReads.read(podName) : cached
     return pod !== undefined && mustLeaveCluster(set, pod, ordinal)
+  }
+
+  /**
+   * A pod that the informer lacks is either invented by the caller, or newer than a failure of the informer's watch.
+   * A surplus pod normally waits for its removal anyway. During a pause or with an assumed count, only `mustLeave` makes it wait.
+   */
+  #needsReadIfUnseen(set: KubeSet, ordinal: number): boolean {
+    const { statefulSet, policy } = this.#options
+    if (isDesiredOrdinal(set, ordinal)) return true
+    const nearby = { start: set.start - surplusPodsMax, replicas: set.replicas + 2 * surplusPodsMax }
+    const intent = getShutdownIntent(toObservedSet(statefulSet, set), ordinal, policy)
+    return intent === 'restart' && isDesiredOrdinal(nearby, ordinal)
   }
 
   #schedule(ms: number): void {
