@@ -4,7 +4,7 @@
  *   bind      tries every listen address
  *   prepare   opens the files without which the start would fail
  *   open      locks the data directory, and creates or opens the member. Only this phase can found a cluster
- *   compare   meets the peers, which check the member's directory and its history
+ *   compare   meets the peers, which check the member's directory and its history, and waits for a quorum
  *   serve     opens the client ports
  *
  * Two kinds of member meet their peers during `open`: one whose state does not open, and one that was outvoted. Neither counts
@@ -150,6 +150,10 @@ async function open(startOptions: StartOptions, prepared: Prepared, releasePeerP
   return { ...served, context, options, signal: stopped.signal }
 }
 
+/**
+ * `host.start` leaves the checks running in the background: see `Member.prepare`. A failed check stops the process through
+ * `onFatal`, and `host.published` resolves once the member may serve. That wait has no timeout.
+ */
 async function compare(startOptions: StartOptions, { options, host, handlers, listeners }: Opened): Promise<void> {
   const { config, started, embedding } = startOptions
   const waiting = new AbortController()

@@ -2,7 +2,10 @@
  * Decides what a starting member does about its peers' responses. Pure.
  *
  * `survey.ts` gathers the facts from member lists, and `history/start-check.ts` those about the log. The questions are in the
- * order in which a start asks them. For each question, the first row that applies is the verdict.
+ * order in which a start asks them. For each question, the first row that applies is the verdict. `startup-error.ts` has the exit codes.
+ *
+ * A member is *outvoted* if a majority of the voters shares another history. It records that on disk, and its next start
+ * *appeals*: it compares again. An *opponent* is a voter whose history differs from this member's.
  */
 import { defined } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
@@ -19,7 +22,7 @@ type Action =
   | 'wait'
   /** Ask again, and do not vote meanwhile. */
   | 'abstain'
-  /** Keep the data, and stay out of the cluster: see `HistoryDiverged`. */
+  /** Keep the data, and exit with `HistoryDiverged`, whose code is `dataLost`. A pod waits in quarantine instead. */
   | 'outvoted'
   | { readonly exit: keyof typeof startupExitCodes }
 
@@ -104,7 +107,7 @@ const table: { readonly [Question in keyof StartFacts]: readonly Row<StartFacts[
     [otherwise,                            { exit: 'badFlags' }, describeQuorum],
   ],
 
-  // The appeal of a member that an earlier run found outvoted. A pod waits for at most 30 seconds.
+  // The appeal of a member that an earlier run found outvoted. A pod waits for at most 30 seconds, any other member indefinitely.
   mayRejoin: [
     [(f) => f.lacksFullHash,   'outvoted'],
     [(f) => f.isMajoritySame,  'proceed'],
@@ -129,8 +132,8 @@ const table: { readonly [Question in keyof StartFacts]: readonly Row<StartFacts[
     [otherwise,                                                       'proceed'],
   ],
 
-  // This passes wrongly if no responding peer has applied the published URLs. Waiting for more peers would prevent a cluster
-  // from starting with only a majority of its initial members.
+  // Have enough peers passed `hasLostData`? The check misses lost data if no responding peer has applied the published URLs, but
+  // waiting for more peers would prevent a cluster from starting with only a majority of its initial members.
   isNew: [
     [(f) => f.responded + 1 >= majoritySize(f.voterCount), 'proceed'],
     // Most initial members may have been replaced since.
