@@ -6,10 +6,13 @@
  * `keelson` reads its command line, usually restarts itself, and only then runs the server or a proxy. These two are subprograms with
  * scripts of their own, because loading the server's twice would add a tenth to a start. A subprogram gets the modules that it has in
  * common with `keelson` from there, so a process has one instance of each module. It follows that a process may load only one subprogram.
+ *
+ * An installation from npm may have no cache, and V8 then parses a whole script. There, everything that `keelsonctl` imports only
+ * dynamically is a subprogram too, which the common commands never load.
  */
 import { readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { join, relative, sep } from 'node:path'
+import { join, relative, resolve, sep } from 'node:path'
 import { licensesOf } from './bundled-licenses.mjs'
 
 const programs = [
@@ -17,11 +20,11 @@ const programs = [
     name: 'keelson',
     entry: 'cli/run-keelson.js',
     subprograms: [
-      { name: 'keelson-server', entry: 'server/app/run-server.js' },
-      { name: 'keelson-proxy', entry: 'tools/proxy-programs/run-proxy.js' },
+      { name: 'keelson-server', entries: ['server/app/run-server.js'] },
+      { name: 'keelson-proxy', entries: ['tools/proxy-programs/run-proxy.js'] },
     ],
   },
-  { name: 'keelsonctl', entry: 'cli/run-keelsonctl.js', subprograms: [] },
+  { name: 'keelsonctl', entry: 'cli/run-keelsonctl.js', subprograms: [], lazyPart: 'keelsonctl-more' },
 ]
 const threads = [
   { name: 'bulk-thread', entry: 'server/member/bulk/thread.js' },
@@ -43,7 +46,7 @@ const module = {}, __scriptUrl = require("node:url").pathToFileURL(__filename);`
 const footer = 'return module.exports;\n}));'
 
 /**
- * Loads the modules in `dist`, or their replacements. Modules locate worker scripts and files through `import.meta.url`, so each keeps
+ * Loads the modules in `dist`, or their replacements, which need not exist as files. Modules locate worker scripts and files through `import.meta.url`, so each keeps
  * its original URL.
  */
 function loadModules(dist, scriptUrl, replacements = new Map()) {
@@ -53,16 +56,20 @@ function loadModules(dist, scriptUrl, replacements = new Map()) {
     const url = `new URL(${JSON.stringify(`../${name}`)}, ${scriptUrl}).href`
     return { contents: replacements.get(name) ?? readFileSync(path, 'utf8').replaceAll('import.meta.url', url) }
   }
-  return { name: 'load-modules', setup: (build) => build.onLoad({ filter: /\.m?js$/ }, load) }
+  const setup = (build) => {
+    build.onResolve({ filter: /programs\/[\w-]+\.(index|loader)\.js$/ }, ({ path }) => ({ path: resolve(dist, path) }))
+    build.onLoad({ filter: /\.m?js$/ }, load)
+  }
+  return { name: 'load-modules', setup }
 }
 
 /** Inlines the given packages with their dependencies, and leaves all others to Node.js. */
 function inlineOnly(dist, packages) {
-  const resolve = ({ path, importer }) => {
+  const classify = ({ path, importer }) => {
     const isInlined = importer.startsWith(dist + sep) ? packages.includes(path) : path !== neverInlined
     return isInlined ? undefined : { external: true }
   }
-  return { name: 'inline-only', setup: (build) => build.onResolve({ filter: /^[^./]/ }, resolve) }
+  return { name: 'inline-only', setup: (build) => build.onResolve({ filter: /^[^./]/ }, classify) }
 }
 
 /** @returns the files that the script contains, relative to `dist` */
@@ -81,33 +88,76 @@ async function bundleScript({ dist, build, inlinesPackages }, { name, entry }, r
   return Object.keys(metafile.inputs)
 }
 
-/** Returns a replacement for a module of another script, which takes the module's exports from the expression `source`. */
-async function reexport({ dist, build }, file, source) {
+/** Returns the key `FILE#NAME` of each export of a module. */
+async function listExports({ dist, build }, file) {
   if (/^export (let|var) /m.test(readFileSync(join(dist, file), 'utf8')))
     throw new Error(`two scripts share ${file}, so it must not export a variable`)
   const options = { entryPoints: [`./${file}`], bundle: false, format: 'esm', sourcemap: false, write: false }
   const [{ exports }] = Object.values((await build(options)).metafile.outputs)
-  return `export const { ${exports.join(', ')} } = ${source}`
+  return exports.map((name) => `${file}#${name}`)
+}
+
+/** Returns a replacement for a module of another script, which calls the `getters` of the exports that are used. */
+function buildStub(keys, getters) {
+  const exportOf = (key) => `export const ${key.split('#')[1]} = /* @__PURE__ */ ${getters}[${JSON.stringify(key)}]()\n`
+  return keys.map(exportOf).join('')
+}
+
+/** Returns the modules that a program evaluates at its start, and the other modules that those import dynamically. */
+async function traceImports({ build }, { entry }) {
+  const options = { entryPoints: [`./${entry}`], format: 'esm', packages: 'external', sourcemap: false, write: false }
+  const { inputs } = (await build(options)).metafile
+  const importsOf = (file, kind) =>
+    inputs[file].imports.filter((each) => each.kind === kind && !each.external).map(({ path }) => path)
+  const eager = new Set([entry])
+  for (const file of eager) for (const imported of importsOf(file, 'import-statement')) eager.add(imported)
+  const dynamic = new Set([...eager].flatMap((file) => importsOf(file, 'dynamic-import')))
+  return { eager, lazyEntries: [...dynamic].filter((file) => !eager.has(file)) }
+}
+
+/**
+ * Returns the source of a module that sets `target` to an object with a getter function for each export in `keys`. A module that is
+ * evaluated anyway is imported statically, because V8 parses a module twice if `require` has put it into a function.
+ */
+function buildGetters({ dist }, target, keys, isEager) {
+  const [imports, getters] = [[], []]
+  for (const [i, key] of keys.entries()) {
+    const [file, name] = key.split('#')
+    const path = JSON.stringify(join(dist, file))
+    if (isEager(file)) imports.push(`import { ${name} as export${i} } from ${path}\n`)
+    getters.push(`${JSON.stringify(key)}: () => ${isEager(file) ? `export${i}` : `require(${path}).${name}`},\n`)
+  }
+  return `${imports.join('')}${target} = {\n${getters.join('')}}\n`
 }
 
 /** @returns the files that the program's scripts contain */
-async function bundleProgram(context, { subprograms, ...program }) {
-  const loaders = new Map(subprograms.map(({ entry }) => [entry, '']))
+async function bundleProgram(context, { lazyPart, ...program }) {
+  const { eager, lazyEntries } = await traceImports(context, program)
+  const hasLazyPart = lazyPart !== undefined && !context.inlinesPackages
+  const subprograms = hasLazyPart ? [{ name: lazyPart, entries: lazyEntries }] : program.subprograms
+  const loaders = new Map(subprograms.flatMap(({ entries }) => entries.map((entry) => [entry, ''])))
   const files = await bundleScript(context, program, loaders)
   if (subprograms.length === 0) return files
 
   const shared = new Map()
   for (const file of files.filter((each) => !each.startsWith('../') && !loaders.has(each)))
-    shared.set(file, await reexport(context, file, `__sharedModules[${JSON.stringify(file)}]()`))
-  const getterOf = (file) => `${JSON.stringify(file)}: () => require(${JSON.stringify(join(context.dist, file))})`
-  for (const subprogram of subprograms) {
-    const contained = await bundleScript(context, subprogram, shared)
-    files.push(...contained)
-    const getters = contained.filter((file) => shared.has(file)).map(getterOf)
-    const load = `__loadScript(${JSON.stringify(subprogram.name)}, {\n${getters.join(',\n')}\n})`
-    loaders.set(subprogram.entry, await reexport(context, subprogram.entry, load))
+    shared.set(file, buildStub(await listExports(context, file), '__sharedModules'))
+  const usedKeys = new Set()
+  for (const { name, entries } of subprograms) {
+    const [index, loader] = [`programs/${name}.index.js`, `programs/${name}.loader.js`]
+    const keys = await Promise.all(entries.map((entry) => listExports(context, entry)))
+    const indexSource = buildGetters(context, 'export const getters', keys.flat(), () => entries.length === 1)
+    files.push(...(await bundleScript(context, { name, entry: index }, new Map([...shared, [index, indexSource]]))))
+    const script = readFileSync(join(context.dist, `programs/${name}.cjs`), 'utf8')
+    for (const [, key] of script.matchAll(/__sharedModules\["(.+?)"\]/g)) usedKeys.add(key)
+    loaders.set(loader, `export const { getters } = __loadScript(${JSON.stringify(name)}, __sharedModules)`)
+    const getters = `require(${JSON.stringify(join(context.dist, loader))}).getters`
+    for (const [i, entry] of entries.entries()) loaders.set(entry, buildStub(keys[i], getters))
   }
-  await bundleScript(context, program, loaders)
+  const index = `programs/${program.name}.index.js`
+  const getters = buildGetters(context, '__sharedModules', [...usedKeys], (file) => eager.has(file))
+  loaders.set(index, `export * from ${JSON.stringify(join(context.dist, program.entry))}\n${getters}`)
+  await bundleScript(context, { ...program, entry: index }, loaders)
   return files
 }
 

@@ -74,6 +74,14 @@ test('this Node.js can require every package that a script loads, also those tha
   })
 })
 
+test('keelsonctl loads its second script only for a command that needs it', async () => {
+  const env = { ...minimalEnv, NODE_DEBUG: 'keelson', NODE_DISABLE_COMPILE_CACHE: '1' }
+  const scriptsOf = async (...args: string[]) =>
+    (await runCommand(process.execPath, [keelsonctlProgram, ...args], { env })).stderr.match(/[\w-]+(?=\.cjs$)/gm)
+  assert.deepEqual(await scriptsOf('version'), ['keelsonctl'])
+  assert.deepEqual(await scriptsOf('snapshot', 'status', keelsonctlProgram), ['keelsonctl', 'keelsonctl-more'])
+})
+
 /** Returns the frame of `runProgram` in a stack trace of `keelsonctl`. */
 async function traceKeelsonctl(...nodeArgs: string[]): Promise<{ path: string; line: number }> {
   const traceOutput = 'process.stdout.write = () => { console.error(new Error().stack); process.exit() }'
