@@ -6,5 +6,5 @@
  */
 import { loadProgram } from '../platform/process/load-program.ts'
 
-const { exports, saveCodeCache } = loadProgram<typeof import('./run-keelson.ts')>('keelson')
+const { exports, saveCodeCache } = await loadProgram('keelson', () => import('./run-keelson.ts'))
 await exports.runKeelson(saveCodeCache)

@@ -52,7 +52,13 @@ const debug = debuglog('keelson')
 const uid = process.geteuid?.()
 const flagsTagAtStart = cachedDataVersionTag()
 
-export function loadProgram<Exports>(name: 'keelson' | 'keelsonctl'): LoadedProgram<Exports> {
+/** @param importModules loads the same program from its separate modules, which is slower */
+export async function loadProgram<Exports>(
+  name: 'keelson' | 'keelsonctl',
+  importModules: () => Promise<Exports>,
+): Promise<LoadedProgram<Exports>> {
+  // A script loads packages with `require`, which `--no-experimental-require-module` forbids for those that are ES modules.
+  if (!process.features.require_module) return { exports: await importModules(), saveCodeCache: () => undefined }
   const directory = openUserDirectory()
   if (directory !== undefined) compileCache.enableCompileCache?.(directory)
   const savers: SaveCodeCache[] = []

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { generateIdentity, identityToRecipient } from 'age-encryption'
 import { builtProgram, KeelsonProcess } from '../../support/keelson-process.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { commandOutput, runCommand } from '../../support/run-command.ts'
@@ -80,6 +81,16 @@ test('keelsonctl loads its second script only for a command that needs it', asyn
     (await runCommand(process.execPath, [keelsonctlProgram, ...args], { env })).stderr.match(/[\w-]+(?=\.cjs$)/gm)
   assert.deepEqual(await scriptsOf('version'), ['keelsonctl'])
   assert.deepEqual(await scriptsOf('snapshot', 'status', keelsonctlProgram), ['keelsonctl', 'keelsonctl-more'])
+})
+
+test('a server runs, and its backup is encrypted, even if Node.js may not require ES modules', async () => {
+  await using directory = await temporaryDirectory()
+  const env = { ...minimalEnv, NODE_OPTIONS: '--no-experimental-require-module' }
+  await using server = await KeelsonProcess.start({ dataDir: join(directory.path, 'data'), env })
+  const recipient = await identityToRecipient(await generateIdentity())
+  const save = ['snapshot', 'save', join(directory.path, 'backup.db.age'), `--recipient=${recipient}`]
+  const args = [keelsonctlProgram, `--endpoints=${server.endpoint}`, ...save]
+  assert.match(await commandOutput(process.execPath, args, { env }), /^Snapshot saved at/m)
 })
 
 /** Returns the frame of `runProgram` in a stack trace of `keelsonctl`. */
