@@ -16,6 +16,7 @@ export const sectionGroups: Readonly<Record<string, Sections>> = {
     pods: goClient('pods --object-bytes 30000 --scale 0.25 --pairs 3'),
     neighbor: goClient('neighbor-3 --pairs 3'),
     'whole-store': goClient('1gb --scale 0.35 --pairs 3'),
+    starts: ['bench -- --only overheads:start,get,image-start,image-get --rounds 9'],
     overheads: ['bench -- --only overheads:start,login,get,scrape,connections,events --rounds 3'],
     failover: ['bench -- --nodes 3 --only failover --starts 10'],
     'hung-disk': [
