@@ -14,6 +14,13 @@
 import { isFreed, ownMemoryBytesMin } from '../generated/runtime/codec.ts'
 import { assert } from './assert.ts'
 
+let isFreeing = true
+
+/** With false, this thread leaves all Buffers to the collector. */
+export function setFreesBuffers(frees: boolean): void {
+  isFreeing = frees
+}
+
 /** Allocates an uninitialized Buffer, outside the shared pool if it is large enough to be freed. */
 export function allocateFreeable(bytes: number): Buffer {
   return bytes < ownMemoryBytesMin ? Buffer.allocUnsafe(bytes) : Buffer.allocUnsafeSlow(bytes)
@@ -26,7 +33,7 @@ export function isFreeable(bytes: Buffer): boolean {
 
 /** Frees a Buffer and invalidates its views, if it is freeable. Node.js 20 lacks `transfer`, and frees nothing. */
 export function freeBuffer(bytes: Buffer): void {
-  if (isFreeable(bytes)) (bytes.buffer as { transfer?(bytes: number): unknown }).transfer?.(0)
+  if (isFreeing && isFreeable(bytes)) (bytes.buffer as { transfer?(bytes: number): unknown }).transfer?.(0)
 }
 
 export function assertNotFreed(bytes: Uint8Array): void {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
+import { canFree } from '../../../test/support/freed-buffers.ts'
 import { responseChunkBytes } from '../../protocols/api/responses/client-read.ts'
 import { chooseProfile } from './runtime-profile.ts'
 
@@ -32,4 +33,19 @@ test("under the chart's limits, malloc maps no fresh pages for a double-sized ch
     const { malloc } = chooseProfile(limitMiB * 2 ** 20)
     assert.ok(Number(malloc['MALLOC_MMAP_THRESHOLD_']) > 2 * responseChunkBytes, `${limitMiB} MiB`)
   }
+})
+
+test('a member frees Buffers by hand only if its memory limit has room for the garbage that then accumulates', () => {
+  const program = `
+    import { freeBuffer } from './src/base/free-buffer.ts'
+    import { applyProfile, chooseProfile } from './src/server/app/runtime-profile.ts'
+    for (const limitMiB of [128, 384, 512]) {
+      applyProfile(chooseProfile(limitMiB * 2 ** 20))
+      const bytes = Buffer.alloc(20_000)
+      freeBuffer(bytes)
+      console.log(String(bytes.length === 0))
+    }`
+  const flags = ['--import=tsx', '--input-type=module']
+  const { stdout } = spawnSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })
+  assert.equal(stdout, `false\nfalse\n${canFree}\n`)
 })
