@@ -4,7 +4,7 @@ import { documentedCommands, shell, startShell } from '../kit/commands.ts'
 import { releaseTest } from '../kit/release.ts'
 import { ServiceWrites } from '../kit/service-writes.ts'
 
-const [install = '', scale = '', forward = '', readMetrics = '', ...others] = documentedCommands(
+const [install = '', scale = '', forward = '', readMetrics = '', monitor = '', ...others] = documentedCommands(
   'README.md',
   'On Kubernetes',
 )
@@ -23,6 +23,14 @@ releaseTest("the README's cluster scales and rolls without a failed write", 'kee
     assert.match(metrics, /^keelson_raft_term \d+$/m)
     await release.settled(5)
     await release.assertNoRestarts()
+  })
+
+  await writes.assertUndisturbedBy('connecting a Prometheus', async () => {
+    const podIds = async () => (await release.members()).map(({ metadata }) => metadata?.uid)
+    const before = await podIds()
+    assert.match(await shell(monitor), /the cluster has no Prometheus Operator/)
+    await release.settled(5)
+    assert.deepEqual(await podIds(), before, 'the upgrade replaces no pod')
   })
 
   await writes.assertUndisturbedBy('scaling to 3', async () => {
