@@ -23,10 +23,17 @@ const values = async (query: string) => (await prometheus.query(query)).map(({ v
 const isRelevant = ({ labels }: { labels: Labels }) => !latencyAlerts.test(labels['alertname'] ?? '')
 const describe = (labels: Labels) => `${labels['job']?.replace(jobPrefix, '')}: ${labels['alertname']}`
 
-/** Shortens the wait, and the ranges over which counters grow. Thresholds and selectors stay. */
+/** Shortens the ranges over which counters grow. Thresholds and selectors stay. */
+function shortenRanges(rule: Rule): Rule {
+  return { ...rule, expr: rule.expr.replaceAll(/(?<=\b(?:rate|increase)\([^[]+)\[\w+\]/g, '[20s]') }
+}
+
+/** Also shortens the wait. `KeelsonMemberAway` has no `for`, and waits by counting the steps of a subquery. */
 function shorten(rule: Rule): Rule {
-  const expr = rule.expr.replaceAll(/(?<=\b(?:rate|increase)\([^[]+)\[\w+\]/g, '[20s]')
-  return { ...rule, expr, ...(rule.for === undefined ? {} : { for: '12s' }) }
+  const { expr } = shortenRanges(rule)
+  if (rule.alert !== 'KeelsonMemberAway') return { ...rule, expr, ...(rule.for === undefined ? {} : { for: '12s' }) }
+  assert.match(expr, /\[20m:30s\]/)
+  return { ...rule, expr: expr.replace('[20m:30s]', '[40s:1s]') }
 }
 
 function waitForValue(query: string, expected: number): Promise<void> {
@@ -103,7 +110,7 @@ test('scaling and a rolling upgrade raise no alert', { skip }, async () => {
   // A short range would hide this alert, whose range outlasts its wait.
   await waitForValue('absent(ALERTS{alertname="etcdHighNumberOfLeaderChanges"})', 1)
   // A restart takes real time, so the waits are shortened only afterwards.
-  await prometheus.loadRules((rule) => ({ ...rule, expr: shorten(rule).expr }))
+  await prometheus.loadRules(shortenRanges)
   await waitForAlerts()
   assert.deepEqual(await history(), [])
 })
