@@ -404,6 +404,20 @@ test('if the controller stops after any step, the next one continues from there'
   }
 })
 
+test('a controller that stops while it takes or renews the lease leaves the lease vacant', async () => {
+  for (const isRenewal of [false, true]) {
+    const world = new World()
+    const controller = world.controller()
+    controller.start()
+    if (isRenewal) {
+      await world.live(1)
+      world.clock.advance(2_000)
+    }
+    await Promise.all([controller.stop(), world.live(1)])
+    assert.deepEqual([world.lease?.holder, controller.leading], ['', false], `renewal: ${isRenewal}`)
+  }
+})
+
 test('two controllers that both hold the lease execute each step only once', async () => {
   const world = new World()
   world.everybodyLeads = true

@@ -73,6 +73,7 @@ export class Controller {
   /** When the next pass begins. */
   #dueMs = Number.POSITIVE_INFINITY
   #leaseTimer: Timer | undefined
+  #leaseRenewal: Promise<void> | undefined
   #reconciling = false
   #rerunRequested = false
   #stopped = false
@@ -117,7 +118,7 @@ export class Controller {
   start(): void {
     const { clock, lease } = this.#options
     const renewLease = (): void => {
-      this.#lease.hold().then(() => {
+      this.#leaseRenewal = this.#lease.hold().then(() => {
         if (!this.#stopped) this.#leaseTimer = clock.setTimer(lease.retryMs, renewLease)
       }, this.#options.onFatal)
     }
@@ -128,6 +129,8 @@ export class Controller {
     this.#stopped = true
     this.#timer?.cancel()
     this.#leaseTimer?.cancel()
+    // A write that is still under way could take the Lease after its release, and the next controller would wait for it to expire.
+    await this.#leaseRenewal
     if (!this.#lease.leading) return
     try {
       await this.#lease.release()
