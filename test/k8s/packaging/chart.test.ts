@@ -261,6 +261,8 @@ test('peer TLS is enabled on a running cluster in two upgrades', { skip: skipLon
   await assert.rejects(upgradeStore('tls.peer.mode=auto'), /upgrade with tls\.peer\.transition=true first/)
   await upgradeStore('tls.peer.mode=auto', 'tls.peer.transition=true')
   await eventually('each pod accepts both TLS and plaintext', () => happened('PodUpdated', 3), 240_000)
+  // The event marks only the deletion. A pod that is recreated after the next upgrade would skip one update.
+  await plane.kubectl('wait', '--for=jsonpath={.status.updatedReplicas}=3', 'statefulset/keelson', '--timeout=3m')
   await plane.settled(3)
   await upgradeStore('tls.peer.transition=false')
   await eventually('members have new addresses', () => happened('MemberUpdated', 3), 240_000)
