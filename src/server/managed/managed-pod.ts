@@ -20,7 +20,13 @@ import { type DataDirectory, lockDataDirectory } from '../member/start/data-dire
 import { findPeers } from './find-peers.ts'
 import { FormerMembers } from './former-members.ts'
 import { type LocalPodStatus, lifecycleHandlers, type RestoreHooks, responseDelayMs } from './lifecycle-calls.ts'
-import { createLifecycleTransport, pollForAdmission, type QuarantineOptions, waitInQuarantine } from './quarantine.ts'
+import {
+  askForAdmission,
+  createLifecycleTransport,
+  pollForAdmission,
+  type QuarantineOptions,
+  waitInQuarantine,
+} from './quarantine.ts'
 import { hasQuorumElsewhere, isBadSector, phaseAfterFailedOpen, phaseWhileRunning } from './replacement.ts'
 import { withHold } from './restore-hold.ts'
 import { StagedRestores } from './staged-restores.ts'
@@ -60,6 +66,7 @@ const rpcTimeoutMs = 2_000
 /** How long startup waits for a leader to report this member's match index before continuing without it. */
 const regressionTimeoutMs = 1_000
 const cleanupIntervalMs = 10_000
+const removalCheckIntervalMs = 10_000
 /** How long the status mentions a completed repair, so that the controller sees it. */
 const repairReportMs = 60_000
 
@@ -114,6 +121,7 @@ export class ManagedPod {
     let result: Host | Outcome | undefined = initialQuarantine && { kind: 'unusable', ...initialQuarantine }
     while (!(result instanceof Host)) result = await this.#tryOpen(await this.#prepareVolume(result))
     this.#tendVolume().catch(onFatal)
+    this.#detectRemoval().catch(onFatal)
     return result
   }
 
@@ -339,6 +347,25 @@ export class ManagedPod {
     return {
       phase: this.#mayDiffer ? SlotPhase.RUNNING : phaseWhileRunning(obstacle),
       reason: `it cannot repair itself: ${describeObstacle(obstacle)}`,
+    }
+  }
+
+  /**
+   * A peer reports a removal only if the member addresses it by its own ID. An old volume whose peers have all been replaced
+   * knows none of those IDs, so a member without a leader asks the pods instead.
+   */
+  async #detectRemoval(): Promise<void> {
+    const { clock, logger } = this.#options.host
+    const stopped = AbortSignal.any([this.#options.signal, this.#closed.signal])
+    const onError = (url: string, error: unknown): void =>
+      logger.debug('failed to ask a peer whether this member was removed', { 'peer-url': url, error })
+    for (;;) {
+      await sleep(clock, removalCheckIntervalMs, stopped)
+      if (stopped.aborted || this.#removed) return
+      if (this.#host?.hasLeader() !== false) continue
+      const options = this.#quarantineOptions({ phase: SlotPhase.RUNNING, reason: '' }, this.#record)
+      const admission = await askForAdmission(options, this.#lifecycle, onError)
+      if (admission?.kind === 'removed' && !stopped.aborted) this.#onRemoved()
     }
   }
 

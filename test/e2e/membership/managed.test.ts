@@ -129,13 +129,13 @@ async function put(slot: number, key: string): Promise<void> {
 }
 
 /** Retries until the quorum guard allows the change. The guard requires connections to be up for five seconds. */
-async function change(kind: MemberChangeKind, about: { memberId?: bigint; slot?: number; volumeId?: string }) {
+async function change(kind: MemberChangeKind, about: { memberId?: bigint; slot?: number; volumeId?: string }, via = 0) {
   const { slot, ...rest } = about
   return eventually(`change ${kind}`, async () => {
-    const { digest, leader } = await lifecycle.members(peerUrl(0))
+    const { digest, leader } = await lifecycle.members(peerUrl(via))
     assert.ok(leader !== 0n)
     const peerUrls = slot === undefined ? [] : [peerUrl(slot)]
-    const answer = await lifecycle.change(peerUrl(0), { kind, peerUrls, expected: digest, ...rest })
+    const answer = await lifecycle.change(peerUrl(via), { kind, peerUrls, expected: digest, ...rest })
     if (answer.held !== '') throw new Error(answer.held)
     return answer
   })
@@ -557,4 +557,28 @@ test('with --restore-from=latest and a root password, a pod starts empty at firs
     await run('put', 'installation', token)
     await run('snapshot', 'save', pattern)
   }
+})
+
+test('a volume that missed its removal is set aside, even if all of its peers have been replaced', {
+  skip: fullFormOnly,
+}, async () => {
+  for (let slot = 0; slot < slots; slot++) {
+    await processes[slot]?.kill()
+    await rm(dataDir(slot), { recursive: true, force: true })
+    start(slot)
+  }
+  await lifecycle.permit(peerUrl(0), (await inPhase(0, SlotPhase.AWAITING_ADMISSION)).volumeId, 'another-nonce')
+  const { memberId: first } = await inPhase(0, SlotPhase.RUNNING)
+  const second = await admit(1)
+  const third = await admit(2)
+  await running(2).kill()
+  await change(MemberChangeKind.REMOVE, { memberId: third })
+  await change(MemberChangeKind.REMOVE, { memberId: second })
+  await lifecycle.moveLeader(peerUrl(0), await admit(1))
+  await change(MemberChangeKind.REMOVE, { memberId: first }, 1)
+  await inPhase(0, SlotPhase.AWAITING_ADMISSION)
+
+  start(2)
+  await inPhase(2, SlotPhase.AWAITING_ADMISSION)
+  assert.match((await readdir(dataDir(2))).join(), /removed-obsolete-/)
 })
