@@ -20,13 +20,8 @@ import { type DataDirectory, lockDataDirectory } from '../member/start/data-dire
 import { findPeers } from './find-peers.ts'
 import { FormerMembers } from './former-members.ts'
 import { type LocalPodStatus, lifecycleHandlers, type RestoreHooks, responseDelayMs } from './lifecycle-calls.ts'
-import {
-  askForAdmission,
-  createLifecycleTransport,
-  pollForAdmission,
-  type QuarantineOptions,
-  waitInQuarantine,
-} from './quarantine.ts'
+import { hasMissedRemoval } from './missed-removal.ts'
+import { createLifecycleTransport, pollForAdmission, type QuarantineOptions, waitInQuarantine } from './quarantine.ts'
 import { hasQuorumElsewhere, isBadSector, phaseAfterFailedOpen, phaseWhileRunning } from './replacement.ts'
 import { withHold } from './restore-hold.ts'
 import { StagedRestores } from './staged-restores.ts'
@@ -121,7 +116,7 @@ export class ManagedPod {
     let result: Host | Outcome | undefined = initialQuarantine && { kind: 'unusable', ...initialQuarantine }
     while (!(result instanceof Host)) result = await this.#tryOpen(await this.#prepareVolume(result))
     this.#tendVolume().catch(onFatal)
-    this.#detectRemoval().catch(onFatal)
+    this.#detectMissedRemoval().catch(onFatal)
     return result
   }
 
@@ -350,22 +345,17 @@ export class ManagedPod {
     }
   }
 
-  /**
-   * A peer reports a removal only if the member addresses it by its own ID. An old volume whose peers have all been replaced
-   * knows none of those IDs, so a member without a leader asks the pods instead.
-   */
-  async #detectRemoval(): Promise<void> {
-    const { clock, logger } = this.#options.host
+  /** While the member has no leader, checks whether its cluster has removed it. */
+  async #detectMissedRemoval(): Promise<void> {
     const stopped = AbortSignal.any([this.#options.signal, this.#closed.signal])
-    const onError = (url: string, error: unknown): void =>
-      logger.debug('failed to ask a peer whether this member was removed', { 'peer-url': url, error })
     for (;;) {
-      await sleep(clock, removalCheckIntervalMs, stopped)
+      await sleep(this.#options.host.clock, removalCheckIntervalMs, stopped)
       if (stopped.aborted || this.#removed) return
-      if (this.#host?.hasLeader() !== false) continue
+      const member = this.#host?.running
+      if (member === undefined || member.hasLeader()) continue
       const options = this.#quarantineOptions({ phase: SlotPhase.RUNNING, reason: '' }, this.#record)
-      const admission = await askForAdmission(options, this.#lifecycle, onError)
-      if (admission?.kind === 'removed' && !stopped.aborted) this.#onRemoved()
+      const isRemoved = await hasMissedRemoval(options, this.#lifecycle, member.machine.membership.origin.id)
+      if (isRemoved && !stopped.aborted && !member.hasLeader()) this.#onRemoved()
     }
   }
 

@@ -135,7 +135,7 @@ export async function pollForAdmission(
   client: PeerClient,
   finished: AbortSignal,
 ): Promise<Admission> {
-  const { clock, logger, signing } = options
+  const { volume, clock, logger, findPeers, signing } = options
   const lifecycle = new LifecycleClient({ client, signing, timeoutMs: rpcTimeoutMs })
   const warned = new Set<string>()
   const onError = (url: string, error: unknown): void => {
@@ -150,35 +150,24 @@ export async function pollForAdmission(
     }
   }
   while (!finished.aborted) {
-    const admission = await askForAdmission(options, lifecycle, onError)
-    if (admission !== undefined) return admission
+    const urls = options.phase === SlotPhase.FOREIGN_DATA ? [] : await findPeers()
+    const responses = await Promise.all(
+      urls
+        .filter((url) => !options.advertisePeerUrls.includes(url))
+        .map((url) =>
+          lifecycle.members(url, volume.memberId).catch((error: unknown) => {
+            onError(url, error)
+            return undefined
+          }),
+        ),
+    )
+    for (const response of responses) {
+      const admission = response && decideAdmission(options, response)
+      if (admission !== undefined) return admission
+    }
     await sleep(clock, pollIntervalMs)
   }
   return new Promise(() => undefined)
-}
-
-/** Asks all peers once for a linearizable member list, and returns the first decision that follows from one. */
-export async function askForAdmission(
-  options: QuarantineOptions,
-  lifecycle: Pick<LifecycleClient, 'members'>,
-  onError: (url: string, error: unknown) => void,
-): Promise<Admission | undefined> {
-  const urls = options.phase === SlotPhase.FOREIGN_DATA ? [] : await options.findPeers()
-  const responses = await Promise.all(
-    urls
-      .filter((url) => !options.advertisePeerUrls.includes(url))
-      .map((url) =>
-        lifecycle.members(url, options.volume.memberId).catch((error: unknown) => {
-          onError(url, error)
-          return undefined
-        }),
-      ),
-  )
-  for (const response of responses) {
-    const admission = response && decideAdmission(options, response)
-    if (admission !== undefined) return admission
-  }
-  return undefined
 }
 
 const phaseNames: Readonly<Record<SlotPhase, string>> = {
