@@ -175,7 +175,7 @@ export const stages = {
     nightly: true,
     usesImageEngine: true,
     commands: ['test -- --full'],
-    toolsOf: ['e2e', 'conformance', 'console', 'upgrade'],
+    toolsOf: ['e2e', 'conformance', 'console', 'chart', 'kubernetes', 'upgrade'],
   },
   consumers: {
     summary: 'grpcurl, Patroni, Prometheus, SeaweedFS, tooz and Vault',

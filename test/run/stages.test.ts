@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { testDirectory } from '../support/temporary-directory.ts'
-import { root, testFiles } from './sources.mjs'
+import { hasVariants, root, testFiles } from './sources.mjs'
 import { stageOf, stages } from './stages.mjs'
 
 test('every path in the table puts a test file into its stage', () => {
@@ -16,6 +16,13 @@ test('every path in the table puts a test file into its stage', () => {
 
 test("a new file belongs to its directory's stage, or else to the first stage", () => {
   assert.deepEqual(['test/e2e/new.test.ts', 'test/new/new.test.ts'].map(stageOf), ['e2e', 'quick'])
+})
+
+test('the stage `variants` installs the tools of every file that it runs', () => {
+  const needsOf = (name: string) => [...(stages[name]?.tools ?? []), ...Object.keys(stages[name]?.packages ?? {})]
+  const installed = stages['variants']?.toolsOf?.flatMap(needsOf) ?? []
+  const lacksTools = (file: string) => needsOf(stageOf(file)).some((need) => !installed.includes(need))
+  assert.deepEqual(testFiles.filter(hasVariants).filter(lacksTools), [])
 })
 
 /** Runs the stages with a shell script in place of npm, and returns npm's calls. */
