@@ -114,7 +114,8 @@ for (const [name, { role, inject, condition, args = [], hasOldPeers, isShort }] 
       ['lease', 'keep-alive', '--once', id.toString(16)],
     ]
     await Promise.all([
-      useClients('after', { watchesResume: condition !== 'isolated' }),
+      // A watch moves only if a peer reports how far it has compacted, which 0.7 does not.
+      useClients('after', { watchesResume: condition !== 'isolated' && !hasOldPeers }),
       ...requests.map((command) => succeed(cluster.endpoints.join(), command)),
       eventually(
         'the gateway client moves',
@@ -126,6 +127,7 @@ for (const [name, { role, inject, condition, args = [], hasOldPeers, isShort }] 
     cluster.heal()
     await sick.running.tell({ diskHangs: false })
     await eventually('the member serves again', async () => (await probe(sick, 'health')) === 200 || undefined)
+    await eventually('the watch has lost no event', async () => (await direct.get('watched')) === 'after' || undefined)
   })
 }
 
