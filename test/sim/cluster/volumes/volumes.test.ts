@@ -35,6 +35,9 @@ async function assertPasses(story: Story, seed: number): Promise<void> {
   assert.equal(outcome.violation, undefined, `${describeStory(story)}\n${formatRunLog(outcome)}`)
 }
 
+/** Keeps each test far below the runner's time limit on a busy machine. */
+const storiesPerTest = 50
+
 for (const [beginning, short, full] of [
   ['power cut', 2, 4],
   ['running', 2, 3],
@@ -43,9 +46,12 @@ for (const [beginning, short, full] of [
   ['old copies', 1, 2],
 ] as const) {
   const length = isFullForm ? full : short
-  test(`no story of up to ${length} steps loses a write or stays down: ${beginning}`, async () => {
-    for (const [seed, story] of enumerateStories(beginning, length).entries()) await assertPasses(story, seed)
-  })
+  const stories = [...enumerateStories(beginning, length).entries()]
+  for (let first = 0; first < stories.length; first += storiesPerTest) {
+    test(`no story of up to ${length} steps loses a write or stays down: ${beginning}, from seed ${first}`, async () => {
+      for (const [seed, story] of stories.slice(first, first + storiesPerTest)) await assertPasses(story, seed)
+    })
+  }
 }
 
 const knownFaults: readonly [Story, keyof typeof mutants, RegExp][] = [
