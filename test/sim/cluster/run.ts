@@ -15,7 +15,7 @@ import { workloads } from './clients/workloads.ts'
 import { faults } from './faults.ts'
 import { faultsMs, type Plan, type PlannedFault } from './plan.ts'
 import { Engines } from './platform/engine.ts'
-import { useRuntime } from './platform/runtime.ts'
+import { releaseRuntime, useRuntime } from './platform/runtime.ts'
 import { runningProcess } from './platform/scheduler.ts'
 import type { Violation } from './run-log.ts'
 import { World } from './world.ts'
@@ -59,7 +59,7 @@ export async function simulate(world: World, drive: () => Promise<void>): Promis
   world.bootstrapCluster()
   world.outside.soon(() => drive().then(() => scheduler.stop(), onUncaught))
   await scheduler.run()
-  network.closeParsers()
+  releaseRuntime()
   process.off('uncaughtException', onUncaught)
   const { user, system } = process.cpuUsage(before)
   return {

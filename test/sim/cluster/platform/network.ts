@@ -112,7 +112,6 @@ export class Network {
     }
   }
 
-  /** Node.js retains an HTTP parser until it is closed, which would leak the whole run. */
   closeParsers(): void {
     for (const { parser } of [...this.sockets, ...this.#ofEndedProcesses]) {
       parser?.remove()

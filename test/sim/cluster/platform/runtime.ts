@@ -21,6 +21,8 @@ export interface Runtime {
 let current: Runtime
 let isInstalled = false
 let lastPid = 0
+const servers: Server[] = []
+const { close: closeServer } = Server.prototype
 
 export function useRuntime(runtime: Runtime): void {
   current = runtime
@@ -28,6 +30,12 @@ export function useRuntime(runtime: Runtime): void {
   // Install only once, because V8 discards optimized code whenever a global or a prototype changes.
   if (!isInstalled) install()
   isInstalled = true
+}
+
+/** Node.js retains an HTTP parser or server until it is closed, which would leak the whole run. */
+export function releaseRuntime(): void {
+  current.network.closeParsers()
+  for (const server of servers.splice(0)) closeServer.call(server)
 }
 
 function install(): void {
@@ -74,6 +82,7 @@ function installNetwork(): void {
   Object.assign(Server.prototype, {
     listen(this: Server, { port }: { port: number }): Server {
       const owner = runningProcess()
+      servers.push(this)
       current.network.listeners.set(owner.address, { owner, accept: (socket) => this.emit('connection', socket) })
       this.address = () => ({ address: owner.address, family: 'IPv4', port })
       owner.soon(() => this.emit('listening'))
