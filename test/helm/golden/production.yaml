@@ -7,11 +7,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -64,11 +64,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -97,11 +97,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -119,11 +119,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -140,11 +140,11 @@ metadata:
   name: "keelson-controller"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -156,11 +156,11 @@ metadata:
   name: "keelson"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -171,11 +171,11 @@ metadata:
   name: keelson-backup
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     argocd.argoproj.io/compare-options: IgnoreExtraneous
@@ -196,11 +196,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 rules:
   - apiGroups: [apps]
@@ -245,11 +245,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -267,11 +267,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -289,11 +289,11 @@ metadata:
   name: keelson-peers
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: peers
   annotations:
@@ -321,11 +321,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: clients
 spec:
@@ -344,11 +344,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   replicas: 2
@@ -457,11 +457,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     # The last replicaCount. With followLive, an upgrade that does not change it keeps the live count.
@@ -669,22 +669,22 @@ metadata:
   name: keelson-backup-bind-33498dd9
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   backoffLimit: 2
   template:
     metadata:
       labels:
-        helm.sh/chart: keelson-0.8.0
+        helm.sh/chart: keelson-0.9.0
         app.kubernetes.io/name: keelson
         app.kubernetes.io/instance: keelson
         app.kubernetes.io/component: script
-        app.kubernetes.io/version: "0.8.0"
+        app.kubernetes.io/version: "0.9.0"
         app.kubernetes.io/managed-by: Helm
     spec:
       restartPolicy: Never
@@ -756,11 +756,11 @@ metadata:
   name: keelson-backup
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     keelson/backup-target: '{"location":"/backup/keelson-{time}.db","storeFlags":[]}'
@@ -778,11 +778,11 @@ spec:
       template:
         metadata:
           labels:
-            helm.sh/chart: keelson-0.8.0
+            helm.sh/chart: keelson-0.9.0
             app.kubernetes.io/name: keelson
             app.kubernetes.io/instance: keelson
             app.kubernetes.io/component: script
-            app.kubernetes.io/version: "0.8.0"
+            app.kubernetes.io/version: "0.9.0"
             app.kubernetes.io/managed-by: Helm
             keelson/backup-of: keelson
         spec:
@@ -858,11 +858,11 @@ metadata:
   name: keelson-defrag
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   schedule: "0 3 * * 0"
@@ -879,11 +879,11 @@ spec:
       template:
         metadata:
           labels:
-            helm.sh/chart: keelson-0.8.0
+            helm.sh/chart: keelson-0.9.0
             app.kubernetes.io/name: keelson
             app.kubernetes.io/instance: keelson
             app.kubernetes.io/component: script
-            app.kubernetes.io/version: "0.8.0"
+            app.kubernetes.io/version: "0.9.0"
             app.kubernetes.io/managed-by: Helm
         spec:
           restartPolicy: Never
@@ -956,11 +956,11 @@ metadata:
   name: keelson-peer-ca
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   isCA: true
@@ -978,11 +978,11 @@ metadata:
   name: keelson-peer
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   commonName: keelson-peer
@@ -1010,11 +1010,11 @@ metadata:
   name: keelson-client-ca
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   isCA: true
@@ -1032,11 +1032,11 @@ metadata:
   name: keelson-client
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   commonName: keelson-client
@@ -1067,11 +1067,11 @@ metadata:
   name: keelson-selfsigned
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selfSigned: {}
@@ -1083,11 +1083,11 @@ metadata:
   name: keelson-peer
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   ca: { secretName: keelson-peer-ca }
@@ -1099,11 +1099,11 @@ metadata:
   name: keelson-client
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   ca: { secretName: keelson-client-ca }
@@ -1115,11 +1115,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
     release: prometheus
 spec:
@@ -1147,11 +1147,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
     release: prometheus
 spec:
@@ -1178,11 +1178,11 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: keelson.keelson-scale-floor
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   failurePolicy: Fail
@@ -1215,11 +1215,11 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: keelson.keelson-scale-floor
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   policyName: keelson.keelson-scale-floor
@@ -1232,11 +1232,11 @@ metadata:
   name: keelson-test-cluster
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -1315,11 +1315,11 @@ metadata:
   name: keelson-test-smoke
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.8.0
+    helm.sh/chart: keelson-0.9.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
