@@ -16,6 +16,8 @@ interface OpenWatch {
 
 export class FakeMember implements AsyncDisposable {
   revision = 1
+  /** A watch that starts below this revision is canceled. */
+  compactRevision = 0
   /** Currently open watches. */
   readonly watches = new Set<OpenWatch>()
   /** If true, progress requests are ignored, as on a lagging member. */
@@ -90,6 +92,11 @@ export class FakeMember implements AsyncDisposable {
       this.starts.push(startRevision)
       if (this.invalidTokens.has(token)) {
         call.emit('error', toStatus(new RequestError('InvalidAuthToken')))
+        return
+      }
+      if (startRevision < this.compactRevision) {
+        call.write({ header: { revision: this.revision }, created: true })
+        call.write({ header: { revision: this.revision }, canceled: true, compactRevision: this.compactRevision })
         return
       }
       const opened = { call, key, token }

@@ -7,12 +7,15 @@
  *
  * The watch is opened with the token of one of its watchers. If that token is later rejected, for example because it
  * expired, only that watcher fails, and the watch is reopened with the next watcher's token.
+ *
+ * The position of a quiet watch falls behind that of a watcher that joins later. If the watch reconnects and that position
+ * has been compacted, only the watchers that need a compacted revision fail, and the watch is reopened for the others.
  */
 
 import { assert } from '../../../base/assert.ts'
 import { keyToBytes } from '../../../base/bytes.ts'
 import type { Reason } from '../../../base/errors.ts'
-import { reasonOf } from '../../../client/errors.ts'
+import { reasonOf, WatchCanceled } from '../../../client/errors.ts'
 import type { Header } from '../../../client/header.ts'
 import type { Transport } from '../../../client/transport.ts'
 import { Watch } from '../../../client/watch.ts'
@@ -157,7 +160,12 @@ export class SharedWatch {
         return
       } catch (error) {
         if (this.#ended) return
-        const failed = tokenErrorReasons.has(reasonOf(error)) ? [tokenOwner] : [...this.#watchers]
+        let failed = tokenErrorReasons.has(reasonOf(error)) ? [tokenOwner] : [...this.#watchers]
+        if (error instanceof WatchCanceled && error.compactRevision > this.#nextRevision) {
+          failed = failed.filter(({ nextRevision }) => nextRevision < error.compactRevision)
+          this.#nextRevision = error.compactRevision
+          this.#isCaughtUp = false
+        }
         for (const watcher of failed) {
           this.#watchers.delete(watcher)
           watcher.onFailure(error)

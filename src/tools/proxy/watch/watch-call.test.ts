@@ -120,6 +120,28 @@ test('a watch resumes without losing events when its member goes away', async ()
   assert.deepEqual(await client.events(), [3])
 })
 
+test('a compaction that overtakes a shared watch cancels only the watchers that need a compacted revision', async () => {
+  await using member = await FakeMember.start()
+  using proxy = proxyOf(member)
+  const [old, atCompaction, recent] = [proxy.open(), proxy.open(), proxy.open()]
+  old.create({ key: 'k' })
+  await old.next()
+  old.send(WatchRequest.create({ requestUnion: { case: 'progressRequest', value: {} } }))
+  await member.until(() => member.watches.size === 1)
+  await old.next()
+  for (let i = 0; i < 4; i++) member.put('other')
+  member.compactRevision = 4
+  atCompaction.create({ key: 'k', startRevision: 4 })
+  recent.create({ key: 'k' })
+  await Promise.all([atCompaction.next(), recent.next()])
+  assert.deepEqual(proxy.ranges.counts, { watches: 1, watchers: 3 })
+  member.breakWatches()
+  member.put('k')
+  const { canceled, compactRevision } = await old.next()
+  assert.deepEqual([canceled, compactRevision], [true, 4])
+  assert.deepEqual([await atCompaction.events(), await recent.events()], [[6], [6]])
+})
+
 test('when the token of a shared watch expires, only its owner is notified', async () => {
   await using member = await FakeMember.start()
   using proxy = proxyOf(member)
