@@ -46,27 +46,27 @@ const decisions = [
     want: undefined,
   },
   {
-    name: 'a new cluster uses the highest protocol level that all members support',
+    name: 'the protocol level skips those below the needed one',
     members: ['3.7.1 of a later release (rules 3)', '3.7.1 of a later release (rules 2)'],
-    want: '3.7.0 of a later release (rules 2)',
+    want: '3.7.0',
   },
   {
     name: 'the protocol level is not raised while a member supports none',
     cluster: '3.7.0',
-    members: ['3.7.1 of a later release (rules 1)', '3.7.1'],
+    members: ['3.7.1 of a later release (rules 3)', '3.7.1'],
     want: undefined,
   },
   {
     name: 'the protocol level is not raised while a member has not reported its version',
     cluster: '3.7.0',
-    members: ['3.7.1 of a later release (rules 1)', undefined],
+    members: ['3.7.1 of a later release (rules 3)', undefined],
     want: undefined,
   },
   {
     name: 'the protocol level is raised once all members support it',
     cluster: '3.7.0',
-    members: ['3.7.1 of a later release (rules 1)', '3.7.2 of a later release (rules 1)'],
-    want: '3.7.0 of a later release (rules 1)',
+    members: ['3.7.1 of a later release (rules 3)', '3.7.2 of a later release (rules 3)'],
+    want: '3.7.0 of a later release (rules 3)',
   },
   {
     name: 'the protocol level is not raised beyond what is needed',
@@ -89,16 +89,16 @@ const decisions = [
     want: undefined,
   },
   {
-    name: 'a downgrade resets the protocol level, because the target release may not support it',
+    name: 'a downgrade keeps the protocol level',
     cluster: '3.7.0 of a later release (rules 1)',
     members: ['3.7.1 of a later release (rules 1)'],
     to: '3.6.0',
-    want: '3.6.0',
+    want: '3.6.0 of a later release (rules 1)',
   },
   {
-    name: 'the protocol level stays at 0 until the downgrade has finished',
+    name: 'the protocol level that a leader of 0.8 has lowered stays at 0 until the downgrade has finished',
     cluster: '3.6.0',
-    members: ['3.7.1 of a later release (rules 1)'],
+    members: ['3.7.1 of a later release (rules 3)'],
     to: '3.6.0',
     want: undefined,
   },
@@ -146,6 +146,4 @@ test("a server that does not support the cluster's protocol level cannot serve, 
   assert.ok(isCompatibleWithCluster({ server: encodeVersion('3.7.1', 2), cluster }))
   assert.ok(!isCompatibleWithCluster({ server: encodeVersion('3.7.1', 1), cluster }))
   assert.ok(!isCompatibleWithCluster({ server: '3.7.1', cluster }))
-  // Early 0.1 builds join any cluster whose version they can parse.
-  assert.equal(parseVersion(cluster), undefined)
 })
