@@ -37,7 +37,7 @@ const availability = {
   HistoryDiffers: ['Maybe', 'The members were restored from different backups or disk copies', runbook('Members have different data')],
   Corrupt: ['No', 'A CORRUPT alarm is raised, or a promoted replica has fenced this cluster', runbook('CORRUPT alarm')],
   NotSupportedForLearner: ['No', 'The member is a learner', 'Send the request to a voter'],
-  NotCapable: ['No', 'The cluster has not agreed on its version yet, or the request needs a higher [protocol level](../guides/upgrade.md#protocol-levels)', 'Start or upgrade all members'],
+  NotCapable: ['No', 'The cluster has not agreed on its version yet, which takes a response from every member', 'Start all members'],
   AuditUnavailable: ['No', 'The audit log cannot be written, and its policy rejects requests', runbook('Audit log failing')],
   ClientBlocked: ['No', 'An administrator has blocked the client', runbook('One client overloads the cluster')],
 } as const
@@ -130,7 +130,6 @@ const administration = {
   DowngradeInProcess: ['No', 'A downgrade is enabled already', downgrade],
   DowngradeWithQuotas: ['No', 'The cluster has quotas', 'Remove them'],
   DowngradeWithRemote: ['No', 'The cluster follows, feeds or fences another', 'After a completed move, run `keelsonctl replica forget`. Do not promote a standby for this: [rebuild it](../runbooks.md#replica-diverged) with the earlier release'],
-  DowngradeWithRegions: ['No', 'The member runs C-Raft on an old version of Keelson', 'Send the command to a member of a later version'],
 } as const
 
 // biome-ignore format: one row for each error

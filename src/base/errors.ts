@@ -208,11 +208,6 @@ export const errorTable = {
     code: Code.FailedPrecondition,
     text: 'keelson: the membership change is blocked: it would currently put the quorum at risk',
   },
-  /** Only releases up to 0.5 return this error. */
-  DowngradeWithRegions: {
-    code: Code.FailedPrecondition,
-    text: 'keelson: earlier versions do not support multi-region clusters: restore a snapshot into a plain cluster, and downgrade that',
-  },
   DowngradeWithRemote: {
     code: Code.FailedPrecondition,
     text: "keelson: earlier versions cannot follow, feed or guard another cluster: finish the move and run 'keelsonctl replica forget' first",

@@ -121,7 +121,7 @@ describe('no acknowledged write is lost when the power fails', { skip: volatileD
   const damages: Readonly<Record<string, (directory: string) => Promise<void>>> = {
     'a state that does not open': (directory) => rm(join(directory, 'state/CURRENT')),
     'its state while it runs': (directory) =>
-      new Markers(realFiles, directory).markDamaged({ message: 'a bad checksum', mayPass: false }, false),
+      new Markers(realFiles, directory).markDamaged({ message: 'a bad checksum', mayPass: false }),
   }
   // The members take turns, because each repairs itself only three times a day.
   let repairs = 0

@@ -312,8 +312,7 @@ export const mutants: readonly Mutant[] = [
   ...mutate(
     'consensus/peer/transport.ts',
     {
-      'any process accepts a stream to a learned address': ['expected.instance === this.instance', 'true'],
-      'any process of release 0.5 is trusted there': ['expected.instance !== instance', 'false'],
+      'any process accepts a stream to a learned address': ['instance === this.instance', 'true'],
     },
     'test/peer/learned-address.test.ts',
   ),

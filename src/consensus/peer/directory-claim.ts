@@ -1,4 +1,4 @@
-/** The part of the handshake that identifies the sender's data directory. Releases before 0.7 neither send nor read it. */
+/** The part of the handshake that identifies the sender's data directory. */
 
 export interface DirectoryClaim {
   /** The random ID of the sender's directory. */

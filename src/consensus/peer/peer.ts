@@ -24,7 +24,7 @@ export interface PeerOptions {
   readonly hasIncomingStream: () => boolean
   /** Called with each response from a URL. See the `recordChallenge` option of an outgoing stream. */
   readonly recordChallenge: (response: IncomingMessage, url: string) => boolean
-  readonly checkUpgrade: (response: IncomingMessage, learned: Candidate | undefined) => string | undefined
+  readonly checkUpgrade: (response: IncomingMessage) => string | undefined
   /**
    * Called when log messages were dropped or may have been lost. Losses are coalesced into one call, made in a
    * microtask.
@@ -204,7 +204,7 @@ export class Peer {
         return dial(this.urlFor(kind), kind, this.#candidate[kind])
       },
       recordChallenge: (response) => recordChallenge(response, this.urlFor(kind)),
-      checkUpgrade: (response) => checkUpgrade(response, this.#candidate[kind]),
+      checkUpgrade,
       onOpen: () => this.#onOpen(kind),
       onClosed: (reason) => this.#onClosed(kind, reason),
       onFailed: (failure) => this.#onFailed(kind, failure),
@@ -268,8 +268,7 @@ export class Peer {
       if (status === clusterMismatch.status && reason.endsWith(clusterMismatch.text))
         log.error('request sent was ignored due to cluster ID mismatch', this.#logFields())
     }
-    // At a learned address, the response may come from another cluster that runs release 0.5.
-    if (status === removedMember.status && learned === undefined) onRemoved()
+    if (status === removedMember.status) onRemoved()
   }
 
   #countRefusedConnection(connectionRefused: boolean): void {

@@ -49,7 +49,7 @@ class StreamDigest {
 }
 
 export class SnapshotWriter {
-  /** Set it once the receiver has announced that it knows the fast digest. Release 0.6 does not. */
+  /** Set it once the receiver has announced that it knows the fast digest. A member of 0.8 begins each transfer with SHA-256. */
   mayUseFastDigest = false
   readonly #digest = new StreamDigest()
 

@@ -14,7 +14,7 @@ export const reasonHeader = 'keelson-reason'
 /** The value of the `Upgrade` header. Increment the number for any framing change that older members cannot read. */
 export const streamProtocol = 'keelson-peer/1'
 
-/** Sent in a stream request if the sender understands `progress` frames. Early 0.1 builds do not. */
+/** Sent in every stream request, because a member of 0.8 sends `progress` frames only if it finds this header. */
 export const progressHeader = 'keelson-progress'
 
 /**
@@ -25,5 +25,5 @@ export const challengeHeader = 'keelson-challenge'
 export const proofHeader = 'keelson-proof'
 /** In the response that accepts a stream: the instance ID of the process, see `duplicate-members.ts`. */
 export const instanceHeader = 'x-keelson-instance'
-/** In the same response: where the other members' streams come from, see `learned-address.ts`. Release 0.4 sends none. */
+/** In the same response: where the other members' streams come from, see `learned-address.ts`. */
 export const sourcesHeader = 'keelson-sources'

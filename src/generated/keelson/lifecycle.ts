@@ -372,7 +372,7 @@ export interface LifecycleStatusResponse {
   readonly members: readonly MemberRow[]
   /** The leader's view of each member, including itself. Empty on other members. */
   readonly standing: readonly MemberStanding[]
-  /** The voters that could take over from this leader, the best first. Empty on other members, and in release 0.5. */
+  /** The voters that could take over from this leader, the best first. Empty on other members. */
   readonly successors: readonly bigint[]
   /** Members with a CORRUPT alarm. */
   readonly corrupt: readonly bigint[]
@@ -384,8 +384,6 @@ export interface LifecycleStatusResponse {
   readonly repairedDamage: string
   /** The volume holds kept data, or a state whose history is in doubt. */
   readonly mayHoldOnlyCopy: boolean
-  /** The member votes, but its leader's release cannot supply its repair. */
-  readonly needsNewerLeader: boolean
   /** The IDs of the restores whose snapshots are on the volume. */
   readonly stagedRestores: readonly string[]
   /** The pod's `--restore-from`. */
@@ -415,7 +413,6 @@ export interface LifecycleStatusResponseInit {
   readonly damage?: string | undefined
   readonly repairedDamage?: string | undefined
   readonly mayHoldOnlyCopy?: boolean | undefined
-  readonly needsNewerLeader?: boolean | undefined
   readonly stagedRestores?: readonly string[] | undefined
   readonly restoreFrom?: string | undefined
   readonly origin?: OriginInit | undefined
@@ -515,9 +512,6 @@ export function sizeLifecycleStatusResponse(m: LifecycleStatusResponseInit): num
     bytes += 2 + sizeUtf8(m.repairedDamage)
   }
   if (m.mayHoldOnlyCopy !== undefined && m.mayHoldOnlyCopy) {
-    bytes += 2 + 1
-  }
-  if (m.needsNewerLeader !== undefined && m.needsNewerLeader) {
     bytes += 2 + 1
   }
   if (m.stagedRestores !== undefined) {
@@ -629,11 +623,6 @@ export function writeLifecycleStatusResponse(m: LifecycleStatusResponseInit, buf
     buffer[at++] = 1
     at = writeBool(buffer, at, m.mayHoldOnlyCopy)
   }
-  if (m.needsNewerLeader !== undefined && m.needsNewerLeader) {
-    buffer[at++] = 160
-    buffer[at++] = 1
-    at = writeBool(buffer, at, m.needsNewerLeader)
-  }
   if (m.stagedRestores !== undefined) {
     for (const item of m.stagedRestores) {
       buffer[at++] = 170
@@ -681,7 +670,6 @@ const fieldsOfLifecycleStatusResponse: FieldNames = {
   17: 'damage',
   18: 'repaired_damage',
   19: 'may_hold_only_copy',
-  20: 'needs_newer_leader',
   21: 'staged_restores',
   22: 'restore_from',
   30: 'successors',
@@ -709,7 +697,6 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
   let damage: string = ''
   let repairedDamage: string = ''
   let mayHoldOnlyCopy: boolean = false
-  let needsNewerLeader: boolean = false
   const stagedRestores: string[] = []
   let restoreFrom: string = ''
   let origin: Origin | undefined
@@ -786,9 +773,6 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
       case 152:
         mayHoldOnlyCopy = r.bool()
         break
-      case 160:
-        needsNewerLeader = r.bool()
-        break
       case 170:
         stagedRestores.push(r.utf8())
         break
@@ -835,7 +819,6 @@ export function readLifecycleStatusResponse(r: Reader): LifecycleStatusResponse 
     damage,
     repairedDamage,
     mayHoldOnlyCopy,
-    needsNewerLeader,
     stagedRestores,
     restoreFrom,
     origin,
@@ -864,7 +847,6 @@ export function createLifecycleStatusResponse(init?: LifecycleStatusResponseInit
     damage: init?.damage ?? '',
     repairedDamage: init?.repairedDamage ?? '',
     mayHoldOnlyCopy: init?.mayHoldOnlyCopy ?? false,
-    needsNewerLeader: init?.needsNewerLeader ?? false,
     stagedRestores: [...(init?.stagedRestores ?? [])],
     restoreFrom: init?.restoreFrom ?? '',
     origin: init?.origin === undefined ? undefined : createOrigin(init.origin),
@@ -899,7 +881,6 @@ export function toJsonLifecycleStatusResponse(
   if (m.damage !== undefined && m.damage !== '') json['damage'] = m.damage
   if (m.repairedDamage !== undefined && m.repairedDamage !== '') json['repaired_damage'] = m.repairedDamage
   if (m.mayHoldOnlyCopy !== undefined && m.mayHoldOnlyCopy) json['may_hold_only_copy'] = m.mayHoldOnlyCopy
-  if (m.needsNewerLeader !== undefined && m.needsNewerLeader) json['needs_newer_leader'] = m.needsNewerLeader
   if (m.stagedRestores !== undefined && m.stagedRestores.length > 0)
     json['staged_restores'] = m.stagedRestores.map((item) => item)
   if (m.restoreFrom !== undefined && m.restoreFrom !== '') json['restore_from'] = m.restoreFrom
@@ -963,10 +944,6 @@ export function fromJsonLifecycleStatusResponse(json: unknown, depth = 0): Lifec
     mayHoldOnlyCopy: fromBool(
       pick(from, 'may_hold_only_copy', 'mayHoldOnlyCopy'),
       'keelson.lifecycle.LifecycleStatusResponse.may_hold_only_copy',
-    ),
-    needsNewerLeader: fromBool(
-      pick(from, 'needs_newer_leader', 'needsNewerLeader'),
-      'keelson.lifecycle.LifecycleStatusResponse.needs_newer_leader',
     ),
     stagedRestores: fromList(
       pick(from, 'staged_restores', 'stagedRestores'),
@@ -1213,7 +1190,7 @@ export interface LifecycleMembersResponse {
   /** True if `about` is the ID of a removed member. */
   readonly aboutRemoved: boolean
   readonly leader: bigint
-  /** True if a quorum committed that removal, and no new cluster was forced since. Release 0.4 never sets it. */
+  /** True if a quorum committed that removal, and no new cluster was forced since. */
   readonly aboutRemovedByQuorum: boolean
 }
 

@@ -486,18 +486,12 @@ export interface QuotaSetRequest {
   readonly prefix: string
   /** At least one limit must be set. A limit may be below the current usage. */
   readonly limits: QuotaLimits | undefined
-  /**
-   * A byte limit normally enables the allowance for small updates, which raises the protocol level beyond release 0.3.
-   * This leaves the allowance as it is. A feed sets it, because no operator has asked for its requests.
-   */
-  readonly skipAllowanceUpgrade: boolean
 }
 
 /** To be encoded: what is missing has its default. */
 export interface QuotaSetRequestInit {
   readonly prefix?: string | undefined
   readonly limits?: QuotaLimitsInit | undefined
-  readonly skipAllowanceUpgrade?: boolean | undefined
 }
 
 export const QuotaSetRequest: Codec<QuotaSetRequest, QuotaSetRequestInit> = {
@@ -538,9 +532,6 @@ export function sizeQuotaSetRequest(m: QuotaSetRequestInit): number {
   if (m.limits !== undefined) {
     bytes += 1 + keep(reserve(), sizeQuotaLimits(m.limits))
   }
-  if (m.skipAllowanceUpgrade !== undefined && m.skipAllowanceUpgrade) {
-    bytes += 1 + 1
-  }
   return bytes
 }
 
@@ -555,24 +546,18 @@ export function writeQuotaSetRequest(m: QuotaSetRequestInit, buffer: Buffer, sta
     at = writeKept(buffer, at)
     at = writeQuotaLimits(m.limits, buffer, at)
   }
-  if (m.skipAllowanceUpgrade !== undefined && m.skipAllowanceUpgrade) {
-    buffer[at++] = 24
-    at = writeBool(buffer, at, m.skipAllowanceUpgrade)
-  }
   return at
 }
 
-const fieldsOfQuotaSetRequest: FieldNames = { 1: 'prefix', 2: 'limits', 3: 'skip_allowance_upgrade' }
+const fieldsOfQuotaSetRequest: FieldNames = { 1: 'prefix', 2: 'limits' }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
 export function readQuotaSetRequest(r: Reader, earlier?: QuotaSetRequest): QuotaSetRequest {
   let prefix: string = ''
   let limits: QuotaLimits | undefined
-  let skipAllowanceUpgrade: boolean = false
   if (earlier !== undefined) {
     prefix = earlier.prefix
     limits = earlier.limits
-    skipAllowanceUpgrade = earlier.skipAllowanceUpgrade
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -586,21 +571,17 @@ export function readQuotaSetRequest(r: Reader, earlier?: QuotaSetRequest): Quota
         r.leave(outer)
         break
       }
-      case 24:
-        skipAllowanceUpgrade = r.bool()
-        break
       default:
         r.skip(tag, 'keelson.quota.QuotaSetRequest', fieldsOfQuotaSetRequest)
     }
   }
-  return { prefix, limits, skipAllowanceUpgrade }
+  return { prefix, limits }
 }
 
 export function createQuotaSetRequest(init?: QuotaSetRequestInit): QuotaSetRequest {
   return {
     prefix: init?.prefix ?? '',
     limits: init?.limits === undefined ? undefined : createQuotaLimits(init.limits),
-    skipAllowanceUpgrade: init?.skipAllowanceUpgrade ?? false,
   }
 }
 
@@ -608,8 +589,6 @@ export function toJsonQuotaSetRequest(m: QuotaSetRequestInit, lists: ListsToJson
   const json: JsonObject = {}
   if (m.prefix !== undefined && m.prefix !== '') json['prefix'] = latin1ToBase64(m.prefix)
   if (m.limits !== undefined) json['limits'] = toJsonQuotaLimits(m.limits, lists)
-  if (m.skipAllowanceUpgrade !== undefined && m.skipAllowanceUpgrade)
-    json['skip_allowance_upgrade'] = m.skipAllowanceUpgrade
   return json
 }
 
@@ -619,10 +598,6 @@ export function fromJsonQuotaSetRequest(json: unknown, depth = 0): QuotaSetReque
   return {
     prefix: fromBase64Latin1(pick(from, 'prefix', 'prefix'), 'keelson.quota.QuotaSetRequest.prefix'),
     limits: optional(pick(from, 'limits', 'limits'), (value) => fromJsonQuotaLimits(value, depth + 1)),
-    skipAllowanceUpgrade: fromBool(
-      pick(from, 'skip_allowance_upgrade', 'skipAllowanceUpgrade'),
-      'keelson.quota.QuotaSetRequest.skip_allowance_upgrade',
-    ),
   }
 }
 

@@ -133,19 +133,17 @@ export interface ConditionResponse {
   /** The term and the CRC-32C of the requested entry. Each is 0 if the member does not know it. */
   readonly entryTerm: number
   readonly entryChecksum: number
-  /** The caller has compared its history with the state that this member runs on now. Only release 0.5 reads it. */
-  readonly hasCompared: boolean
   /** The member asks its clients to use other members. */
   readonly isSick: boolean
-  /** The instance IDs of the caller's latest processes that made such a comparison. */
+  /** The instance IDs of the caller's latest processes that compared their history with the state that this member runs on now. */
   readonly comparedInstances: readonly string[]
   /** The member is still in the bootstrap term, which has no leader. */
   readonly neverHadLeader: boolean
   /** The ID of the member's origin, if its history began with an empty bootstrap. */
   readonly emptyOriginId: string
-  /** A repeated Lock or Campaign call writes its key again. See src/protocols/api/locks/queue-cleanup.ts. */
+  /** Always true. Without it, a member of 0.8 abandons the cleanup of lock keys (src/protocols/api/locks/queue-cleanup.ts). */
   readonly claimsQueueKeys: boolean
-  /** The lowest revision at which a watch can start. Release 0.7 sends 0. */
+  /** The lowest revision at which a watch can start. */
   readonly oldestRevision: number
 }
 
@@ -156,7 +154,6 @@ export interface ConditionResponseInit {
   readonly lastIndex?: number | undefined
   readonly entryTerm?: number | undefined
   readonly entryChecksum?: number | undefined
-  readonly hasCompared?: boolean | undefined
   readonly isSick?: boolean | undefined
   readonly comparedInstances?: readonly string[] | undefined
   readonly neverHadLeader?: boolean | undefined
@@ -212,9 +209,6 @@ export function sizeConditionResponse(m: ConditionResponseInit): number {
   if (m.entryChecksum !== undefined && m.entryChecksum !== 0) {
     bytes += 1 + sizeUint32(m.entryChecksum)
   }
-  if (m.hasCompared !== undefined && m.hasCompared) {
-    bytes += 1 + 1
-  }
   if (m.isSick !== undefined && m.isSick) {
     bytes += 1 + 1
   }
@@ -260,10 +254,6 @@ export function writeConditionResponse(m: ConditionResponseInit, buffer: Buffer,
     buffer[at++] = 40
     at = writeUint32(buffer, at, m.entryChecksum)
   }
-  if (m.hasCompared !== undefined && m.hasCompared) {
-    buffer[at++] = 48
-    at = writeBool(buffer, at, m.hasCompared)
-  }
   if (m.isSick !== undefined && m.isSick) {
     buffer[at++] = 56
     at = writeBool(buffer, at, m.isSick)
@@ -299,7 +289,6 @@ const fieldsOfConditionResponse: FieldNames = {
   3: 'last_index',
   4: 'entry_term',
   5: 'entry_checksum',
-  6: 'has_compared',
   7: 'is_sick',
   8: 'compared_instances',
   9: 'never_had_leader',
@@ -314,7 +303,6 @@ export function readConditionResponse(r: Reader): ConditionResponse {
   let lastIndex: number = 0
   let entryTerm: number = 0
   let entryChecksum: number = 0
-  let hasCompared: boolean = false
   let isSick: boolean = false
   const comparedInstances: string[] = []
   let neverHadLeader: boolean = false
@@ -339,9 +327,6 @@ export function readConditionResponse(r: Reader): ConditionResponse {
         break
       case 40:
         entryChecksum = r.uint32()
-        break
-      case 48:
-        hasCompared = r.bool()
         break
       case 56:
         isSick = r.bool()
@@ -371,7 +356,6 @@ export function readConditionResponse(r: Reader): ConditionResponse {
     lastIndex,
     entryTerm,
     entryChecksum,
-    hasCompared,
     isSick,
     comparedInstances,
     neverHadLeader,
@@ -388,7 +372,6 @@ export function createConditionResponse(init?: ConditionResponseInit): Condition
     lastIndex: init?.lastIndex ?? 0,
     entryTerm: init?.entryTerm ?? 0,
     entryChecksum: init?.entryChecksum ?? 0,
-    hasCompared: init?.hasCompared ?? false,
     isSick: init?.isSick ?? false,
     comparedInstances: [...(init?.comparedInstances ?? [])],
     neverHadLeader: init?.neverHadLeader ?? false,
@@ -405,7 +388,6 @@ export function toJsonConditionResponse(m: ConditionResponseInit, _lists?: Lists
   if (m.lastIndex !== undefined && m.lastIndex !== 0) json['last_index'] = String(m.lastIndex)
   if (m.entryTerm !== undefined && m.entryTerm !== 0) json['entry_term'] = String(m.entryTerm)
   if (m.entryChecksum !== undefined && m.entryChecksum !== 0) json['entry_checksum'] = m.entryChecksum
-  if (m.hasCompared !== undefined && m.hasCompared) json['has_compared'] = m.hasCompared
   if (m.isSick !== undefined && m.isSick) json['is_sick'] = m.isSick
   if (m.comparedInstances !== undefined && m.comparedInstances.length > 0)
     json['compared_instances'] = m.comparedInstances.map((item) => item)
@@ -428,7 +410,6 @@ export function fromJsonConditionResponse(json: unknown, depth = 0): ConditionRe
       pick(from, 'entry_checksum', 'entryChecksum'),
       'keelson.repair.ConditionResponse.entry_checksum',
     ),
-    hasCompared: fromBool(pick(from, 'has_compared', 'hasCompared'), 'keelson.repair.ConditionResponse.has_compared'),
     isSick: fromBool(pick(from, 'is_sick', 'isSick'), 'keelson.repair.ConditionResponse.is_sick'),
     comparedInstances: fromList(
       pick(from, 'compared_instances', 'comparedInstances'),
@@ -454,7 +435,7 @@ export function fromJsonConditionResponse(json: unknown, depth = 0): ConditionRe
   }
 }
 
-/** Asks the leader for its state. Release 0.4 sends an empty message. */
+/** Asks the leader for its state. */
 export interface StateRequest {
   /** The caller's state is open, and has shown that its log is complete. */
   readonly hasCheckedLog: boolean

@@ -318,7 +318,7 @@ export class Host implements MemberPort {
     return this.member.findRevertHazard(forecast, pause)
   }
 
-  async doAllMembersClaimQueueKeys(): Promise<boolean | undefined> {
+  doAllMembersClaimQueueKeys(): boolean | undefined {
     return this.#member?.doAllMembersClaimQueueKeys()
   }
 

@@ -101,7 +101,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
       permissionsOf: () => [],
     },
     findRevertHazard: async () => undefined,
-    doAllMembersClaimQueueKeys: async () => true,
+    doAllMembersClaimQueueKeys: () => true,
     clusterVersion: () => '3.7.0',
     keys: {
       range: () => emptyRange,

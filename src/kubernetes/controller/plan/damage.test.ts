@@ -9,8 +9,6 @@ const rollout = {
   set: { updateRevision: 'r2' },
   more: { 1: { pod: podOf(1, { ready: false }) } },
 }
-const upgraded = (ordinal: number) => ({ pod: podOf(ordinal, { revision: 'r2' }) })
-const underOldLeader = { damage, needsNewerLeader: true }
 
 testPlans([
   {
@@ -102,35 +100,5 @@ testPlans([
     status: { 1: { phase: 'starting', damage }, 2: { phase: 'corrupt', damage } },
     want: 'nothing',
     held: /1 active voters would remain/,
-  },
-  {
-    ...rollout,
-    name: 'a repair that needs a newer leader lets an intact pod upgrade',
-    more: { 2: upgraded(2) },
-    status: { 2: underOldLeader },
-    want: 'restart 1',
-  },
-  {
-    ...rollout,
-    name: 'the first intact pod with the new release then leads',
-    slots: 'LVVVV',
-    replicas: 5,
-    more: { 3: upgraded(3), 4: upgraded(4) },
-    status: { 4: underOldLeader },
-    want: 'moveLeader 3',
-  },
-  {
-    ...rollout,
-    name: 'the old leader restarts if it is the only intact member',
-    more: { 1: upgraded(1), 2: upgraded(2) },
-    status: { 1: underOldLeader, 2: underOldLeader },
-    want: 'restart 0',
-  },
-  {
-    ...rollout,
-    name: 'a rollback reaches a pod that its leader cannot repair',
-    more: { 0: upgraded(0) },
-    status: { 1: underOldLeader },
-    want: 'restart 1',
   },
 ])

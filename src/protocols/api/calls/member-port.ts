@@ -75,7 +75,7 @@ export interface ServingStatus {
   /** True if the member has just confirmed its quorum, and accepts requests. */
   readonly serves: boolean
   readonly isReady: boolean
-  /** The lowest revision at which a watch can start. Release 0.7 omits it. */
+  /** The lowest revision at which a watch can start. */
   readonly oldestRevision?: number | undefined
 }
 
@@ -347,8 +347,8 @@ export interface MemberPort {
    */
   findRevertHazard(forecast: RevertForecast, pause: () => Promise<void>): Promise<string | undefined>
 
-  /** See `QueueCleanup`. Undefined if a member does not respond. */
-  doAllMembersClaimQueueKeys(): Promise<boolean | undefined>
+  /** See `QueueCleanup`. Undefined while the member is being replaced. */
+  doAllMembersClaimQueueKeys(): boolean | undefined
 
   /** `X.Y.0`, or undefined before it is decided. */
   clusterVersion(): string | undefined

@@ -9,15 +9,15 @@ import { QueueCleanup } from './queue-cleanup.ts'
 // biome-ignore format: a table
 const cases = {
   'is repeated until it succeeds':           { allClaim: true,      attempts: 3, timers: 0 },
-  'is not repeated while a member runs 0.6': { allClaim: false,     attempts: 1, timers: 0 },
-  'waits while a member does not respond':   { allClaim: undefined, attempts: 1, timers: 1 },
+  'is not repeated on a replica':            { allClaim: false,     attempts: 1, timers: 0 },
+  'waits while the member is replaced':      { allClaim: undefined, attempts: 1, timers: 1 },
 }
 for (const [name, { allClaim, ...want }] of Object.entries(cases)) {
   test(`the failed deletion of a waiter's key ${name}`, async () => {
     let attempts = 0
     const timers = new FakeTimers()
     const backend = fakeMemberPort({
-      doAllMembersClaimQueueKeys: async () => allClaim,
+      doAllMembersClaimQueueKeys: () => allClaim,
       propose: (request, call, done) => {
         if (++attempts < 3) done(new RequestError('Timeout'), undefined)
         else fakeMemberPort().propose(request, call, done)

@@ -10,7 +10,7 @@
  *   revision 9    the client calls member B, which claims lock/2b
  *   A returns     lock/2b was modified at 9 and not at 7, so it stays
  *
- * Release 0.6 claims no keys. While a member runs it, a key is deleted only at the time of the failure.
+ * etcd claims no keys, and may be the source of a replica. A replica therefore deletes a key only at the time of the failure.
  */
 import { RequestError } from '../../../base/errors.ts'
 import type { KvService, RequestOpInit } from '../../../generated/etcdserverpb/kv.ts'
@@ -65,7 +65,7 @@ export class QueueCleanup {
   }
 
   async #retry(): Promise<void> {
-    const isSafe = await this.#backend.doAllMembersClaimQueueKeys()
+    const isSafe = this.#backend.doAllMembersClaimQueueKeys()
     if (isSafe === false) this.#pending.clear()
     const attempt = async ([abandoned, caller]: [AbandonedKey, CallContext]): Promise<void> => {
       if (await this.#tryDelete(abandoned, caller)) this.#pending.delete(abandoned)

@@ -1,6 +1,6 @@
 /**
  * The files that carry a condition across restarts. They are on a disk that may damage data, so a marker with unreadable
- * contents still counts. Release 0.4 reads both markers, and earlier releases ignore them.
+ * contents still counts.
  */
 import { join } from 'node:path'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
@@ -8,7 +8,7 @@ import { replaceFile } from '../../../platform/io/replace-file.ts'
 import { damageMarkerPath, divergenceMarkerPath, memberNames, stateDirectories } from '../data-files.ts'
 import type { Damage, Divergence, Verdict } from './transitions.ts'
 
-/** Releases before 0.6 record only the message, with the text of Node.js, glibc or musl. */
+/** For stored data: a marker from before 0.6 has only the message, with the text of Node.js, glibc or musl. */
 const legacyReadErrorPattern = /(Input\/output|I\/O) error/i
 
 /** This member has another history than a majority, and stays down until an operator decides or a majority has its history. */
@@ -56,9 +56,8 @@ export class Markers {
     return { message, mayPass: typeof mayPass === 'boolean' ? mayPass : legacyReadErrorPattern.test(message) }
   }
 
-  /** @param halted for release 0.4, which does not run on such a state */
-  markDamaged({ message, mayPass }: Damage, halted: boolean): Promise<void> {
-    return this.#write(this.#damage, { damage: message, mayPass, halted })
+  markDamaged({ message, mayPass }: Damage): Promise<void> {
+    return this.#write(this.#damage, { damage: message, mayPass })
   }
 
   clearDamage(): Promise<void> {
@@ -96,7 +95,7 @@ export class Markers {
     // A verdict protects the state too, and must outlast the findings of an appeal.
     if ((await this.readVerdict()) !== undefined) return
     const earlier = await readFields(this.#files, this.#divergence)
-    // A marker of release 0.4 does not say when it may be removed.
+    // A stored marker of release 0.4 does not say when it may be removed.
     const undecided = earlier?.['reason'] === undefined || earlier['undecided'] === true
     await this.#write(this.#divergence, { reason, majority: [], undecided, otherHash })
   }

@@ -20,8 +20,8 @@ const positions = {
   startedOver: { appliedIndex: 12, revision: 1 },
 }
 
-/** `older` does not know the calls, and `foreign` belongs to another cluster. */
-type State = keyof typeof positions | 'down' | 'hangs' | 'older' | 'foreign'
+/** `foreign` belongs to another cluster. */
+type State = keyof typeof positions | 'down' | 'hangs' | 'foreign'
 type Peer = State | readonly [before: State, fromMs: number, after: State]
 
 /** The store reads in memory, so a step that has not ended after this many turns of the event loop waits for a timer. */
@@ -41,7 +41,6 @@ async function play(peers: readonly Peer[], step: (check: StartCheck) => Promise
   const warned = new Set<bigint>()
   const responding = fakePeerCalls((id) => {
     const state = stateOf(id)
-    if (state === 'older') return {}
     if (state === 'foreign') throw new PeerCallError('refused', state, { status: clusterMismatch.status })
     if (state === 'down' || state === 'hangs') throw new PeerCallError('unreachable', state)
     const { appliedIndex, revision } = positions[state]
@@ -102,14 +101,14 @@ const starts: readonly Case[] = [
   ['one peer agrees, and the other differs', ['forked', 'same'], ['0 ms: proceeds']],
   ['its peers are down', ['down', 'down'], [`0 ms: ${skipped}`, '0 ms: proceeds']],
   ['its peers hang', ['hangs', 'hangs'], [`2000 ms: ${skipped}`, '2000 ms: proceeds']],
-  ['its peers are older or belong to another cluster', ['older', 'foreign'], ['0 ms: proceeds']],
+  ['its peers belong to another cluster', ['foreign', 'foreign'], ['0 ms: proceeds']],
   ['its peers are behind, and have no quorum', ['behind', 'behind'], [`0 ms: ${skipped}`, '0 ms: proceeds']],
-  ['one peer differs, and the other is older', ['forked', 'older'], ['0 ms: proceeds']],
+  ['one peer differs, and the other is foreign', ['forked', 'foreign'], ['0 ms: proceeds']],
   ['one peer differs, and the other hangs', ['forked', 'hangs'], [`2000 ms: ${skipped}`, '4000 ms: proceeds']],
   ['its peers agree on another history', ['forked', 'forked'], [`0 ms: ${outvoted}`]],
   ['its peers have started over', ['startedOver', 'startedOver'], [`0 ms: ${awaitsVolume}`, '0 ms: member 2 hears of keys', '0 ms: member 3 hears of keys', 'still waits']],
-  ['a peer that has started over gets its volume', [['startedOver', 2_000, 'same'], 'older'], [`0 ms: ${awaitsVolume}`, '0 ms: member 2 hears of keys', `2500 ms: ${admitted}`, '2500 ms: proceeds']],
-  ['a peer that has started over stops', [['startedOver', 1, 'down'], 'older'], [`0 ms: ${awaitsVolume}`, '0 ms: member 2 hears of keys', `100 ms: ${skipped}`, 'still waits']],
+  ['a peer that has started over gets its volume', [['startedOver', 2_000, 'same'], 'foreign'], [`0 ms: ${awaitsVolume}`, '0 ms: member 2 hears of keys', `2500 ms: ${admitted}`, '2500 ms: proceeds']],
+  ['a peer that has started over stops', [['startedOver', 1, 'down'], 'foreign'], [`0 ms: ${awaitsVolume}`, '0 ms: member 2 hears of keys', `100 ms: ${skipped}`, 'still waits']],
 ]
 for (const [situation, peers, expected] of starts) {
   test(`a member with a log compares its history: ${situation}`, async () => {
@@ -128,7 +127,7 @@ const appeals: readonly Case[] = [
   ['it is the only voter', [], [appealing, '0 ms: upheld']],
   ['one peer agrees, and the other hangs', ['same', 'hangs'], [appealing, `0 ms: ${admitted}`, '0 ms: lifted']],
   ['its peers differ', ['forked', 'forked'], [appealing, '0 ms: upheld']],
-  ['its peers are older or belong to another cluster', ['older', 'foreign'], [appealing, '0 ms: upheld']],
+  ['its peers belong to another cluster', ['foreign', 'foreign'], [appealing, '0 ms: upheld']],
   ['one peer differs, and the other is down', ['forked', 'down'], [appealing, `0 ms: ${skipped}`, 'still waits']],
   ['its peers hang', ['hangs', 'hangs'], [appealing, `2000 ms: ${skipped}`, 'still waits']],
   ['its peers have started over', ['startedOver', 'startedOver'], [appealing, '0 ms: member 2 hears of keys', '0 ms: member 3 hears of keys', 'still waits']],

@@ -21,7 +21,7 @@ export function reportEntry({ raftLog }: { readonly raftLog: Log }, index: numbe
   return { entryTerm: raftLog.term(index) ?? 0, entryChecksum: entry === undefined ? 0 : crc32c(entry.data) }
 }
 
-/** Fails for a member without a state, and for release 0.4 and earlier. */
+/** Fails for a member without a state. */
 export async function readCondition(peers: PeerCaller, id: bigint, entryIndex = 0): Promise<ConditionReport> {
   const response = await peers.call(id, 'condition', { entryIndex }, queryTimeoutMs)
   return { ...response, condition: parseCondition(response.condition) }

@@ -14,7 +14,7 @@ import { errorCode, type Files, readFreeBytes } from '../../../platform/io/files
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { spareDiskBytes } from '../bulk/state-copies.ts'
 import { memberNames } from '../data-files.ts'
-import { type IdentifiedFile, isFileId, requireEnd, writeStreamedFile } from './file-stream.ts'
+import { isFileId, type ListedFile, requireEnd, writeStreamedFile } from './file-stream.ts'
 import { stopBeforeDiskIsFull } from './receiver-space.ts'
 import { SnapshotStreamError } from './state-stream.ts'
 
@@ -84,7 +84,7 @@ export class DeliveredFiles {
    * Completes the listed files from `stream`, and moves them into the new directory `target`, durably.
    * @throws the stream's error, in which case the delivered bytes are kept. After any other error, they are deleted.
    */
-  async receive(target: string, listed: readonly IdentifiedFile[], stream: AsyncIterable<Buffer>): Promise<void> {
+  async receive(target: string, listed: readonly ListedFile[], stream: AsyncIterable<Buffer>): Promise<void> {
     const { files, directory } = this.#options
     let broken: { readonly error: unknown } | undefined
     async function* noteBreak(): AsyncGenerator<Buffer> {
@@ -115,7 +115,7 @@ export class DeliveredFiles {
   }
 
   async #complete(
-    entry: IdentifiedFile,
+    entry: ListedFile,
     chunks: AsyncIterator<Buffer>,
     isBreak: (error: unknown) => boolean,
   ): Promise<void> {

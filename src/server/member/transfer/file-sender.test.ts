@@ -16,7 +16,10 @@ function scene() {
     logicalBytes: () => 1,
     copies: { isWorthCopying: () => true, copy: async () => ({ directory: '/', applied, remove: async () => {} }) },
     files: new SimulatedDisk(0).start(),
-    peers: fakePeerCalls(() => ({ snapshotOffer: () => 'files' })),
+    peers: fakePeerCalls(() => ({
+      snapshotStatus: () => ({ isBusy: false, commit: 0, files: [] }),
+      snapshotOffer: () => 'files',
+    })),
     clock,
     logger: silentLogger,
   })

@@ -18,7 +18,7 @@ import type { Engine } from '../../../storage/engine/engine.ts'
 import type { StateCopies, StateCopy } from '../bulk/state-copies.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import { offerFiles, type ReceiverStatus, readReceiverStatus, type SnapshotSizes } from './file-offer.ts'
-import { encodeFileStream, type IdentifiedFile, identifyFiles } from './file-stream.ts'
+import { encodeFileStream, identifyFiles, type ListedFile } from './file-stream.ts'
 import { estimateSpaceForRows } from './receiver-space.ts'
 import type { StateStream } from './state-stream.ts'
 
@@ -59,7 +59,7 @@ export class SnapshotNotNeeded extends Error {
 
 interface Transfer {
   readonly copy: StateCopy
-  readonly listed: readonly IdentifiedFile[]
+  readonly listed: readonly ListedFile[]
   readonly unpin: ((succeeded: boolean) => void) | undefined
 }
 

@@ -13,7 +13,7 @@ function receive(files: Files, sizes: readonly number[], chunks: readonly Buffer
   async function* stream(): AsyncGenerator<Buffer> {
     yield* chunks
   }
-  const listed = sizes.map((bytes, i) => ({ name: `${i}`, bytes, id: undefined, from: 0 }))
+  const listed = sizes.map((bytes, i) => ({ name: `${i}`, bytes, id: 'a'.repeat(32), from: 0 }))
   return writeStreamedFiles(files, '/next', { listed, chunks: stream() })
 }
 

@@ -20,7 +20,7 @@ import type { TracedMessage } from '../tracing/traced-message.ts'
 import type { DeliveredFiles } from './delivered-files.ts'
 import type { SnapshotFormat } from './file-offer.ts'
 import type { FileSender } from './file-sender.ts'
-import { decodeFileStreamHeader, type IdentifiedFile, isFileStream, writeStreamedFiles } from './file-stream.ts'
+import { decodeFileStreamHeader, isFileStream, writeStreamedFiles } from './file-stream.ts'
 import { buildNextState, hasWalMarkerKey } from './incoming-state.ts'
 import { stopBeforeDiskIsFull } from './receiver-space.ts'
 import { openStateStream, readStateStream, SnapshotStreamError, type StateStream } from './state-stream.ts'
@@ -172,10 +172,9 @@ async function fromFiles(options: ReceiveOptions, first: Buffer, rest: AsyncIter
   return {
     prepare: async (path) => {
       const stream = { [Symbol.asyncIterator]: () => rest }
-      if (delivered !== undefined && listed.every((file): file is IdentifiedFile => file.id !== undefined)) {
+      if (delivered !== undefined) {
         await delivered.receive(path, listed, stream)
       } else {
-        await delivered?.discard()
         await writeStreamedFiles(files, path, { listed, chunks: stopBeforeDiskIsFull(files, directory, stream) })
       }
       await verify(path, applied)

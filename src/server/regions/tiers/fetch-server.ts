@@ -26,11 +26,6 @@ export class FetchServer {
   readonly #settings: TierSettings
   readonly #ports: TierPorts
   readonly #peers: PeerView
-  /**
-   * The index in each member's latest request. Members of release 0.1 send no status, so only this shows their
-   * progress.
-   */
-  readonly #fetchedAfter = new Map<MemberId, Index>()
   readonly #deliveries = new Map<MemberId, Delivery>()
 
   constructor(settings: TierSettings, ports: TierPorts, peers: PeerView) {
@@ -43,7 +38,6 @@ export class FetchServer {
   serve(to: MemberId, after: Index): void {
     const { committed } = this.#ports
     const { ticks } = this.#peers
-    this.#fetchedAfter.set(to, after)
     const previous = this.#deliveries.get(to)
     const repeated = previous?.after === after ? previous : undefined
     if (repeated !== undefined && ticks < repeated.repeatTick) return
@@ -69,7 +63,7 @@ export class FetchServer {
     const status = this.#peers.statuses.get(id)
     const isSilent = this.#peers.ticks - (status?.atTick ?? 0) > this.#silenceTicks
     return {
-      match: Math.max(status?.durableIndex ?? 0, this.#fetchedAfter.get(id) ?? 0),
+      match: status?.durableIndex ?? 0,
       lastIndex: this.#ports.committed.durableIndex(),
       isFetching: status?.aheadOfRegion === true && !isSilent,
     }
