@@ -142,6 +142,19 @@ export async function* readSnapshotChunks(snapshot: StoredSnapshot): AsyncGenera
   }
 }
 
+/** Yields a stored file in chunks that the reader may keep, as an upload does. */
+export async function* copyChunks(store: SnapshotStore, name: string, signal: AbortSignal): AsyncGenerator<Buffer> {
+  const file = await store.open(name)
+  try {
+    for await (const chunk of readSnapshotChunks(file)) {
+      signal.throwIfAborted()
+      yield Buffer.from(chunk)
+    }
+  } finally {
+    await file.close()
+  }
+}
+
 /** Returns, in hex, the SHA-256 of the first `databaseBytes` bytes and the bytes that follow them. */
 export async function hashSnapshot(
   snapshot: StoredSnapshot,
@@ -261,18 +274,26 @@ export function parsePartName(name: string): string | undefined {
 
 const pageNames = 1000
 
+/** @param beforeRename gets the path of the complete file. If it fails, nothing is stored. */
+export async function writeFileAtomically(
+  name: string,
+  chunks: AsyncIterable<Buffer>,
+  beforeRename?: (part: string) => Promise<void>,
+): Promise<void> {
+  const part = newPartName(name)
+  try {
+    await writeAndSync(part, chunks)
+    await beforeRename?.(part)
+    await rename(part, name)
+    await realFiles.syncDirectory(dirname(name))
+  } catch (error) {
+    await rm(part, { force: true })
+    throw error
+  }
+}
+
 export const fileStore: SnapshotStore = {
-  async write(name, chunks) {
-    const part = newPartName(name)
-    try {
-      await writeAndSync(part, chunks)
-      await rename(part, name)
-      await realFiles.syncDirectory(dirname(name))
-    } catch (error) {
-      await rm(part, { force: true })
-      throw error
-    }
-  },
+  write: (name, chunks) => writeFileAtomically(name, chunks),
   async create(name, bytes) {
     const part = newPartName(name)
     try {

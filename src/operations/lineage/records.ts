@@ -6,6 +6,8 @@ export interface Standing {
   /** Absent if etcd or a release before 0.6 made the backup. */
   readonly origin?: Origin | undefined
   readonly revision: number
+  /** Absent in an archive, and in the fingerprints and origin files of releases up to 0.8. */
+  readonly authRevision?: number | undefined
   readonly appliedIndex: number
   /** The current and the removed members, in hex. */
   readonly memberIds: readonly string[]

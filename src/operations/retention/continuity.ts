@@ -1,5 +1,6 @@
 /** Checks that a snapshot is a later state of another snapshot's history: first by their records, then by their contents. */
 import { judgeSnapshot } from '../lineage/ownership.ts'
+import type { Standing } from '../lineage/records.ts'
 import type { Change, History } from './history.ts'
 
 export interface ContinuityOptions {
@@ -23,6 +24,38 @@ export async function findDiscontinuity(
   const result = await compareChanges(newer, older, rowsMax)
   if (typeof result === 'object') return `its history differs by revision ${result.differsAt}`
   return result === 'disjoint' && ownership.is === 'unproven' ? 'none of its keys is left in this cluster' : undefined
+}
+
+/** A snapshot with its contents, or only its records. */
+export type SnapshotState = History | (Standing & { readonly changes?: undefined })
+
+/**
+ * Returns the evidence that `older` has writes which `newer` lacks, as a clause about `older`, or undefined if there is none.
+ * A deletion needs proof that nothing is lost. This asks for proof of the opposite, so it accepts an empty predecessor, a
+ * restore of `older` itself, and an etcd that has replaced all its keys.
+ * @throws the error of a read or of a damaged file
+ */
+export async function findLostWrites(newer: SnapshotState, older: SnapshotState): Promise<string | undefined> {
+  const { revision, authRevision = 0 } = older
+  if (revision > newer.revision) return `it has the higher revision ${revision}`
+  // Both revisions start at 1.
+  if (authRevision > Math.max(1, newer.authRevision ?? authRevision)) return 'it has more changes of users and roles'
+  if (revision <= 1) return undefined
+  if (newer.changes !== undefined && older.changes !== undefined) {
+    const result = await compareChanges(newer, older, Number.POSITIVE_INFINITY)
+    if (typeof result === 'object') return `its history differs by revision ${result.differsAt}`
+    // Only a later compaction can have removed a row that differed.
+    if (newer.compactRevision <= older.compactRevision) return undefined
+  }
+  const ownership = judgeSnapshot(newer, older, Number.POSITIVE_INFINITY)
+  return ownership.is === 'other' && !beganWith(newer, older) ? ownership.reason : undefined
+}
+
+/** True if the history of `newer` was restored, forced or copied from the state of `older`, or from a later one. */
+function beganWith({ origin }: Standing, older: Standing): boolean {
+  const parent = origin?.predecessors.find(({ isSource }) => isSource)
+  if (origin === undefined || parent === undefined || origin.sourceRevision < older.revision) return false
+  return older.origin === undefined ? older.memberIds.includes(parent.id) : parent.id === older.origin.id
 }
 
 /** Ends a comparison early. */

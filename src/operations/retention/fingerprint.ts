@@ -30,8 +30,8 @@ export function identifyFile(head: Buffer, bytes: number): string {
 
 /** @param file the result of `identifyFile` */
 export async function* encodeFingerprint(history: History, file: string): AsyncGenerator<Buffer> {
-  const { revision, compactRevision, appliedIndex, memberIds, origin } = history
-  const json = toAsciiJson({ file, revision, compactRevision, appliedIndex, memberIds, origin })
+  const { revision, authRevision, compactRevision, appliedIndex, memberIds, origin } = history
+  const json = toAsciiJson({ file, revision, authRevision, compactRevision, appliedIndex, memberIds, origin })
   yield Buffer.from(`${intro}\n${json}\n${hash('sha256', json)}\n`)
   const checksum = createHash('sha256').update(json)
   const pending: Buffer[] = []

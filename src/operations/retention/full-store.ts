@@ -14,32 +14,29 @@
 import { lstat } from 'node:fs/promises'
 import { errorMessage } from '../../base/error-message.ts'
 import { digestBytes } from '../../client/snapshot.ts'
-import { DecryptedFile } from '../backup/age-file.ts'
 import {
+  copyChunks,
   fileStore,
   findObjectFault,
   hashSnapshot,
   isOutOfSpace,
   isS3,
   isUnusableDirectory,
-  readSnapshotChunks,
   type SnapshotStore,
   writeTemporaryCopy,
 } from '../backup/snapshot-store.ts'
-import { isSeries, type ListedSnapshot, listParts, listSnapshots, openHistory, openWith } from './catalog.ts'
+import { isSeries, type ListedSnapshot, listParts, listSnapshots, openHistory } from './catalog.ts'
 import { findDiscontinuity } from './continuity.ts'
-import { type History, readHistory } from './history.ts'
-import { encodeSnapshot, type NewSnapshot, readBack } from './new-snapshot.ts'
+import type { History } from './history.ts'
+import { encodeSnapshot, type NewSnapshot, openNewHistory, readBack } from './new-snapshot.ts'
+import { type Destination, keepIfIrreplaceable } from './replace.ts'
 import { applyRetention } from './retention.ts'
 
-export interface Series {
-  readonly store: SnapshotStore
+export interface Series extends Destination {
   readonly pattern: string
   /** With 0, no snapshot is deleted. */
   readonly keep: number
-  readonly signal: AbortSignal
   onDeleted(name: string): Promise<void>
-  warn(message: string): void
 }
 
 /** A running save writes to its partial file all the time. */
@@ -78,15 +75,10 @@ export async function writeToFullStore(
     throw new Error(`${errorMessage(error)}. Set TMPDIR to a writable directory with room for one snapshot`)
   })
   const saved = encoded.describe()
-  await makeRoom(series, fileStore, { ...saved, name: copy.path })
-  const file = await fileStore.open(copy.path)
-  async function* readCopy(): AsyncGenerator<Buffer> {
-    for await (const chunk of readSnapshotChunks(file)) {
-      series.signal.throwIfAborted()
-      yield Buffer.from(chunk)
-    }
-  }
-  await series.store.write(name, readCopy()).finally(() => file.close())
+  const staged = { ...saved, name: copy.path }
+  await makeRoom(series, fileStore, staged)
+  await keepIfIrreplaceable(series, name, () => openNewHistory(fileStore, staged, series.signal))
+  await series.store.write(name, copyChunks(fileStore, copy.path, series.signal))
   return saved
 }
 
@@ -103,13 +95,11 @@ export async function readBackMakingRoom(series: Series, saved: NewSnapshot): Re
 }
 
 /** @param source the store that holds the new snapshot */
-async function makeRoom(series: Series, source: SnapshotStore, { name, envelope }: NewSnapshot): Promise<void> {
+async function makeRoom(series: Series, source: SnapshotStore, saved: NewSnapshot): Promise<void> {
   const { store, pattern, keep, signal } = series
-  await using history = await openWith(source, name, (stored) =>
-    readHistory(envelope ? new DecryptedFile(stored, envelope) : stored, () => signal.throwIfAborted(), stored),
-  )
+  await using history = await openNewHistory(source, saved, signal)
   for (const snapshot of (await listSnapshots(store, pattern)).toReversed()) {
-    if (snapshot.name === name) continue
+    if (snapshot.name === saved.name) continue
     const problem = await checkFallback(series, snapshot, history).catch(errorMessage)
     signal.throwIfAborted()
     if (problem !== undefined) {
@@ -124,15 +114,20 @@ async function makeRoom(series: Series, source: SnapshotStore, { name, envelope 
 
 /** Returns why the snapshot could not stand in for the new one, if the save failed. */
 async function checkFallback(
-  { store, signal }: Series,
+  series: Series,
   { name, timeMs }: ListedSnapshot,
   history: History,
 ): Promise<string | undefined> {
-  await using older = await openHistory(store, name, [], signal)
+  await using older = await openHistory(series.store, name, [], series.signal)
   const reason = await findDiscontinuity(history, older, { olderMs: timeMs })
   // Without the private key, the fingerprint is the evidence: it was written after a read-back, and has the file's size.
   if (reason !== undefined || older.isEncrypted) return reason
+  return (await isIntact(series, name)) ? undefined : 'it does not match its SHA-256'
+}
+
+/** True if an unencrypted snapshot matches its SHA-256. */
+export async function isIntact({ store, signal }: Destination, name: string): Promise<boolean> {
   const file = await store.open(name)
   const { digest, trailer } = await hashSnapshot(file, file.bytes - digestBytes, signal).finally(() => file.close())
-  return digest === trailer ? undefined : 'it does not match its SHA-256'
+  return digest === trailer
 }

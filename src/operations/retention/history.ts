@@ -54,6 +54,7 @@ export async function readHistory(
   })
   return {
     revision: await database.revision(),
+    authRevision: await database.authRevision(),
     compactRevision: database.compactRevision,
     appliedIndex: database.appliedIndex,
     memberIds: await database.memberIds(),

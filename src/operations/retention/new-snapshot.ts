@@ -59,6 +59,17 @@ export async function encodeSnapshot(
   }
 }
 
+/** Opens a new snapshot without verifying it. `store` may hold only a temporary copy. */
+export function openNewHistory(
+  store: SnapshotStore,
+  { name, envelope }: NewSnapshot,
+  signal: AbortSignal,
+): Promise<History> {
+  return openWith(store, name, (stored) =>
+    readHistory(envelope ? new DecryptedFile(stored, envelope) : stored, () => signal.throwIfAborted(), stored),
+  )
+}
+
 /**
  * Verifies every stored byte, and stores the fingerprint of an encrypted snapshot. A snapshot that differs from what
  * was sent is deleted, so that it cannot be mistaken for a backup.

@@ -1,6 +1,8 @@
 /**
  * `NAME.origin` describes a snapshot in S3 once a lifecycle rule has made the snapshot unreadable. By default, such a rule leaves
  * objects below 128 KB alone. The snapshot's own metadata cannot serve, because it is fixed before the upload begins.
+ *
+ * The file also describes an encrypted local snapshot with a fixed name to the next save, which reveals less than a fingerprint.
  */
 import { hash } from 'node:crypto'
 import { posix } from 'node:path'
@@ -24,8 +26,8 @@ export async function writeOriginFile(
   name: string,
   snapshot: SnapshotDescription,
 ): Promise<void> {
-  const { bytes, isEncrypted, revision, appliedIndex, memberIds, origin } = snapshot
-  const json = JSON.stringify({ bytes, isEncrypted, revision, appliedIndex, memberIds, origin })
+  const { bytes, isEncrypted, revision, authRevision, appliedIndex, memberIds, origin } = snapshot
+  const json = JSON.stringify({ bytes, isEncrypted, revision, authRevision, appliedIndex, memberIds, origin })
   await store.write(name + originSuffix, Readable.from([Buffer.from(`${intro}\n${json}\n${checksum(name, json)}\n`)]))
 }
 

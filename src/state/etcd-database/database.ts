@@ -131,6 +131,12 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
     return findOrigin(await readBucket(this.bolt, originBucket), position)
   }
 
+  /** Rises with each change of a user or a role. */
+  async authRevision(): Promise<number> {
+    const revision = (await readNamedValues(this.bolt, 'auth')).get(authKeys.revision)
+    return revision?.length === 8 ? Number(revision.readBigUInt64BE()) : 0
+  }
+
   async provenance(): Promise<Provenance> {
     return { origin: await this.origin(), fallbackId: (await this.memberIds())[0], revision: await this.revision() }
   }

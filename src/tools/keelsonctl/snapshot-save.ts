@@ -10,8 +10,11 @@ import {
   storeFlags,
   storeHelp,
 } from '../../operations/backup/snapshot-store.ts'
+import type { Standing } from '../../operations/lineage/records.ts'
 import type { Series } from '../../operations/retention/full-store.ts'
 import type { NewSnapshot } from '../../operations/retention/new-snapshot.ts'
+import type { SnapshotDescription } from '../../operations/retention/origin-file.ts'
+import type { OpenNewSnapshot } from '../../operations/retention/replace.ts'
 import { formatRetentionReport } from '../../operations/retention/report.ts'
 import type { RetentionStep } from '../../operations/retention/retention.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
@@ -24,6 +27,7 @@ import { readRecipients, recipientFlag } from './shared/encryption-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import type { Session } from './shared/session.ts'
 import { directoryFlags, directoryHelp, rejectDirectoryFlags, snapshotDirectory } from './shared/snapshot-source.ts'
+import { chooseMember, readStatus, type SnapshotMember } from './snapshot-member.ts'
 import type { KeptStep } from './snapshot-report.ts'
 
 const reportVariable = 'KEELSONCTL_REPORT_FILE'
@@ -36,13 +40,19 @@ export const snapshotSave = command({
   summary: "Saves a backup of a member's data to a file or a bucket",
   examples: ['snapshot save backup.db'],
   takesFile: true,
-  description: `Saves a snapshot of one member to a file. It contains everything committed on that member when the command starts.
+  description: `Saves a snapshot of one member to a file. Among the endpoints, the command chooses a member that has every acknowledged write.
+If no member can confirm that with a quorum, it saves the newest data, and warns. With --keep, it then deletes nothing,
+stores each revision only once, and fails.
+
+If <filename> holds a snapshot with writes that the new one lacks, that file is renamed to <filename>.kept-TIME-ID, and is
+never deleted.
 
 The file is written as <filename>.ID.part, verified, synced and renamed, so <filename> is never incomplete. Its last 32
 bytes are the SHA-256 of the preceding bytes. --command-timeout applies only if it is set explicitly.
 
 With --recipient, the file is encrypted in the age format before it is written. If its name has a time, it is read back, and a second
-file, <filename>.fingerprint, lets --keep compare it with later snapshots without the private key.
+file, <filename>.fingerprint, lets --keep compare it with later snapshots without the private key. For a fixed name,
+<filename>.origin lets the next save compare it.
 
 With --data-dir, the snapshot is made from files, without a server. Its working copy in TMPDIR is never encrypted.
 ${directoryHelp}
@@ -69,7 +79,11 @@ the snapshots from before a reinstallation or a restore:
     // Imported lazily, because no other command needs these modules.
     const { hasTime, isSeries, nameSnapshot } = await import('../../operations/retention/catalog.ts')
     const fullStore = await import('../../operations/retention/full-store.ts')
-    const { writeSnapshot } = await import('../../operations/retention/new-snapshot.ts')
+    const { openNewHistory } = await import('../../operations/retention/new-snapshot.ts')
+    const { writeOriginFile } = await import('../../operations/retention/origin-file.ts')
+    const { AlreadyStored, NoTemporaryDirectory, storeSnapshot } = await import(
+      '../../operations/retention/store-snapshot.ts'
+    )
     const { applyRetention } = await import('../../operations/retention/retention.ts')
     const { exposeYoungCollector } = await import('../../platform/io/young-collector.ts')
     exposeYoungCollector()
@@ -83,7 +97,6 @@ the snapshots from before a reinstallation or a restore:
       session.printStderr(`Warning: ${pattern} is not encrypted, because --recipient is not given`)
     const isOffline = given.has('data-dir')
     if (!isOffline) rejectDirectoryFlags(flags)
-    const endpoint = isOffline ? undefined : await selectEndpoint(session)
     const store = await openSnapshotStore(pattern, flags, session.environment)
     const name = nameSnapshot(pattern, Date.now())
     const timeoutMs = given.has('command-timeout') ? session.globals['command-timeout'] : undefined
@@ -93,11 +106,16 @@ the snapshots from before a reinstallation or a restore:
     const runStep = <T>(step: string, done: Promise<T>): Promise<T> =>
       done.catch((cause: Error) => {
         if (signal.aborted) throw new Failure(interrupt.exitCode, `could not ${step}: interrupted`)
+        if (cause instanceof AlreadyStored) throw outdatedFailure(`${doubt}, and ${cause.message}. No file was stored`)
         const remedy = keep > 0 && isOutOfSpace(cause) ? fullStoreRemedy : ''
         throw saveFailure(`could not ${step}: ${cause.message}${remedy}`, { cause })
       })
+    // An error in the connection flags keeps its own exit code.
+    if (!isOffline) await session.clientOptions()
+    using member = isOffline ? undefined : await runStep(`save ${name}`, findMember(session, signal))
+    const doubt = member?.doubt
     const series: Series = {
-      ...{ store, pattern, keep, signal },
+      ...{ store, pattern, keep: doubt === undefined ? keep : 0, signal },
       onDeleted: (deleted) => session.out(`Deleted ${escapeForTerminal(deleted)}\n`),
       warn: (message) => session.printStderr(`Warning: ${message}`),
     }
@@ -105,38 +123,50 @@ the snapshots from before a reinstallation or a restore:
     let version = ''
     async function save(writeChunks: (chunks: AsyncIterable<Buffer>) => Promise<NewSnapshot>): Promise<NewSnapshot> {
       const write = (chunks: AsyncIterable<Buffer>) => runStep(`save ${name}`, writeChunks(chunks))
-      if (isOffline) return snapshotDirectory(flags['data-dir'], flags, session, write)
-      const snapshot = (await session.client()).maintenance.snapshot({ endpoint, timeoutMs, signal })
+      if (member === undefined) return snapshotDirectory(flags['data-dir'], flags, session, write)
+      const snapshot = member.client.maintenance.snapshot({ timeoutMs, signal })
       using progress = showProgress({ label: `saving ${name}` })
-      const source = endpoint ?? (await session.endpoints()).join()
-      const written = await write(explainTransferFailure(snapshotFileChunks(snapshot, progress), source))
+      const written = await write(explainTransferFailure(snapshotFileChunks(snapshot, progress), member.endpoint))
       version = snapshot.version
       return written
     }
+    const isOncePerRevision = keep > 0 && doubt !== undefined
+    const saveAndCompare = (describeSource?: OpenNewSnapshot): Promise<NewSnapshot> =>
+      save((chunks) => storeSnapshot(series, chunks, { name, recipients, isOncePerRevision, describeSource }))
+    const recordOrigin = (description: SnapshotDescription, purpose: string): Promise<void> =>
+      writeOriginFile(store, name, description).catch((error: Error) =>
+        series.warn(`could not write ${name}.origin, which ${purpose}: ${error.message}`),
+      )
 
     await fullStore.deleteAbandonedParts(series)
-    const saved = await save((chunks) => writeSnapshot(store, name, chunks, recipients)).catch(
-      async (error: unknown) => {
+    const saved = await saveAndCompare()
+      .catch((error: Error) => {
+        if (!(error.cause instanceof NoTemporaryDirectory)) throw error
+        series.warn(`without room in TMPDIR, only revisions and origins are compared: ${error.cause.message}`)
+        return saveAndCompare(() => describeMember(member, session, signal))
+      })
+      .catch(async (error: unknown) => {
         if (!isOutOfSpace(error) || !(await fullStore.hasSurplus(series))) throw error
         series.warn('the storage is full, so the snapshot waits in TMPDIR while --keep is applied')
         return save((chunks) => fullStore.writeToFullStore(series, name, chunks, recipients))
-      },
-    )
+      })
     await session.out(`Snapshot saved at ${name}\n`)
     if (version !== '') await session.out(`Server version ${version}\n`)
-    if (!isS3(name) && keep === 0 && !(recipients.length > 0 && hasTime(name))) return
+    if (doubt !== undefined) series.warn(`${doubt}, so the snapshot may lack acknowledged writes`)
+    if (!isS3(name) && keep === 0 && !(recipients.length > 0 && hasTime(name))) {
+      if (recipients.length === 0) return
+      await using history = await runStep(`read ${name} back`, openNewHistory(store, saved, signal))
+      return await recordOrigin(
+        { ...history, bytes: await store.size(name), isEncrypted: true },
+        'the next save compares',
+      )
+    }
     const fingerprint =
       recipients.length === 0 ? '' : ' and store its fingerprint, without which --keep never deletes it'
     await using history = await runStep(`read ${name} back${fingerprint}`, fullStore.readBackMakingRoom(series, saved))
     await session.out(`Read back: SHA-256 ${saved.digest}, revision ${history.revision}\n`)
-    if (isS3(name) && hasTime(name)) {
-      const { writeOriginFile } = await import('../../operations/retention/origin-file.ts')
-      await writeOriginFile(store, name, history).catch((error: Error) =>
-        session.printStderr(
-          `Warning: could not write ${name}.origin, which --keep needs in cold storage: ${error.message}`,
-        ),
-      )
-    }
+    if (isS3(name) && hasTime(name)) await recordOrigin(history, '--keep needs in cold storage')
+    if (isOncePerRevision) throw outdatedFailure(`${name} may be outdated, so no older snapshot was deleted`)
     if (keep === 0) return
     const steps = applyRetention(store, { pattern, newest: name, history, keep, signal })
     const kept = await runStep('delete older snapshots', printRetention(steps, session))
@@ -150,29 +180,46 @@ the snapshots from before a reinstallation or a restore:
   },
 })
 
-/** As in etcdctl, the user selects the member. A deployment lists its most up-to-date member first. */
-async function selectEndpoint(session: Session): Promise<string | undefined> {
+async function findMember(session: Session, signal: AbortSignal): Promise<SnapshotMember> {
   const endpoints = await session.endpoints()
-  if ((await session.deployment()) !== undefined) return endpoints[0]
-  if (endpoints.length > 1)
-    throw saveFailure(`snapshot must be requested to one selected node, not multiple [${endpoints.join(' ')}]`)
-  return undefined
+  return chooseMember(session, signal).catch((cause: unknown) => {
+    throw explainFailure(cause, endpoints.join())
+  })
 }
 
-/** Adds the outcome and a remedy to a failure that another attempt may avoid. A store discards a write whose chunks fail. */
+/** The member's status has no member IDs, and precedes the snapshot, whose revision can only be higher. */
+async function describeMember(
+  member: SnapshotMember | undefined,
+  session: Session,
+  signal: AbortSignal,
+): Promise<Standing> {
+  if (member === undefined) throw new Error('TMPDIR has no room for the new snapshot')
+  const { header, raftAppliedIndex, origin } = await readStatus(member, session, signal)
+  return { revision: header?.revision ?? 0, appliedIndex: raftAppliedIndex, origin, memberIds: [] }
+}
+
+/** A store discards a write whose chunks fail. */
 async function* explainTransferFailure(chunks: AsyncIterable<Buffer>, endpoint: string): AsyncGenerator<Buffer> {
   try {
     yield* chunks
   } catch (cause) {
-    if (!(isTransient(cause) || cause instanceof SnapshotDamaged)) throw cause
-    const isTooSlow = hasReason(cause, 'DeadlineExceeded') && !(toError(cause).cause instanceof DialError)
-    const remedy = isTooSlow
-      ? 'Run the command again with a longer --command-timeout'
-      : 'Check the member and run the command again, or select another member with --endpoints'
-    throw new Error(`the transfer from ${endpoint} failed: ${errorMessage(cause)}. No file was kept. ${remedy}`, {
-      cause,
-    })
+    throw explainFailure(cause, endpoint)
   }
+}
+
+/** Adds the outcome and a remedy to a failure that another attempt may avoid. */
+function explainFailure(cause: unknown, endpoint: string): unknown {
+  if (!(isTransient(cause) || cause instanceof SnapshotDamaged)) return cause
+  const isTooSlow = hasReason(cause, 'DeadlineExceeded') && !(toError(cause).cause instanceof DialError)
+  const remedy = isTooSlow
+    ? 'Run the command again with a longer --command-timeout'
+    : 'Check the member and run the command again, or select another member with --endpoints'
+  const message = `the transfer from ${endpoint} failed: ${errorMessage(cause)}. No file was kept. ${remedy}`
+  return new Error(message, { cause })
+}
+
+function outdatedFailure(problem: string): Failure {
+  return saveFailure(`${problem}. Check the cluster with 'keelsonctl doctor', and list all its members in --endpoints`)
 }
 
 function saveFailure(message: string, options?: ErrorOptions): Failure {
