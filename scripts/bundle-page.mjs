@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { licensesOf } from './bundled-licenses.mjs'
 
 /** The bundler, and the libraries that the page imports. */
-export const pagePackages = ['esbuild', 'diff', 'lucide-preact', 'preact', 'yaml']
+export const pagePackages = ['esbuild', '@exodus/bytes', 'diff', 'lucide-preact', 'preact', 'yaml']
 
 /** @param root the directory that contains `src` and `node_modules`; the output goes to its `dist` */
 export function bundlePage(root) {

@@ -12,6 +12,8 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
+import { alwaysInlined } from '../bundle-programs.mjs'
+import { licensesOf } from '../bundled-licenses.mjs'
 import { copyDeclarations, write } from '../commonjs-entries.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -46,14 +48,19 @@ async function writeCode(staged) {
     bundle: true,
     platform: 'node',
     target: 'node20',
-    packages: 'external',
+    external: [dependency],
   }
   await build({ ...options, format: 'cjs', outfile: join(staged, 'index.js') })
   // Only an ES module build lists its exports.
   const { metafile } = await build({ ...options, format: 'esm', write: false, metafile: true })
-  const [{ imports, exports }] = Object.values(metafile.outputs)
-  const stray = imports.find(({ path }) => path !== dependency && !isBuiltin(path))
-  if (stray !== undefined) throw new Error(`the client imports ${stray.path}, but may only depend on ${dependency}`)
+  const [{ exports }] = Object.values(metafile.outputs)
+  const sources = Object.entries(metafile.inputs).filter(([file]) => file.startsWith('src/'))
+  const packages = sources.flatMap(([, { imports }]) => imports.map(({ path, original = path }) => original))
+  const stray = packages.find(
+    (name) => /^[@\w]/.test(name) && !isBuiltin(name) && ![dependency, alwaysInlined].includes(name),
+  )
+  if (stray !== undefined) throw new Error(`the client imports ${stray}, but may only depend on ${dependency}`)
+  write(join(staged, 'LICENSES.txt'), licensesOf(root, Object.keys(metafile.inputs)))
   write(
     join(staged, 'index.mjs'),
     `import client from './index.js'\n\nexport const { ${exports.join(', ')} } = client\n`,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { decodeFile } from '../key-files/documents.ts'
+import { decodeTextFile } from '../../base/decode-text.ts'
 import type { PositionError } from '../key-files/syntax.ts'
 import { formatDeclaration } from './export.ts'
 import { parseDeclaration } from './parse.ts'
@@ -27,7 +27,7 @@ test('a declaration is read however it was saved', () => {
   for (const text of [yaml, json]) {
     const crlf = text.replaceAll('\n', '\r\n')
     for (const file of [Buffer.from(text), Buffer.from(`\ufeff${crlf}`), Buffer.from(`\ufeff${crlf}`, 'utf16le')]) {
-      const { enablesAuth, users, quotas } = parseDeclaration(decodeFile(file), undefined)
+      const { enablesAuth, users, quotas } = parseDeclaration(decodeTextFile(file), undefined)
       assert.deepEqual([enablesAuth, [...users.keys()]], [true, ['007', 'other', 'root']])
       assert.deepEqual(users.get('other')?.permissions, [{ permType: 2, key: '/\xc3\xa9/', rangeEnd: '/\xc3\xa90' }])
       assert.deepEqual([...quotas], [['/\xc3\xa9/', { bytes: 500_000_000, keys: 10, writeBytesPerSecond: 0 }]])

@@ -1,10 +1,10 @@
 /** Reads age keys, and wraps file keys with the `age-encryption` library, which is slow to load. */
 import { Decrypter, Encrypter, Stanza } from 'age-encryption'
 import { defined } from '../../base/assert.ts'
+import { decodeKeyFile } from '../../base/decode-text.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { readInputFile, readInputStream } from '../../platform/io/input-file.ts'
-import { decodeAscii } from '../../platform/io/text-file.ts'
 
 /** Standard input can be read only once, and a command may open several files. */
 let standardInput: Promise<Buffer> | undefined
@@ -70,7 +70,7 @@ export async function readIdentityKeys(paths: readonly string[]): Promise<string
       if (/AGE-SECRET-KEY-/i.test(path)) throw badArguments('the identity is a private key: give the path of its file')
       throw badArguments(`cannot read the identity file ${JSON.stringify(path)}: ${errorMessage(error)}`)
     })
-    const keys = listKeyLines(decodeAscii(content))
+    const keys = listKeyLines(decodeKeyFile(content))
     const remedy = 'give an unencrypted file from age-keygen, whose keys begin with AGE-SECRET-KEY-'
     if (keys.length === 0) throw badArguments(`the identity file ${path} has no key: ${remedy}`)
     for (const { key, line } of keys) {
@@ -86,7 +86,7 @@ export async function readIdentityKeys(paths: readonly string[]): Promise<string
   return checked
 }
 
-/** Returns the lines of a key file, without comments, blank lines, carriage returns and a byte order mark. */
+/** Returns the lines of a key file, without comments, blank lines and carriage returns. */
 function listKeyLines(text: string): { key: string; line: number }[] {
   const lines = text.split('\n').map((content, index) => ({ key: content.trim(), line: index + 1 }))
   return lines.filter(({ key }) => key !== '' && !key.startsWith('#'))

@@ -10,15 +10,21 @@ function read(text: string, options?: ReadOptions): Record<string, string> {
   return Object.fromEntries(readKeyFile(Buffer.from(text, 'latin1'), options).map(({ key, value }) => [key, value]))
 }
 
-test('an import rejects UTF-32 by name', () => {
+test('an import rejects UTF-32, and UTF-16 without a byte order mark, by name', () => {
+  const unmarked = Buffer.from('b: 1', 'utf16le')
+  for (const file of [unmarked, Buffer.from(unmarked).swap16(), Buffer.concat([Buffer.from('a: 1\n'), unmarked])])
+    assert.throws(() => readKeyFile(file), /UTF-16 without a byte order mark/)
   assert.throws(() => readKeyFile(Buffer.from('fffe00007b0000007d000000', 'hex')), /UTF-32. Save it as UTF-8/)
+})
+
+test('an import keeps a valid U+FFFD, and rejects the invalid bytes that it stands for', () => {
+  assert.deepEqual(read('a: \xef\xbf\xbd'), { a: '\xef\xbf\xbd' })
+  assert.throws(() => read('a: \xef\xbf\xbd\nb: gr\xfcn'), /line 2 is not UTF-8/)
 })
 
 const ordinaryFiles = {
   'YAML with a byte order mark and CRLF': Buffer.from('\ufeff# note\r\na: 1.10\r\n'),
   'JSON in UTF-16': Buffer.from('\ufeff{\r\n\t"a": 1.10\r\n}', 'utf16le'),
-  'UTF-16LE without a mark': Buffer.from('a: 1.10', 'utf16le'),
-  'UTF-16BE without a mark': Buffer.from('a: 1.10', 'utf16le').swap16(),
   'YAML with CR alone': Buffer.from('# note\ra: 1.10\r'),
   'YAML between separators': Buffer.from('---\na: 1.10\n---\n'),
   'one entry without a list, as PowerShell writes it': Buffer.from('{"key":"a","value":"1.10"}'),
@@ -81,7 +87,7 @@ test('a malformed file is rejected with its line and column, and is not read as 
     ['[{"key":"YQ==","mod_revision":2,"value":"Yg=="}]', /"mod_revision", so it may be in base64/],
     ['{"key":"YQ==","mod_revision":2,"value":"Yg=="}', /may be in base64/],
     ['[{"key":"a","flags":0,"value":"Yg=="}]', /"flags", so it may be in base64/],
-    ['a: b\nc: \xe9', /Line 2, column 4: .*Save it as UTF-8/],
+    ['a: b\nc: \xe9', /line 2 is not UTF-8: convert it to UTF-8/],
     ['a: {b: c}', /Line 1, column 4: "a" is a nested mapping/],
     ['- {key: a, valueBase64: "*"}', /Line 1, column 25: "valueBase64" is not base64/],
     ['{"": "b"}', /empty key/],

@@ -4,8 +4,9 @@
  * values, and the output of `etcdctl get -w json`.
  */
 import { stringify } from 'yaml'
+import { decodeTextFile } from '../../base/decode-text.ts'
 import { type Bytes, encodeText, escapeBytes, tryDecodePrintable } from './bytes.ts'
-import { decodeFile, type FileFormat, parseDocuments } from './documents.ts'
+import { type FileFormat, parseDocuments } from './documents.ts'
 import { type MappingNode, maxDepth, type ParseOptions, PositionError, type SyntaxNode } from './syntax.ts'
 
 export interface Pair {
@@ -187,7 +188,7 @@ function checkKeys(entries: readonly Entry[]): Pair[] {
 
 /** @throws Error with the line and column of the first problem */
 export function readKeyFile(file: Uint8Array, { format, flatten = false }: ReadOptions = {}): Pair[] {
-  const text = decodeFile(file)
+  const text = decodeTextFile(file)
   try {
     const documents = parseDocuments(text, format, keyFileLimits)
     if (documents.length === 0) throw new Error('The file is empty.')

@@ -30,15 +30,25 @@ export interface ParseOptions {
   readonly allowsMerge?: boolean
 }
 
-export function tooManyValues(at: number, valuesMax: number): PositionError {
+export function tooManyValues(at: number, valuesMax: number, advice = 'Split it.'): PositionError {
   return new PositionError(
     at,
-    `the file exceeds the limit of ${valuesMax.toLocaleString('en-US')} fields and list items. Split it.`,
+    `the file exceeds the limit of ${valuesMax.toLocaleString('en-US')} fields and list items. ${advice}`,
   )
 }
 
 export function tooDeep(at: number): PositionError {
   return new PositionError(at, `the document is nested more than ${maxDepth} levels deep.`)
+}
+
+/** Neither format allows NUL, which the YAML library would nevertheless read as a part of a name or value. */
+export function rejectZeroBytes(text: string): void {
+  const at = text.indexOf('\0')
+  if (at !== -1)
+    throw new PositionError(
+      at,
+      'the file is binary, or is UTF-16 without a byte order mark, or UTF-32. Save it as UTF-8.',
+    )
 }
 
 /** An error at an offset in a file's text. */

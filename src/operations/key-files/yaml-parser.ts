@@ -1,15 +1,7 @@
 /** Parses YAML, and rejects the constructs that YAML would probably read differently than their author intended. */
 import { isAlias, isMap, isScalar, Lexer, type Pair, type ParsedNode, parseAllDocuments, type Scalar } from 'yaml'
-import {
-  type MappingNode,
-  maxDepth,
-  type ParseOptions,
-  PositionError,
-  type SyntaxNode,
-  type TextNode,
-  tooDeep,
-  tooManyValues,
-} from './syntax.ts'
+import { type MappingNode, type ParseOptions, PositionError, type SyntaxNode, type TextNode } from './syntax.ts'
+import { checkYamlSize } from './yaml-size.ts'
 
 /** The size of a node with its aliases expanded. */
 interface Size {
@@ -127,24 +119,6 @@ function convertScalar({ range: [at], type, tag, value }: Scalar.Parsed, inFlow:
   return { kind: 'text', at, text }
 }
 
-/** Room for the punctuation, white space and comments around a value. */
-const tokensPerValueMax = 20
-
-/** Counts values without building them, because the library's tree takes over a kilobyte for each. */
-function checkSize(text: string, valuesMax: number): void {
-  const brackets: string[] = []
-  let [at, tokens, values] = [0, 0, 0]
-  for (const token of new Lexer().lex(text)) {
-    if (token === '[' || token === '{') brackets.push(token)
-    else if (token === ']' || token === '}') brackets.pop()
-    else if (token === ':' || token === '-' || token === '---' || (token === ',' && brackets.at(-1) === '[')) values++
-    if (brackets.length > maxDepth) throw tooDeep(at)
-    if (values > valuesMax || ++tokens > tokensPerValueMax * valuesMax) throw tooManyValues(at, valuesMax)
-    // The lexer also yields control characters that are not in the text.
-    if (text.startsWith(token, at)) at += token.length
-  }
-}
-
 /** The library does not treat a lone CR as a line break. `replace` would keep every line of a large file on the heap. */
 function replaceLoneReturns(text: string): string {
   if (!/\r(?!\n)/.test(text)) return text
@@ -157,7 +131,7 @@ function replaceLoneReturns(text: string): string {
 /** Empty documents are omitted. @throws PositionError */
 export function parseYaml(file: string, options: ParseOptions): SyntaxNode[] {
   const text = replaceLoneReturns(file)
-  checkSize(text, options.valuesMax.yaml)
+  checkYamlSize(text, new Lexer().lex(text), options.valuesMax.yaml)
   const converter = new Converter(options)
   // The library's check for duplicate keys takes quadratic time.
   const settings = { schema: 'failsafe', logLevel: 'error', uniqueKeys: false, prettyErrors: false } as const

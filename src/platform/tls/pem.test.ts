@@ -3,7 +3,7 @@ import { generateKeyPairSync, X509Certificate } from 'node:crypto'
 import { test } from 'node:test'
 import { createSecureContext } from 'node:tls'
 import { TestCa } from '../../../test/support/certificates.ts'
-import { normalizePem, pemProblem } from './pem.ts'
+import { certificatesIn, normalizePem, pemProblem } from './pem.ts'
 import { TrustStore } from './trust-store.ts'
 
 const one = new TestCa('one')
@@ -75,7 +75,6 @@ const edits: Record<string, (pem: string) => string> = {
   'blank lines with CRLF': (pem) => pem.replaceAll('\n', '\r\n \r\n'),
   indentation: (pem) => pem.replace(/^/gm, '    '),
   'spaces for line breaks': (pem) => pem.replaceAll('\n', ' '),
-  'UTF-16': (pem) => Buffer.from(pem, 'utf16le').toString(),
   'a header': (pem) => pem.replace('-----\n', '-----\nComment: my-cert\n\n'),
 }
 for (const [name, edit] of Object.entries(edits)) {
@@ -85,6 +84,40 @@ for (const [name, edit] of Object.entries(edits)) {
     assert.deepEqual(new X509Certificate(read(pair.cert)).raw, new X509Certificate(pair.cert).raw)
   })
 }
+
+const utf16 = (text: string) => Buffer.from(text, 'utf16le')
+
+test('a comment in any encoding hides no block', () => {
+  const comments = [
+    Buffer.from('# M\xfcller\n', 'latin1'),
+    Buffer.from('2320935c8b9e0a', 'hex'), // Shift JIS
+    utf16('# Müller\r\n'),
+    utf16('\ufeff# Müller\r\n'),
+  ]
+  for (const comment of comments) {
+    const file = Buffer.concat([Buffer.from(pair.cert), comment, Buffer.from(two.cert), comment])
+    assert.equal(pemProblem(file, 'certificate'), undefined)
+    assert.equal(certificatesIn(normalizePem(file)).length, 2)
+    createSecureContext({
+      cert: normalizePem(file),
+      key: normalizePem(Buffer.concat([Buffer.from(pair.key), comment])),
+    })
+  }
+})
+
+test('a file with a block in another encoding is rejected, and never read in part', () => {
+  const files = [
+    [utf16(one.cert)],
+    [Buffer.from(one.cert), utf16(two.cert)],
+    [Buffer.from(one.cert), utf16(`\ufeff${two.cert}`)],
+    [utf16(`\ufeff${one.cert}`), Buffer.from(two.cert)],
+    [utf16(`\ufeff${one.cert}`), utf16(`\ufeff${two.cert}`).swap16()],
+  ].map((parts) => Buffer.concat(parts))
+  for (const file of files) {
+    assert.match(pemProblem(file, 'certificate') ?? '', /mixes encodings: save all of it as UTF-8$/)
+    assert.throws(() => new TrustStore(file), /mixes encodings/)
+  }
+})
 
 test('a certificate that is commented out is not trusted', () => {
   const file = Buffer.from(one.cert.replace(/.+/g, '# $&'))

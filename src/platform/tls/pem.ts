@@ -1,6 +1,6 @@
 /** Reads, normalizes and diagnoses certificate and key files (PEM, RFC 7468), which are often malformed or mixed up. */
 import { X509Certificate } from 'node:crypto'
-import { decodeAscii } from '../io/text-file.ts'
+import { decodeKeyFile, EncodingError } from '../../base/decode-text.ts'
 
 /** The expected content of a file. */
 export type PemKind = 'certificate' | 'private key'
@@ -18,13 +18,35 @@ export interface PemPart {
 
 const marker = /-----(BEGIN|END) ([^\r\n-]+)-----/g
 const encryptionHeader = 'Proc-Type: 4,ENCRYPTED'
+/** The start of a block, or of DER in base64 or hex. */
+const contentStart = /-----BEGIN|M[A-Za-z0-9+/]{39}|30[\da-f]{70}/g
+export const mixedEncodings =
+  'is wholly or partly in UTF-16 without a leading byte order mark, or mixes encodings: save all of it as UTF-8'
+
+const textOf = (file: Buffer | string): string => (typeof file === 'string' ? file : decodeKeyFile(file))
+
+/**
+ * True if the text lacks a block that the bytes have. PowerShell's `>>`, for example, appends UTF-16 to a file in UTF-8, and the appended
+ * CA or revocation list would then be skipped like a comment.
+ */
+export function hasHiddenBlock(file: Buffer | string): boolean {
+  const count = (text: string): number => text.match(contentStart)?.length ?? 0
+  return count(file.toString('latin1').replaceAll('\0', '')) > count(textOf(file))
+}
 
 /**
  * Splits a file into its blocks and the text around them, and drops nothing: each caller decides what that text means. The first and
  * the last part are text. A block that lacks a marker, or is commented out, is text too.
+ *
+ * @throws EncodingError if a block is in another encoding than the file
  */
 export function readPem(file: Buffer | string): PemPart[] {
-  const whole = decodeAscii(file).replace(/\r\n?/g, '\n')
+  if (hasHiddenBlock(file)) throw new EncodingError(`the file ${mixedEncodings}`)
+  return splitBlocks(textOf(file))
+}
+
+function splitBlocks(text: string): PemPart[] {
+  const whole = text.replace(/\r\n?/g, '\n')
   const parts: PemPart[] = []
   let [offset, line] = [0, 1]
   const takeUntil = (end: number): PemPart => {
@@ -72,11 +94,15 @@ export function removeComments(text: string): string {
  */
 export function normalizePem(file: Buffer): Buffer {
   const parts = readPem(file).map(({ text, label, bytes }) => {
-    if (label === undefined) return text.replace(/^\n/, '').replace(/[^\n]$/, '$&\n')
+    if (label === undefined)
+      return text
+        .replaceAll('\0', '')
+        .replace(/^\n/, '')
+        .replace(/[^\n]$/, '$&\n')
     if (bytes === undefined || text.includes(encryptionHeader)) return `${text}\n`
     return `-----BEGIN ${label}-----\n${bytes.toString('base64').replace(/.{1,64}/g, '$&\n')}-----END ${label}-----\n`
   })
-  return Buffer.from(parts.join(''), 'latin1')
+  return Buffer.from(parts.join(''))
 }
 
 /**
@@ -84,7 +110,8 @@ export function normalizePem(file: Buffer): Buffer {
  * file is valid.
  */
 export function pemProblem(file: Buffer, kind: PemKind): string | undefined {
-  const parts = readPem(file)
+  if (hasHiddenBlock(file)) return mixedEncodings
+  const parts = splitBlocks(textOf(file))
   const labels = parts.flatMap(({ label }) => label ?? [])
   const isEncrypted =
     labels.includes('ENCRYPTED PRIVATE KEY') || parts.some(({ text }) => text.includes(encryptionHeader))
@@ -111,7 +138,7 @@ export function certificatesIn(file: Buffer | string): X509Certificate[] {
 
 /** True if the file ends inside a block. */
 export function hasOpenBlock(file: Buffer): boolean {
-  return removeComments(readPem(file).at(-1)?.text ?? '').includes('-----BEGIN ')
+  return removeComments(splitBlocks(textOf(file)).at(-1)?.text ?? '').includes('-----BEGIN ')
 }
 
 /** Returns the `PemKind` of a block's label, or else the label in lower case. */

@@ -42,6 +42,10 @@ test("the system's CAs are the first readable bundle and every file in its direc
   assert.deepEqual(trustedWith({ SSL_CERT_FILE: at('own/ca') }), [...inDirectories, 'own/ca'])
   assert.deepEqual(trustedWith({ SSL_CERT_DIR: `${at('missing')}:${at('own')}` }), ['bundle', 'own/ca'])
   assert.ok(readSystemTrust(locations, { SSL_CERT_FILE: at('missing'), SSL_CERT_DIR: at('missing') }).isEmpty)
+
+  writeFileSync(at('pki/ca'), toPem([ca()]), { flag: 'a', encoding: 'utf16le' })
+  assert.deepEqual(trustedWith({}), ['bundle', ...inDirectories.slice(0, 2)])
+  assert.throws(() => trustedWith({ NODE_EXTRA_CA_CERTS: at('pki/ca') }), /the CA file .*ca .* mixes encodings/)
 })
 
 test("the system's CAs are read again after a lack of descriptors, and then only once", (t) => {

@@ -2,7 +2,9 @@
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { rootCertificates } from 'node:tls'
+import { decodeKeyFile, EncodingError } from '../../base/decode-text.ts'
 import { errorCode, isResourceShortage } from '../io/files.ts'
+import { hasHiddenBlock, mixedEncodings } from './pem.ts'
 import { TrustStore } from './trust-store.ts'
 
 export interface SystemLocations {
@@ -47,7 +49,12 @@ export function readSystemTrust(locations: SystemLocations, env: NodeJS.ProcessE
   const { SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS, GRPC_DEFAULT_SSL_ROOTS_FILE_PATH } = env
   const [bundle = ''] = (SSL_CERT_FILE ? [SSL_CERT_FILE] : locations.bundles).flatMap(readText)
   const directories = SSL_CERT_DIR ? SSL_CERT_DIR.split(delimiter) : locations.directories
-  const found = [bundle, ...directories.flatMap(listFiles).flatMap(readText)].join('\n')
+  // One stray file in a directory must not stop every connection.
+  const listed = directories
+    .flatMap(listFiles)
+    .flatMap(readFile)
+    .filter((file) => !hasHiddenBlock(file))
+  const found = [bundle, ...listed.map(decodeKeyFile)].join('\n')
   const isConfigured = Boolean(SSL_CERT_FILE || SSL_CERT_DIR) || found.includes('CERTIFICATE-----')
   const extra = [NODE_EXTRA_CA_CERTS, GRPC_DEFAULT_SSL_ROOTS_FILE_PATH].flatMap((path) => (path ? readText(path) : []))
   return new TrustStore([found, ...extra, ...(isConfigured ? [] : rootCertificates)].join('\n'))
@@ -62,7 +69,13 @@ function listFiles(directory: string): string[] {
 }
 
 function readText(path: string): string[] {
-  return unlessUnreadable(() => (statSync(path).isFile() ? [readFileSync(path, 'latin1')] : []))
+  const files = readFile(path)
+  if (files.some(hasHiddenBlock)) throw new EncodingError(`the CA file ${path} ${mixedEncodings}`)
+  return files.map(decodeKeyFile)
+}
+
+function readFile(path: string): Buffer[] {
+  return unlessUnreadable(() => (statSync(path).isFile() ? [readFileSync(path)] : []))
 }
 
 /** As in Go, a missing or unreadable path is skipped. These directories often hold private keys that only root can read. */

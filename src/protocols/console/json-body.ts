@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import { decodeUtf8 } from '../../base/decode-text.ts'
 import { Code } from '../../base/errors.ts'
 import { failure } from '../api/calls/service.ts'
 import { readRawBody } from '../http/raw-body.ts'
@@ -18,7 +19,7 @@ export async function readStringFields<Name extends string>(
   let body: Record<string, unknown> | null
   try {
     const bytes = await readRawBody(request, bodyBytesMax, (_status, message) => new Error(message))
-    body = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
+    body = JSON.parse(decodeUtf8(bytes))
   } catch {
     throw invalidBody
   }

@@ -402,7 +402,10 @@ test('JsonSplitter: rejects non-objects and oversized objects', () => {
   assert.throws(() => new JsonSplitter(10).push(Buffer.from('{"a":"123456789')), JsonTooLongError)
   const latin1 = Buffer.from('{"name":"J\xf6rg"}', 'latin1')
   assert.throws(() => new JsonSplitter(100).push(latin1), /invalid UTF-8 in the JSON/)
-  assert.throws(() => new JsonSplitter(100).push(Buffer.from('\ufeff{}', 'utf16le')), /the JSON is UTF-16/)
+  assert.throws(
+    () => new JsonSplitter(100).push(Buffer.from('\ufeff{}', 'utf16le')),
+    /invalid byte 0xff .*: send JSON in UTF-8/,
+  )
   const open = new JsonSplitter(100)
   open.push(Buffer.from('{"a":1'))
   assert.throws(() => open.end(), JsonStreamError)

@@ -3,7 +3,8 @@
  * sends several messages in one request body. As in etcd, anything else that follows an object ends the input.
  */
 
-import { isUtf8 } from 'node:buffer'
+import { decodeUtf8 } from '../../base/decode-text.ts'
+import { errorMessage } from '../../base/error-message.ts'
 
 /** The input is not a sequence of objects, or is not UTF-8. */
 export class JsonStreamError extends Error {
@@ -21,8 +22,6 @@ const open = 0x7b
 const close = 0x7d
 /** The UTF-8 byte order mark, which Windows editors prepend. */
 const utf8Bom = Buffer.from('\ufeff')
-/** The possible first bytes of a UTF-16 byte order mark. */
-const utf16 = [0xff, 0xfe]
 
 export class JsonSplitter {
   readonly #objectBytesMax: number
@@ -100,7 +99,8 @@ export class JsonSplitter {
     if (isWhitespace(byte)) return
     if (this.#phase === 'afterFirstObject') this.#phase = 'trailingData'
     else if (byte === utf8Bom[this.#bomBytes]) this.#bomBytes++
-    else if (utf16.includes(byte)) throw new JsonStreamError('the JSON is UTF-16: send it as UTF-8')
+    else if (byte > 0x7f)
+      throw new JsonStreamError(`invalid byte 0x${byte.toString(16)} looking for an object: send JSON in UTF-8`)
     else
       throw new JsonStreamError(`invalid character ${JSON.stringify(String.fromCharCode(byte))} looking for an object`)
   }
@@ -111,10 +111,11 @@ export class JsonSplitter {
     const bytes = Buffer.concat(this.#buffered)
     this.#buffered = []
     this.#bufferedBytes = 0
-    // Decoding invalid UTF-8 would silently change a name or password.
-    if (!isUtf8(bytes))
-      throw new JsonStreamError('invalid UTF-8 in the JSON: send it as UTF-8, not as Latin-1 or a similar encoding')
-    return bytes.toString().replace(/^\ufeff/, '')
+    try {
+      return decodeUtf8(bytes)
+    } catch (cause) {
+      throw new JsonStreamError(`invalid UTF-8 in the JSON: ${errorMessage(cause)}`, { cause })
+    }
   }
 
   #keep(bytes: Buffer): void {

@@ -43,14 +43,13 @@ function openTokens(config: AuthTokenConfig, entropy: Entropy, logger: Logger): 
 }
 
 function readPemKey(option: string, path: string): Buffer | undefined {
-  const file = readKey(option, path)
-  return file && normalizePem(file)
+  return readKey(option, path, normalizePem)
 }
 
-function readKey(option: string, path: string): Buffer | undefined {
+function readKey(option: string, path: string, parse = (file: Buffer): Buffer => file): Buffer | undefined {
   if (path === '') return undefined
   try {
-    return readInputFile(path)
+    return parse(readInputFile(path))
   } catch (cause) {
     throw new Error(`auth: invalid auth options: ${option} of --auth-token: ${String(cause)}`, { cause })
   }

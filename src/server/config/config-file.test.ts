@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { decodeTextFile } from '../../platform/io/text-file.ts'
+import { decodeTextFile } from '../../base/decode-text.ts'
 import { readConfigFile } from './config-file.ts'
 
 /**

@@ -74,7 +74,7 @@ const complete: Record<string, string> = {
   'a ruler and a checksum': `${first}-----\n${btoa('a checksum'.repeat(6))}\n${second}`,
   'the text form of a list before it': `${first}Serial Number: 11\n  Revocation Date: Jan 1\n${second}`,
   'UTF-16 encoding': Buffer.from(`\ufeff${first}${second}`, 'utf16le').toString('latin1'),
-  'UTF-16 appended': first + Buffer.from(second, 'utf16le').toString('latin1'),
+  'a comment in Latin-1': `# M\xfcller\n${first}${second}`,
   'markers around only one': first + base64Of('11'),
   'DER encoding': derOf('10') + derOf('11'),
 }
@@ -105,6 +105,14 @@ for (const [name, [file, line]] of Object.entries(damaged)) {
     assert.throws(() => serialsIn(file), new RegExp(`the list at line ${line} is damaged`)))
 }
 
+test('a file is rejected if one list is in another encoding', () => {
+  const utf16 = (text: string) => Buffer.from(text, 'utf16le').toString('latin1')
+  for (const list of [second, base64Of('11'), issuer.revoke(['11']).toString('hex')])
+    for (const file of [first + utf16(list), utf16(`\ufeff${first}`) + list])
+      assert.throws(() => serialsIn(file), /mixes encodings/)
+  assert.throws(() => serialsIn(utf16(`\ufeff${first}`) + derOf('11')), /the list at byte \d+ is damaged/)
+})
+
 test('no combination of encodings, separators and a truncated neighbor hides a list', () => {
   const encode = (serial: string) => [
     derOf(serial),
@@ -123,6 +131,6 @@ test('no combination of encodings, separators and a truncated neighbor hides a l
     } catch (error) {
       outcome = String(error)
     }
-    assert.match(outcome, /^10,11$|the list at (line|byte) \d/, JSON.stringify(file))
+    assert.match(outcome, /^10,11$|the list at (line|byte) \d|mixes encodings/, JSON.stringify(file))
   }
 })

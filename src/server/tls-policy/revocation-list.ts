@@ -54,6 +54,9 @@ export function parseRevocationList(file: Buffer): RevokedSerials {
   const revoked = new Set([...lists, ...encoded].flat())
   const lost = [...texts.flatMap((part) => findTraces(part, revoked)), ...findUnpairedMarker(texts)]
   if (lost.length > 0) throw unreadableAt(atLine(lost.reduce((a, b) => Math.min(a, b))))
+  // In a file in UTF-16, appended DER has been decoded as text, and has left no trace.
+  const appended = findList(file.subarray(end))
+  if (appended !== -1) throw unreadableAt(`byte ${end + appended}`)
   if (lists.length + encoded.length > 0) return revoked
   throw new Error(
     texts.length > 1

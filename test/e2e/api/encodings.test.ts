@@ -58,12 +58,12 @@ test('a password or transaction on stdin is rejected unless it is UTF-8', async 
     KEELSONCTL_COMMAND_TIMEOUT: '60s',
   }
   const add = '$keelsonctl user add ann --interactive=false'
-  assert.match(shell(add, env, Buffer.from('grün\n', 'latin1')).stderr, /line 1 of the input is not UTF-8/)
+  assert.match(shell(add, env, Buffer.from('grün\n', 'latin1')).stderr, /line 1 is not UTF-8/)
   assert.equal(shell('$keelsonctl user list', env).stdout, '')
   assert.equal(shell(add, env, '\ufeffgrün\r\n').status, 0)
   const txn = '\nput k "grün"\n\n\n'
-  assert.match(shell('$keelsonctl txn', env, Buffer.from(txn, 'latin1')).stderr, /line 2 of the input is not UTF-8/)
-  assert.match(shell('$keelsonctl txn', env, Buffer.from(`\ufeff${txn}`, 'utf16le')).stderr, /the input is UTF-16/)
+  assert.match(shell('$keelsonctl txn', env, Buffer.from(txn, 'latin1')).stderr, /line 2 is not UTF-8/)
+  assert.match(shell('$keelsonctl txn', env, Buffer.from(`\ufeff${txn}`, 'utf16le')).stderr, /line 1 is not UTF-8/)
   assert.equal(shell('$keelsonctl txn', env, txn).status, 0)
   assert.equal(shell('$keelsonctl get k --print-value-only', env).stdout, 'grün\n')
 })

@@ -1,5 +1,5 @@
 /** Reads complete request bodies. */
-import { isUtf8 } from 'node:buffer'
+import { decodeUtf8, EncodingError } from '../../../base/decode-text.ts'
 import { readRawBody } from '../../http/raw-body.ts'
 import type { DialectRequest } from './dialect.ts'
 import { HttpError } from './http-error.ts'
@@ -15,6 +15,9 @@ export function readBody({ context, maxRequestBytes }: DialectRequest): Promise<
 /** Like `readBody`, but also rejects a body that is not UTF-8, and strips a byte order mark. */
 export async function readTextBody(input: DialectRequest): Promise<string> {
   const body = await readBody(input)
-  if (!isUtf8(body)) throw new HttpError(400, 'the body is not UTF-8')
-  return body.toString('utf8').replace(/^\ufeff/, '')
+  try {
+    return decodeUtf8(body)
+  } catch (error) {
+    throw error instanceof EncodingError ? new HttpError(400, 'the body is not UTF-8') : error
+  }
 }

@@ -1,11 +1,12 @@
 /** Reads a declaration and the passwords that it refers to. */
 import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { decodeTextFile } from '../../../base/decode-text.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { formatName } from '../../../base/format-key.ts'
 import type { Declaration, DeclaredUser } from '../../../operations/access/declaration.ts'
 import { declarationLimits, parseDeclaration } from '../../../operations/access/parse.ts'
-import { decodeFile, findFormat } from '../../../operations/key-files/documents.ts'
+import { findFormat } from '../../../operations/key-files/documents.ts'
 import { PositionError } from '../../../operations/key-files/syntax.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
@@ -44,7 +45,7 @@ export async function readDeclarationFile(
   }
   let declaration: Declaration
   try {
-    text = decodeFile(await session.readInput(path, declarationLimits.bytesMax))
+    text = decodeTextFile(await session.readInput(path, declarationLimits.bytesMax))
     declaration = parseDeclaration(text, findFormat(path))
   } catch (error) {
     throw toFailure(error)
