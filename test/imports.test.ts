@@ -96,8 +96,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'protocols/activity': [api, peer, 'state/auth', io, telemetry],
   'protocols/stores': [api, http, commandLine, io, telemetry],
   'protocols/console': [api, http, doctor, keyFiles, scraping, cluster, peer, io, telemetry],
-  // Raft defines the defaults and maximums of the fast path's limits.
-  [config]: [raft, commandLine, io, podConventions, telemetry],
+  // Raft defines the defaults and maximums of the fast path's limits. The config file is bounded by the rules for imports.
+  [config]: [raft, keyFiles, commandLine, io, podConventions, telemetry],
   // The member implements the API's `MemberPort`.
   [member]: [
     ...[api, raft, peer, wal, engine, etcdFiles, io, podConventions, telemetry],

@@ -3,12 +3,14 @@
 /** Returns the known name closest to `given`, if it is close enough to suggest. */
 export function suggestName(given: string, known: Iterable<string>): string | undefined {
   const wanted = given.replace(/^experimental-/, '')
+  const distanceMax = Math.max(2, wanted.length / 4)
   let best: { name: string; distance: number } | undefined
   for (const name of known) {
+    if (Math.abs(name.length - wanted.length) > distanceMax) continue
     const distance = editDistance(wanted, name)
     if (best === undefined || distance < best.distance) best = { name, distance }
   }
-  return best !== undefined && best.distance <= Math.max(2, wanted.length / 4) ? best.name : undefined
+  return best !== undefined && best.distance <= distanceMax ? best.name : undefined
 }
 
 /** Levenshtein distance, except that swapping two adjacent letters counts as one edit. */

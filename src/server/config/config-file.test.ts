@@ -103,6 +103,34 @@ for (const { text, values, log = [] } of rows) {
   test(`a config file: ${JSON.stringify(text)}`, () => assert.deepEqual(read(text), { values, log }))
 }
 
+const lines = (count: number, lineOf: (i: number) => string) =>
+  Array.from({ length: count }, (_, i) => lineOf(i)).join('\n')
+
+test('a key that is repeated up to the limit has its last value, and one warning', () => {
+  const log = ['duplicate key in the config file; using the last value name']
+  assert.deepEqual(read(lines(10_000, (i) => `name: m${i}`)), { values: { name: 'm9999' }, log })
+})
+
+const tooLarge =
+  /cannot read config file .*: Line \d+, column \d+: .* limit of 10,000 fields and list items. Check that/
+const unbounded: Record<string, readonly [text: string, error: RegExp]> = {
+  'too many keys': [lines(10_001, (i) => `k${i}: v`), tooLarge],
+  'a list of a million items': [`items:\n${'- a\n'.repeat(1e6)}`, tooLarge],
+  'too many keys without values': [`{${lines(10_001, (i) => `k${i},`)}}`, tooLarge],
+  'merges that multiply': [
+    `a0: &a0 {x: y}\n${lines(40, (i) => `a${i + 1}: &a${i + 1} {<<: [*a${i}, *a${i}]}`)}`,
+    tooLarge,
+  ],
+  'an alias that contains itself': ['a: &a {b: *a}', /nested more than 200 levels deep/],
+  'deep lists': [`a:\n${'- '.repeat(9000)}b`, /cannot read config file/],
+  'UTF-16 without a byte order mark': [
+    Buffer.from('name: m', 'utf16le').toString(),
+    /UTF-16 without a byte order mark/,
+  ],
+}
+for (const [name, [text, error]] of Object.entries(unbounded))
+  test(`a config file with ${name} is rejected`, () => assert.throws(() => read(text), error))
+
 const misshapen: readonly (readonly [text: string, error: RegExp])[] = [
   [
     'name: a\ninitial-cluster:\n  a: http://h:1',

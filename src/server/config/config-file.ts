@@ -1,23 +1,18 @@
 /**
  * Parses the config file: YAML or JSON with etcd's keys. As in etcd, it replaces all flags and environment variables.
  *
- * YAML is read with the failsafe schema, which keeps every scalar as a string, so that a token `0123` or an id `1e3`
- * does not become a number. Only `null` and `~` mean "no value". Numeric and boolean flags accept the spellings of
- * etcd's parser (YAML 1.1). Durations are integer nanoseconds, as in etcd, but `1m30s` also works.
+ * Numeric and boolean flags accept the spellings of etcd's parser (YAML 1.1). Durations are integer nanoseconds, as in etcd, but
+ * `1m30s` also works.
  */
 
-import { createRequire } from 'node:module'
-import type * as yaml from 'yaml'
 import { errorMessage } from '../../base/error-message.ts'
 import { suggestName } from '../../platform/command-line/suggest-name.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { invalidConfigError } from './config-error.ts'
+import { parseConfigYaml } from './config-yaml.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { type Alias, aliases, type FlagName, flagNames, flags, isAlias } from './flags.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'
-
-/** Loaded lazily, because the YAML parser accounts for a tenth of the startup time. */
-const loadYaml = (): typeof yaml => createRequire(import.meta.url)('yaml')
 
 /** Maps each dotted path in the file to its flag. */
 const flagsByPath: ReadonlyMap<string, FlagName> = new Map(
@@ -35,7 +30,7 @@ export function readConfigFile(
   path: string,
   content: string,
 ): { values: ReadonlyMap<FlagName, unknown>; aliases: ReadonlyMap<Alias, string>; log: readonly DeferredLogLine[] } {
-  const { document, log, locate } = parseYaml(path, content)
+  const { document, log, locate } = parseConfigYaml(path, content)
   if (document !== null && (typeof document !== 'object' || Array.isArray(document))) {
     throw invalidConfigError(`cannot read config file ${path}: want keys and values, as in "name: member-1"`)
   }
@@ -74,53 +69,6 @@ export function readConfigFile(
   const given = values.get('feature-gates')
   if (gates.length > 0) values.set('feature-gates', joinGates(gates, given === undefined ? given : String(given)))
   return { values, aliases: aliasTexts, log }
-}
-
-interface ParsedYaml {
-  readonly document: unknown
-  /** A warning for anything that was ignored. */
-  readonly log: DeferredLogLine[]
-  /** Returns ` at line L, column C` for a value, or '' if its position in the file is unknown. */
-  readonly locate: (keys: readonly string[]) => string
-}
-
-/** Parses the first document, as etcd does. */
-function parseYaml(path: string, content: string): ParsedYaml {
-  const { isNode, isScalar, LineCounter, parseAllDocuments } = loadYaml()
-  const lineCounter = new LineCounter()
-  const log: DeferredLogLine[] = []
-  const warn = (msg: string, fields: DeferredLogLine['fields']): void => {
-    log.push({ level: 'warn', msg, fields: { path, ...fields } })
-  }
-  // A lone carriage return is also a line ending.
-  const [first, ...others] = parseAllDocuments(content.replace(/\r(?!\n)/g, '\n'), {
-    schema: 'failsafe',
-    customTags: ['null'],
-    merge: true,
-    lineCounter,
-    logLevel: 'error',
-    uniqueKeys: (a, b) => {
-      if (isScalar(a) && isScalar(b) && a.value === b.value) {
-        warn('duplicate key in the config file; using the last value', { key: a.value })
-      }
-      return false
-    },
-  })
-  const locate: ParsedYaml['locate'] = (keys) => {
-    const node = first?.getIn(keys, true)
-    const offset = isNode(node) ? node.range?.[0] : undefined
-    if (offset === undefined) return ''
-    const { line, col } = lineCounter.linePos(offset)
-    return ` at line ${line}, column ${col}`
-  }
-  try {
-    const [error] = first?.errors ?? []
-    if (error !== undefined) throw error
-    if (others.length > 0) warn('the config file has several documents; only the first one counts', {})
-    return { document: first?.toJS() ?? null, log, locate }
-  } catch (cause) {
-    throw invalidConfigError(`cannot read config file ${path}: ${errorMessage(cause)}`, { cause })
-  }
 }
 
 /** String flags whose value is a comma-separated list, so that the file may give them as a list. */
