@@ -4,6 +4,7 @@ import { FakeCall, FakeStream, fakeMemberPort, type Overrides } from '../../../.
 import { RequestError } from '../../../base/errors.ts'
 import type { LeaseKeepAliveRequest, LeaseKeepAliveResponseInit } from '../../../generated/etcdserverpb/lease.ts'
 import type { LeasesPort } from '../calls/member-port.ts'
+import type { CommandRequest } from '../calls/member-port.ts'
 import { leaseHandlers } from './lease.ts'
 
 const header = { clusterId: 12n, memberId: 10n, revision: 7, raftTerm: 3 }
@@ -35,6 +36,22 @@ for (const { name, request, want } of grantRows) {
     assert.deepEqual(response, { header, id: 5n, ttl: 60 }, 'what was applied is what is answered')
   })
 }
+
+test('grant: a generated ID that is taken is replaced, and a chosen one is rejected', async () => {
+  let lastId = 0n
+  const overrides: Overrides = {
+    newId: () => ++lastId,
+    propose: (request, _call, done) => {
+      const command: CommandRequest = request
+      const id = command.case === 'leaseGrant' ? command.value.id : assert.fail()
+      if (id < 3n) done(new RequestError('LeaseExist'), undefined)
+      else done(undefined, { id, ttlSeconds: 60, revision: 7 } as never)
+    },
+  }
+  assert.deepEqual((await ask('leaseGrant', { id: 0n, ttl: 60 }, overrides)).response, { header, id: 3n, ttl: 60 })
+  const { failure } = await ask('leaseGrant', { id: 2n, ttl: 60 }, overrides)
+  assert.equal(failure?.message, 'etcdserver: lease already exists')
+})
 
 test('grant: an excessive TTL is rejected, but a full store or an alarm is reported first', async () => {
   const request = { id: 0n, ttl: 9_000_000_001 }

@@ -33,13 +33,9 @@ export function leaseHandlers(backend: MemberPort): Handlers<typeof LeaseService
       const noSpace = backend.checkQuota(leaseGrantCost)
       if (noSpace !== undefined) return void noSpace.catch((error: unknown) => call.fail(error))
       if (request.ttl > leaseTtlSecondsMax) return rejectExcessiveTtl(backend, request, call)
-      const id = request.id === 0n ? backend.leases.newId() : request.id
       // Enforce the minimum before proposing, because members with different settings must all apply the same TTL.
       const ttl = Math.max(request.ttl, backend.limits.minLeaseTtlSeconds)
-      backend.propose({ case: 'leaseGrant', value: { id, ttl } }, call, (error, result) => {
-        if (result === undefined) return call.fail(error)
-        call.reply({ header: header(backend, result.revision), id: result.id, ttl: result.ttlSeconds })
-      })
+      grantLease(backend, { id: request.id, ttl }, call)
     },
 
     leaseRevoke(request, call) {
@@ -69,6 +65,18 @@ export function leaseHandlers(backend: MemberPort): Handlers<typeof LeaseService
       })
     },
   }
+}
+
+/** A generated ID is unused on this member, but a client may have chosen it in a grant that is not yet applied here. */
+function grantLease(backend: MemberPort, request: LeaseGrantRequest, call: UnaryCall<LeaseGrantResponseInit>): void {
+  const isGenerated = request.id === 0n
+  const value = { id: isGenerated ? backend.leases.newId() : request.id, ttl: request.ttl }
+  backend.propose({ case: 'leaseGrant', value }, call, (error, result) => {
+    if (result !== undefined)
+      call.reply({ header: header(backend, result.revision), id: result.id, ttl: result.ttlSeconds })
+    else if (isGenerated && error?.reason === 'LeaseExist' && !call.canceled) grantLease(backend, request, call)
+    else call.fail(error)
+  })
 }
 
 /**

@@ -125,8 +125,13 @@ export class MemberLeases implements LeasesPort {
     this.lessor.onLeader(isPrimary)
   }
 
+  /** Skips the IDs that clients have chosen. */
   newId(): bigint {
-    return this.#parts.proposals.newId() & 0x7fff_ffff_ffff_ffffn
+    const { proposals, machine } = this.#parts
+    for (;;) {
+      const id = proposals.newId() & 0x7fff_ffff_ffff_ffffn
+      if (!machine.leases.exists(id)) return id
+    }
   }
 
   renew(id: bigint, call: Call): Promise<{ readonly ttlSeconds: number }> {
