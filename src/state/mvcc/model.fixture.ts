@@ -88,6 +88,12 @@ export class Model {
 
   /** The rows that remain once the compaction at `compactRevision` has finished. */
   rowsLeft(): ModelRow[] {
+    const leftInEtcd = new Set(this.#rowsLeftInEtcd())
+    return this.rows.filter((row) => row.main === this.compactRevision || leftInEtcd.has(row))
+  }
+
+  /** etcd keeps only the last change of a key at the compact revision. */
+  #rowsLeftInEtcd(): ModelRow[] {
     const mark = this.compactRevision
     return this.rows.filter((row) => {
       if (row.main > mark) return true
@@ -99,7 +105,7 @@ export class Model {
   /** The rows that HashKV covers. As in etcd, rows that compaction may have deleted are omitted. */
   rowsHashed(revision: number): ModelRow[] {
     const keep = new Set([...this.#at(revision).values()].map(({ key, modRevision }) => `${modRevision} ${key}`))
-    return this.rowsLeft().filter((row) => {
+    return this.#rowsLeftInEtcd().filter((row) => {
       if (row.main > revision || (row.deleted && row.main === this.compactRevision)) return false
       return row.main > this.compactRevision || keep.size === 0 || keep.has(`${row.main} ${row.kv.key}`)
     })

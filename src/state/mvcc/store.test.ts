@@ -370,6 +370,41 @@ test('a compaction hashes the rows before deleting them, and HashKV returns that
   assert.deepEqual(without.store.compactionHashes(), [])
 })
 
+test('the hashes of an emptied store before and at its compaction name each other', async () => {
+  const { store } = await TestStore.open({ hashedCompactionRows: 1_000 })
+  store.applyPut(putOf('lock', 'value'))
+  await store.applyCompaction(2).ok?.finished
+  assert.equal((await store.hashKv(0)).equivalentHash, undefined)
+  store.applyDeleteRange({ key: 'lock', rangeEnd: '', prevKv: false })
+  const before = await store.hashKv(3)
+  await store.applyCompaction(3).ok?.finished
+  const stored = await store.hashKv(3)
+  assert.notEqual(stored.hash, before.hash, 'etcd and release 0.8 report these two')
+  assert.deepEqual(stored, { ...before, hash: before.equivalentHash, equivalentHash: before.hash })
+})
+
+test('the current hash follows the data after a compaction at revision 0', async () => {
+  const { store } = await TestStore.open({ hashedCompactionRows: 1_000 })
+  await (store.applyCompaction(0).ok ?? assert.fail()).finished
+  store.applyPut(putOf('a', 'value'))
+  assert.deepEqual(await store.hashKv(0), await store.hashKv(2))
+})
+
+test('a compaction at the hashed revision does not change a hash that has begun', async () => {
+  const test = await TestStore.open()
+  for (const value of ['1', '2', '3']) test.store.applyPut(putOf('a', value))
+  await test.store.applyCompaction(2).ok?.finished
+  const expected = await test.store.hashKv(4)
+  const scan = test.engine.scan.bind(test.engine)
+  test.engine.scan = async function* (options) {
+    for (let i = 0; i < 50; i++) await yieldToLoop()
+    yield* scan(options)
+  }
+  const hashing = test.store.hashKv(4)
+  await test.store.applyCompaction(4).ok?.finished
+  assert.deepEqual(await hashing, expected)
+})
+
 test('an interrupted compaction resumes after a restart, and a finished one does not run again', async () => {
   const test = await TestStore.open()
   for (let i = 0; i < 5; i++) test.store.applyPut(putOf('a', `${i}`))

@@ -10,6 +10,7 @@ import { LeaseService } from '../../../src/generated/etcdserverpb/lease.ts'
 import type { MethodDefinition } from '../../../src/generated/runtime/service.ts'
 import { TestClient } from '../../support/client.ts'
 import { eventually } from '../../support/eventually.ts'
+import { CompactionBugs } from './compaction-bugs.ts'
 import { callAsJson } from './json-call.ts'
 import { GeneratedId, RelativeRevision, type Step } from './step.ts'
 import { WatchRecord } from './watch-record.ts'
@@ -45,6 +46,7 @@ export class ComparedServer {
   #tokens = new Map(firstTokens)
   readonly #chosen: bigint[] = []
   readonly #watches = new Map<number, WatchRecord>()
+  readonly #bugs = new CompactionBugs()
   #revision = 1
 
   private constructor(server: Server, endpoint: string) {
@@ -68,7 +70,7 @@ export class ComparedServer {
       case 'call':
         return this.#call(step)
       case 'watch':
-        await this.#watch(step.stream, this.#resolve(step.message), step.user)
+        await this.#watch(step.stream, this.#bugs.adaptWatch(this.#resolve(step.message)), step.user)
         return undefined
       case 'restart':
         this.#client[Symbol.dispose]()
@@ -93,7 +95,7 @@ export class ComparedServer {
   async #call({ method, message: unresolved, user, json }: Extract<Step, { does: 'call' }>): Promise<StepResult> {
     // Compaction continues after its response unless `physical` is set.
     const more = method === KvService.methods.compact ? { physical: true } : {}
-    const message = { ...(this.#resolve(unresolved) as object), ...more }
+    const message = { ...this.#bugs.adaptCall(method, this.#resolve(unresolved) as object, this.#revision), ...more }
     if (json) {
       const answer = await callAsJson(this.#endpoint, method, { message, token: this.#tokens.get(user) })
       if ('error' in answer) return answer
@@ -157,6 +159,7 @@ export class ComparedServer {
   #learn(method: MethodDefinition, request: unknown, answer: unknown): void {
     const { header, token } = answer as { header?: { revision: number }; token?: string }
     this.#revision = Math.max(this.#revision, header?.revision ?? 0)
+    this.#bugs.learn(method, request, answer)
     if (method === AuthService.methods.authenticate) {
       this.#tokens.set((request as { name: string }).name, token ?? '')
     }

@@ -137,6 +137,19 @@ for (const { name, answers, want } of compared) {
   })
 }
 
+test('either hash of an emptied store agrees with the other, and a third one does not', async () => {
+  const emptied = { ...own, equivalentHash: 78 }
+  const answers = [{ hash: 78 }, {}, { hash: 1 }, {}]
+  const current = setUp(answers, { override: () => ({ hashKv: async () => emptied }) })
+  assert.deepEqual(await current.check.findDivergedMembers(), [4n])
+  const { clock, check, raised } = setUp(answers, { compactions: [emptied] })
+  check.start()
+  clock.advance(1_000)
+  await new Promise((resolve) => setImmediate(resolve))
+  check.stop()
+  assert.deepEqual(raised, [4n])
+})
+
 test('a compaction that was compared with all members is not compared again', async () => {
   const { clock, check, asked } = setUp([{}], { compactions: [compaction(10)] })
   check.start()

@@ -21,7 +21,7 @@ import { RequestError } from '../../../base/errors.ts'
 import type { HashKVResponse } from '../../../generated/etcdserverpb/maintenance.ts'
 import { type Clock, sleep, type Timer } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import type { HashKv } from '../../../protocols/api/calls/member-port.ts'
+import type { KvHash } from '../../../state/mvcc/hash/hash-kv.ts'
 import { Vote } from '../history/vote.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 
@@ -33,7 +33,7 @@ export interface CorruptionCheckOptions {
   readonly others: () => readonly bigint[]
   readonly isLeader: () => boolean
   readonly store: { readonly revision: number; readonly rowBytes: number }
-  readonly hashKv: (revision: number) => Promise<HashKv>
+  readonly hashKv: (revision: number) => Promise<KvHash>
   /** True if all members use the same hash algorithm. */
   readonly hashesAreComparable: () => boolean
   /** An id of 0n means that the corrupt member is unknown. */
@@ -42,7 +42,7 @@ export interface CorruptionCheckOptions {
   /** 0 disables the check. */
   readonly intervalMs: number
   /** This member's compaction hashes, oldest first. */
-  readonly compactionHashes: () => readonly HashKv[]
+  readonly compactionHashes: () => readonly KvHash[]
   /** 0 disables the check. */
   readonly compactionCheckIntervalMs: number
 }
@@ -89,7 +89,7 @@ export class CorruptionCheck {
    * Returns this member's hash to a peer that is running a check.
    * @throws RequestError NotCapable if the peer may use a different hash algorithm
    */
-  async serveHash(revision: number): Promise<HashKv> {
+  async serveHash(revision: number): Promise<KvHash> {
     if (!this.#options.hashesAreComparable()) throw new RequestError('NotCapable')
     return this.#options.hashKv(revision)
   }
@@ -140,7 +140,7 @@ export class CorruptionCheck {
     logger.info('finished compaction hash check', { 'number-of-hashes-checked': checked })
   }
 
-  #reportMismatch(own: HashKv, { groups, majority: trustedHash }: Vote<number>): void {
+  #reportMismatch(own: KvHash, { groups, majority: trustedHash }: Vote<number>): void {
     const { logger, raiseCorrupt } = this.#options
     if (trustedHash === undefined) raiseCorrupt(0n)
     for (const [hash, ids] of groups) {
@@ -161,7 +161,7 @@ export class CorruptionCheck {
    * All members hash at the same time. A large store takes minutes, so peers that were asked afterwards would have compacted since. A peer
    * that fails at first, usually because it has not applied the revision yet, is asked again once this member is done.
    */
-  async #voteOnCurrentState(): Promise<{ readonly own: HashKv; readonly vote: Vote<number> }> {
+  async #voteOnCurrentState(): Promise<{ readonly own: KvHash; readonly vote: Vote<number> }> {
     const { clock, store, others, hashKv, hashesAreComparable, callTimeoutMs } = this.#options
     const { revision } = store
     const startMs = clock.monotonicMs()
@@ -188,7 +188,7 @@ export class CorruptionCheck {
   }
 
   /** Groups all members, including this one, by hash. As in etcd, learners count towards the quorum. */
-  async #vote(own: HashKv, hashOf: (id: bigint) => Promise<HashKVResponse | Error>): Promise<Vote<number>> {
+  async #vote(own: KvHash, hashOf: (id: bigint) => Promise<HashKVResponse | Error>): Promise<Vote<number>> {
     const { memberId, others, hashesAreComparable } = this.#options
     const vote = new Vote<number>([memberId, ...others()])
     vote.cast(memberId, own.hash)
@@ -197,7 +197,7 @@ export class CorruptionCheck {
     return vote
   }
 
-  #comparableHash(id: bigint, own: HashKv, response: HashKVResponse | Error): number | undefined {
+  #comparableHash(id: bigint, own: KvHash, response: HashKVResponse | Error): number | undefined {
     const { memberId, logger } = this.#options
     if (response instanceof Error) {
       logger.warn('failed hash kv request', {
@@ -208,6 +208,7 @@ export class CorruptionCheck {
       return undefined
     }
     if (response.compactRevision !== own.compactRevision || response.hashRevision !== own.hashRevision) return undefined
+    if (response.hash === own.equivalentHash) return own.hash
     if (response.hash !== own.hash) {
       logger.error('found hash mismatch with another member', {
         'local-member-id': hexId(memberId),

@@ -4,9 +4,9 @@
  */
 import { RequestError } from '../../../base/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
-import type { HashKv, MaintenancePort } from '../../../protocols/api/calls/member-port.ts'
+import type { MaintenancePort } from '../../../protocols/api/calls/member-port.ts'
 import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'
-import type { HashOffload } from '../../../state/mvcc/hash/hash-kv.ts'
+import type { HashOffload, KvHash } from '../../../state/mvcc/hash/hash-kv.ts'
 import type { BulkJobs } from '../bulk/bulk-jobs.ts'
 import { type BulkTask, hashEngine } from '../bulk/jobs.ts'
 import type { MemberParts } from '../member-parts.ts'
@@ -45,7 +45,7 @@ export class FullScanOperations {
     return this.#timed('hash', async () => (await this.#hashCopy(async () => ({ kind: 'hash' }))) ?? hashEngine(engine))
   }
 
-  async hashKv(revision: number): Promise<HashKv> {
+  async hashKv(revision: number): Promise<KvHash> {
     const { machine } = this.#options
     await this.#drain()
     const offload: HashOffload = (createPlan) =>

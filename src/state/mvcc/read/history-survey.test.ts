@@ -24,10 +24,12 @@ test('a survey predicts the bytes and keys that each compaction frees, and the m
     const [after, upTo] = [100, 500 + 700 * seed]
     for (let revision = 2; revision <= upTo; revision++) {
       const key = random.chance(0.3) ? 'hot' : `${random.below(40)}`.padEnd(random.pick([1, 600]), '.')
-      let slot = index.find(key)
-      if (slot >= 0 && index.isLive(slot) && random.chance(0.4)) index.tombstone(slot, revision, 0)
-      else slot = index.put(key, revision, 0)
-      index.setRowBytes(slot, 1 + random.below(1000))
+      for (let sub = 0; sub === 0 || random.chance(0.3); sub++) {
+        let slot = index.find(key)
+        if (slot >= 0 && index.isLive(slot) && random.chance(0.4)) index.tombstone(slot, revision, sub)
+        else slot = index.put(key, revision, sub)
+        index.setRowBytes(slot, 1 + random.below(1000))
+      }
     }
     compact(index, after)
     const before = { ...index.footprint, rowBytes: index.rowBytes, keys: index.keys }

@@ -1,7 +1,8 @@
 /**
  * Measures what a compaction would free, as a function of its revision. Only the key index is read.
  *
- * A compaction drops a record once it reaches the key's next revision, and a tombstone once it passes it:
+ * A compaction drops a record once it reaches the key's next revision, and a tombstone once it passes it. It keeps all records of its
+ * own revision:
  *
  *   put 2, put 5, delete 7   ->   a compaction at 5 frees the first put, at 7 the second, and at 8 the tombstone and the key
  *
@@ -127,16 +128,16 @@ export function measureNextRecord(
 function countDropped(index: KeyIndex, slot: number, revision: number): number {
   const record = index.recordAt(slot, revision)
   if (record === notFound) return 0
-  if (record === newestRecord) return index.olderRecordsEnd(slot) / numbersPerRecord
-  return record / numbersPerRecord + Number(findFreeingRevision(index, slot, record) <= revision)
+  let end = record === newestRecord ? index.olderRecordsEnd(slot) : record + numbersPerRecord
+  while (end > 0 && findFreeingRevision(index, slot, end - numbersPerRecord) > revision) end -= numbersPerRecord
+  return end / numbersPerRecord
 }
 
 /** Returns the lowest revision at which a compaction drops one of a key's older records. */
 function findFreeingRevision(index: KeyIndex, slot: number, record: number): number {
   const next = record + numbersPerRecord < index.olderRecordsEnd(slot) ? record + numbersPerRecord : newestRecord
-  const nextRevision = index.mainRevisionOf(slot, next)
-  const isTombstone = index.versionOf(slot, record) === 0
-  return isTombstone ? Math.min(nextRevision, index.mainRevisionOf(slot, record) + 1) : nextRevision
+  const passed = index.mainRevisionOf(slot, record) + 1
+  return index.versionOf(slot, record) === 0 ? passed : Math.max(passed, index.mainRevisionOf(slot, next))
 }
 
 /** Like `memoryAfter`, with the margin. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { putOf, TestStore, yieldToLoop } from '../../../../test/support/fixtures/store.ts'
 import { damageError } from '../../../storage/engine/damage.ts'
+import type { RequestOp } from '../types/requests.ts'
 import { Client, hubOf, settle, watchOf } from './watch.fixture.ts'
 import type { WatchMessage } from './watch-stream.ts'
 
@@ -22,6 +23,28 @@ test('past events are sent in messages of a few hundred kilobytes', async () => 
   client.stream.create(watchOf({ startRevision: 2 }))
   await settle()
   assert.deepEqual(eventCounts(client.take()), [0, 3, 3, 1])
+})
+
+test('a watch from the compact revision gets every change of a key that a transaction changed twice, also after a restart', async () => {
+  const test = await largePuts(['a', 'b'])
+  const remove = (key: string, rangeEnd = ''): RequestOp => ({
+    request: { case: 'requestDeleteRange', value: { key, rangeEnd, prevKv: false } },
+  })
+  const put = (key: string): RequestOp => ({ request: { case: 'requestPut', value: putOf(key, 'new') } })
+  test.store.applyTxn({ compare: [], success: [remove('a', '\0'), put('b'), put('c'), remove('c')], failure: [] })
+  await (test.store.applyCompaction(4).ok ?? assert.fail()).finished
+  await test.store.close()
+  const reopened = await test.reopen()
+  const client = new Client(hubOf(reopened))
+  client.stream.create(watchOf({ startRevision: 4 }))
+  await settle()
+  assert.deepEqual(
+    client.take().flatMap(({ events }) => events.map(({ kv }) => `${kv.version === 0 ? 'delete' : 'put'} ${kv.key}`)),
+    ['delete a', 'delete b', 'put b', 'put c', 'delete c'],
+  )
+  reopened.store.applyPut(putOf('d', 'new'))
+  await reopened.store.applyCompaction(5).ok?.finished
+  assert.equal(reopened.counts.of('revisions'), 2)
 })
 
 test('previous values count towards the message size, however small the changes are', async () => {
