@@ -4,6 +4,7 @@
  * An address is `[scheme://][host]:port` or `unix[s]:[//]path`. A missing scheme means `http`. A missing host means
  * every interface for a listener and this machine for a client. Error messages are etcd's.
  */
+import { redactValue } from './redact.ts'
 
 export type Scheme = 'http' | 'https' | 'unix' | 'unixs'
 
@@ -36,26 +37,37 @@ const socketPattern = /^(unixs?):(?:\/\/)?(.*)$/is
 const urlPattern = /^(?:([a-z][a-z0-9+.-]*):\/\/)?([^/?#]*)(.*)$/is
 const hostPortPattern = /^(?:\[([^\]\s]+)\]|([^:[\]\s@]*))(?::(\d{1,5}))?$/
 
-/** @throws Error that quotes the address */
+/** @throws Error that quotes the address, without any login */
 export function parseAddress(given: string, { defaultPort, ignorePath = false }: AddressOptions = {}): Address {
   const text = given.trim()
-  const malformed = (): Error => new Error(`URL address does not have the form "host:port": ${text}`)
+  const invalid = (problem: string): Error => new Error(`${problem}: ${redactValue(text)}`)
+  const malformed = (): Error => invalid('URL address does not have the form "host:port"')
   const [, socketScheme, path = ''] = socketPattern.exec(text) ?? []
   if (socketScheme !== undefined) {
-    if (path === '') throw new Error(`URL must name a socket file: ${text}`)
+    if (path === '') throw invalid('URL must name a socket file')
     return { scheme: socketScheme.length === 4 ? 'unix' : 'unixs', host: '', port: 0, path }
   }
   const [, written, authority = '', rest = ''] = urlPattern.exec(text) ?? []
   const scheme = written?.toLowerCase()
   if (text === '' || (scheme !== undefined && scheme !== 'http' && scheme !== 'https')) {
-    throw new Error(`URL scheme must be http, https, unix, or unixs: ${text}`)
+    throw invalid('URL scheme must be http, https, unix, or unixs')
   }
   const match = hostPortPattern.exec(authority)
   if (match === null || authority === '') throw malformed()
   const port = match[3] === undefined ? defaultPort : Number(match[3])
   if (port === undefined || port > 65_535) throw malformed()
-  if (rest !== '' && !ignorePath) throw new Error(`URL must not contain a path: ${text}`)
+  if (rest !== '' && !ignorePath) throw invalid('URL must not contain a path')
   return { scheme, host: match[1] ?? match[2] ?? '', port, path: '' }
+}
+
+/**
+ * Splits a comma-separated list of addresses.
+ * @throws Error if the list contains a login. A password may contain commas, so no single item can be quoted safely.
+ */
+export function splitAddresses(list: string): string[] {
+  const items = list.split(',')
+  if (!items.some((item) => item.includes('@') && !/(?:^|=)\s*unixs?:/i.test(item))) return items
+  throw new Error(`URL address does not have the form "host:port": ${redactValue(list)}`)
 }
 
 /** Parses an address that must be TCP. @throws Error that quotes the address */

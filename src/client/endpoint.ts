@@ -13,6 +13,7 @@ import {
   localhost,
   parseAddress,
 } from '../base/address.ts'
+import { redactValue } from '../base/redact.ts'
 import { watchClientFiles } from '../platform/tls/client-files.ts'
 import { connectTls, dialTlsOptions } from '../platform/tls/connect.ts'
 import { normalizePem, type PemKind, pemProblem } from '../platform/tls/pem.ts'
@@ -76,7 +77,7 @@ export function parseEndpoint(endpoint: string, tls: TlsOptions | undefined): En
     address = parseAddress(endpoint, { defaultPort, ignorePath: true })
   } catch (cause) {
     const forms = 'want [HOST]:PORT, http[s]://HOST:PORT or unix[s]://PATH'
-    throw new TypeError(`invalid endpoint ${JSON.stringify(endpoint)}: ${forms}`, { cause })
+    throw new TypeError(`invalid endpoint ${JSON.stringify(redactValue(endpoint))}: ${forms}`, { cause })
   }
   const { scheme, host, port, path } = address
   const secure = scheme === undefined ? tls !== undefined : isSecureScheme(scheme)

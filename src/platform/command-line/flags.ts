@@ -4,7 +4,9 @@
  * rejected with the closest match as a suggestion.
  */
 
+import { splitAddresses } from '../../base/address.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { redactArgument, redactSetting } from '../../base/redact.ts'
 import { ExitCode, Failure } from './failure.ts'
 import { parseInt64, quote } from './go-text.ts'
 import { boolRemedy, formatGoDuration, parseBool, parseDuration } from './go-values.ts'
@@ -96,6 +98,12 @@ export function list(help: string, fallback: readonly string[]): FlagSpec<readon
   }
 }
 
+/** Like `list`, for addresses. */
+export function addressList(help: string, fallback: readonly string[]): FlagSpec<readonly string[]> {
+  const spec = list(help, fallback)
+  return { ...spec, parse: (given, previous) => spec.parse(splitAddresses(given).join(), previous) }
+}
+
 /** @throws Failure for an unknown flag or an invalid value */
 export function parseFlags(words: readonly string[], specs: FlagSpecs): ParsedFlags {
   const values: Record<string, unknown> = {}
@@ -131,7 +139,8 @@ export function parseValue(spec: FlagSpec<unknown>, shown: string, value: string
   try {
     return spec.parse(value, previous)
   } catch (cause) {
-    throw usageFailure(`invalid argument ${quote(value)} for ${quote(shown)} flag: ${errorMessage(cause)}`, { cause })
+    const text = quote(redactSetting(shown, value))
+    throw usageFailure(`invalid argument ${text} for ${quote(shown)} flag: ${errorMessage(cause)}`, { cause })
   }
 }
 
@@ -149,7 +158,7 @@ function splitFlagArgument(word: string, specs: FlagSpecs): FlagUse[] {
   for (let at = 1; at < word.length; at++) {
     const letter = word[at] ?? ''
     const found = Object.entries(specs).find(([, { short }]) => short === letter)
-    if (found === undefined) throw usageFailure(`unknown shorthand flag: '${letter}' in ${word}`)
+    if (found === undefined) throw usageFailure(`unknown shorthand flag: '${letter}' in ${redactArgument(word)}`)
     const [name, spec] = found
     const after = word.slice(at + 1)
     const shown = withShort(name, specs)
@@ -174,7 +183,7 @@ function withShort(name: string, specs: FlagSpecs): string {
 
 function unknownFlag(name: string, specs: FlagSpecs): Failure {
   const near = suggestName(name, Object.keys(specs))
-  return usageFailure(`unknown flag: --${name}${near === undefined ? '' : `\nDid you mean --${near}?`}`)
+  return usageFailure(`unknown flag: --${redactArgument(name)}${near === undefined ? '' : `\nDid you mean --${near}?`}`)
 }
 
 /** An invalid command line. The command's usage is printed with the error. */

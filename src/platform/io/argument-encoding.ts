@@ -2,8 +2,10 @@
  * Checks that command-line arguments and environment variables are valid UTF-8. Node replaces invalid bytes with
  * U+FFFD, which would silently change a name or password given in Latin-1.
  */
+
 import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
+import { redactArguments } from '../../base/redact.ts'
 
 const replacement = '\ufffd'
 
@@ -28,7 +30,7 @@ export function checkArgumentEncoding(
   if (words.some((word) => word.includes(replacement))) {
     const raw = splitAtNul(readRaw('cmdline'))?.slice(-words.length)
     const broken = words.findIndex((word, i) => isMisdecoded(word, raw?.[i]))
-    if (broken >= 0) return `argument ${broken + 1}, ${JSON.stringify(words[broken])}, ${advice}`
+    if (broken >= 0) return `argument ${broken + 1}, ${JSON.stringify(redactArguments(words)[broken])}, ${advice}`
   }
   const suspects = Object.keys(environment).filter(
     (name) => environment[name]?.includes(replacement) && prefixes.some((prefix) => name.startsWith(prefix)),

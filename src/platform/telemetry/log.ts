@@ -7,6 +7,7 @@
  * than the line itself, and operators search by message anyway. Lines are written synchronously so that the last ones
  * before an exit are not lost (see `log-sink.ts`).
  */
+import { redactText } from '../../base/redact.ts'
 import { formatters, type LogFormat, type LogRecord } from './log-format.ts'
 import { type LogSink, openOutputs } from './log-sink.ts'
 
@@ -107,7 +108,8 @@ export class Logger {
     if (level !== 'fatal' && !passesSampling(target, level, msg, wallMs)) return
     const all = this.#fields === undefined ? fields : { ...this.#fields, ...fields }
     const stack = rank[level] >= rank.error
-    target.sink.write(target.format({ level, wallMs, caller: this.#caller, name: this.#name, msg, fields: all, stack }))
+    const line = target.format({ level, wallMs, caller: this.#caller, name: this.#name, msg, fields: all, stack })
+    target.sink.write(redactText(line))
   }
 }
 

@@ -15,10 +15,12 @@
  * The heap contains keys, values and tokens, and the command line may contain a secret, so all endpoints require
  * permission to read everything.
  */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Session } from 'node:inspector'
 import { pipeline } from 'node:stream/promises'
 import { getHeapSnapshot } from 'node:v8'
+import { redactArguments } from '../../base/redact.ts'
 import type { Timers } from '../api/calls/service.ts'
 import { sendNotFound, sendText } from './reply.ts'
 
@@ -79,7 +81,7 @@ export class ProfileHandler {
     }
     const name = path.slice(profilesPath.length)
     if (name === '') return sendText(response, 200, formatIndex())
-    if (name === 'cmdline') return sendText(response, 200, process.argv.join('\0'))
+    if (name === 'cmdline') return sendText(response, 200, redactArguments(process.argv).join('\0'))
     const profile = Object.hasOwn(profiles, name) ? profiles[name] : undefined
     if (profile === undefined) return sendNotFound(response)
     const seconds = parseSeconds(request, profile.secondsDefault)

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { hexId } from '../../base/bytes.ts'
-import { redactArguments } from '../config/secrets.ts'
+import { redactArguments } from '../../base/redact.ts'
 import type { Host } from '../member/host.ts'
 
 export function debugVars(host: Host): Record<string, unknown> {

@@ -171,6 +171,30 @@ for (const [argv, want, msg = verify] of refused) {
   })
 }
 
+test('certificate authentication is rejected on a port that has no TLS and is reachable beyond loopback', () => {
+  const files = ['--cert-file=c', '--key-file=k']
+  const problemOf = (...argv: string[]): string => {
+    const result = parse(argv)
+    return result.kind === 'run' ? '' : String(result.log.at(-1)?.fields['error'])
+  }
+  for (const argv of [
+    listen('http://0.0.0.0:2379'),
+    [...listen('http://127.0.0.1:2379,http://[fd00::1]:2379'), ...files],
+    ['--listen-client-http-urls=http://10.0.0.1:2382'],
+    [...listen('http://10.0.0.1:2379'), ...files, '--listen-metrics-urls=https://10.0.0.1:2381'],
+  ]) {
+    assert.match(problemOf('--client-cert-auth', ...argv), /has no effect.*use https:.*remove --client-cert-auth$/)
+    assert.equal(problemOf(...argv), '')
+  }
+  for (const urls of ['http://localhost:2379,http://[::1]:2379', 'unix:socket', 'http://0.0.0.0:1,https://0.0.0.0:1'])
+    assert.equal(problemOf('--client-cert-auth', ...files, ...listen(urls)), '')
+  assert.match(
+    problemOf('--peer-client-cert-auth', ...peers('http://10.0.0.1:2380')),
+    /remove --peer-client-cert-auth$/,
+  )
+  assert.equal(problemOf('--peer-client-cert-auth'), '')
+})
+
 const warned: [argv: string[], want: RegExp][] = [
   [['--enable-distributed-tracing', '--distributed-tracing-sampling-rate=1000001'], /sampling rate must be/],
   [[], /--name was not given/],

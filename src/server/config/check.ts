@@ -3,11 +3,14 @@
  * when two conflict.
  */
 
-import { completeUrl, isSecureScheme, localhost } from '../../base/address.ts'
+import { completeUrl, isSecureScheme, localhost, splitAddresses } from '../../base/address.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { redactValue } from '../../base/redact.ts'
 import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { hardMaxRequestBytes } from '../../resources/request-size.ts'
 import { invalidConfigError, startupConfigError } from './config-error.ts'
+import { clientListenUrls, rejectIgnoredCertificateAuth } from './exposure.ts'
 import { parseFeatureGates } from './feature-gates.ts'
 import type { FlagName, Values } from './flags.ts'
 import { clientTls, peerTls, type TlsConfig } from './tls.ts'
@@ -27,6 +30,7 @@ const memoryLimitBytesMin = 64 * MiB
  */
 export function checkValues(values: Values, given: FlagSource, warn: Warn): void {
   checkLogging(values)
+  rejectLogins(values)
   checkDiscovery(values, given)
   checkListening(values, given)
   checkTimeouts(values)
@@ -34,6 +38,7 @@ export function checkValues(values: Values, given: FlagSource, warn: Warn): void
   checkGates(values)
   checkTracing(values, warn)
   checkTls(values, warn)
+  rejectIgnoredCertificateAuth(values)
   checkManaged(values, warn)
   collectWarnings(values, given, warn)
 }
@@ -54,6 +59,17 @@ function checkLogging(values: Values): void {
   const files = outputs.filter((output) => !['default', 'stderr', 'stdout', 'systemd/journal'].includes(output))
   if (values['enable-log-rotation'] && files.length !== 1) {
     throw invalidConfigError('--log-outputs requires a single file path when --log-rotate-config-json is defined')
+  }
+}
+
+/** These lists are parsed later, and item by item, when an error would quote part of a password. */
+function rejectLogins(values: Values): void {
+  for (const name of ['discovery-endpoints', 'controller-url'] as const) {
+    try {
+      splitAddresses(String(values[name]))
+    } catch (cause) {
+      throw invalidConfigError(`--${name}: ${errorMessage(cause)}`, { cause })
+    }
   }
 }
 
@@ -206,12 +222,7 @@ function checkTls(values: Values, warn: Warn): void {
       '--peer-require-same-key checks the certificates of peers: also set --peer-cert-file and --peer-trusted-ca-file',
     )
   }
-  const clientUrls = [
-    ...values['listen-client-urls'],
-    ...values['listen-client-http-urls'],
-    ...values['listen-http-urls'],
-  ]
-  checkListenerTls('client', '', client, clientUrls, warn)
+  checkListenerTls('client', '', client, clientListenUrls(values), warn)
   checkListenerTls('peer', 'peer-', peer, values['listen-peer-urls'], warn)
   const metrics = values['listen-metrics-urls'].find((url) => isSecureScheme(url.scheme) && !canServeTls(client))
   if (metrics !== undefined) {
@@ -265,7 +276,7 @@ function checkManaged(values: Values, warn: Warn): void {
   }
   for (const url of values['controller-url']) {
     if (!/^https?:\/\/[^/]+$/.test(completeUrl(url, localhost)))
-      throw invalidConfigError(`--controller-url=${url} must have the form http://host:port`)
+      throw invalidConfigError(`--controller-url=${redactValue(url)} must have the form http://host:port`)
   }
   if (values['controller-url'].length === 0) {
     warn(

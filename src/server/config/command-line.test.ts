@@ -246,8 +246,8 @@ test('an unknown variable gets a warning with a suggestion, unless Kubernetes in
   })
   const unrecognized = lines.filter((line) => line.includes('unrecognized environment variable'))
   assert.deepEqual(unrecognized, [
-    'warn unrecognized environment variable {"environment-variable":"ETCD_VERSION=v3"}',
-    'warn unrecognized environment variable {"environment-variable":"KEELSON_DATA_DRI=x","nearest":"KEELSON_DATA_DIR"}',
+    'warn unrecognized environment variable {"environment-variable":"ETCD_VERSION=[redacted]"}',
+    'warn unrecognized environment variable {"environment-variable":"KEELSON_DATA_DRI=[redacted]","nearest":"KEELSON_DATA_DIR"}',
   ])
 })
 

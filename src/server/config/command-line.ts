@@ -8,6 +8,7 @@
 import convict from 'convict'
 import { formatHostPort, isWildcardHost, localhost } from '../../base/address.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { redactText } from '../../base/redact.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { buildConfig, type Config } from './config.ts'
 import { ConfigError, invalidConfigError } from './config-error.ts'
@@ -74,7 +75,7 @@ export function parseCommandLine(
     if (error.line !== undefined) {
       return { kind: 'exit', code: error.code, stdout: '', stderr: '', log: [...log, error.line] }
     }
-    const stderr = `${error.message}\nRun keelson --help for all flags.\n`
+    const stderr = `${redactText(error.message)}\nRun keelson --help for all flags.\n`
     return { kind: 'exit', code: error.code, stdout: '', stderr, log }
   }
 }
@@ -89,8 +90,7 @@ function parse(
   const scanned = scanFlags(argv)
   log.push(...scanned.log)
   if (scanned.help) return { kind: 'exit', code: 0, stdout: helpText(), stderr: '', log: [] }
-  const stray = scanned.rest[0]
-  if (stray !== undefined) throw strayWordError(stray, argv)
+  if (scanned.rest.length > 0) throw strayWordError(argv, argv.length - scanned.rest.length)
   if (scanned.given.get('version') !== undefined && scanned.given.get('version') !== 'false') {
     return { kind: 'exit', code: 0, stdout: versionText(), stderr: '', log: [] }
   }

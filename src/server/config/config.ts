@@ -1,6 +1,7 @@
 /** A member's configuration as the rest of the program uses it: parsed, with all defaults filled in. */
 
 import { completeUrl, localhost } from '../../base/address.ts'
+import { redactSetting, redactValue } from '../../base/redact.ts'
 import type { FastPathLimits } from '../../consensus/raft/fast/options.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import type { LogRotation } from '../../platform/telemetry/log-backups.ts'
@@ -16,7 +17,6 @@ import { followedUrls, type RemoteAccess, remoteAccess } from './follow.ts'
 import { formatInitialCluster, type InitialMember, parseInitialCluster } from './initial-cluster.ts'
 import { resolveLeaderPriority } from './leader-priority.ts'
 import { type AuditConfig, buildAuditConfig, buildLogRotation } from './logging.ts'
-import { redact } from './secrets.ts'
 import { clientTls, peerTls, type SharedTlsSettings, sharedTlsSettings, type TlsConfig } from './tls.ts'
 import type { Url } from './urls.ts'
 import { keelsonVersion, serverVersion } from './version.ts'
@@ -359,13 +359,16 @@ function effective(values: Values, initialCluster: readonly InitialMember[]): Co
     const value: unknown = values[name]
     const kind = flags[name].kind as FlagKind<unknown>
     if (kind.typeName === 'urls') fields[name] = (value as readonly Url[]).map(({ text }) => text)
-    else if (typeof value === 'string') fields[name] = redact(name, value)
+    else if (typeof value === 'string') fields[name] = redactSetting(name, value)
+    else if (Array.isArray(value)) fields[name] = value.map(redactValue)
     else fields[name] = kind.typeName === 'duration' ? kind.show(value) : value
   }
   return {
     ...fields,
     'data-dir': resolveDataDir(values),
-    'initial-cluster': formatInitialCluster(initialCluster),
+    'initial-cluster': values['initial-cluster'].includes('@')
+      ? fields['initial-cluster']
+      : formatInitialCluster(initialCluster),
     // As in etcd, a value without effect is logged as the default. Operators who upgrade etcd search the log for this field.
     'v2-deprecation': dropsV2Data(values) ? values['v2-deprecation'] : flags['v2-deprecation'].default,
   }

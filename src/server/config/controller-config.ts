@@ -3,6 +3,7 @@
 import { isIPv6 } from 'node:net'
 import { type Address, completeUrl, type HostPort, localhost, parseTcpAddress } from '../../base/address.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { redactArgument, redactSetting, redactStrayWord, redactText, redactValue } from '../../base/redact.ts'
 import { scanGoFlags } from '../../platform/command-line/go-flag-scanner.ts'
 import { suggestName } from '../../platform/command-line/suggest-name.ts'
 import type { TracingOptions } from '../../platform/telemetry/tracing.ts'
@@ -119,7 +120,7 @@ export function parseControllerArgs(
   } catch (error) {
     return {
       code: 2,
-      output: `keelson-controller: ${errorMessage(error)}\nRun keelson-controller --help for all flags.\n`,
+      output: `keelson-controller: ${redactText(errorMessage(error))}\nRun keelson-controller --help for all flags.\n`,
     }
   }
 }
@@ -133,7 +134,7 @@ function parseFlags(argv: readonly string[]): Values {
     if (!Object.hasOwn(controllerFlags, name)) {
       const near = /^[a-z-]+$/.test(name) ? suggestName(name, Object.keys(controllerFlags)) : undefined
       throw new Error(
-        `${JSON.stringify(word)} is not a valid flag${near === undefined ? '' : `: did you mean --${near}?`}`,
+        `${JSON.stringify(redactArgument(word))} is not a valid flag${near === undefined ? '' : `: did you mean --${near}?`}`,
       )
     }
     const kind = controllerFlags[name as FlagName].kind as FlagKind<unknown>
@@ -142,10 +143,14 @@ function parseFlags(argv: readonly string[]): Values {
     try {
       values[name] = kind.parse(given)
     } catch (cause) {
-      throw new Error(`--${name}=${given}: ${errorMessage(cause).replace(/$/m, `; want ${kind.typeName}`)}`, { cause })
+      throw new Error(
+        `--${name}=${redactSetting(name, given)}: ${errorMessage(cause).replace(/$/m, `; want ${kind.typeName}`)}`,
+        { cause },
+      )
     }
   }
-  if (words.length > 0) throw new Error(`${JSON.stringify(words[0])} is not a valid flag`)
+  if (words.length > 0)
+    throw new Error(`${JSON.stringify(redactStrayWord(argv, argv.length - words.length))} is not a valid flag`)
   // `values` and the `Values` type are derived from the same table.
   return values as unknown as Values
 }
@@ -158,7 +163,9 @@ function buildConfig(values: Values, { env, podNamespace, hostName, pid }: Contr
   const listen = listenAddress(values.listen)
   const peerUrl = completeUrl(values['peer-url'], localhost)
   if (!/^https?:\/\/\{pod\}[^/]*:\d+$/.test(peerUrl)) {
-    throw new Error(`--peer-url=${values['peer-url']} must have the form http://{pod}.{service}.{namespace}.svc:2380`)
+    throw new Error(
+      `--peer-url=${redactValue(values['peer-url'])} must have the form http://{pod}.{service}.{namespace}.svc:2380`,
+    )
   }
   const lease = {
     durationMs: values['lease-duration'],
@@ -217,7 +224,7 @@ function buildConfig(values: Values, { env, podNamespace, hostName, pid }: Contr
 }
 
 function listenAddress(text: string): HostPort {
-  const problem = `--listen=${text} must be host:port or :port, for plain HTTP`
+  const problem = `--listen=${redactValue(text)} must be host:port or :port, for plain HTTP`
   let address: Address
   try {
     address = parseTcpAddress(text)

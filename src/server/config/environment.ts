@@ -4,13 +4,13 @@
  */
 
 import { errorMessage } from '../../base/error-message.ts'
+import { redacted, redactSetting } from '../../base/redact.ts'
 import { suggestName } from '../../platform/command-line/suggest-name.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { ConfigError, invalidConfigError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { findFlagKind, knownNames } from './go-flags.ts'
 import { deprecatedNameWarning, findReplacementGate, toCurrentName } from './old-names.ts'
-import { redact } from './secrets.ts'
 
 /** A setting as it was written in a flag, a variable or the config file. */
 export interface GivenSetting {
@@ -79,7 +79,7 @@ export function readEnvironment(
       log.push({
         level: 'info',
         msg: 'recognized and used environment variable',
-        fields: { 'variable-name': sourceName, 'variable-value': redact(sourceName, text) },
+        fields: { 'variable-name': sourceName, 'variable-value': redactSetting(sourceName, text) },
       })
     }
   }
@@ -95,13 +95,17 @@ function currentNamesFirst(a: string, b: string): number {
 function strayQuotesWarning(sourceName: string, text: string): DeferredLogLine {
   const msg =
     'environment variable has quotes or a carriage return around its value; they are treated as part of the value'
-  return { level: 'warn', msg, fields: { 'variable-name': sourceName, 'variable-value': redact(sourceName, text) } }
+  return {
+    level: 'warn',
+    msg,
+    fields: { 'variable-name': sourceName, 'variable-value': redactSetting(sourceName, text) },
+  }
 }
 
 function checkVariable(other: GivenSetting | undefined, { name, text, sourceName }: GivenSetting): void {
   if (other !== undefined && other.text !== text) {
     throw invalidConfigError(
-      `${other.sourceName}=${redact(other.sourceName, other.text)} and ${sourceName}=${redact(sourceName, text)} disagree: set one of them`,
+      `${other.sourceName}=${redactSetting(other.sourceName, other.text)} and ${sourceName}=${redactSetting(sourceName, text)} disagree: set one of them`,
     )
   }
   checkText(findFlagKind(name), text, sourceName)
@@ -111,15 +115,17 @@ function checkText(kind: FlagKind<unknown> | undefined, text: string, sourceName
   try {
     kind?.parse(text)
   } catch (cause) {
-    throw invalidConfigError(`invalid value ${JSON.stringify(text)} for ${sourceName}: ${errorMessage(cause)}`, {
+    const shown = JSON.stringify(redactSetting(sourceName, text))
+    throw invalidConfigError(`invalid value ${shown} for ${sourceName}: ${errorMessage(cause)}`, {
       cause,
     })
   }
 }
 
+/** The value is never shown, because the name of an unknown variable does not tell whether it holds a secret. */
 function unrecognized(sourceName: string, text: string, name: string): DeferredLogLine {
   const near = suggestName(name, settable)
-  const fields: Record<string, string> = { 'environment-variable': `${sourceName}=${redact(sourceName, text)}` }
+  const fields: Record<string, string> = { 'environment-variable': `${sourceName}=${text && redacted}` }
   if (near !== undefined) fields['nearest'] = variablePrefix(sourceName) + variableSuffix(near)
   return { level: 'warn', msg: 'unrecognized environment variable', fields }
 }
@@ -141,6 +147,6 @@ function shadowed(sourceName: string, text: string): ConfigError {
   return new ConfigError(1, msg, {
     level: 'fatal',
     msg,
-    fields: { 'environment-variable': `${sourceName}=${redact(sourceName, text)}` },
+    fields: { 'environment-variable': `${sourceName}=${redactSetting(sourceName, text)}` },
   })
 }

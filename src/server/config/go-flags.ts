@@ -4,6 +4,7 @@
  */
 
 import { errorMessage } from '../../base/error-message.ts'
+import { redactArgument, redactSetting } from '../../base/redact.ts'
 import { scanGoFlags } from '../../platform/command-line/go-flag-scanner.ts'
 import { suggestName } from '../../platform/command-line/suggest-name.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
@@ -28,7 +29,7 @@ export function scanFlags(argv: readonly string[]): ScannedFlags {
   const log: DeferredLogLine[] = []
   const words = [...argv]
   for (const { word, name: written, takeValue } of scanGoFlags(words)) {
-    if (written === '') throw usageError(`bad flag syntax: ${word}`)
+    if (written === '') throw usageError(`bad flag syntax: ${redactArgument(word)}`)
     const gate = findReplacementGate(written)
     if (gate !== undefined) {
       const enabled = takeValue(true) ?? ''
@@ -46,14 +47,14 @@ export function scanFlags(argv: readonly string[]): ScannedFlags {
     const kind = findFlagKind(name)
     if (kind === undefined) {
       if (name === 'h' || name === 'help') return { given, help: true, rest: [], log }
-      throw usageError(`flag provided but not defined: -${name}${suggestion(name)}`)
+      throw usageError(`flag provided but not defined: -${redactArgument(name)}${suggestion(name)}`)
     }
     const text = takeValue(kind.typeName === 'bool')
     if (text === undefined) throw usageError(`flag needs an argument: -${name}`)
     checkValue(name, kind, text)
     given.set(name, text)
   }
-  if (words[0]?.startsWith('---')) throw usageError(`bad flag syntax: ${words[0]}`)
+  if (words[0]?.startsWith('---')) throw usageError(`bad flag syntax: ${redactArgument(words[0])}`)
   if (words[0] === '--') words.shift()
   if (legacyGates.length > 0) given.set('feature-gates', joinGates(legacyGates, given.get('feature-gates')))
   return { given, help: false, rest: words, log }
@@ -82,7 +83,8 @@ function checkValue(name: string, kind: FlagKind<unknown>, text: string): void {
   } catch (cause) {
     const what = kind.typeName === 'bool' ? 'boolean value' : 'value'
     const flagLabel = kind.typeName === 'bool' ? `-${name}` : `flag -${name}`
-    throw usageError(`invalid ${what} ${JSON.stringify(text)} for ${flagLabel}: ${errorMessage(cause)}`, { cause })
+    const shown = JSON.stringify(redactSetting(name, text))
+    throw usageError(`invalid ${what} ${shown} for ${flagLabel}: ${errorMessage(cause)}`, { cause })
   }
 }
 

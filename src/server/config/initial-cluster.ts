@@ -56,7 +56,9 @@ export function checkInitialCluster(
   try {
     for (const url of all) parseUrl(url)
   } catch (error) {
-    return `error setting up initial cluster: ${errorMessage(error)}`
+    // A comma in a password splits its URL, so the item that failed may end with part of the password.
+    const hasLogin = formatInitialCluster(initialCluster).includes('@')
+    return `error setting up initial cluster: ${hasLogin ? 'every peer URL must have the form http[s]://HOST:PORT, without a login' : errorMessage(error)}`
   }
   if (new Set(all).size !== all.length) {
     return `initial cluster ${formatInitialCluster(initialCluster)} has duplicate url`

@@ -1,4 +1,5 @@
 /** Explains a word on the server's command line that is not a flag. It is usually a guess at a subcommand. */
+import { redactStrayWord } from '../../base/redact.ts'
 import { ConfigError, invalidConfigError } from './config-error.ts'
 
 const flagsFor: Readonly<Record<string, string>> = { help: '--help', version: '--version' }
@@ -14,9 +15,9 @@ const clientCommands = new Map([
 ])
 
 /** The exit code and the first sentence are etcd's. Only a command line that starts with the word gets plain text instead of a log line. */
-export function strayWordError(word: string, argv: readonly string[]): ConfigError {
-  const error = `${JSON.stringify(word)} is not a valid flag`
-  return word === argv[0] ? new ConfigError(1, `${error}. ${hintFor(word)}`) : invalidConfigError(error)
+export function strayWordError(argv: readonly string[], index: number): ConfigError {
+  const error = `${JSON.stringify(redactStrayWord(argv, index))} is not a valid flag`
+  return index === 0 ? new ConfigError(1, `${error}. ${hintFor(argv[0] ?? '')}`) : invalidConfigError(error)
 }
 
 function hintFor(word: string): string {

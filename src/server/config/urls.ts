@@ -1,5 +1,12 @@
 /** URL lists in flags: where a member listens, what it advertises, and which members it contacts. */
-import { completeUrl, everyInterface, localhost, parseAddress, type Scheme } from '../../base/address.ts'
+import {
+  completeUrl,
+  everyInterface,
+  localhost,
+  parseAddress,
+  type Scheme,
+  splitAddresses,
+} from '../../base/address.ts'
 
 export interface Url {
   readonly scheme: Scheme
@@ -30,7 +37,7 @@ export function parseUrl(given: string, use: UrlUse = 'dial'): Url {
 export function parseUrls(list: string, use: UrlUse = 'dial'): readonly Url[] {
   if (list.trim() === '') return []
   const urls = new Map<string, Url>()
-  for (const text of list.split(',')) {
+  for (const text of splitAddresses(list)) {
     const url = parseUrl(text, use)
     urls.set(url.text, url)
   }

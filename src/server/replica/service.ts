@@ -1,6 +1,8 @@
 /** The `keelson.replica.Replica` service. Any user may read the status. Everything else needs the root role. */
+
 import { errorMessage } from '../../base/error-message.ts'
 import { Code, RequestError } from '../../base/errors.ts'
+import { redactValue } from '../../base/redact.ts'
 import type { ReplicaService, ReplicaStatusInit } from '../../generated/keelson/replica.ts'
 import { whenAuthorized } from '../../protocols/api/calls/authorization.ts'
 import { failure, type Handlers, type UnaryCall } from '../../protocols/api/calls/service.ts'
@@ -42,6 +44,8 @@ function checkUrls(endpoints: readonly string[]): string[] {
     return urls
   } catch (cause) {
     const remedy = "give the target's client URLs, such as https://etcd-1:2379,https://etcd-2:2379"
-    throw new ReplicaError(`cannot feed ${JSON.stringify(list)}: ${errorMessage(cause)}: ${remedy}`, { cause })
+    throw new ReplicaError(`cannot feed ${JSON.stringify(redactValue(list))}: ${errorMessage(cause)}: ${remedy}`, {
+      cause,
+    })
   }
 }

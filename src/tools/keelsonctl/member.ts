@@ -1,4 +1,5 @@
 /** The `member` commands. */
+import { splitAddresses } from '../../base/address.ts'
 import { hexId } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import {
@@ -145,13 +146,17 @@ function readMemberId(args: readonly string[]): bigint {
 
 function readPeerUrls(given: string): string[] {
   if (given === '') throw badArguments('member peer urls not provided')
-  return given.split(',').map(readPeerUrl)
+  return orFail(() => splitAddresses(given)).map(readPeerUrl)
 }
 
 /** Validates one peer URL and fills in a missing scheme or host. @throws Failure */
 export function readPeerUrl(text: string): string {
+  return orFail(() => parseUrl(text).text)
+}
+
+function orFail<T>(parse: () => T): T {
   try {
-    return parseUrl(text).text
+    return parse()
   } catch (cause) {
     throw new Failure(ExitCode.Error, errorMessage(cause), { cause })
   }

@@ -5,6 +5,7 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { everyInterface, formatHostPort, localhost } from '../../base/address.ts'
 import { keyFromBytes } from '../../base/bytes.ts'
+import { redactValue } from '../../base/redact.ts'
 import { Client } from '../../client/client.ts'
 import type { TlsOptions } from '../../client/endpoint.ts'
 import { Transport } from '../../client/transport.ts'
@@ -41,7 +42,7 @@ export const grpcProxy = proxyCommand({
   async start(flags, logger) {
     const limits = checkFlags(flags)
     const listenAddress = flags['listen-addr']
-    const problem = `invalid listen-addr ${JSON.stringify(listenAddress)}`
+    const problem = `invalid listen-addr ${JSON.stringify(redactValue(listenAddress))}`
     const { scheme, ...listen } = parseHostPort(listenAddress, everyInterface, problem)
     const tls = await portTls(flags, limits, listen.host, logger)
     if (scheme === 'https' && tls === undefined)
@@ -179,7 +180,11 @@ async function listenForMetrics(
   tls: ClientTls | undefined,
   logger: Logger,
 ): Promise<void> {
-  const { scheme, ...address } = parseHostPort(text, everyInterface, `cannot parse ${JSON.stringify(text)}`)
+  const { scheme, ...address } = parseHostPort(
+    text,
+    everyInterface,
+    `cannot parse ${JSON.stringify(redactValue(text))}`,
+  )
   if (scheme === 'https' && tls === undefined) throw startupFailure(`${text} needs --cert-file and --key-file`)
   await port.listen(address, scheme === 'https' ? tls : undefined)
   logger.info('gRPC proxy listening for metrics', { address: text })

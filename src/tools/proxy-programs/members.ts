@@ -3,13 +3,13 @@
 import { errorMessage } from '../../base/error-message.ts'
 import { type DiscoveredMember, discoverMembers, endpointOf } from '../../platform/command-line/discovery.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
-import { bool, type FlagValues, list, text } from '../../platform/command-line/flags.ts'
+import { addressList, bool, type FlagValues, text } from '../../platform/command-line/flags.ts'
 import { lookup } from '../../platform/io/dns/lookup.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { connectTls, dialTlsOptions } from '../../platform/tls/connect.ts'
 
 export const memberFlags = {
-  endpoints: list('comma-separated member addresses', ['127.0.0.1:2379']),
+  endpoints: addressList('comma-separated member addresses', ['127.0.0.1:2379']),
   'discovery-srv': text('domain to query for SRV records of the members, instead of --endpoints'),
   'discovery-srv-name': text('suffix of the etcd-client service name in SRV discovery'),
   'insecure-discovery': bool('accept SRV records for members without TLS, and do not verify the others'),

@@ -3,6 +3,7 @@
  * these two commands) and runs until a signal arrives.
  */
 
+import { redactStrayWord, redactText } from '../../base/redact.ts'
 import { Failure } from '../../platform/command-line/failure.ts'
 import { bool, describeFlags, parseFlags, UsageFailure } from '../../platform/command-line/flags.ts'
 import { serveHealthSocket } from '../../platform/process/health-socket.ts'
@@ -29,14 +30,16 @@ export async function runProxy(name: keyof typeof commands, words: readonly stri
       )
       return 0
     }
-    const stray = args[1]
+    const stray = args[1] && redactStrayWord(words, words.lastIndexOf(args[1]))
     if (stray !== undefined) throw new UsageFailure(1, `unexpected argument ${JSON.stringify(stray)}`)
     const level = values['debug'] === true ? 'debug' : 'info'
     const logger = createLogger({ level, format: 'json', outputs: [], caller: 'tools/proxy-programs/run-proxy.ts' })
     return await runUntilSignal(() => command.start(values as never, logger), logger)
   } catch (error) {
     if (!(error instanceof Failure)) throw error
-    process.stderr.write(`Error: ${error.message}\n${error instanceof UsageFailure ? usage(name, command) : ''}`)
+    process.stderr.write(
+      `Error: ${redactText(error.message)}\n${error instanceof UsageFailure ? usage(name, command) : ''}`,
+    )
     return error.code
   }
 }

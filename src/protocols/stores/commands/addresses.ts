@@ -11,6 +11,7 @@ import {
   localhost,
   parseTcpAddress,
 } from '../../../base/address.ts'
+import { redactValue } from '../../../base/redact.ts'
 import { StoreUsageError } from './store-command.ts'
 
 /**
@@ -18,7 +19,7 @@ import { StoreUsageError } from './store-command.ts'
  * @throws StoreUsageError naming the flag
  */
 export function parseAddressFlag(text: string, flag: string): HostPort {
-  const invalid = `invalid value ${JSON.stringify(text)} for -${flag}`
+  const invalid = `invalid value ${JSON.stringify(redactValue(text))} for -${flag}`
   let address: Address
   try {
     address = parseTcpAddress(text)

@@ -2,6 +2,7 @@
  * `keelson vault`, `meta`, `mini` and `rbkv` start a member with another store's command line. The arguments are
  * translated to Keelson's flags, and the result is logged.
  */
+import { redactArgument, redactText } from '../../../base/redact.ts'
 import type { DeferredLogLine } from '../../../platform/telemetry/log.ts'
 import { meta } from './meta.ts'
 import { mini } from './mini.ts'
@@ -27,7 +28,7 @@ export async function translate(name: StoreName, words: readonly string[]): Prom
     const given = parseStoreFlags(storeArgs, command.flags)
     const [stray] = given.args
     if (command.argument === '' && stray !== undefined) {
-      throw new StoreUsageError(`unexpected argument ${JSON.stringify(stray)}`)
+      throw new StoreUsageError(`unexpected argument ${JSON.stringify(redactArgument(stray))}`)
     }
     const settings = await command.translate(given)
     const translated = Object.entries(settings).map(([flag, value]) => `--${flag}=${value}`)
@@ -37,6 +38,9 @@ export async function translate(name: StoreName, words: readonly string[]): Prom
     return { argv, line: { level: 'info', msg, fields: { flags: translated.join(' ') } } }
   } catch (error) {
     if (!(error instanceof StoreUsageError)) throw error
-    return { code: 2, text: `keelson ${name}: ${error.message}\nRun keelson ${name} -help for its flags.\n` }
+    return {
+      code: 2,
+      text: `keelson ${name}: ${redactText(error.message)}\nRun keelson ${name} -help for its flags.\n`,
+    }
   }
 }

@@ -6,12 +6,12 @@ import { errorMessage } from '../../../base/error-message.ts'
 import type { TlsOptions } from '../../../client/index.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import {
+  addressList,
   bool,
   duration,
   type FlagSpecs,
   type FlagValues,
   integer,
-  list,
   type ParsedFlags,
   parseValue,
   text,
@@ -20,7 +20,7 @@ import { type ClientFiles, watchClientFiles } from '../../../platform/tls/client
 
 export const connectionFlags = {
   endpoints: {
-    ...list('member addresses: [http[s]://][HOST]:PORT; alias --endpoint', ['127.0.0.1:2379']),
+    ...addressList('member addresses: [http[s]://][HOST]:PORT; alias --endpoint', ['127.0.0.1:2379']),
     alias: 'endpoint',
   },
   'write-out': text('output format: fields, json, protobuf, simple, table', 'simple', {

@@ -1,6 +1,7 @@
 /** Command dispatch: finds the command for a command line, prints help, and reports failures. */
 
 import { Code } from '../../../base/errors.ts'
+import { redactText } from '../../../base/redact.ts'
 import { RequestError } from '../../../client/index.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import {
@@ -104,15 +105,16 @@ function reportFailure(
 ): number {
   const failure =
     error instanceof Failure ? error : new Failure(getExitCode(error), formatErrorMessage(error), { cause: error })
-  if (failure.message !== '') stderr.write(`Error: ${escapeLines(qualify(failure.message))}\n`)
+  const show = (text: string): string => escapeLines(redactText(text))
+  if (failure.message !== '') stderr.write(`Error: ${show(qualify(failure.message))}\n`)
   const advice = adviseOnPermissions(error) ?? adviseOnMissingLogin(error, environment)
   if (advice !== undefined) stderr.write(`${escapeLines(advice)}\n`)
   if (error instanceof RequestError && unknownMemberReasons.includes(error.reason))
     stderr.write(`${qualify(memberIdRemedy)}\n`)
   const reason = findConnectionError(error)
-  if (reason !== undefined) stderr.write(`  ${escapeLines(reason)}\n`)
+  if (reason !== undefined) stderr.write(`  ${show(reason)}\n`)
   if (failure instanceof UsageFailure && found !== undefined) stderr.write(commandUsage(program, found))
-  if (debug) for (const cause of listCauses(error)) stderr.write(`  because: ${escapeLines(cause)}\n`)
+  if (debug) for (const cause of listCauses(error)) stderr.write(`  because: ${show(cause)}\n`)
   const isGeneralError = failure.code === ExitCode.Error && failure.message !== ''
   return isGeneralError ? (found?.errorExitCode ?? failure.code) : failure.code
 }
