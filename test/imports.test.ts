@@ -111,8 +111,6 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'server/replica': [
     ...[member, config, mvcc, 'state/auth', cluster, etcdDatabase, engine, api, io, telemetry],
     ...['client', follower, tls],
-    // A source of release 0.7 shows its limits only in its members' reports.
-    ...[doctor, scraping],
   ],
   // The errors of the log and the engine decide whether a pod's member is replaced.
   // A restore in place bootstraps from a snapshot file on the volume.

@@ -61,6 +61,7 @@ export function hostOptions({ config, ...options }: HostInTest): HostOptions {
       compactToFit: 'never',
       leaseCheckpoints: false,
       serverVersion: '3.7.1',
+      release: '0.0.0',
       downgradeCheckMs: 0,
       initialElectionTickAdvance: true,
       traceKeys: 'off',

@@ -9,7 +9,7 @@ import { startTracing, type Tracer } from '../../platform/telemetry/tracing.ts'
 import { checkBootstrapConfig } from '../config/check-bootstrap.ts'
 import type { Config } from '../config/config.ts'
 import { urlStrings } from '../config/urls.ts'
-import { serverVersion } from '../config/version.ts'
+import { keelsonVersion, serverVersion } from '../config/version.ts'
 import type { HostOptions } from '../member/host.ts'
 import { hasSharedCa, openTls, type Tls } from '../tls-policy/open-tls.ts'
 import { createAskClientPort } from './ask-client-port.ts'
@@ -85,6 +85,7 @@ export function hostOptions(
       initialCorruptCheck: config.featureGates.InitialCorruptCheck,
       compactHashCheckMs: config.featureGates.CompactHashCheck ? config.compactHashCheckMs : 0,
       serverVersion,
+      release: keelsonVersion,
       readMemoryLimits: holdLastReading('the memory limit', () => memoryLimits(config.memoryLimitBytes), logger),
     },
     clock: realClock,

@@ -32,7 +32,7 @@ export async function waitForLostQuorum(
     const mayServe = await othersMayServe(members, host.memberId)
     if (signal.aborted || host.hasLeader()) continue
     if (!mayServe) return true
-    if (hasWarned) continue
+    if (hasWarned || host.peers?.oldVoters.reason !== undefined) continue
     hasWarned = true
     logger.warn('this member has no leader although a majority is running, so its client port stays closed', {
       advice: "check the peer links. 'keelsonctl snapshot save --data-dir DIR FILE' saves its data",

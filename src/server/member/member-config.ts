@@ -41,6 +41,8 @@ export interface MemberConfig {
   readonly downgradeCheckMs: number
   /** The etcd version that this member implements, such as `3.7.1`. */
   readonly serverVersion: string
+  /** Keelson's own version, which peers read at `/version`. */
+  readonly release: string
   /** How keys appear in request spans. */
   readonly traceKeys: TraceKeys
 }

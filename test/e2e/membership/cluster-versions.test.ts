@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ServiceError } from '@grpc/grpc-js'
 import { DowngradeAction } from '../../../src/generated/etcdserverpb/maintenance.ts'
+import { keelsonVersion } from '../../../src/server/config/version.ts'
 import { supportedLevel } from '../../../src/state/cluster/protocol-level.ts'
 import { methods } from '../../support/client.ts'
 import { startCluster, TestCluster } from '../../support/cluster.ts'
@@ -21,7 +22,7 @@ function waitForVersions(cluster: TestCluster, wanted: object): Promise<true> {
   return eventually(`all members report ${JSON.stringify(wanted)}`, async () => {
     for (const { endpoint, listenPeerUrl } of cluster.members) {
       assert.deepEqual(await versions(`http://${endpoint}`), wanted)
-      assert.deepEqual(await versions(listenPeerUrl), { ...wanted, rules: supportedLevel })
+      assert.deepEqual(await versions(listenPeerUrl), { ...wanted, rules: supportedLevel, release: keelsonVersion })
     }
     return true as const
   })

@@ -19,6 +19,8 @@ export function podNotices(set: ObservedSet, pods: readonly PodView[]): Notice[]
       const message = `pod ${name} has committed other writes than the leader, and may hold their only copy. Copy its data directory with kubectl cp, then replace the member: keelsonctl member remove ${id}`
       return [warning('MemberDiverged', id, message)]
     }
+    if (status?.phase === 'running' && status.hasLeader === false && status.reason !== '')
+      return [warning('PodFailing', `${name}/${status.reason}`, `pod ${name} is waiting, because ${status.reason}`)]
     // A running member has recovered from its last failure.
     if (pod?.problem === undefined || pod.terminating || (status?.memberId ?? 0n) !== 0n) return []
     const { kind, text } = pod.problem

@@ -19,6 +19,14 @@ const cutOff = (pod = {}) => ({
 
 testPlans([
   { name: 'a pod that cannot rejoin gets the corrected template', slots: 'LVV', ...cutOff(), want: 'restart 2' },
+  {
+    name: 'a pod that waits for the voters of an old release keeps its member, and stops the rollout',
+    slots: 'LVV',
+    ...cutOff({ revision: 'r2' }),
+    status: { 2: { hasLeader: false, reason: 'member k-0 runs Keelson 0.7 or older' } },
+    want: 'nothing',
+    notice: 'PodFailing',
+  },
   { name: 'without a quorum, a pod that merely has no leader stays', slots: 'VVV', ...cutOff(), want: 'nothing' },
   {
     name: 'a pod that rejects the scheme of its peer URL is replaced even without a quorum',

@@ -24,6 +24,7 @@ import type { Engine } from '../../../storage/engine/engine.ts'
 import type { InitialMember, MemberIdentity } from './bootstrap.ts'
 import { hedgedRequest } from './hedged-request.ts'
 import type { InitialLog } from './initialize-member.ts'
+import { judgeRelease, logOldVoter, oldReleaseRetryMs, type Voter } from './old-release.ts'
 import { StartupError } from './startup-error.ts'
 import { listMembers, type PeerMemberList, peerRequestTimeoutMs, rejectIfDataLost } from './survey.ts'
 
@@ -230,6 +231,7 @@ async function tryToJoin(client: PeerClient, urls: Set<string>, options: JoinOpt
   const self = members.find(({ peerUrls }) => [...peerUrls].sort().join() === sorted)
   rejectIfDataLost(self)
   if (self?.name === '') return { clusterId, memberId: self.id, members }
+  await waitForOldVoters(client, { clusterId, members }, options)
   try {
     // Use only the peer that returned the list. It forwards the request to its leader, whereas another URL may belong
     // to a different cluster.
@@ -243,4 +245,23 @@ async function tryToJoin(client: PeerClient, urls: Set<string>, options: JoinOpt
     urls.add(url)
     throw new Error(`join the cluster at ${url}`, { cause })
   }
+}
+
+/** Resolves once no voter of an old release responds. A learner added earlier could not start, and would block other additions. */
+async function waitForOldVoters(
+  client: PeerClient,
+  { clusterId, members }: PeerMemberList,
+  { clock, logger }: JoinOptions,
+): Promise<void> {
+  const isOld = async ({ peerUrls: [url = ''] }: Voter): Promise<boolean> => {
+    const response = sendCall(client, url, 'fitSettings', undefined, { timeoutMs: versionTimeoutMs })
+    return (await judgeRelease(response, clusterId)) === 'old'
+  }
+  const waitFor = async (voter: Voter): Promise<void> => {
+    if (!(await isOld(voter))) return
+    logOldVoter(logger, voter)
+    do await sleep(clock, oldReleaseRetryMs)
+    while (await isOld(voter))
+  }
+  await Promise.all(members.filter(({ isLearner }) => !isLearner).map(waitFor))
 }

@@ -96,6 +96,7 @@ export class PeerPort {
         etcdcluster: clusterVersion() ?? 'not_decided',
         storage: member()?.maintenance.storageVersion() ?? 'unknown',
         rules: supportedLevel,
+        release: config.release,
       }),
       onRemoved: () => {
         member()?.cluster.onRemovedByOthers()

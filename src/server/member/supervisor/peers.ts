@@ -45,6 +45,7 @@ import { SnapshotNotNeeded } from '../transfer/file-sender.ts'
 import { DirectoryCheck, type DirectoryCheckOptions } from './directory-check.ts'
 import { EmptyPeers } from './empty-peers.ts'
 import { memberChangeHandlers } from './member-change-handlers.ts'
+import { OldVoters } from './old-voters.ts'
 import { Reachability, reachabilityCheckMs } from './reachability.ts'
 
 /** A connection counts as healthy only after this long (etcd's `HealthInterval`). */
@@ -97,6 +98,7 @@ export interface PeerObserver {
 export class Peers implements PeerLink {
   readonly transport: PeerTransport<PeerStreamMessage>
   readonly directories: DirectoryCheck
+  readonly oldVoters: OldVoters
   readonly #options: PeersOptions
   #known = new Set<bigint>()
   #others: readonly MemberRow[] = []
@@ -109,6 +111,7 @@ export class Peers implements PeerLink {
     const { identity, version, clock, entropy, logger, tls } = options
     this.#options = options
     this.#emptyPeers = new EmptyPeers({ ...options, peers: this })
+    this.oldVoters = new OldVoters({ ...options, peers: this })
     this.directories = new DirectoryCheck({ ...options, disconnect: (id, why) => this.transport.disconnect(id, why) })
     this.transport = new PeerTransport<PeerStreamMessage>({
       self: { ...identity, version, peerUrls: options.peerUrls },
@@ -121,6 +124,7 @@ export class Peers implements PeerLink {
       secret: options.secret,
       handlers: {
         onMessages: (from, messages) => {
+          if (!this.oldVoters.admits(from)) return
           const member = options.member()
           member?.consensus.receive(() => {
             for (const message of messages) {
@@ -135,6 +139,7 @@ export class Peers implements PeerLink {
         onStream: (from, { directory, isEmpty = false }) => {
           const isConfirmed = this.directories.onAccepted(from, directory)
           this.#emptyPeers.onStream(from, { mayLackData: isEmpty && !isConfirmed })
+          this.oldVoters.onStream(from)
         },
         onUnreachable: (id) => options.member()?.consensus.reportUnreachable(id),
         onGone: (id) => {
@@ -143,6 +148,7 @@ export class Peers implements PeerLink {
         },
         onRemoved: options.onRemoved,
         onSnapshot: async (from, meta, chunks) => {
+          if (!this.oldVoters.admits(from)) throw new RequestError('NotCapable')
           if (!this.#emptyPeers.admits(from, 'MsgSnap')) throw new RequestError('HistoryUnconfirmed')
           await options.onSnapshot(peerCodec.decode(meta, 0, meta.length), chunks)
         },
@@ -176,6 +182,7 @@ export class Peers implements PeerLink {
   close(): Promise<void> {
     this.#reachabilityTimer.cancel()
     this.#emptyPeers.close()
+    this.oldVoters.close()
     return this.transport.close()
   }
 
@@ -411,7 +418,7 @@ const versionResponse = shape.pick({ etcdserver: shape.string, rules: shape.opti
 
 function parseVersionResponse(response: unknown): string {
   const { etcdserver: version, rules } = versionResponse(response, '/version')
-  // The field `rules` holds the protocol level. Early 0.1 builds do not send it.
+  // The field `rules` holds the protocol level. A pod without a member does not send it.
   return encodeVersion(version, rules ?? ProtocolLevel.Initial)
 }
 

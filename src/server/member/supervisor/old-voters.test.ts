@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as settle } from 'node:timers/promises'
+import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
+import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
+import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
+import { silentLogger } from '../../../platform/telemetry/log.ts'
+import { defaultLevel } from '../../../state/cluster/protocol-level.ts'
+import type { Member } from '../member.ts'
+import { oldReleaseRetryMs } from '../start/old-release.ts'
+import { OldVoters } from './old-voters.ts'
+
+const clusterId = 7n
+const settings = { isEnabled: false, quotaBytes: 1, heapBytes: 1, processBytes: 1, valueCacheBytes: 1 }
+const failures = {
+  supported: undefined,
+  old: new PeerCallError('refused', 'unknown call', { status: 404, clusterId }),
+  foreign: new PeerCallError('refused', 'unknown call', { status: 404, clusterId: 8n }),
+  proxy: new PeerCallError('refused', 'not found', { status: 404 }),
+  down: new PeerCallError('unreachable', 'connection refused'),
+  slow: new PeerCallError('timeout', 'no response'),
+}
+type State = keyof typeof failures
+
+/** Member 1 starts. Member 2 is a supported voter, and member 3 is in `state`. */
+function start(state: State, { protocolLevel = 2, isLearner = false } = {}) {
+  const clock = new SimulatedClock()
+  const facts = { hasServed: false }
+  const members = () => [1n, 2n, 3n].map((id) => ({ id, name: `m${id}`, isLearner: isLearner && id === 3n }))
+  const member = { condition: { facts }, machine: { membership: { protocolLevel, members } } } as unknown as Member
+  const { call } = fakePeerCalls((id) => ({
+    fitSettings: () => (id === 3n && state !== 'supported' ? Promise.reject(failures[state]) : settings),
+  }))
+  const voters = new OldVoters({
+    member: () => member,
+    peers: { call, connectedSinceMs: () => (state === 'down' ? undefined : 0) },
+    identity: { memberId: 1n, clusterId },
+    clock,
+    logger: silentLogger,
+    onFatal: assert.ifError,
+  })
+  let hasProceeded = false
+  void voters.wait().then(() => {
+    hasProceeded = true
+  })
+  /** Lets member 3 be asked again, and returns whether member 1 has started Raft and admits messages. */
+  async function after(next: State): Promise<boolean> {
+    await settle()
+    state = next
+    clock.advance(oldReleaseRetryMs)
+    await settle()
+    return hasProceeded && voters.admits(2n)
+  }
+  return { voters, facts, after }
+}
+
+for (const state of ['supported', 'foreign', 'proxy', 'down', 'slow'] as const)
+  test(`a member does not wait for a voter that is ${state}`, async () => assert.ok(await start(state).after(state)))
+
+test('a member waits neither for an old learner, nor in a cluster that has reached its level', async () => {
+  assert.ok(await start('old', { isLearner: true }).after('old'))
+  assert.ok(await start('old', { protocolLevel: defaultLevel }).after('old'))
+})
+
+for (const end of ['down', 'supported'] as const) {
+  test(`a member names an old voter, and waits through a slow response until that voter is ${end}`, async () => {
+    const { voters, after } = start('old')
+    assert.deepEqual([await after('old'), await after('slow')], [false, false])
+    assert.match(voters.reason ?? '', /^member m3 \(3\) runs Keelson 0\.7 or older: /)
+    assert.deepEqual([await after(end), voters.reason], [true, undefined])
+  })
+}
+
+for (const hasServed of [false, true]) {
+  test(`an old voter that connects later ${hasServed ? 'does not stop a member that has served' : 'is never heard'}`, async () => {
+    const { voters, facts, after } = start('down')
+    assert.ok(await after('old'))
+    facts.hasServed = hasServed
+    voters.onStream(3n)
+    assert.deepEqual([voters.admits(3n), await after('old')], [hasServed, hasServed])
+  })
+}
+
+test('a stop ends the wait', async () => {
+  const { voters, after } = start('old')
+  assert.equal(await after('old'), false)
+  voters.close()
+  assert.ok(await after('old'))
+})
